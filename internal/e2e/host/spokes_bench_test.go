@@ -48,7 +48,6 @@ func BenchmarkFollow(b *testing.B) {
 		b.Run(engine, func(b *testing.B) {
 			parameters := parametersOf(engine, 300)
 			parent, side := newNetwork(b, 4, parameters), newNetwork(b, 4, parameters)
-			side.write(b, -1, 1) // a link needs a certified block, and the first may lack its certificate
 			parent.follow(b, "side", side)
 
 			var own, accepted, lags []time.Duration
