@@ -25,7 +25,8 @@ type columnGuess struct {
 // newColumnGuess returns the guess for column i, initialized from the options.
 func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess {
 	c.Name, c.Key, c.Layout = t.columns[i].Name, t.columns[i].Key, opt.Layouts[t.columns[i].Name]
-	if c.Type, c.Stated = opt.Types[c.Name]; !c.Stated {
+	c.Type, c.Stated = opt.Types[c.Name]
+	if !c.Stated {
 		c.Type = opt.Found[c.Name]
 	}
 	return &columnGuess{index: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
@@ -59,7 +60,8 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 		for i, next := 0, 0; next < len(open); i++ {
 			var cell []byte
 			var null bool
-			if cell, null, rest = arena.TakeCell(rest); open[next].index != i {
+			cell, null, rest = arena.TakeCell(rest)
+			if open[next].index != i {
 				continue
 			}
 			if null || fn(open[next], line, cell) {
@@ -99,11 +101,13 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 		if s.Plain && d.Way != locale.Comma {
 			continue
 		}
-		if t.notes = append(t.notes, d.Notes...); d.Type == value.TypeText {
+		t.notes = append(t.notes, d.Notes...)
+		if d.Type == value.TypeText {
 			continue
 		}
 		t.setParser(s.index, d.CellParser)
-		if t.columns[s.index].Type = d.Type; d.Blanks && d.Digits > 0 {
+		t.columns[s.index].Type = d.Type
+		if d.Blanks && d.Digits > 0 {
 			t.columns[s.index].Digits = d.Digits
 		}
 		t.setNotation(s.Name, d.Written)
@@ -134,7 +138,8 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool {
 		r := &t.parsers[s.index]
 		var fits bool
-		if enc, fits = e.appendFitting(enc[:0], r, cell); fits || err != nil {
+		enc, fits = e.appendFitting(enc[:0], r, cell)
+		if fits || err != nil {
 			return err == nil
 		}
 		switch {

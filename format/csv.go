@@ -247,7 +247,8 @@ func (c *csvReader) storeRow() error {
 			null = null || c.observeTypeHint(i, cell)
 		}
 		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
-			if null = true; i < c.t.keys {
+			null = true
+			if i < c.t.keys {
 				return s.cellError(at, NewError(ErrType, "key is the spreadsheet error %s", data))
 			}
 			c.observed[i].errors.Add(s.line, data)

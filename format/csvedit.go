@@ -156,14 +156,16 @@ func (e *csvEditor) indexLines() {
 		at += next + 1
 	}
 	e.headerRecord = e.record(header)
-	if e.width = len(e.cells(e.headerRecord)); e.t.dialect.ShortHeader {
+	e.width = len(e.cells(e.headerRecord))
+	if e.t.dialect.ShortHeader {
 		e.width++
 	}
 	e.ending = string(e.text[e.content(e.headerRecord).to:e.headerRecord.to])
 	if e.ending == "" {
 		e.ending = string(e.lineEnd)
 	}
-	if e.tail = e.headerRecord.to; last > 0 {
+	e.tail = e.headerRecord.to
+	if last > 0 {
 		e.tail = e.record(e.lineStarts[last]).to
 	}
 }
@@ -172,7 +174,8 @@ func (e *csvEditor) indexLines() {
 func (e *csvEditor) record(from int) span {
 	for length := 0; ; {
 		to := e.cellEnd(from + length)
-		if length = to + 1 - from; to == len(e.text) || e.text[to] == e.lineEnd {
+		length = to + 1 - from
+		if to == len(e.text) || e.text[to] == e.lineEnd {
 			return span{from, min(to+1, len(e.text))}
 		}
 	}
@@ -246,7 +249,8 @@ func (e *csvEditor) reshape(record span, s Shape) {
 	quoted := e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded // quotes identify a short header
 	short := 0                                                             // number of leading cells that the record lacks
 	if d := e.t.dialect; d.ShortHeader && record == e.headerRecord {
-		if short = 1; s.Names[d.Nameless] != "" {
+		short = 1
+		if s.Names[d.Nameless] != "" {
 			kept = append(kept, e.quoteName(s.Names[d.Nameless], false))
 		}
 	}

@@ -262,7 +262,8 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 	if place == 0 {
 		return dst
 	}
-	if dst = append(dst, c.comma); c.dialect.SpaceAfter {
+	dst = append(dst, c.comma)
+	if c.dialect.SpaceAfter {
 		dst = append(dst, ' ')
 	}
 	return dst

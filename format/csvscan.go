@@ -178,7 +178,8 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 			}
 			c = cell{data: data, quoted: true}
 			end = from + length
-			if end += s.countSpaces(raw[end:]); end < len(raw) && raw[end] != s.comma {
+			end += s.countSpaces(raw[end:])
+			if end < len(raw) && raw[end] != s.comma {
 				return s.unclosedQuoteError(raw[:from], raw[from:end])
 			}
 		} else {
@@ -187,7 +188,8 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 			} else {
 				end = len(raw)
 			}
-			if c = (cell{data: raw[pos:end]}); isTextFormula(c.data) {
+			c = (cell{data: raw[pos:end]})
+			if isTextFormula(c.data) {
 				c = cell{data: c.data[2 : len(c.data)-1], quoted: true, isText: true}
 			}
 		}

@@ -104,7 +104,8 @@ func (c *csvReader) finish() (*Table, error) {
 	}
 
 	e := infer.Evidence{CommaLikely: c.scanner.comma == ';' || c.opt.Decimal == ','}
-	if t.surveyColumns(guesses, &e); e.CommaLikely {
+	t.surveyColumns(guesses, &e)
+	if e.CommaLikely {
 		t.surveyColumns(plain, &e) // 1.234 looks plain, and may have been meant as thousands
 		guesses = append(guesses, plain...)
 		slices.SortFunc(guesses, func(a, b *columnGuess) int { return a.index - b.index })

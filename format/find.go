@@ -29,7 +29,8 @@ func (t *Table) Keys(yield func(tuple []byte) bool) {
 	var buf []byte
 	for _, start := range t.rows.Starts {
 		line, rest := arena.TakeLine(t.rows.At(start))
-		if buf, _, _ = t.appendTuple(buf[:0], line, rest); !yield(buf) { // cannot fail: Sort has encoded every key
+		buf, _, _ = t.appendTuple(buf[:0], line, rest)
+		if !yield(buf) { // cannot fail: Sort has encoded every key
 			return
 		}
 	}

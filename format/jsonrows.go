@@ -83,7 +83,8 @@ func newJSONReader(opt Options) *jsonReader {
 		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*jsonColumn{},
 	}
 	for i, name := range opt.Key {
-		if j.keyTypes[i] = opt.Types[name]; j.keyTypes[i].IsDate() {
+		j.keyTypes[i] = opt.Types[name]
+		if j.keyTypes[i].IsDate() {
 			j.keyTypes[i] = value.TypeText // dates are parsed later, once their layout is known
 		}
 	}

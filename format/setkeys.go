@@ -14,7 +14,8 @@ func (opt *Options) isHeader(separator byte, cells []string) bool {
 	if len(opt.Key) == 0 {
 		return opt.Heads(separator, opt.canonicalNames(cells))
 	}
-	if cells = opt.canonicalNames(cells); opt.keyIsIndex(cells) {
+	cells = opt.canonicalNames(cells)
+	if opt.keyIsIndex(cells) {
 		cells = append([]string{indexName(cells)}, cells[1:]...)
 	}
 	return hasKeyColumns(cells, opt.Key)

@@ -76,7 +76,8 @@ func (s *Sheet) scanPreamble(number int, cells []SheetCell) error {
 	if s.c.opt.HeaderRow > number {
 		return nil
 	}
-	if s.hasHeader = s.c.opt.HeaderRow == number || s.HasKey(cells); s.hasHeader {
+	s.hasHeader = s.c.opt.HeaderRow == number || s.HasKey(cells)
+	if s.hasHeader {
 		if s.widestLine > 0 {
 			s.c.dialect.Preamble = "rows"
 		}

@@ -84,7 +84,8 @@ func TestRandomColumnsComeBack(t *testing.T) {
 		dialect := tab.Dialect()
 		out := writeCSV(t, tab, CSVOptions{Dialect: dialect})
 		opt = typed(found(typ))
-		if opt.Layouts = dialect.Layouts(); dialect.Notations["v"].Decimal != "" {
+		opt.Layouts = dialect.Layouts()
+		if dialect.Notations["v"].Decimal != "" {
 			opt.Decimal = ','
 		}
 		again, err := ReadCSV(strings.NewReader(out), opt)

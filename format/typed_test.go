@@ -42,7 +42,8 @@ func found(t value.Type) Options  { return Options{Found: map[string]value.Type{
 func stated(t value.Type) Options { return Options{Types: map[string]value.Type{"v": t}} }
 
 func typed(opt Options) Options {
-	if opt.Typed = true; opt.Key == nil {
+	opt.Typed = true
+	if opt.Key == nil {
 		opt.Key = []string{"id"}
 	}
 	return opt

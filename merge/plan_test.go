@@ -48,7 +48,8 @@ func (b *testLedger) decisions(block branch.Block) []decision {
 			for i := run.First; i < run.First+run.Count; i++ {
 				d := decision{txID: txID{e.Batch, i}, verdict: run.Verdict, isDirect: made}
 				if run.Verdict == object.VerdictExcluded {
-					if d.block = block.ID; excluded[0].Reason == object.ReasonInherited {
+					d.block = block.ID
+					if excluded[0].Reason == object.ReasonInherited {
 						d.block = excluded[0].Block
 					}
 					excluded = excluded[1:]
@@ -245,7 +246,8 @@ func TestATransactionArrivesOnce(t *testing.T) {
 	if res.Applied != 1 || res.Noop != 0 || res.Already != 0 || len(plan.Spans) != 1 || plan.Spans[0].Batch.ID == batch.ID {
 		t.Errorf("the second way brings %+v", res)
 	}
-	if plan, _ = master.merge(feature.head, object.ModeExclude); !plan.UpToDate {
+	plan, _ = master.merge(feature.head, object.ModeExclude)
+	if !plan.UpToDate {
 		t.Error("feature is not in master")
 	}
 	// Merging back brings the other branches' transactions to feature.
@@ -327,7 +329,8 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	}
 	// A fourth branch takes the transaction at its new position in the source's order.
 	fourth := b.newBranch(4, b.root)
-	if _, res = fourth.merge(ours.head, object.ModeExclude); len(res.Excluded) != 0 ||
+	_, res = fourth.merge(ours.head, object.ModeExclude)
+	if len(res.Excluded) != 0 ||
 		verdict(fourth) != object.VerdictApplied || fourth.row("r") != `{"n":1}` {
 		t.Errorf("fourth: %s, %+v", fourth.row("r"), res)
 	}

@@ -73,7 +73,8 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 			compared += compareConflicts(t, r, edition, m.Block, reported)
 		}
 	}
-	if t.Logf("%d conflicts", compared); compared == 0 {
+	t.Logf("%d conflicts", compared)
+	if compared == 0 {
 		t.Error("nothing was compared")
 	}
 }

@@ -465,7 +465,8 @@ func TestInitCrash(t *testing.T) {
 		fs := faultfs.New()
 		fs.SetPlan(faultfs.CrashAt(n))
 		r, err := repo.Init(t.Context(), fs, d.options("ada"))
-		if done = err == nil; done {
+		done = err == nil
+		if done {
 			must.Do(t, r.Close())
 		}
 		after := fs.CrashClone(rng)

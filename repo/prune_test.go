@@ -335,7 +335,8 @@ func TestWritesContinueWhilePruning(t *testing.T) {
 
 				gaps = 0
 				opts.Lock = yieldingLock{opts.Lock, func() {
-					if gaps++; gaps == at+1 {
+					gaps++
+					if gaps == at+1 {
 						must.Do(t, change(t, writer))
 					}
 				}}

@@ -94,7 +94,8 @@ func (s *shallowTeam) step() {
 	}
 	switch isShallow := r.Lacking() != nil; {
 	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":
-		if s.counts[what+" lacks"]++; repotest.Head(s.T, r) != before {
+		s.counts[what+" lacks"]++
+		if repotest.Head(s.T, r) != before {
 			s.T.Fatalf("%s: %s has moved the branch, and failed: %v", s.paths[who], what, err)
 		}
 	case err != nil && !errors.Is(err, repo.ErrNothing) && !errors.Is(err, repo.ErrConflict):

@@ -140,7 +140,8 @@ func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 		err := s.run()
 		// The file "durable" records how much of an inbox is synced. It is written when the submission is
 		// already safe, so a crash there causes no error.
-		if done = s.here.Ops() <= n; done != (err == nil) && stoppedAt != "durable" {
+		done = s.here.Ops() <= n
+		if done != (err == nil) && stoppedAt != "durable" {
 			t.Fatalf("crash at %d: %v", n, err)
 		}
 		for _, crashed := range []*faultfs.FS{s.here.CrashClone(rng), s.here.SyncedClone()} {

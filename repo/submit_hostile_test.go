@@ -192,7 +192,8 @@ func TestThePoolHasALimit(t *testing.T) {
 			break
 		}
 		must.Do(t, err)
-		if taken++; taken == 5 {
+		taken++
+		if taken == 5 {
 			t.Fatal("it takes more than it may")
 		}
 	}

@@ -170,7 +170,8 @@ func TestNotesReadBackAndGoWithTheirTable(t *testing.T) {
 	}
 
 	row = defineByParts(t, row, value.Field{Name: DroppedField, Enc: value.AppendBool(nil, true)})
-	if row = defineByParts(t, row, c.Cell()); HasNotes(row) {
+	row = defineByParts(t, row, c.Cell())
+	if HasNotes(row) {
 		t.Error("a new table has the notes of the dropped one")
 	}
 }

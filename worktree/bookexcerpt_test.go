@@ -87,7 +87,8 @@ func (b largeWorkbook) edit(r *rand.Rand, data []byte, isMild bool) (edited []by
 		kind = r.IntN(3)
 	}
 	must.Do(b.t, edits[kind]())
-	if edited = b.bytesOf(f); r.IntN(2) == 0 {
+	edited = b.bytesOf(f)
+	if r.IntN(2) == 0 {
 		edited = b.withTextsReversed(edited)
 	}
 	return edited, fmt.Sprintf("edit %d of row %d", kind, row)

@@ -104,7 +104,8 @@ func TestAnIndexMayBeLostDamagedOrStale(t *testing.T) {
 		}
 		for want := range 2 { // the first comparison rebuilds the index
 			l.excerpts = 0
-			if l.wantStatus("Added:0 Changed:1 Removed:0"); l.excerpts != want {
+			l.wantStatus("Added:0 Changed:1 Removed:0")
+			if l.excerpts != want {
 				t.Errorf("index %s: comparison %d has read excerpts %d times", name, want, l.excerpts)
 			}
 		}
@@ -158,7 +159,8 @@ func TestAWholeCopyIsFollowedByPieces(t *testing.T) {
 			t.Fatalf("the record does not have version %d", version+1)
 		}
 		l.replace(old, "edited,")
-		if l.wantStatus("Changed:1 "); l.excerpts != version {
+		l.wantStatus("Changed:1 ")
+		if l.excerpts != version {
 			t.Errorf("%d comparisons have read excerpts, want %d", l.excerpts, version)
 		}
 		l.mustStage()

@@ -154,7 +154,8 @@ func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited boo
 	if err != nil {
 		return nil, false, err
 	}
-	if t.readStamps[pathOf(name)] = now; now == (Stamp{w.Bytes, w.Time}) {
+	t.readStamps[pathOf(name)] = now
+	if now == (Stamp{w.Bytes, w.Time}) {
 		return nil, false, nil
 	}
 	data, err = t.read(name)

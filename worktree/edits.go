@@ -33,7 +33,8 @@ type edits struct {
 
 // edits returns the cached result of compare.
 func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
-	if e = t.editsCache[name]; e == nil || e.Copy.IsExcerpt() {
+	e = t.editsCache[name]
+	if e == nil || e.Copy.IsExcerpt() {
 		if e, err = t.compare(ctx, name, false, true); err == nil {
 			t.editsCache[name] = e
 		}
@@ -80,7 +81,8 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	for _, column := range droppedIn(e.Copy) {
 		e.keepEdited(column)
 	}
-	if e.saved = true; !mayBeOld {
+	e.saved = true
+	if !mayBeOld {
 		return e, nil
 	}
 	if err := t.findAncestor(w, e); err != nil {
@@ -127,7 +129,8 @@ func (t *Tree) loadRowKeys(w *fileState) error {
 
 // storeRowKeys stores the keys of a keyless file's next copy.
 func (t *Tree) storeRowKeys(w *fileState, copied importer.File) (err error) {
-	if w.Rows = ""; !copied.HidesKey() {
+	w.Rows = ""
+	if !copied.HidesKey() {
 		return nil
 	}
 	if w.Reading.Known, err = keyless.TakeSnapshot(copied.Rows); err == nil {

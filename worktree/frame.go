@@ -34,7 +34,8 @@ func (e *edits) compareFrames(name string, w *fileState) {
 		return
 	}
 	f := &e.frame
-	if f.after = e.File.Frame(); f.after == nil {
+	f.after = e.File.Frame()
+	if f.after == nil {
 		return
 	}
 	f.before, f.unseen = e.Copy.Frame(), nil

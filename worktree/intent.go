@@ -50,7 +50,8 @@ func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).C
 func (t *Tree) resolveIntents(ctx context.Context) error {
 	for name, w := range t.record.Files {
 		entry := w.Intent
-		if w.Intent = nil; entry == nil || entry.Then == nil {
+		w.Intent = nil
+		if entry == nil || entry.Then == nil {
 			continue
 		}
 		done, err := t.hasHappened(ctx, name, entry)

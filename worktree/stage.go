@@ -175,7 +175,8 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		if err := t.admit(ctx, p, req, names[:i]); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
-		if p.Tied = p.Table == ""; !p.Tied {
+		p.Tied = p.Table == ""
+		if !p.Tied {
 			p.Tied, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
 		}
 		if err == nil && !p.Tied && isExternal(p.Path) && !req.Unasked && !req.Drops {
@@ -489,7 +490,8 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 // recordStaged makes data the copy of a file. isAll is set if the table has no changes beyond that data.
 func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data []byte, isAll bool) (err error) {
 	w.recordPast()
-	if w.Shows = (position{}); isAll {
+	w.Shows = (position{})
+	if isAll {
 		if w.Shows, err = t.position(ctx); err != nil {
 			return err
 		}

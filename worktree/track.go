@@ -61,7 +61,8 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err := t.storeTableKeys(ctx, w, shown, file.data); err != nil {
 		return err
 	}
-	if t.record.Files[p.Path], p.state = w, w; p.Made {
+	t.record.Files[p.Path], p.state = w, w
+	if p.Made {
 		p.MayCount = likelyCounters(shown)
 	}
 	if err := t.recordStaged(ctx, p.Path, w, file.data, p.Made); err != nil {
@@ -103,7 +104,8 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 	if err != nil && !errors.Is(err, repo.ErrNoTable) {
 		return file, err
 	}
-	if out.Made = !importer.HasKey(schema); out.Made && len(req.Key) > 0 {
+	out.Made = !importer.HasKey(schema)
+	if out.Made && len(req.Key) > 0 {
 		if err := file.findSheet(req.Key); err != nil {
 			return file, fmt.Errorf("%s: %w", out.Path, err)
 		}

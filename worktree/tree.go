@@ -276,7 +276,8 @@ func (t *Tree) position(ctx context.Context) (p position, err error) {
 		break
 	}
 	st, err := t.api.Status(ctx)
-	if p.Height = st.Height; st.Pending == 0 {
+	p.Height = st.Height
+	if st.Pending == 0 {
 		p.Block = st.Head.String()
 	}
 	return p, err

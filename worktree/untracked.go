@@ -186,7 +186,8 @@ type patterns []string
 func (t *Tree) readIgnored() (all patterns) {
 	text, _ := t.root.ReadFile(ignoreFile) // most folders have no such file
 	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
-		if line = strings.TrimRight(line, " \t\r\n/"); line != "" && line[0] != '#' {
+		line = strings.TrimRight(line, " \t\r\n/")
+		if line != "" && line[0] != '#' {
 			all = append(all, line)
 		}
 	}

@@ -331,7 +331,8 @@ func (m *model) change(rows items, isPerson bool) {
 		}
 		m.file[id] = has
 	}
-	if delete(rows, id); now != nil {
+	delete(rows, id)
+	if now != nil {
 		rows[id] = *now
 	}
 }
@@ -395,7 +396,8 @@ func savedFiles(t *testing.T, r *rand.Rand, steps int) {
 			s.commit()
 		}
 		s.want(step, "table", s.inTable(), m.table)
-		if m.behind = !writes; writes {
+		m.behind = !writes
+		if writes {
 			s.write()
 			s.want(step, "file", s.inFile(), m.file)
 		}

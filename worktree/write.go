@@ -84,7 +84,8 @@ func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts 
 	if err == nil {
 		main, err = t.write(ctx, name, tableName)
 	}
-	if main.Left = err; err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
+	main.Left = err
+	if err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
 		return []WriteResult{main}
 	}
 
@@ -308,7 +309,8 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err = t.logWrite(w, e, now, copied, file); err == nil {
 		err = t.writeWithCopy(out.Path, &now, copied, file)
 	}
-	if w.Intent = nil; err != nil {
+	w.Intent = nil
+	if err != nil {
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)

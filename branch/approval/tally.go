@@ -68,7 +68,8 @@ func newTally(
 		t.include(t.authors, d.PersonOf(k))
 	}
 
-	if t.Strangers = t.authors[""] && t.Needed > 0; t.Strangers {
+	t.Strangers = t.authors[""] && t.Needed > 0
+	if t.Strangers {
 		t.Needed++
 	}
 	return t

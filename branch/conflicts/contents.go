@@ -67,7 +67,8 @@ func Replace(row string, before cellmerge.Row, hidden []byte, replace func(field
 			cell[i].Value = replace(field, a.Value)
 			differs = differs || !bytes.Equal(cell[i].Value, a.Value)
 		}
-		if after.Open[field] = cell; differs && !cell.IsOpen() {
+		after.Open[field] = cell
+		if differs && !cell.IsOpen() {
 			delete(after.Open, field)
 		}
 	}

@@ -27,7 +27,8 @@ func DescribeRows(excluded []object.Exclusion) string {
 				}
 			}
 		}
-		if name += ": " + x.Reason.String(); !slices.Contains(all, name) {
+		name += ": " + x.Reason.String()
+		if !slices.Contains(all, name) {
 			all = append(all, name)
 		}
 	}

@@ -64,7 +64,8 @@ func (k *Set) remove(c Cell, match func(ExcludedTx) bool) bool {
 		return false
 	}
 	before := len(d.Left)
-	if d.Left = slices.DeleteFunc(d.Left, match); len(d.Left) == before {
+	d.Left = slices.DeleteFunc(d.Left, match)
+	if len(d.Left) == before {
 		return false
 	}
 	k.changed[c] = true

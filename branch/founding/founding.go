@@ -70,7 +70,8 @@ func (m Logic) appendTo(b []byte) []byte {
 func readLogic(r *object.Reader, items int) Logic {
 	m := Logic{Name: r.Text(MaxNameBytes), Source: r.Bytes(MaxSourceBytes)}
 	if items == 3 {
-		if m.Language = r.Uint(); r.Err() == nil && m.Language == 0 {
+		m.Language = r.Uint()
+		if r.Err() == nil && m.Language == 0 {
 			r.Fail("merge logic names the default language explicitly")
 		}
 	} else if r.Err() == nil && items != 2 {

@@ -89,7 +89,8 @@ func (c *Contents) Receipt(batch object.Hash) *branch.PoolReceipt { return c.kno
 // nil.
 func (c *Contents) addRef(batch object.Hash, delta int, last *branch.PoolReceipt) {
 	m := c.known[batch]
-	if m.count += delta; m.count == 0 {
+	m.count += delta
+	if m.count == 0 {
 		delete(c.known, batch)
 		return
 	}
@@ -352,7 +353,8 @@ func (c *Contents) applyAccepted(r *object.Reader) {
 		r.Fail("%v", err)
 		return
 	}
-	if a.Receipt = receipt; receipt.Batch != a.Batch.ID {
+	a.Receipt = receipt
+	if receipt.Batch != a.Batch.ID {
 		r.Fail("the receipt is for a different batch")
 		return
 	}

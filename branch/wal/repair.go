@@ -45,7 +45,8 @@ func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*R
 	if file == n {
 		lost = max(lost, length-int64(len(sound)))
 	}
-	if out.LostBytes = lost; lost == 0 { // nothing was lost, so positions in the file stay valid
+	out.LostBytes = lost
+	if lost == 0 { // nothing was lost, so positions in the file stay valid
 		return out, durable.Replace(l.fs, l.Name(n), sound, 0o644)
 	}
 	if _, err := l.Begin(sound); err != nil {

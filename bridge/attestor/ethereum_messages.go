@@ -198,7 +198,8 @@ func (e *ethereumChain) newMessages(ctx context.Context) ([][]byte, error) {
 	}
 
 	_, chain, err := ethereum.ChainOf(e.link)
-	if complete -= complete % scanStep; err != nil || complete <= chain.Scanned {
+	complete -= complete % scanStep
+	if err != nil || complete <= chain.Scanned {
 		return bodies, err
 	}
 	b, err := e.node.Header(ctx, complete)

@@ -64,7 +64,8 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 			continue
 		}
 		column := &t.Columns[t.ColumnIndex(c["name"].Text())]
-		if column.Type = keyType(c["type"].Text()); column.Type == "" {
+		column.Type = keyType(c["type"].Text())
+		if column.Type == "" {
 			return nil, hint.With(
 				fmt.Errorf("table %q of the database: %w: its key must consist of integer and text columns", name, ErrValue),
 				"create a table or view with such a key in the database, and name that instead")

@@ -160,7 +160,8 @@ func (r *round) loadLink(ctx context.Context, name string) (err error) {
 			return err
 		}
 		listed, _ := value.AsText(answer.Result)
-		if r.trust.Witnesses = nil; json.Unmarshal(listed, &r.trust.Witnesses) != nil {
+		r.trust.Witnesses = nil
+		if json.Unmarshal(listed, &r.trust.Witnesses) != nil {
 			return fmt.Errorf("the witnesses of %s: %w", name, object.ErrMalformed)
 		}
 	}

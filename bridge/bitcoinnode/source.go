@@ -205,7 +205,8 @@ func (s *Source) Keys(ctx context.Context, table string, keyArgs ...string) (key
 		for n := range found.outputs {
 			keys = append(keys, []lang.Value{lang.OfText(id.String()), lang.OfInt(int64(n))})
 		}
-		if s.found[id.String()] = found; last == nil || found.Height > last.Height {
+		s.found[id.String()] = found
+		if last == nil || found.Height > last.Height {
 			last = &found.Entry
 		}
 	}

@@ -174,7 +174,8 @@ func TestGatewayRotatesItsWitnesses(t *testing.T) {
 	f.submit(rotation, f.sign(g, rotation, next...), "no quorum")
 	f.submit(rotation, f.sign(g, rotation, old[:2]...), "no quorum")
 	f.submit(rotation, votes, "")
-	if g = f.open(); g.Epoch != 2 || !g.Witnesses.Equal(rotation.Next) {
+	g = f.open()
+	if g.Epoch != 2 || !g.Witnesses.Equal(rotation.Next) {
 		t.Errorf("epoch %d has the witnesses %v", g.Epoch, g.Witnesses)
 	}
 

@@ -46,7 +46,8 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 	if err != nil {
 		return err
 	}
-	if l.Branch = string(p.Name); l.Branch == "" {
+	l.Branch = string(p.Name)
+	if l.Branch == "" {
 		return hint.With(fmt.Errorf("%s: %w: the proof is for a commit that is on no branch", l.Name, ErrUntrusted),
 			"ask the sender for a proof of a commit on a branch: aergo prove BRANCH TABLE KEY -o FILE")
 	}

@@ -123,7 +123,8 @@ func (p *Loop) repeat(ctx context.Context, name string, task Task) {
 			changes, err = c.awaitChange(ctx, l, changes) // changes predates the task, so no change is missed
 		}
 
-		if lastError = p.report(ctx, name, lastError, err); err != nil || round%roundsPerConnection == 0 {
+		lastError = p.report(ctx, name, lastError, err)
+		if err != nil || round%roundsPerConnection == 0 {
 			_ = c.Close()
 		}
 		if err != nil {

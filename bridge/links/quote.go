@@ -229,7 +229,8 @@ func (c *Client) proveRanges(ctx context.Context, s *Ledger, rows *Selection, q 
 		}
 		proofs, q.Keys = append(proofs, more...), append(q.Keys, keys...)
 	}
-	if q.IsComplete = rules.CompleteQuotes; !q.IsComplete {
+	q.IsComplete = rules.CompleteQuotes
+	if !q.IsComplete {
 		rows.Ranges = nil
 	}
 	return proofs, nil

@@ -70,7 +70,8 @@ func (c *Client) changedKeys(
 	}
 	unseen := make(map[string]link.Quote, len(quoted.quotes))
 	for _, q := range quoted.quotes {
-		if unseen[identityOf(q.Key)] = q; !q.Present { // an absent row may be kept because other rows refer to it
+		unseen[identityOf(q.Key)] = q
+		if !q.Present { // an absent row may be kept because other rows refer to it
 			delete(local, identityOf(q.Key))
 		}
 	}

@@ -26,7 +26,8 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 		return nil, err
 	}
 	next := *l
-	if next.Frozen = ""; height < l.Height {
+	next.Frozen = ""
+	if height < l.Height {
 		next.Block = link.Block{Height: height}
 	}
 

@@ -234,7 +234,8 @@ func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tup
 // Absence returns the proof that the named table does not exist, for callers that got repo.ErrNoTable.
 func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
 	schema, err := rowkey.Schema(name)
-	if p.Table = name; err == nil {
+	p.Table = name
+	if err == nil {
 		p.State, err = s.tree.Prove(ctx, schema)
 	}
 	return p, err

@@ -102,7 +102,8 @@ func (c *Client) openBestRoute(ctx context.Context, l *link.Link, checksPins boo
 			err = w.checkDestination(l)
 		}
 		isNewest = isNewest && err == nil && !w.isOutdated
-		if failed = cmp.Or(failed, err); err == nil && (best == nil || w.last().Height > best.last().Height) {
+		failed = cmp.Or(failed, err)
+		if err == nil && (best == nil || w.last().Height > best.last().Height) {
 			best = w
 		}
 	}

@@ -145,7 +145,8 @@ func (p *plan) addArrivals(ctx context.Context, l *link.Link, from Reader) error
 func readRows(ctx context.Context, from Reader, table string, key ...lang.Value) (all []message.Row, err error) {
 	err = from.Records(ctx, table, key, func(r link.Record) error {
 		// A ledger that follows the rules cannot have more messages in flight.
-		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
+		all = append(all, message.Row(r))
+		if len(all) > link.MaxLinks*message.MaxUnderWay {
 			return hint.With(fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge),
 				"it holds more links or messages than are allowed; ask that ledger's operator to run aergo verify")
 		}

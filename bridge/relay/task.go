@@ -31,7 +31,8 @@ func Task(emit func(Report)) links.Task {
 				return r.Trouble
 			}
 			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Repeats, r.Trouble)
-			if now[said] = true; !before[l.Name][said] {
+			now[said] = true
+			if !before[l.Name][said] {
 				emit(r)
 			}
 		}

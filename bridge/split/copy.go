@@ -45,7 +45,8 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 			}
 			size += len(f.Enc)
 		}
-		if portion = append(portion, []table.Spec{spec}); len(portion) < portionRows && size < portionBytes {
+		portion = append(portion, []table.Spec{spec})
+		if len(portion) < portionRows && size < portionBytes {
 			return nil
 		}
 		return flush()

@@ -151,7 +151,8 @@ func (s *source) measure(ctx context.Context, parts []*Part) error {
 	}
 
 	for _, p := range parts {
-		if p.Count, p.digest = digests[p].Rows, digests[p].Sum(); p.Count == 0 && !p.isRange {
+		p.Count, p.digest = digests[p].Rows, digests[p].Sum()
+		if p.Count == 0 && !p.isRange {
 			return refuse("run aergo ls TABLE to see the rows", "no row of %s matches %s", s.table, p.Condition)
 		}
 	}

@@ -249,7 +249,8 @@ func (j *job) loadProgress(ctx context.Context, p *Part, current *source) error 
 		return refuse("run aergo ls "+handover.Table+" to see which rows", "other rows of %s were already moved between this ledger and %s", j.Table, p.Name)
 	}
 
-	if p.Before, p.Count, p.digest = h.State, h.Rows, h.Digest; h.State == handover.Sent {
+	p.Before, p.Count, p.digest = h.State, h.Rows, h.Digest
+	if h.State == handover.Sent {
 		p.from, err = sourceAt(ctx, j.old.API, j.Request, h.Block)
 	}
 	return err

@@ -147,7 +147,8 @@ func (l *limitedReader) Read(b []byte) (int, error) {
 	n, err := l.Reader.Read(b)
 	l.budget.mu.Lock()
 	defer l.budget.mu.Unlock()
-	if l.budget.left -= int64(n); l.budget.left < 0 {
+	l.budget.left -= int64(n)
+	if l.budget.left < 0 {
 		l.budget.onExhausted()
 		return 0, io.EOF
 	}

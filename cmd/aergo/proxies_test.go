@@ -111,7 +111,8 @@ func TestProxies(t *testing.T) {
 		{inside, "https://Localhost:" + forwardPort + "/prices", "the proxy " + forward + " answers 403 Forbidden"},
 	} {
 		_, err := c.by.try(dir, "clone", c.address, "refused")
-		if t.Log(err); err == nil || !strings.Contains(err.Error(), c.want) {
+		t.Log(err)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: want %q", c.address, c.want)
 		}
 	}

@@ -45,7 +45,8 @@ func dieInStore(d *runner, url string, n int, arrives bool) {
 		if !armed {
 			return objectstore.Fault{}
 		}
-		if dead++; dead <= n {
+		dead++
+		if dead <= n {
 			return objectstore.Fault{}
 		}
 		return objectstore.Fault{Lost: dead > n+1 || !arrives, Mute: true}

@@ -94,7 +94,8 @@ func TestStoreWithPutAndGetAlone(t *testing.T) {
 	d.must("-C", "one", "put", "prices", "milk", "cents=99")
 	d.must("-C", "one", "commit", "-m", "First")
 	d.must("clone", store, "two")
-	if d.must("-C", "one", "gc"); !strings.Contains(d.err.String(), "you may not list and delete") {
+	d.must("-C", "one", "gc")
+	if !strings.Contains(d.err.String(), "you may not list and delete") {
 		t.Errorf("gc: %s", d.err.String())
 	}
 	if code := d.run(t.Context(), "-C", "one", "network", "init"); code != int(problem.ExitUsage) {

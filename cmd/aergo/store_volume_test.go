@@ -189,7 +189,8 @@ func TestRowsNeedNoStore(t *testing.T) {
 				t.Errorf("aergo %s has asked the store %d times", strings.Join(args, " "), n)
 			}
 		}
-		if d.must("-C", "one", "get", "letters", "1", "text"); asked.Load() == 0 {
+		d.must("-C", "one", "get", "letters", "1", "text")
+		if asked.Load() == 0 {
 			t.Error("a long value has come without a request")
 		}
 	})

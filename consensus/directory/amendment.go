@@ -113,7 +113,8 @@ func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) er
 		f.want(fieldYes, ok)
 		rows.ballots = append(rows.ballots, Ballot{Name: name, Number: number, Yes: yes})
 	case tableEnactments:
-		if rows.enacted[number] = f.uint(fieldHeight); rows.enacted[number] == 0 {
+		rows.enacted[number] = f.uint(fieldHeight)
+		if rows.enacted[number] == 0 {
 			return fmt.Errorf("amendment %d is enacted without a height", number)
 		}
 	default:
@@ -313,7 +314,8 @@ func (d *Directory) checkEnactment(old, updated *Amendment, edition uint64, afte
 	if err != nil {
 		return err
 	}
-	if want.Amended = updated.Enacted; want != *after.network {
+	want.Amended = updated.Enacted
+	if want != *after.network {
 		return fmt.Errorf("the new settings do not match it")
 	}
 	if len(after.Ranking()) == 0 && !d.mayHaveGovernorSeats(edition) {

@@ -32,7 +32,8 @@ func TestStages(t *testing.T) {
 		Adopted:  {Until: 9, Yes: voters[:3], No: voters[3:]},
 		Enacted:  {Yes: voters, Enacted: 1},
 	} {
-		if a.Voters = voters; a.Stage(10) != want {
+		a.Voters = voters
+		if a.Stage(10) != want {
 			t.Errorf("%+v is %s, want %s", a, a.Stage(10), want)
 		}
 	}

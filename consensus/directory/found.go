@@ -20,7 +20,8 @@ type NetworkSpec struct {
 }
 
 func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
-	if f.Founded = a.height; f.Engine == DPoS {
+	f.Founded = a.height
+	if f.Engine == DPoS {
 		f.Engine = ""
 	}
 	if f.Stake == 0 {

@@ -58,7 +58,8 @@ func (l *Limits) lookup(name string) *uint64 {
 
 // readLimit reads the fields of a limit's row.
 func readLimit(to *uint64, name string, f *fieldReader) error {
-	if *to = f.uint(fieldValue); *to == 0 || *to > maxSteps {
+	*to = f.uint(fieldValue)
+	if *to == 0 || *to > maxSteps {
 		return fmt.Errorf("setting %s is not between 1 and %d", name, uint64(maxSteps))
 	}
 	return f.end()

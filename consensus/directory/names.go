@@ -86,7 +86,8 @@ func (v *View) checkNames() error {
 		if v.identities[n.Identity] == nil {
 			return fmt.Errorf("name %s/%s belongs to an unknown identity", n.Identity, n.Name)
 		}
-		if count[n.Identity]++; count[n.Identity] > maxNames {
+		count[n.Identity]++
+		if count[n.Identity] > maxNames {
 			return fmt.Errorf("%s has registered more than %d names", n.Identity, maxNames)
 		}
 	}

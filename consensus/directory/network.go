@@ -119,7 +119,8 @@ func (v *View) readSettingRow(comps []rowkey.Component, r row) error {
 		return readLimit(limit, name[0], fields)
 	}
 	if to := map[string]*string{SettingEngine: &v.engine, SettingGovernor: &v.governor}[name[0]]; to != nil {
-		if *to = fields.text(fieldValue); *to == "" {
+		*to = fields.text(fieldValue)
+		if *to == "" {
 			return fmt.Errorf("the %s has no name", name[0])
 		}
 		return fields.end()

@@ -75,7 +75,8 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	}
 	d.Genesis, d.Lineage, d.Founder, d.Upstream = base.Genesis, base.Lineage, base.Founder, base.Upstream
 	d.Settings = base.Settings
-	if d.followed = base.followed; !absorbed.IsZero() {
+	d.followed = base.followed
+	if !absorbed.IsZero() {
 		if d.followed, err = s.loadUpstream(ctx, objects, d, absorbed, forks); err != nil {
 			return nil, err
 		}

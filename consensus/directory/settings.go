@@ -101,7 +101,8 @@ func isAmendable(name string) bool {
 func (n *Network) set(s Setting) error {
 	switch s.Name {
 	case SettingEngine:
-		if n.Engine = s.Value; s.Value == DPoS {
+		n.Engine = s.Value
+		if s.Value == DPoS {
 			n.Engine = ""
 		}
 		return nil

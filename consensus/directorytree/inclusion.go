@@ -111,7 +111,8 @@ func DecodeInclusionProof(data []byte) (InclusionProof, error) {
 	p := InclusionProof{record: r.Bytes(1 << 10)}
 	for range r.Array(maxSteps) {
 		r.ArrayOf(2)
-		if p.path = append(p.path, pathStep{side: int(r.UintMax(1)), hash: r.Hash()}); r.Err() != nil {
+		p.path = append(p.path, pathStep{side: int(r.UintMax(1)), hash: r.Hash()})
+		if r.Err() != nil {
 			break
 		}
 	}

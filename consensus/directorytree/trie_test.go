@@ -83,7 +83,8 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 		for r := range next.trie.all() {
 			next.model[r.Name] = r
 		}
-		if states = append(states, next); len(states) > 20 {
+		states = append(states, next)
+		if len(states) > 20 {
 			states = states[1:]
 		}
 	}

@@ -196,7 +196,8 @@ func TestGenesisIsChecked(t *testing.T) {
 		if _, err := newState(g); err != nil {
 			t.Fatal(err)
 		}
-		if change(g); g.Check() == nil {
+		change(g)
+		if g.Check() == nil {
 			if _, err := newState(g); !errors.Is(err, consensus.ErrInvalid) {
 				t.Errorf("%s: %v", name, err)
 			}

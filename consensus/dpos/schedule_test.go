@@ -173,12 +173,14 @@ func simulateWithholding(n, f, rounds int, careful bool) (first, lost float64) {
 				missed[i] = false
 				continue
 			}
-			if missed[i] = !r.wouldPlace(i, 0) && silent.wouldPlace(i, 0); missed[i] {
+			missed[i] = !r.wouldPlace(i, 0) && silent.wouldPlace(i, 0)
+			if missed[i] {
 				r = silent
 				lost++
 			}
 		}
-		if r.nextRound(); r.order[0] < f {
+		r.nextRound()
+		if r.order[0] < f {
 			first++
 		}
 	}

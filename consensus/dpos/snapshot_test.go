@@ -97,10 +97,12 @@ func TestRecordsStayShort(t *testing.T) {
 	}
 	was := s.Status()
 	s.archive = newArchive() // as after finalizing more blocks than the archive holds
-	if s.records = s.Records(); len(s.records) > 8 {
+	s.records = s.Records()
+	if len(s.records) > 8 {
 		t.Errorf("%d records without an archive", len(s.records))
 	}
-	if s.start(); s.Status() != was {
+	s.start()
+	if s.Status() != was {
 		t.Errorf("from its state %+v, was %+v", s.Status(), was)
 	}
 	if s.Status().FinalHeight < 5000 {
@@ -248,15 +250,18 @@ func TestView(t *testing.T) {
 			s.step(consensus.BuildResult{Raw: p.Header.Encode(), Body: body})
 		}
 	}
-	if v = s.View(); v.Candidates[0].Key != other || v.Candidates[0].Weight != 1999 || v.Handover {
+	v = s.View()
+	if v.Candidates[0].Key != other || v.Candidates[0].Weight != 1999 || v.Handover {
 		t.Errorf("%+v", v)
 	}
 	s.tickSlots(5, 9)
-	if v = s.View(); !v.Handover || !slices.Equal(v.Next, []key.Public{other}) {
+	v = s.View()
+	if !v.Handover || !slices.Equal(v.Next, []key.Public{other}) {
 		t.Errorf("%+v", v)
 	}
 	s.tickSlots(10, 12)
-	if v = s.View(); v.Handover || v.Seats[0].Key != other || !v.Candidates[0].Sits || v.Era != 1 {
+	v = s.View()
+	if v.Handover || v.Seats[0].Key != other || !v.Candidates[0].Sits || v.Era != 1 {
 		t.Errorf("%+v", v)
 	}
 	if next := s.Producers(13, 2); !slices.Equal(next, []key.Public{other, other}) {

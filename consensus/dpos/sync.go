@@ -96,7 +96,8 @@ func (e *Engine) requestMore(from consensus.Peer, got []*consensus.Block) {
 func (e *Engine) locator() []object.Hash {
 	var ids []object.Hash
 	for at, step, skip := e.head, 1, 1; at != e.root; at = at.parent {
-		if skip--; skip == 0 && len(ids) < consensus.MaxRun-1 {
+		skip--
+		if skip == 0 && len(ids) < consensus.MaxRun-1 {
 			ids = append(ids, at.state.id)
 			step *= 2
 			skip = step

@@ -36,10 +36,12 @@ func sampleOpening(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 func TestTally(t *testing.T) {
 	o, signers, set := sampleOpening(t)
 	theirs, ours := NewTally(o), NewTally(o)
-	if theirs.SetDelegates(set[1:]); theirs.Sign(signers[0]) != nil {
+	theirs.SetDelegates(set[1:])
+	if theirs.Sign(signers[0]) != nil {
 		t.Error("it has taken another list for the delegates")
 	}
-	if theirs.SetDelegates(set); theirs.Sign(signers[4]) != nil {
+	theirs.SetDelegates(set)
+	if theirs.Sign(signers[4]) != nil {
 		t.Error("a stranger signs")
 	}
 

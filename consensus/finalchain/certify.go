@@ -96,7 +96,8 @@ func (n *Node[S]) completeCertificates() {
 		hasContent := !d.Block.Content.IsZero()
 		if !d.certified && (d.changesDelegates() || hasContent && !seenContent) {
 			n.addOwnAttestation(d) // the stored record may lack this node's attestation
-			if n.Certify(d); !d.certified {
+			n.Certify(d)
+			if !d.certified {
 				n.Send(consensus.Everyone, consensus.Want{ID: d.Block.ID})
 			}
 		}

@@ -124,7 +124,8 @@ func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 	if c == nil || c.verdict != Executing {
 		return
 	}
-	if c.verdict = Invalid; in.Valid {
+	c.verdict = Invalid
+	if in.Valid {
 		c.verdict = Valid
 	}
 }
@@ -132,7 +133,8 @@ func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 // NextFinal returns the final block that follows the head, and the state after it. d is nil until this node
 // has executed the block and found it valid.
 func (n *Node[S]) NextFinal() (d *Decision, after S) {
-	if d = n.Decided[n.Height()]; d == nil || n.Examine(d.Block) != Valid {
+	d = n.Decided[n.Height()]
+	if d == nil || n.Examine(d.Block) != Valid {
 		return nil, after
 	}
 	return d, n.Candidates[d.Block.ID].After

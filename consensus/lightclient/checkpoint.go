@@ -257,7 +257,8 @@ func (d delegateSigner) Verify(text, record []byte) bool {
 		return false
 	}
 	final, err := f.Verify(d.trust)
-	if *d.verifyErr = err; err != nil || Origin(final.Lineage) != d.name ||
+	*d.verifyErr = err
+	if err != nil || Origin(final.Lineage) != d.name ||
 		!bytes.HasPrefix(text, []byte(checkpointText(final.Lineage, final.Log))) {
 		return false
 	}

@@ -164,7 +164,8 @@ func ReadConsistency(r *object.Reader) Consistency {
 	r.ArrayOf(3)
 	c := Consistency{Then: LogHead{Size: r.Uint(), Root: r.Hash()}}
 	for range r.Array(maxPath) {
-		if c.Path = append(c.Path, r.Hash()); r.Err() != nil {
+		c.Path = append(c.Path, r.Hash())
+		if r.Err() != nil {
 			break
 		}
 	}

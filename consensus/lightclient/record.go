@@ -162,7 +162,8 @@ func DecodeProof(data []byte) (*Proof, error) {
 		r.Fail("%d headers", n)
 	}
 	for range n {
-		if p.Headers = append(p.Headers, r.Bytes(object.MaxSizeBytes)); r.Err() != nil {
+		p.Headers = append(p.Headers, r.Bytes(object.MaxSizeBytes))
+		if r.Err() != nil {
 			break
 		}
 	}

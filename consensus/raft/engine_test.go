@@ -208,7 +208,8 @@ func TestTwoOfThreeGoOn(t *testing.T) {
 	b.nodes[1].down = true
 	b.addWork(2)
 	b.advanceClock(40)
-	if b.wantHeight(2, "with one of three"); !b.nodes[2].View().Waits {
+	b.wantHeight(2, "with one of three")
+	if !b.nodes[2].View().Waits {
 		t.Error("the last delegate does not say that it waits for others")
 	}
 
@@ -298,7 +299,8 @@ func TestLeaderWithAnInvalidBlockIsReplaced(t *testing.T) {
 	b.nodes[1].rejectsBlocks, b.nodes[2].rejectsBlocks = false, false
 
 	b.advanceClock(8)
-	if b.wantHeight(1, "after an election"); !b.nodes[0].History[0].Block.Content.IsZero() {
+	b.wantHeight(1, "after an election")
+	if !b.nodes[0].History[0].Block.Content.IsZero() {
 		t.Error("the invalid block is final")
 	}
 }
@@ -318,7 +320,8 @@ func TestAllDelegatesChangeAtOnce(t *testing.T) {
 	b.start(0)
 	b.addWork(0)
 	b.advanceClock(12)
-	if b.wantHeight(3, "after work at a former delegate"); b.nodes[0].certified != 3 {
+	b.wantHeight(3, "after work at a former delegate")
+	if b.nodes[0].certified != 3 {
 		t.Errorf("a former delegate has certificate %d", b.nodes[0].certified)
 	}
 }
@@ -378,7 +381,8 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
 		b.step(1, consensus.Delivery{From: 6, Message: n})
 	}
-	if b.wantHeight(1, "after notes of an outsider"); victim.group.term() >= 9 {
+	b.wantHeight(1, "after notes of an outsider")
+	if victim.group.term() >= 9 {
 		t.Error("an outsider has raised the term")
 	}
 }

@@ -221,7 +221,8 @@ func (e *engine) stepFollower() bool {
 	}
 
 	l := message{kind: msgRequestHeartbeat, to: e.leader, term: request.term}
-	if e.request = request; request.wantsLead {
+	e.request = request
+	if request.wantsLead {
 		l.kind = msgRequestLead
 	}
 	e.queueMessage(l)

@@ -175,7 +175,8 @@ func recordOf(b *consensus.Block) consensus.Record {
 // tick sends the status of this node once a slot, and asks for a block if this node's delegate leads.
 func (e *Engine) tick(nowMillis uint64) {
 	before := e.slot
-	if e.slot = e.Genesis.SlotAt(nowMillis); e.slot != before {
+	e.slot = e.Genesis.SlotAt(nowMillis)
+	if e.slot != before {
 		s := consensus.PeerStatus{Head: e.head.id, Final: e.head.height}
 		if n := uint64(len(e.votes)); n > 0 {
 			s.Vote = e.votes[e.slot%n]

@@ -56,7 +56,8 @@ func (e *Engine) attest(b *consensus.Block) *consensus.Attestation {
 		return nil
 	}
 	a := new(consensus.Attest(e.Signer, b))
-	if e.votes = append(e.votes, a); len(e.votes) > maxVotes {
+	e.votes = append(e.votes, a)
+	if len(e.votes) > maxVotes {
 		e.votes = e.votes[1:]
 	}
 	return a
@@ -77,7 +78,8 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if c.Verify(b.Lineage, keys, e.Verifier) != nil {
 		return
 	}
-	if e.certified = append(e.certified, b.ID); len(e.certified) > maxHistory {
+	e.certified = append(e.certified, b.ID)
+	if len(e.certified) > maxHistory {
 		e.certified = e.certified[1:]
 	}
 	e.out.Emit(consensus.CertificateEvent{Certificate: c, Delegates: keys})

@@ -273,7 +273,8 @@ func TestPoolAndRider(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(r.Apply(o, claims), after) || after.Seated[0] != signer.Public() || lettersOf(after.Untold) != "a" {
 		t.Errorf("the producer has %+v, and a validator %+v: %v", after, r.Apply(o, claims), err)
 	}
-	if after, rider = pool.Propose(after, h, o); rider != nil || pool.HasWork(after, e, now) {
+	after, rider = pool.Propose(after, h, o)
+	if rider != nil || pool.HasWork(after, e, now) {
 		t.Errorf("the next block has the rider %x, or leaves work", rider)
 	}
 

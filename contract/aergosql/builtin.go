@@ -266,7 +266,8 @@ func substring(m *machine, args []lang.Value) (lang.Value, error) {
 
 func sliceRange[T any](all []T, from, count int) []T {
 	if from < 0 {
-		if from += len(all); from < 0 { // the range begins before the text
+		from += len(all)
+		if from < 0 { // the range begins before the text
 			count, from = max(0, count+from), 0
 		}
 	} else {

@@ -36,7 +36,8 @@ func (m *machine) callExternal(s *syntax.Call, args []lang.Value) (lang.Value, e
 	}
 
 	answer, steps, err := m.ledger.Call(contract, s.Name, args, m.limit-m.steps)
-	if m.steps += steps; m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
+	m.steps += steps
+	if m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
 		err = m.charge(0) // the callee's refusal names only its share of the step limit
 	}
 	return answer, err

@@ -19,7 +19,8 @@ func (m *machine) execute(s span) (returns bool, err error) {
 	for pc := int(s.from); pc < len(code); {
 		in := &code[pc]
 		pc++
-		if m.steps += int(in.steps); m.steps > m.limit && in.steps > 0 {
+		m.steps += int(in.steps)
+		if m.steps > m.limit && in.steps > 0 {
 			return false, m.attachLine(m.stopAtLimit(in.steps), pc-1)
 		}
 
@@ -28,7 +29,8 @@ func (m *machine) execute(s span) (returns bool, err error) {
 			if m.isTraced {
 				m.ledger.Reach(int(in.a), m.steps)
 			}
-			if m.steps++; m.steps > m.limit {
+			m.steps++
+			if m.steps > m.limit {
 				return false, m.attachLine(m.charge(0), pc-1)
 			}
 			continue
@@ -47,7 +49,8 @@ func (m *machine) execute(s span) (returns bool, err error) {
 			}
 		case opAnd, opOr:
 			if holds, ok := f.at(in.b).AsBool(); ok {
-				if f.registers[in.a].SetBool(holds); holds == (in.op == opOr) {
+				f.registers[in.a].SetBool(holds)
+				if holds == (in.op == opOr) {
 					pc = int(in.jump)
 				}
 				continue
@@ -103,7 +106,8 @@ func (m *machine) execute(s span) (returns bool, err error) {
 			}
 			continue
 		case opReturn:
-			if f.result = *f.at(in.b); f.function.returns.accepts(&f.result) {
+			f.result = *f.at(in.b)
+			if f.function.returns.accepts(&f.result) {
 				return true, nil
 			}
 		}
@@ -214,7 +218,8 @@ func (m *machine) eval(r *routine) (lang.Value, error) {
 			return lang.Value{}, err
 		}
 	}
-	if m.steps += int(r.steps); m.steps > m.limit && r.steps > 0 {
+	m.steps += int(r.steps)
+	if m.steps > m.limit && r.steps > 0 {
 		return lang.Value{}, m.stopAtLimit(r.steps)
 	}
 	return *m.at(r.result), nil

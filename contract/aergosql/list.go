@@ -13,7 +13,8 @@ const maxListBytes = value.MaxBytes
 // grow charges for one more element of a list, and returns the list's new size. Checking the size element by
 // element refuses an oversized list before all of it is in memory.
 func (m *machine) grow(size int, element lang.Value) (int, error) {
-	if size += 1 + len(element.Text()); size > maxListBytes {
+	size += 1 + len(element.Text())
+	if size > maxListBytes {
 		return size, lang.Refuse("a list has more than %d bytes", maxListBytes)
 	}
 	return size, m.charge(stepsElement)

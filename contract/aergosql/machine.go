@@ -148,7 +148,8 @@ func (m *machine) queryLevel() int {
 
 // charge adds steps to the cost of the run, and returns a refusal if the limit is exceeded.
 func (m *machine) charge(steps int) error {
-	if m.steps += steps; m.steps > m.limit {
+	m.steps += steps
+	if m.steps > m.limit {
 		return m.errTooManySteps()
 	}
 	return nil

@@ -38,7 +38,8 @@ func TestBytecodeAgreesWithInterpreter(t *testing.T) {
 		both.compare(t, plainCall(p.Function("fill"), nil))
 		for n := range 2 * programs.Functions {
 			c := randomCall(rng, p.Function("f"+strconv.Itoa(n%programs.Functions)), w.Arguments())
-			if calls++; both.compare(t, c) {
+			calls++
+			if both.compare(t, c) {
 				answered++
 			}
 		}
@@ -102,7 +103,8 @@ func newExecutorPair(p *Program) executorPair {
 func (p executorPair) compare(t *testing.T, c testCall) bool {
 	t.Helper()
 	isAnswered := p.compiled.record(c)
-	if p.oracle.record(c); !bytes.Equal(p.compiled.log, p.oracle.log) {
+	p.oracle.record(c)
+	if !bytes.Equal(p.compiled.log, p.oracle.log) {
 		t.Fatalf("%s%v in %d steps comes to\n%s\nand in the interpreter to\n%s\n%s",
 			c.Function.Name, c.Args, c.Steps, p.compiled.log, p.oracle.log, p.source)
 	}

@@ -39,7 +39,8 @@ func TestSendCallsTheBuiltinContract(t *testing.T) {
 
 		l := &callRecorder{}
 		_, _, err = p.Run(l, lang.Invocation{Function: p.Describe().Function("f"), Args: []lang.Value{lang.OfText("hub/acme")}, Steps: 1000})
-		if want = "aergo.links send " + want; err != nil || l.text != want {
+		want = "aergo.links send " + want
+		if err != nil || l.text != want {
 			t.Errorf("%s\ncalls %s, %v\n want %s", statement, l.text, err, want)
 		}
 	}

@@ -165,7 +165,8 @@ func (m *machine) try(message int, b *block) (returns bool, err error) {
 	if returns, err = m.execute(b.bodies[0]); err == nil {
 		var steps int
 		steps, err = m.ledger.Keep(mark)
-		if m.steps += steps; err == nil {
+		m.steps += steps
+		if err == nil {
 			return returns, m.charge(0)
 		}
 	}

@@ -15,7 +15,8 @@ func (m *machine) insert(w *write) error {
 	var rows [][]lang.Value
 	if w.query != nil {
 		err = m.eachResult(w.query, len(w.columns), func(values []lang.Value) (bool, error) {
-			if rows = append(rows, values); len(rows) > maxSorted {
+			rows = append(rows, values)
+			if len(rows) > maxSorted {
 				return false, lang.Refuse("INSERT takes more than %d rows", maxSorted)
 			}
 			return len(rows) < maxSorted || m.isSecondEdition(), nil

@@ -60,7 +60,8 @@ func (w *testLedger) tryCall(text string) (LineResult, error) {
 	}
 	t := LineResult{IsCall: true, Case: strings.Join(append([]string{strings.TrimSuffix(text, rest)}, words[:taken]...), " ")}
 	verb, want := "", ""
-	if words = words[taken:]; len(words) > 0 {
+	words = words[taken:]
+	if len(words) > 0 {
 		verb, want = words[0], strings.Join(words[1:], " ")
 	}
 	if verb != "" && verb != "answers" && verb != "refuses" {

@@ -51,7 +51,8 @@ func (w *testLedger) expectEvent(text string) (LineResult, error) {
 		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) &&
 			slices.EqualFunc(valuesOf(e), want.args, equalValues)
 	})
-	if t.Holds = at >= 0; t.Holds {
+	t.Holds = at >= 0
+	if t.Holds {
 		w.events = w.events[at+1:]
 	}
 	return t, nil

@@ -124,7 +124,8 @@ func (w *testLedger) apply(effects []execution.Effect) error {
 		if err != nil {
 			return err
 		}
-		if w.rows[k] = row; !exists {
+		w.rows[k] = row
+		if !exists {
 			delete(w.rows, k)
 		}
 	}

@@ -52,7 +52,8 @@ func TestArgumentsThatAreRefused(t *testing.T) {
 		"a nonce of 65 bits":      func(r *valueReader) { r.uint(weiValue(ipc.Word{23: 1})) },
 	} {
 		var r valueReader
-		if read(&r); r.err == nil {
+		read(&r)
+		if r.err == nil {
 			t.Errorf("%s is taken", name)
 		}
 	}

@@ -162,7 +162,8 @@ func (r *run) Undo() error {
 // bridge then reverts, which makes the EVM process call Undo.
 func (r *run) serveBridge(c *ipc.Outcall) (output []byte, steps int, err error) {
 	limit := int(c.Gas / GasPerStep)
-	if steps = len(c.Input) / bytesPerStep; steps > limit {
+	steps = len(c.Input) / bytesPerStep
+	if steps > limit {
 		return nil, steps, lang.Refuse(ipc.OutOfGas)
 	}
 	request, err := readRequest(c.Input)
@@ -176,7 +177,8 @@ func (r *run) serveBridge(c *ipc.Outcall) (output []byte, steps int, err error) 
 
 	mark := r.Mark()
 	answer, took, err := r.CallAs(caller, request.contract, request.function, request.args, limit-steps)
-	if steps += took; err != nil {
+	steps += took
+	if err != nil {
 		return nil, steps, err
 	}
 	if request.onlyReads {

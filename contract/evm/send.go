@@ -92,7 +92,8 @@ func simulate(l ledger) (lang.Value, error) {
 func (l ledger) runOfArguments() (*run, error) {
 	var r valueReader
 	m := ipc.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
-	if m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == lang.Null; !m.Creates {
+	m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == lang.Null
+	if !m.Creates {
 		m.To = r.address(l.Args[1])
 	}
 	if r.err != nil {

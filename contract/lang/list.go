@@ -53,7 +53,8 @@ func (v Value) HasElements() bool {
 // It refuses an element that is a record.
 func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
 	for enc := range value.Elements([]byte(v.text)) {
-		if from--; from >= 0 {
+		from--
+		if from >= 0 {
 			continue
 		}
 		if value.KindOf(enc) == value.KindRecord { // a row can hold a record only inside a list

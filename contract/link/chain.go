@@ -151,7 +151,8 @@ func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.He
 		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
 			return nil, nil, errNoChain(lineage)
 		}
-		if last = h; top == nil {
+		last = h
+		if top == nil {
 			top = h
 		}
 	}

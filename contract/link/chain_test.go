@@ -88,7 +88,8 @@ func newChainFixture(t *testing.T) *chainFixture {
 // headers down to since.
 func (f *chainFixture) prove(h history, height, since uint64) {
 	f.seal(owner, h[height])
-	if f.proof.Trail = nil; since < height {
+	f.proof.Trail = nil
+	if since < height {
 		f.proof.Trail = h.trail(f.T, height, since)
 	}
 }

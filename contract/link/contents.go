@@ -104,7 +104,8 @@ func ReadContents(r *object.Reader) (p Contents) {
 	}
 
 	if elements == 6 {
-		if p.Selection = lightclient.ReadSelection(r, p.Keys...); p.Selection.IsZero() || p.Table == "" {
+		p.Selection = lightclient.ReadSelection(r, p.Keys...)
+		if p.Selection.IsZero() || p.Table == "" {
 			r.Fail("it selects no rows")
 		}
 	}
@@ -179,7 +180,8 @@ func (p *Contents) tuples(rows state.Tree) (tuples [][]byte, err error) {
 	from, to := p.Range.StateKeys(p.Table)
 	skip := len(rowkey.TablePrefix(p.Table))
 	err = rows.Range(context.Background(), from, to, func(k, _ []byte) error {
-		if tuples = append(tuples, bytes.Clone(k[skip:])); len(tuples) > MaxRows {
+		tuples = append(tuples, bytes.Clone(k[skip:]))
+		if len(tuples) > MaxRows {
 			return tooMany
 		}
 		return nil

@@ -23,7 +23,8 @@ func ParseRange(first, last string, types []value.Type) (r Range, err error) {
 		return r, err
 	}
 
-	if r.To = RangeBelow(r.To).To; r.IsEmpty() {
+	r.To = RangeBelow(r.To).To
+	if r.IsEmpty() {
 		return r, inputerr.New(inputerr.ErrSyntax, "key %s comes after key %s", inputerr.Abbreviate(first), inputerr.Abbreviate(last))
 	}
 	return r, nil
@@ -67,7 +68,8 @@ func ProveRange(ctx context.Context, tree state.Tree, table string, r Range) (st
 	from, to := r.StateKeys(table)
 	keys := [][]byte{schema, from, to}
 	err = tree.Range(ctx, from, to, func(k, _ []byte) error {
-		if keys = append(keys, append([]byte{}, k...)); len(keys) > maxProvenRows {
+		keys = append(keys, append([]byte{}, k...))
+		if len(keys) > maxProvenRows {
 			return fmt.Errorf("proof: %w of %d rows", state.ErrTooLarge, maxProvenRows)
 		}
 		return nil

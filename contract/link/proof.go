@@ -78,7 +78,8 @@ func DecodeProof(data []byte) (*Proof, error) {
 	p.Headers = readHeaders(r)
 	p.Contents = ReadContents(r)
 	if elements == 5 {
-		if p.Trail = readHeaders(r); len(p.Trail) == 0 {
+		p.Trail = readHeaders(r)
+		if len(p.Trail) == 0 {
 			r.Fail("the trail is empty")
 		}
 	}

@@ -55,7 +55,8 @@ func KeyOf(key []lang.Value) lang.Value {
 
 	parts := make([]string, len(key))
 	for i, v := range key {
-		if parts[i] = v.Plain(); v.Kind() != lang.Number || v.Number().Scale() > 0 {
+		parts[i] = v.Plain()
+		if v.Kind() != lang.Number || v.Number().Scale() > 0 {
 			parts[i] = string(value.AppendJSON(nil, value.AppendText(nil, v.Plain())))
 		}
 	}

@@ -92,12 +92,14 @@ func rangeFlaw(in builtin.Host, name, table string, wanted Range, flawOf func(*Q
 		if bytes.Equal(q.To, next) {
 			return true, nil
 		}
-		if count++; !q.Has(next) || count > maxSearchedRanges {
+		count++
+		if !q.Has(next) || count > maxSearchedRanges {
 			return false, nil
 		}
 
 		own := flawOf(&q.Quote)
-		if next = q.To; own != "" || bytes.Compare(next, wanted.To) >= 0 {
+		next = q.To
+		if own != "" || bytes.Compare(next, wanted.To) >= 0 {
 			flaw = own
 			return false, nil
 		}

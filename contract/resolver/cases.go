@@ -82,7 +82,8 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 	if m[7] != "" {
 		c.Author.Roles = []string{m[7]}
 	}
-	if m[3] = strings.TrimSpace(strings.TrimPrefix(m[3], "base")); m[3] == "broken" {
+	m[3] = strings.TrimSpace(strings.TrimPrefix(m[3], "base"))
+	if m[3] == "broken" {
 		c.Broken, m[3] = true, "none"
 	}
 	for i, row := range []*[]byte{&c.Base, &c.Ours, &c.Theirs} {

@@ -114,7 +114,8 @@ func TestLanguagesAgree(t *testing.T) {
 			if errA != nil {
 				continue // 64-bit overflow, or an invalid result
 			}
-			if answered++; formatAnswer(a, nil) != formatAnswer(b, nil) {
+			answered++
+			if formatAnswer(a, nil) != formatAnswer(b, nil) {
 				t.Fatalf("%s\nanswers %s, and before %s", source, formatAnswer(b, nil), formatAnswer(a, nil))
 			}
 		}

@@ -176,7 +176,8 @@ func multiplyNumbers(a, b *big.Int, scale int) (*big.Int, int) {
 	scale *= 2
 	ten, rest, less := big.NewInt(10), new(big.Int), new(big.Int)
 	for scale > to {
-		if less.QuoRem(product, ten, rest); rest.Sign() != 0 {
+		less.QuoRem(product, ten, rest)
+		if rest.Sign() != 0 {
 			break
 		}
 		product.Set(less)

@@ -120,7 +120,8 @@ func (p *parser) parseHead() (*Rule, error) {
 		if err := p.advance(); err != nil {
 			return nil, err
 		}
-		if broken = p.exact && p.lookahead.is(p.source, "broken"); broken {
+		broken = p.exact && p.lookahead.is(p.source, "broken")
+		if broken {
 			last = p.lookahead
 			if err := p.advance(); err != nil {
 				return nil, err

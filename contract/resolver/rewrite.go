@@ -167,7 +167,8 @@ func (w *rewriter) replace(first, last int, v ref) error {
 	v.integerOpAt = -1
 	pos := slices.IndexFunc(w.rule.refs, func(r ref) bool { return r.origin == v.origin && r.column == v.column })
 	if pos < 0 {
-		if pos = len(w.rule.refs); pos == maxRefs {
+		pos = len(w.rule.refs)
+		if pos == maxRefs {
 			return errorAtOffset(w.at(first).start, "the rule reads more than %d values", maxRefs)
 		}
 		w.rule.refs = append(w.rule.refs, v)
@@ -268,7 +269,8 @@ func (w *rewriter) checkCommonTables() error {
 	selects := 0
 	for i, t := range w.rule.body {
 		if w.is(i, "select", "values") {
-			if selects++; selects > maxSelects {
+			selects++
+			if selects > maxSelects {
 				return errorAtOffset(t.start, "more than %d SELECTs in a rule", maxSelects)
 			}
 		}
@@ -290,7 +292,8 @@ func (w *rewriter) checkCommonTables() error {
 				uses++
 			}
 		}
-		if copies *= uses; copies > maxCopies {
+		copies *= uses
+		if copies > maxCopies {
 			return errorAtOffset(w.rule.offset, "the names defined by WITH refer to each other too often")
 		}
 	}

@@ -184,7 +184,8 @@ func Parse(f value.Field) (*Rule, error) {
 		s, _ := value.AsText(elements[i])
 		return string(s)
 	}
-	if r.Kind = lang.RuleKind(text(0)); len(elements) > 1 {
+	r.Kind = lang.RuleKind(text(0))
+	if len(elements) > 1 {
 		for c := range value.Elements(elements[1]) {
 			s, _ := value.AsText(c)
 			r.Columns = append(r.Columns, string(s))
@@ -197,7 +198,8 @@ func Parse(f value.Field) (*Rule, error) {
 		r.Table = text(2)
 		valid = valid && key.CheckTable(r.Table) == nil
 	case lang.RuleDefault:
-		if valid = valid && len(elements) == 3; valid {
+		valid = valid && len(elements) == 3
+		if valid {
 			r.Default = elements[2]
 		}
 	case lang.RuleCheck:

@@ -71,7 +71,8 @@ func (l *ledger) enforce(by string, effects ...execution.Effect) string {
 	}
 
 	for _, e := range out.Effects {
-		if l.rows[string(e.Key)] = e.Row; e.Kind == execution.EffectDelete {
+		l.rows[string(e.Key)] = e.Row
+		if e.Kind == execution.EffectDelete {
 			delete(l.rows, string(e.Key))
 		}
 	}

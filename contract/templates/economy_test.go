@@ -252,7 +252,8 @@ func (h *history) payFee(author string, most *big.Int) {
 	fee := most
 	if h.rng.IntN(2) == 0 {
 		fee = portion(most, h.rng.Int64N(8), 7)
-		if h.expect(covered, "network:", "governor.reserve", []any{[]any{author, most}}); !covered {
+		h.expect(covered, "network:", "governor.reserve", []any{[]any{author, most}})
+		if !covered {
 			return
 		}
 	}

@@ -93,7 +93,8 @@ func TestABuiltinContractMakesItsTablesOnce(t *testing.T) {
 	w.refuses("cannot get", "notary.into", texts("c", "more", "other")...)
 
 	written, err := w.rt.Written(w)
-	if slices.Sort(written); err != nil || !slices.Equal(written, []string{"more", "notes"}) {
+	slices.Sort(written)
+	if err != nil || !slices.Equal(written, []string{"more", "notes"}) {
 		t.Errorf("calls write %q, %v", written, err)
 	}
 	w.steps = 2

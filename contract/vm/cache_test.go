@@ -23,7 +23,8 @@ func TestTheCacheOfContractsIsBounded(t *testing.T) {
 	row := make([]byte, 400<<10)
 	for i := range 200 {
 		c := &Contract{Name: fmt.Sprint("c", i), row: row}
-		if k.put(c); k.get(c.Name) != c {
+		k.put(c)
+		if k.get(c.Name) != c {
 			t.Fatalf("contract %s is not kept", c.Name)
 		}
 

@@ -307,7 +307,8 @@ func (w *callState) Emit(name string, args []lang.Value) error {
 	if w.frames[0].builtin != nil {
 		most = maxBuiltinEventBytes
 	}
-	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.eventBytes > most {
+	w.events = append(w.events, e)
+	if len(w.events) > MaxEvents || w.eventBytes > most {
 		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, most)
 	}
 	w.tracer.traceEvent(&w.callStack, name, args)

@@ -42,7 +42,8 @@ func (w *callState) isInKeyOrder(t *openTable, prefix []byte, column int) (bool,
 
 	isFirst := true
 	err := w.view.Rows(prefix, func(k, _ []byte) (bool, error) {
-		if check(string(k)); isFirst {
+		check(string(k))
+		if isFirst {
 			isFirst = false
 			return false, &execution.Seek{Key: end, Back: true}
 		}

@@ -28,7 +28,8 @@ func TestSearchesByKeyReadOnlyTheirRange(t *testing.T) {
 		most           int
 	}{{"last", "500", 6}, {"range", "903", 8}, {"page", `["b400","b401"]`, 6}, {"sparse", "null", 1000}} {
 		w.visited = 0
-		if w.answers(c.want, "c."+c.function); w.visited > c.most {
+		w.answers(c.want, "c."+c.function)
+		if w.visited > c.most {
 			t.Errorf("%s reads %d rows, want at most %d", c.function, w.visited, c.most)
 		}
 	}

@@ -82,7 +82,8 @@ func (f *accessRecorder) run(fn *lang.Function, args []lang.Value) error {
 		return errUnpredictable
 	}
 	known, steps, err := p.Predict(f, f.invocation(fn, args, f.steps))
-	if f.steps -= steps; !known {
+	f.steps -= steps
+	if !known {
 		return errUnpredictable
 	}
 	return err

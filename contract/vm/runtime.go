@@ -180,7 +180,8 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 		return refuse(SignedLater)
 	}
 	caller, isTimed, err := w.rt.callerName(w.view, call)
-	if out.Timed, w.isKeyReplaced = isTimed, isTimed; err != nil {
+	out.Timed, w.isKeyReplaced = isTimed, isTimed
+	if err != nil {
 		return err
 	}
 	args, err := call.values(c)
@@ -249,7 +250,8 @@ func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTime
 	if editions.Of(rt.Edition()).PermanentNames {
 		var until uint64
 		name, until = view.Bearer(c.Caller)
-		if isTimed = until != math.MaxUint64; view.Block().TimeMillis > until {
+		isTimed = until != math.MaxUint64
+		if view.Block().TimeMillis > until {
 			return "", true, refuse(KeyReplaced)
 		}
 	}

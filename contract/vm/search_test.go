@@ -124,7 +124,8 @@ func TestRepeatedSearchesReadTheTableSeldom(t *testing.T) {
 		}
 		return lang.Value{}, err
 	})
-	if w.answers("null", "c.ask"); w.scans != 2*(scansBeforeIndex+1) {
+	w.answers("null", "c.ask")
+	if w.scans != 2*(scansBeforeIndex+1) {
 		t.Errorf("100 searches of two forms have read the table %d times", w.scans)
 	}
 }

@@ -192,7 +192,8 @@ func TestSearchesByIndexReadFewRows(t *testing.T) {
 	} {
 		w.set("c", 2, "CREATE FUNCTION run() AS "+c.statement+"; END;")
 		indexes := &testIndexes{}
-		if l.try(indexes, "c.run"); indexes.lookups > 0 != c.usesIndex || l.visited > c.most {
+		l.try(indexes, "c.run")
+		if indexes.lookups > 0 != c.usesIndex || l.visited > c.most {
 			t.Errorf("%s makes %d lookups and reads %d rows, want at most %d", c.statement, indexes.lookups, l.visited, c.most)
 		}
 	}

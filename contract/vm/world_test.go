@@ -123,7 +123,8 @@ func (w *world) call(name string, args ...lang.Value) *execution.Outcome {
 		k := string(out.Effects[i].Key)
 		row, exists, err := w.rt.Apply(w.rows[k], w.rows[k] != nil, &out.Effects[i])
 		must.Do(w.t, err)
-		if w.rows[k] = append([]byte{}, row...); !exists {
+		w.rows[k] = append([]byte{}, row...)
+		if !exists {
 			delete(w.rows, k)
 		}
 	}

@@ -85,7 +85,8 @@ func (c *call) stepsLeft() int { return int(c.fuel / StepFuel) }
 
 // charge deducts steps from the call's fuel. It returns engine.ErrFuel if the fuel runs out.
 func (c *call) charge(steps int) error {
-	if c.fuel -= int64(steps) * StepFuel; c.fuel < 0 {
+	c.fuel -= int64(steps) * StepFuel
+	if c.fuel < 0 {
 		return engine.ErrFuel
 	}
 	return nil

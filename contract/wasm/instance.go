@@ -94,7 +94,8 @@ func (in *instance) allocateRegion(data []byte) (uint64, error) {
 	}
 	in.isAllocating = true
 	results, err := in.running.Call(allocate, uint64(len(data)))
-	if in.isAllocating = false; err != nil {
+	in.isAllocating = false
+	if err != nil {
 		return 0, err
 	}
 	return results[0], in.writeRegion(results[0], data)

@@ -43,7 +43,8 @@ func (*Language) Pack(source string) ([]byte, error) {
 		out.Reset()
 		w, _ := flate.NewWriter(&out, level) // the level is valid, and a bytes.Buffer cannot fail
 		_, _ = io.WriteString(w, source)
-		if _ = w.Close(); len(source) <= maxRatio*out.Len() {
+		_ = w.Close()
+		if len(source) <= maxRatio*out.Len() {
 			break
 		}
 	}

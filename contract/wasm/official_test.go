@@ -51,7 +51,8 @@ func TestOfficial(t *testing.T) {
 		w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
 		digests[i] = sumOf(all)
 	}
-	if t.Logf("digest of wasmvm's contracts: %s", digests[0]); digests != [2]string{want, want} {
+	t.Logf("digest of wasmvm's contracts: %s", digests[0])
+	if digests != [2]string{want, want} {
 		t.Errorf("the digests are %s", digests)
 	}
 }

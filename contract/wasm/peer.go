@@ -19,7 +19,8 @@ type peerContract struct {
 
 func (c *call) contractAt(address string) (to peerContract, err error) {
 	name, isContract := strings.CutPrefix(address, contractPrefix)
-	if to.name = name; isContract {
+	to.name = name
+	if isContract {
 		to.Interface, err = c.Offers(name)
 	}
 	return to, err
@@ -121,7 +122,8 @@ func (o peerContract) parseCall(message []byte) (f *lang.Function, args []lang.V
 	}
 
 	for name, given := range calls {
-		if f = o.Function(name); f == nil || f.Private {
+		f = o.Function(name)
+		if f == nil || f.Private {
 			return nil, nil, lang.Refuse("contract %s has no function %.80s that others may call", o.name, name)
 		}
 		for _, p := range f.Parameters {

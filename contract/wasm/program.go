@@ -56,7 +56,8 @@ func (p *program) As(name string) lang.Program {
 		if f.Name == pay {
 			f.Parameters = append(f.Parameters, lang.Column{Name: "funds", Type: "text"})
 		}
-		if f.CallsAny = queries; f.Name != query {
+		f.CallsAny = queries
+		if f.Name != query {
 			f.Writes, f.Tells, f.CallsAny = []string{store.Name}, true, true
 		}
 		named.Functions = append(named.Functions, &f)

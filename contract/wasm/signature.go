@@ -172,7 +172,8 @@ func recoverR1(hash, signature []byte, parity byte) []byte {
 	z := new(big.Int).SetBytes(hash)
 	x, y = curve.ScalarMult(x, y, overR(s))
 	gx, gy := curve.ScalarBaseMult(overR(z.Neg(z)))
-	if x, y = curve.Add(x, y, gx, gy); x.Sign() == 0 && y.Sign() == 0 {
+	x, y = curve.Add(x, y, gx, gy)
+	if x.Sign() == 0 && y.Sign() == 0 {
 		return nil
 	}
 	return pointR1(x, y)

@@ -28,7 +28,8 @@ func (a *Rows) Sort(key AppendKey) (reordered bool, dup *Duplicate, err error) {
 	if err != nil {
 		return false, nil, err
 	}
-	if dup = a.findDuplicate(order, keys); dup != nil {
+	dup = a.findDuplicate(order, keys)
+	if dup != nil {
 		return true, dup, nil
 	}
 	for i, o := range order {

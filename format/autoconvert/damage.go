@@ -74,7 +74,8 @@ func isMojibake(before, after string) bool {
 func misread(page *charmap.Charmap, text string) string {
 	out := make([]rune, len(text))
 	for i := range len(text) {
-		if out[i] = page.DecodeByte(text[i]); out[i] == utf8.RuneError {
+		out[i] = page.DecodeByte(text[i])
+		if out[i] == utf8.RuneError {
 			out[i] = rune(text[i])
 		}
 	}

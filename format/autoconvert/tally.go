@@ -36,10 +36,12 @@ func (t Tally) Observe(column, before, after string) {
 			c = &Count{layouts: map[string]int{}}
 			t[Kind{column, m}] = c
 		}
-		if c.Touched++; !m.IsSame(before, after) {
+		c.Touched++
+		if !m.IsSame(before, after) {
 			continue
 		}
-		if c.Same++; c.Same == 1 {
+		c.Same++
+		if c.Same == 1 {
 			c.Before, c.After = before, after
 		}
 		if m == Date && c.Same <= sampleDates {

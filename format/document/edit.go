@@ -81,7 +81,8 @@ func (f *file) idOf(name string, row *node) string {
 
 func memberAt(n *node, path []string) (e *entry) {
 	for _, name := range path {
-		if e = n.member(name); e == nil {
+		e = n.member(name)
+		if e == nil {
 			return nil
 		}
 		n = e.value

@@ -113,7 +113,8 @@ func (r *round) addLateIf(isLate bool, splices ...splice) {
 // compareRows collects the steps of one round. Rows are added first, changed in a later round, and removed
 // last, so that each step finds its neighbours in place.
 func (r *round) compareRows(targets []*target) {
-	if r.insertRows(targets); len(r.steps) > 0 {
+	r.insertRows(targets)
+	if len(r.steps) > 0 {
 		return
 	}
 	for i, t := range targets {
@@ -284,7 +285,8 @@ func (r *round) compareItems(n, want *node) bool {
 	}
 
 	for _, e := range items[min(len(old), len(items)):] {
-		if r.add(r.insertEntry(n, first+len(old), e)...); len(n.entries) == 0 {
+		r.add(r.insertEntry(n, first+len(old), e)...)
+		if len(n.entries) == 0 {
 			break
 		}
 	}

@@ -92,7 +92,8 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 	for i := 0; i < len(arg); i++ {
 		switch {
 		case arg[i] == '\\' && i+1 < len(arg):
-			if i++; arg[i] != '=' {
+			i++
+			if arg[i] != '=' {
 				b.WriteByte('\\')
 			}
 			b.WriteByte(arg[i])

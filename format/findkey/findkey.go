@@ -53,7 +53,8 @@ func Find(formatName string, data []byte, opt format.Options, tableName string) 
 		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rankName(name, tableName) == 0 }) {
 			return found, err
 		}
-		if fault = cmp.Or(fault, err); err == nil && (best.Key == "" || found.cells > best.cells) {
+		fault = cmp.Or(fault, err)
+		if err == nil && (best.Key == "" || found.cells > best.cells) {
 			best = found
 		}
 	}

@@ -48,7 +48,8 @@ func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 		}
 		c.count(cell)
 		name := key.Text(string(cell))
-		if tuple = key.Append(tuple[:0], name); !normalize.IsCanonicalKey(tuple) { // equivalent spellings are the same key
+		tuple = key.Append(tuple[:0], name)
+		if !normalize.IsCanonicalKey(tuple) { // equivalent spellings are the same key
 			tuple = append(tuple[:0], normalize.CanonicalKey([]key.Component{name})...)
 		}
 		seen[maphash.Bytes(seed, tuple)] = struct{}{}
@@ -79,7 +80,8 @@ func (c *columnStats) count(cell []byte) {
 		c.numerals++
 	default:
 		bare := bytes.TrimRightFunc(bytes.TrimPrefix(cell, []byte("+")), func(r rune) bool { return !unicode.IsDigit(r) })
-		if _, isDecimal = classifyNumber(bare); isDecimal {
+		_, isDecimal = classifyNumber(bare)
+		if isDecimal {
 			c.measures++
 		}
 	}
@@ -91,7 +93,8 @@ func (c *columnStats) count(cell []byte) {
 func classifyNumber(cell []byte) (is, isDecimal bool) {
 	for _, mark := range []byte(".,") {
 		n, ok := locale.ReadNumeral(cell, mark)
-		if is, isDecimal = is || ok, isDecimal || ok && n.Scale > 0; ok && !bytes.ContainsAny(cell, ".,") {
+		is, isDecimal = is || ok, isDecimal || ok && n.Scale > 0
+		if ok && !bytes.ContainsAny(cell, ".,") {
 			break
 		}
 	}

@@ -17,7 +17,8 @@ func FromODF(text string) string {
 	return rewriteBrackets(text, func(address string) string {
 		out := unknownRef
 		rewriteAddress(address, func(r Ref) string {
-			if out = r.String(); r.Sheet != "" {
+			out = r.String()
+			if r.Sheet != "" {
 				out = "'" + strings.ReplaceAll(r.Sheet, "'", "''") + "'!" + out
 			}
 			return ""
@@ -50,7 +51,8 @@ func rewriteBrackets(text string, fn func(address string) string) string {
 		case '"':
 			end = quotedEnd(text, at)
 		case '[':
-			if end += indexOutsideQuotes(text[end:], ']'); end < len(text) {
+			end += indexOutsideQuotes(text[end:], ']')
+			if end < len(text) {
 				out.WriteString(fn(text[at+1 : end]))
 				at = end + 1
 				continue
@@ -94,7 +96,8 @@ func rewriteAddress(text string, fn func(Ref) string) string {
 		place += ":" + to
 	}
 	r, ok := Parse(place)
-	if r.Sheet = name(sheet); !ok || sheet == "" || indexOutsideQuotes(sheet, '#') < len(sheet) ||
+	r.Sheet = name(sheet)
+	if !ok || sheet == "" || indexOutsideQuotes(sheet, '#') < len(sheet) ||
 		name(other) != "" && name(other) != r.Sheet {
 		return text
 	}

@@ -56,7 +56,8 @@ func parseCorner(text string) (column, row Line, ok bool) {
 		rest, fixed = strings.CutPrefix(rest, "$")
 	}
 	for ; rest != "" && rest[0] >= '0' && rest[0] <= '9' && row.N <= MaxRows; rest = rest[1:] {
-		if row.N = row.N*10 + int(rest[0]-'0'); row.N == 0 {
+		row.N = row.N*10 + int(rest[0]-'0')
+		if row.N == 0 {
 			return column, row, false
 		}
 	}
@@ -134,7 +135,8 @@ func (r Ref) normalize() Ref {
 // as $A, does not move. N becomes -1 if l would be above or left of the sheet.
 func (l Line) shift(by, limit int) Line {
 	if !l.Fixed && l.N > 0 {
-		if l.N = min(l.N+by, limit); l.N < 1 {
+		l.N = min(l.N+by, limit)
+		if l.N < 1 {
 			l.N = -1
 		}
 	}

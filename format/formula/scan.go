@@ -31,7 +31,8 @@ func Scan(text string, ref func(Ref) string, name func(Name)) string {
 			for at++; at < len(text) && (isWordByte(text[at]) || text[at] == '!'); at++ {
 			}
 		case c == '[':
-			if at = bracketsEnd(text, at); at < len(text) && (isWordByte(text[at]) || text[at] == '!') {
+			at = bracketsEnd(text, at)
+			if at < len(text) && (isWordByte(text[at]) || text[at] == '!') {
 				foreign = true
 				continue
 			}
@@ -50,12 +51,14 @@ func Scan(text string, ref func(Ref) string, name func(Name)) string {
 				at = nameAt(text, at, name)
 				break
 			}
-			if r.Sheet, at = sheet, end; !foreign {
+			r.Sheet, at = sheet, end
+			if !foreign {
 				out.WriteString(text[written:from] + ref(r))
 				written = at
 			}
 		default:
-			if at++; c == ':' {
+			at++
+			if c == ':' {
 				name(Name{Text: ":"})
 			}
 		}
@@ -84,7 +87,8 @@ func quotedEnd(text string, at int) int {
 	quote := text[at]
 	for at++; at < len(text); at++ {
 		if text[at] == quote {
-			if at++; at == len(text) || text[at] != quote {
+			at++
+			if at == len(text) || text[at] != quote {
 				break
 			}
 		}
@@ -109,7 +113,8 @@ func bracketsEnd(text string, at int) int {
 		case '[':
 			depth++
 		case ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return at + 1
 			}
 		}

@@ -127,7 +127,8 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 		return q
 	}
 	d.CellParser = CellParser{Type: typ, Way: way, Unit: unit, Exact: s.Exact, Either: either}
-	if d.Written = c.Style(way); typ == value.TypeDecimal {
+	d.Written = c.Style(way)
+	if typ == value.TypeDecimal {
 		_, _, d.Digits = c.Decimals(way)
 	}
 	s.noteNumbers(d)
@@ -228,10 +229,12 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		// Observe has counted dates of all types. The cells that do not fit are found later, when they are
 		// parsed.
 		grows := !s.Stated && s.Type == value.TypeDate && s.dates.HasTimes()
-		if values = s.dates.Len() + s.serialDates; !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
+		values = s.dates.Len() + s.serialDates
+		if !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
 			return nil
 		}
-		if typ = s.Type; grows && s.Key {
+		typ = s.Type
+		if grows && s.Key {
 			return nil // widening to timestamps would change the rows' keys
 		} else if grows {
 			typ = value.TypeTimestamp
@@ -263,7 +266,8 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	d.Type, d.Dates = typ, s.dates.Parser(typ, order)
 	d.Canonical = !d.Odd && s.serialDates == 0 && s.dates.AllCanonical(typ)
 	d.Odd = d.Odd || s.Type.IsDate() && !d.Canonical
-	if d.Written.Date = d.Dates.Layout; values == 0 {
+	d.Written.Date = d.Dates.Layout
+	if values == 0 {
 		d.Written.Date = s.Layout
 	}
 	example := s.dates.Only[locale.NoOrder].First.Text

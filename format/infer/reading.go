@@ -64,7 +64,8 @@ type CellList struct {
 // Add counts a cell. It does not retain the slice.
 func (l *CellList) Add(line int, cell []byte) {
 	const named = 3
-	if l.n++; l.n <= named {
+	l.n++
+	if l.n <= named {
 		l.first = append(l.first, locale.Cell{Line: line, Text: string(cell)})
 	}
 	if string(cell) == l.first[0].Text && locale.IsGap(cell) {

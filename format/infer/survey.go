@@ -133,7 +133,8 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	if !isTruth || s.Type.IsNumber() {
 		return false
 	}
-	if s.bools.Add(line, cell); s.words == nil {
+	s.bools.Add(line, cell)
+	if s.words == nil {
 		s.words = map[string]bool{}
 	}
 	if word := bytes.TrimSpace(cell); !s.words[string(word)] {

@@ -32,7 +32,8 @@ func (b *Brackets) Scan(text []byte) (int, bool) {
 		case c == '{' || c == '[':
 			b.Depth++
 		case c == '}' || c == ']':
-			if b.Depth--; b.Depth == 0 {
+			b.Depth--
+			if b.Depth == 0 {
 				return i + 1, true
 			}
 		}
@@ -63,7 +64,8 @@ func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
 		case '{':
 			path = append(path, "")
 		case '}':
-			if path = path[:max(0, len(path)-1)]; len(path) == 0 {
+			path = path[:max(0, len(path)-1)]
+			if len(path) == 0 {
 				return found
 			}
 		case '"':

@@ -149,7 +149,8 @@ func TestNewKeysAreOnesOwnAndInOrder(t *testing.T) {
 	for i := range 90 {
 		var keys []string
 		lines = slices.Insert(lines, []int{0, len(lines) - 1 - i/3*2, len(lines)}[i%3], fmt.Sprintf("d%d,p%[1]d,n%[1]d,,", i))
-		if keys, known = read(t, lines, known, Whole); !slices.IsSorted(keys) {
+		keys, known = read(t, lines, known, Whole)
+		if !slices.IsSorted(keys) {
 			t.Fatalf("the keys are not in the order of the file: %v", keys)
 		}
 	}

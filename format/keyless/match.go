@@ -163,7 +163,8 @@ func (m *matcher) pairReplaced() {
 		}
 		n, alike := 0, true
 		for ; m.now.isUnmatched(now + n); n++ {
-			if alike = alike && m.old.isUnmatched(old+n); alike {
+			alike = alike && m.old.isUnmatched(old+n)
+			if alike {
 				kept, had, _ := m.similarity(old+n, now+n)
 				alike = 2*kept >= had
 			}

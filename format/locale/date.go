@@ -58,7 +58,8 @@ func (m *dateParts) dayAndMonth(o Order) (day, month int, ok bool) {
 	if m.order != NoOrder {
 		o = m.order
 	}
-	if day, month = m.pair[0], m.pair[1]; o == MonthFirst {
+	day, month = m.pair[0], m.pair[1]
+	if o == MonthFirst {
 		day, month = month, day
 	}
 	if month < 1 || month > 12 || day < 1 || o == NoOrder && day != month {
@@ -131,7 +132,8 @@ func (s *dateScanner) scan(cell []byte) bool {
 	}
 
 	s.typ = value.TypeDate
-	if s.date(); !s.failed && len(s.rest) > 0 {
+	s.date()
+	if !s.failed && len(s.rest) > 0 {
 		s.typ = value.TypeTimestamp
 		s.expect("T", ", ", "  ", " ")
 		s.timeOfDay()
@@ -149,7 +151,8 @@ func (m *dateParts) parseCommon(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
 	read := dateParts{typ: value.TypeDate}
 	if len(c) != day {
-		if read.typ = value.TypeTimestamp; len(c) == stamp+1 && c[stamp] == 'Z' {
+		read.typ = value.TypeTimestamp
+		if len(c) == stamp+1 && c[stamp] == 'Z' {
 			read.typ = value.TypeTimestampZ
 		} else if len(c) != stamp {
 			return false
@@ -307,7 +310,8 @@ func (s *dateScanner) monthName() int {
 		name := month.String()
 		isShort := n == 3 || n == 4 && month == time.September
 		if (isShort || n == len(name)) && strings.EqualFold(string(s.rest[:n]), name[:n]) {
-			if s.rest = s.rest[n:]; isShort {
+			s.rest = s.rest[n:]
+			if isShort {
 				s.appendLayout("%b")
 			} else {
 				s.appendLayout("%B")
@@ -337,10 +341,12 @@ func (s *dateScanner) timeOfDay() {
 		s.rest = before
 	} else {
 		s.failed = s.failed || hour < 1 || hour > 12
-		if hour %= 12; half[0]|0x20 == 'p' {
+		hour %= 12
+		if half[0]|0x20 == 'p' {
 			hour += 12
 		}
-		if s.appendLayout(space); half[1] == 'M' {
+		s.appendLayout(space)
+		if half[1] == 'M' {
 			s.appendLayout("%p")
 		} else {
 			s.appendLayout("%P")
@@ -386,7 +392,8 @@ func (s *dateScanner) zone() {
 		if s.skip(":") != "" || s.digits() > 0 {
 			minutes += s.number(2, 59)
 		}
-		if s.offset = 60 * minutes; sign == "-" {
+		s.offset = 60 * minutes
+		if sign == "-" {
 			s.offset = -s.offset
 		}
 		s.appendLayout(form)

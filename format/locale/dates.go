@@ -21,7 +21,8 @@ type Tally struct {
 
 // Add counts a cell. It does not retain the slice.
 func (t *Tally) Add(line int, cell []byte) {
-	if t.N++; t.N == 1 {
+	t.N++
+	if t.N == 1 {
 		t.First = Cell{line, string(cell)}
 	}
 }
@@ -128,7 +129,8 @@ func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 	if d.numberLayouts == nil {
 		d.numberLayouts = map[Layout]int{}
 	}
-	if d.numberLayouts[layout]++; d.First.Text == "" {
+	d.numberLayouts[layout]++
+	if d.First.Text == "" {
 		d.First = Cell{line, string(cell)}
 	}
 	return true

@@ -45,7 +45,8 @@ type scaleStats struct {
 }
 
 func (s *scaleStats) add(scale int, fraction bool) {
-	if s.n++; s.n == 1 || scale < s.least {
+	s.n++
+	if s.n == 1 || scale < s.least {
 		s.least = scale
 	}
 	s.most, s.fraction = max(s.most, scale), s.fraction || fraction
@@ -100,7 +101,8 @@ func (c *Numbers) observePlain(line int, cell []byte) bool {
 	if len(decimals) == 3 && !c.Exact || c.Whole && fraction {
 		return false
 	}
-	if c.N++; marked {
+	c.N++
+	if marked {
 		c.Only[Point].Add(line, cell)
 	}
 	c.scales[Point].add(len(decimals), fraction)
@@ -170,7 +172,8 @@ func count(yes bool) int {
 // Unit returns the currency of most numbers that have one, and how many have another.
 func (c *Numbers) Unit() (unit string, others int) {
 	for _, u := range slices.Sorted(maps.Keys(c.units)) {
-		if others += c.units[u].N; c.units[u].N > c.units[unit].N {
+		others += c.units[u].N
+		if c.units[u].N > c.units[unit].N {
 			unit = u
 		}
 	}

@@ -191,7 +191,8 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 		case '+':
 			n.Plus, signs = true, signs+1
 		default:
-			if size = n.takeUnit(text, strings.HasPrefix); size == 0 {
+			size = n.takeUnit(text, strings.HasPrefix)
+			if size == 0 {
 				return "", false
 			}
 		}
@@ -214,7 +215,8 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 		case last == '-':
 			n.Negative, n.Behind, signs = true, true, signs+1
 		default:
-			if size = n.takeUnit(text, strings.HasSuffix); size == 0 {
+			size = n.takeUnit(text, strings.HasSuffix)
+			if size == 0 {
 				return "", false
 			}
 		}

@@ -48,7 +48,8 @@ func readRows(d *xml.Decoder, fn workbook.Row) error {
 			if number+times > workbook.MaxRows {
 				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
 			}
-			if budget -= (times - 1) * len(cells); budget < 0 {
+			budget -= (times - 1) * len(cells)
+			if budget < 0 {
 				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row is repeated %d times on the sheet", times)}
 			}
 			for i := 1; i <= times; i++ {
@@ -152,7 +153,8 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 	}
 
 	was, remembered := strings.CutPrefix(comment, wasComment)
-	if remembered = remembered && was != "" && c.IsEmpty; remembered {
+	remembered = remembered && was != "" && c.IsEmpty
+	if remembered {
 		c.Text, c.IsAssumed = xmledit.Unescape([]byte(was[1:])), true
 		c.IsEmpty, c.IsError, c.IsMoment, c.IsText = was[0] == '0', was[0] == 'e', was[0] == 'm', was[0] == 'm' || was[0] == 's'
 	}
@@ -237,7 +239,8 @@ func readText(d *xml.Decoder) (_, comment string, _ error) {
 				if comment == "" {
 					comment = hasParagraph
 				}
-				if paragraphs++; paragraphs > 1 {
+				paragraphs++
+				if paragraphs > 1 {
 					text.WriteByte('\n')
 				}
 			case depth == 0, name == "annotation", name == "note":

@@ -83,7 +83,8 @@ func appendLine(out []byte, line string) []byte {
 			plain = len(line)
 		}
 		out = xmledit.Escape(out, line[:plain])
-		if line = line[plain:]; strings.HasPrefix(line, "\t") {
+		line = line[plain:]
+		if strings.HasPrefix(line, "\t") {
 			out, line = append(out, "<text:tab/>"...), line[1:]
 			continue
 		}
@@ -120,7 +121,8 @@ func setCellValue(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) v
 	v := contentOf(enc, dates, numbers)
 	clearCell(c)
 	open := bytes.TrimSuffix(c.Raw[:len(c.Raw)-1], []byte("/"))
-	if c.Raw = slices.Concat(open, []byte(v.attributes+">")); currency != "" && c.Get("office:value-type") == "currency" {
+	c.Raw = slices.Concat(open, []byte(v.attributes+">"))
+	if currency != "" && c.Get("office:value-type") == "currency" {
 		c.Set("office:currency", currency)
 	}
 	inner, _ := xmledit.Parse(v.inner) // cannot fail: inner is well-formed
@@ -151,7 +153,8 @@ func isParagraph(e *xmledit.Node) bool { return e.Name == "p" }
 // cell until a spreadsheet recalculates it. LibreOffice trusts a stored result, and calculates only formulas
 // without one.
 func invalidateResult(c *xmledit.Node, as workbook.Cell) {
-	if clearCell(c); as.NoResult {
+	clearCell(c)
+	if as.NoResult {
 		return
 	}
 	kind := "n"

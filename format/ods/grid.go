@@ -24,7 +24,8 @@ func repeats(e *xmledit.Node, attribute string) int {
 // copyOf returns an independent copy of e with the repeat count n.
 func copyOf(e *xmledit.Node, attribute string, n int) *xmledit.Node {
 	c := e.Copy()
-	if c.Raw = xmledit.Without(c.Raw, attribute); n > 1 {
+	c.Raw = xmledit.Without(c.Raw, attribute)
+	if n > 1 {
 		c.Set(attribute, strconv.Itoa(n))
 	}
 	return c
@@ -92,7 +93,8 @@ func cellAt(row *xmledit.Node, column int) *xmledit.Node {
 	end := 1
 	for first, c := range cellsIn(row) {
 		n := repeats(c, columnsRepeated)
-		if end = first + n; column >= end {
+		end = first + n
+		if column >= end {
 			continue
 		}
 		if n == 1 {

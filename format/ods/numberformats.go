@@ -9,7 +9,8 @@ import (
 // NumberFormats implements workbook.Book.
 func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
 	c, err := b.readContents()
-	if b.Fail(err); err != nil || sheet >= len(c.sheets) {
+	b.Fail(err)
+	if err != nil || sheet >= len(c.sheets) {
 		return
 	}
 	styles := newStyleSet(b.Tree(stylesPart).Find("styles"), c.root.Find("automatic-styles"))
@@ -167,7 +168,8 @@ func numberCode(e *xmledit.Node) string {
 }
 
 func decimalsCode(required, total int) string {
-	if total = min(total, maxDigits); total <= 0 {
+	total = min(total, maxDigits)
+	if total <= 0 {
 		return ""
 	}
 	required = min(max(required, 0), total)

@@ -76,7 +76,8 @@ func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 		return nil, err
 	}
 	p := &patch{Patch: workbook.NewPatch(e, b.sheets[e.Sheet].Name), contents: c}
-	if p.sheet = c.sheetNamed(p.SheetName); p.sheet != nil {
+	p.sheet = c.sheetNamed(p.SheetName)
+	if p.sheet != nil {
 		p.rows = rowLines.split(p.sheet, e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {

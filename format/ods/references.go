@@ -120,7 +120,8 @@ func (p *patch) updateRule(e *xmledit.Node) {
 	for _, name := range []string{"condition", "value"} {
 		updateAttribute(e, name, func(text string) string {
 			return formula.RewriteODF(text, func(r formula.Ref) string {
-				if r = p.Move.Carry(r, on, 0, 0); r.IsEmpty() {
+				r = p.Move.Carry(r, on, 0, 0)
+				if r.IsEmpty() {
 					r.Bottom.N = r.Top.N
 				}
 				return r.String()

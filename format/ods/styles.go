@@ -56,7 +56,8 @@ func styleOf(sheet, c *xmledit.Node, column int) string {
 		return name
 	}
 	for e := range sheet.All("table-column", "table-row") {
-		if column -= repeats(e, columnsRepeated); column <= 0 || e.Name == "table-row" {
+		column -= repeats(e, columnsRepeated)
+		if column <= 0 || e.Name == "table-row" {
 			return e.Get("default-cell-style-name")
 		}
 	}
@@ -80,7 +81,8 @@ func (p *patch) showDate(c *xmledit.Node, column int, t value.Type) {
 		if old == nil || old.Get("data-style-name") != "" || strings.TrimPrefix(old.Get("parent-style-name"), "Default") != "" {
 			return
 		}
-		if wanted += "-" + name; find(wanted) == nil {
+		wanted += "-" + name
+		if find(wanted) == nil {
 			made := old.Copy()
 			made.Set("style:name", wanted)
 			made.Set("style:data-style-name", dateStyle(t)+"-format")

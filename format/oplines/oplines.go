@@ -57,7 +57,8 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	})
 	b := &opBatch{}
 	for more := true; more && failed == nil; b = b.newSibling() {
-		if more = b.fill(s); more && len(b.text) < largeBatchBytes {
+		more = b.fill(s)
+		if more && len(b.text) < largeBatchBytes {
 			sent.Give(b)
 		} else {
 			sent.Now(b)
@@ -193,10 +194,12 @@ func (p *opParser) parseLine() (specs []table.Spec, err error) {
 	p.begin()
 	members, isTx := 0, false
 	err = p.reader.Members(func(name []byte, at int) error {
-		if members++; isTx {
+		members++
+		if isTx {
 			return p.errorAt(at, "", format.NewError(format.ErrSyntax, "member %q is not allowed together with tx", name))
 		}
-		if isTx = members == 1 && string(name) == "tx"; isTx {
+		isTx = members == 1 && string(name) == "tx"
+		if isTx {
 			specs, err = p.parseTransaction()
 			return err
 		}

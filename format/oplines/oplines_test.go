@@ -143,7 +143,8 @@ func TestReadStops(t *testing.T) {
 	stop := errors.New("stop")
 	calls := 0
 	fn := func(line int, _ []table.Spec) error {
-		if calls++; line == 2 {
+		calls++
+		if line == 2 {
 			return stop
 		}
 		return nil

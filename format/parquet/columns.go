@@ -119,7 +119,8 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 	default:
 		return unsupportedColumnError(path[0], "maps whose keys are groups")
 	}
-	if c.name = value.JoinPath(path...); len(path) == 1 {
+	c.name = value.JoinPath(path...)
+	if len(path) == 1 {
 		c.name = path[0] // a top-level name is used as is, so its dots form a path
 	}
 	if strings.EqualFold(c.typ.String(), "INTERVAL") {

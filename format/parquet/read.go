@@ -101,7 +101,8 @@ func (r *reader) begin(opt format.Options) (err error) {
 		return err
 	}
 	for i, c := range named {
-		if c.name = names[i]; c.role == single && dateType(c.typ).IsDate() {
+		c.name = names[i]
+		if c.role == single && dateType(c.typ).IsDate() {
 			r.rows.Declare(c.name, dateType(c.typ))
 			known, isKnown := opt.Types[c.name]
 			if !isKnown {
@@ -149,7 +150,8 @@ func (r *reader) addRow(row parquet.Row) error {
 			r.nestedValues[at] = append(r.nestedValues[at], v)
 			continue
 		}
-		if r.isNull[at] = v.DefinitionLevel() < c.entry-1; v.DefinitionLevel() < c.entry {
+		r.isNull[at] = v.DefinitionLevel() < c.entry-1
+		if v.DefinitionLevel() < c.entry {
 			continue
 		}
 		enc, err := r.encodeValue(c, v)
@@ -175,7 +177,8 @@ func (r *reader) addRow(row parquet.Row) error {
 		case c.role == elements:
 			r.add(c.name, value.AppendList(nil, values...))
 		default:
-			if keys = values; len(keys) == 0 && !r.isNull[at] {
+			keys = values
+			if len(keys) == 0 && !r.isNull[at] {
 				r.add(c.name, value.AppendEmptyRecord(nil))
 			}
 		}

@@ -113,7 +113,8 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 		}
 		made[i] = made[i].Level(0, level, i)
 	}
-	if w.rows = append(w.rows, made); len(w.rows) == batchRows {
+	w.rows = append(w.rows, made)
+	if len(w.rows) == batchRows {
 		w.flush()
 	}
 	return w.err

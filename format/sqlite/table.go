@@ -247,7 +247,8 @@ func (t *table) locateColumn(at int, c format.Column) error {
 		return nil
 	}
 	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.result.Created}
-	if t.fields = append(t.fields, f); f.isDated {
+	t.fields = append(t.fields, f)
+	if f.isDated {
 		return t.learnDates(len(t.fields)-1, f)
 	}
 	return nil

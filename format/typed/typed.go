@@ -25,7 +25,8 @@ func Names(names []string, opt format.Options) []string {
 	keepsIndex := slices.Contains(known, pandasIndex)
 	for _, types := range []map[string]value.Type{opt.Types, opt.Found} {
 		for name := range types {
-			if keepsIndex = keepsIndex || name == pandasIndex; opt.AnyCase && !slices.Contains(known, name) {
+			keepsIndex = keepsIndex || name == pandasIndex
+			if opt.AnyCase && !slices.Contains(known, name) {
 				known = append(known, name)
 			}
 		}
@@ -87,7 +88,8 @@ func (t *Tally) Add(column string) {
 	if t.cells == nil {
 		t.cells = map[string]int{}
 	}
-	if t.cells[column]++; t.cells[column] == 1 {
+	t.cells[column]++
+	if t.cells[column] == 1 {
 		t.columns = append(t.columns, column)
 	}
 }

@@ -68,7 +68,8 @@ func (u *updater) readSheet(chosen int) error {
 func (u *updater) assignColumns(find func(name string) int) (err error) {
 	for _, c := range u.columns {
 		at := find(c.Name)
-		if u.positions = append(u.positions, at); at > 0 {
+		u.positions = append(u.positions, at)
+		if at > 0 {
 			u.Columns[at] = c
 		}
 	}
@@ -164,7 +165,8 @@ func (u *updater) compare(tuple, row []byte) error {
 		// The key of a matched row keeps the spelling that it has on the sheet.
 		same := found && old.cells != nil && u.columns[i].Key
 		cell := cellAt(old.cells, u.positions[i])
-		if cell.Text = u.isoOf(u.positions[i], cell); u.positions[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
+		cell.Text = u.isoOf(u.positions[i], cell)
+		if u.positions[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
 			cells[u.positions[i]] = bytes.Clone(enc)
 		}
 	}

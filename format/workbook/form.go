@@ -82,7 +82,8 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 	marks, keys := make(map[int]string, rows.Len()), make(map[int]string, rows.Len())
 	err := rows.Each(func(i int, tuple, _ []byte) error {
 		row := rows.Line(i)
-		if marks[row] = noMark; !keyed {
+		marks[row] = noMark
+		if !keyed {
 			return nil
 		}
 		text, err := keyText(tuple)

@@ -215,7 +215,8 @@ func (r *reader) read() (*format.Table, error) {
 		for len(cells) > 0 && cells[len(cells)-1].IsEmpty {
 			cells = cells[:len(cells)-1]
 		}
-		if row = appendSheetCells(row[:0], cells); len(row) == 0 {
+		row = appendSheetCells(row[:0], cells)
+		if len(row) == 0 {
 			return true, nil
 		}
 		number = n

@@ -17,7 +17,8 @@ func (v *Votes[T]) Add(choice T) {
 		v.counts = map[T]int{}
 	}
 	v.all++
-	if v.counts[choice]++; v.counts[choice] >= v.counts[v.most] {
+	v.counts[choice]++
+	if v.counts[choice] >= v.counts[v.most] {
 		v.most = choice
 	}
 }

@@ -138,7 +138,8 @@ func cutElement(text []byte, name string) (open, inner, rest []byte, ok bool) {
 			break
 		}
 		if t.Opens(name) {
-			if rest = text[end.To:]; t.From > 0 {
+			rest = text[end.To:]
+			if t.From > 0 {
 				rest = slices.Concat(text[:t.From], rest)
 			}
 			return text[t.From:t.To], text[t.To:max(t.To, end.From)], rest, true
@@ -238,7 +239,8 @@ func (b *document) content(c *cell) content {
 // readCell decodes c into the form from which tables are read.
 func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	v := b.content(c)
-	if out.IsFormula = c.isFormula(); c.f != nil {
+	out.IsFormula = c.isFormula()
+	if c.f != nil {
 		out.Formula = c.f.text
 	}
 	out.IsAssumed = v.isAssumed

@@ -97,7 +97,8 @@ func FuzzSheet(f *testing.F) {
 		if _, there := after[string(added)]; !there {
 			t.Fatalf("the new row is not among %q", after)
 		}
-		if delete(after, string(added)); !maps.Equal(before, after) {
+		delete(after, string(added))
+		if !maps.Equal(before, after) {
 			t.Fatalf("the rows were %q, and are %q", before, after)
 		}
 	})

@@ -169,7 +169,8 @@ func (g *grid) between(first, last int) []*row {
 // row returns the parsed row with the given number for modification, creating it if necessary.
 func (g *grid) row(number int) *row {
 	i, ok := g.search(number)
-	if g.changed = true; !ok {
+	g.changed = true
+	if !ok {
 		g.rows = slices.Insert(g.rows, i, g.newRow(number))
 	}
 	g.cells(g.rows[i])

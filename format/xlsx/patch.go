@@ -49,7 +49,8 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	}
 	p.planMove()
 	p.findPattern()
-	if p.chooseRetainedRows(); p.Touched == nil && p.nativeTable().Find("calculatedColumnFormula") != nil {
+	p.chooseRetainedRows()
+	if p.Touched == nil && p.nativeTable().Find("calculatedColumnFormula") != nil {
 		p.Touched = formula.CellSet{}
 	}
 	if err := p.CheckLength(p.lastUsed()); err != nil {

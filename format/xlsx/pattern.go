@@ -73,7 +73,8 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 	}
 	var l columnStyle
 	var n int
-	if l.style, n = styles.Most(); n > 1 || n == 1 && len(cells) == p.Last-p.Header {
+	l.style, n = styles.Most()
+	if n > 1 || n == 1 && len(cells) == p.Last-p.Header {
 		return l
 	}
 	if n == 1 && p.book.styleAt(l.style).moment != noMoment {

@@ -109,7 +109,8 @@ func (p *patch) drawingShift(row int) int {
 
 // nearestRef returns r adjusted for the move. A reference to a deleted row points to the next row instead.
 func (p *patch) nearestRef(r formula.Ref, on string) formula.Ref {
-	if r = p.Move.Ref(r, on, 0); r.IsEmpty() {
+	r = p.Move.Ref(r, on, 0)
+	if r.IsEmpty() {
 		r.Bottom.N = r.Top.N
 	}
 	return r
@@ -128,8 +129,10 @@ func (p *patch) moveAreas(refs string, grows bool) (moved string, from, to int) 
 		if from == 0 || r.Top.N < from {
 			from = r.Top.N
 		}
-		if r = p.Move.Area(r, grows); !r.IsEmpty() {
-			if all = append(all, r.String()); to == 0 || r.Top.N < to {
+		r = p.Move.Area(r, grows)
+		if !r.IsEmpty() {
+			all = append(all, r.String())
+			if to == 0 || r.Top.N < to {
 				to = r.Top.N
 			}
 		}
@@ -179,7 +182,8 @@ func (p *patch) updateRule(e *xmledit.Node) bool {
 			if e.Name == "sparkline" { // a sparkline's range is not relative to its cell
 				return p.nearestRef(r, p.tableGrid.name).String()
 			}
-			if r = p.Move.Carry(r, p.tableGrid.name, from, to); r.IsEmpty() && r.Top.N > 0 {
+			r = p.Move.Carry(r, p.tableGrid.name, from, to)
+			if r.IsEmpty() && r.Top.N > 0 {
 				r.Bottom.N = r.Top.N
 			}
 			return r.String()
@@ -196,7 +200,8 @@ func (p *patch) fitArea(e *xmledit.Node) {
 		return
 	}
 	isTable := r.Top.N == p.Header && r.Left.N <= p.Right && r.Right.N >= p.Left
-	if r = p.Move.Area(r, true); isTable || e.Name == "dimension" {
+	r = p.Move.Area(r, true)
+	if isTable || e.Name == "dimension" {
 		r.Bottom.N = max(r.Bottom.N, p.Move.NewLast())
 	}
 	r.Bottom.N = max(r.Bottom.N, r.Top.N)

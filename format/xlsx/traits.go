@@ -69,7 +69,8 @@ func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
 	case read.IsText:
 		_, hasTextDates := p.TextDates[c.column]
 		t.Text = typ != value.TypeText && !hasTextDates || p.pattern.column(c.column).hasNumbers && sheets.IsPlainNumber(read.Text)
-		if t.Runs = p.runsOf(c); t.Runs != nil {
+		t.Runs = p.runsOf(c)
+		if t.Runs != nil {
 			t.Check = sheets.Checksum(read.Text)
 		}
 	case p.book.content(c).kind == "b":

@@ -44,7 +44,8 @@ func Parse(text []byte) (*Node, error) {
 			open = open[:len(open)-1]
 		default:
 			n := &Node{Name: string(t.Name), Raw: text[t.From:t.To]}
-			if parent.Children = append(parent.Children, n); !t.Empty {
+			parent.Children = append(parent.Children, n)
+			if !t.Empty {
 				open = append(open, n)
 			}
 		}

@@ -43,7 +43,8 @@ func (t Tag) Depth() int {
 func Next(text []byte, at int) (Tag, bool) {
 	for {
 		i := indexNear(text[at:], '<')
-		if at += i; i < 0 || at+1 == len(text) {
+		at += i
+		if i < 0 || at+1 == len(text) {
 			return Tag{}, false
 		}
 		if c := text[at+1]; c != '!' && c != '?' {
@@ -90,7 +91,8 @@ func markupLength(text []byte) int {
 
 func tagAt(text []byte, at int) (Tag, bool) {
 	t := Tag{From: at, Ends: text[at+1] == '/'}
-	if at++; t.Ends {
+	at++
+	if t.Ends {
 		at++
 	}
 	name := at
@@ -167,7 +169,8 @@ func attributes(tag []byte) iter.Seq[attribute] {
 			}
 			a.name, a.value = bytes.TrimSpace(bytes.TrimSuffix(bytes.TrimSpace(tag[a.from:at]), []byte("="))), at+1
 			n := bytes.IndexByte(tag[a.value:], tag[at])
-			if a.to, at = a.value+n, a.value+n+1; n < 0 || !yield(a) {
+			a.to, at = a.value+n, a.value+n+1
+			if n < 0 || !yield(a) {
 				return
 			}
 		}
@@ -273,7 +276,8 @@ func Unescape(raw []byte) string {
 				text.WriteByte('\n')
 			}
 		case '<':
-			if n = markupLength(raw); n < 0 {
+			n = markupLength(raw)
+			if n < 0 {
 				return text.String()
 			}
 			if bytes.HasPrefix(raw, []byte(cdata)) {

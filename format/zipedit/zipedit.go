@@ -220,14 +220,16 @@ func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more 
 		}
 		text = slices.Grow(text, len(text)+1)
 		n, err := io.ReadFull(r, text[len(text):cap(text)])
-		if ended = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF); err != nil && !ended {
+		ended = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+		if err != nil && !ended {
 			return a.damaged(err)
 		}
 		text = text[:len(text)+n]
 
 		at := 0
 		for t, ok := xmledit.Next(text, 0); ok; t, ok = xmledit.Next(text, at) {
-			if seen = true; !t.Opens(name) {
+			seen = true
+			if !t.Opens(name) {
 				depth, at = depth+t.Depth(), t.To
 				continue
 			}
@@ -243,7 +245,8 @@ func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more 
 			}
 			at = end.To
 		}
-		if text = text[:copy(text, text[at:])]; ended && (depth != 0 || !seen) {
+		text = text[:copy(text, text[at:])]
+		if ended && (depth != 0 || !seen) {
 			return a.damaged(fmt.Errorf("%s: %w", file, xmledit.ErrSyntax))
 		}
 	}

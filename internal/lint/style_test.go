@@ -437,3 +437,34 @@ func exists(path string) bool {
 	_, err := os.Stat(filepath.FromSlash(path))
 	return err == nil
 }
+
+// TestIfHidesNoStatement allows an if to begin only with a declaration, or with an assignment to an error or
+// to ok. Any other statement outlives the if, and is easily overlooked there. An else if has no other place
+// for it.
+func TestIfHidesNoStatement(t *testing.T) {
+	for _, s := range sources(t) {
+		if ast.IsGenerated(s.file) || strings.Contains(s.path, "testdata/") {
+			continue
+		}
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			if n, ok := n.(*ast.IfStmt); ok && !mayBeginIf(n.Init) && !strings.HasSuffix(s.textBefore(n.Pos()), "else ") {
+				t.Errorf("%s: move the statement in front of the if", s.at(n.Pos()))
+			}
+			return true
+		})
+	}
+}
+
+func mayBeginIf(init ast.Stmt) bool {
+	assign, ok := init.(*ast.AssignStmt)
+	if !ok {
+		return init == nil
+	}
+	return assign.Tok == token.DEFINE || slices.ContainsFunc(assign.Lhs, func(e ast.Expr) bool {
+		if field, ok := e.(*ast.SelectorExpr); ok {
+			e = field.Sel
+		}
+		id, ok := e.(*ast.Ident)
+		return ok && (id.Name == "ok" || strings.HasSuffix(strings.ToLower(id.Name), "err"))
+	})
+}

@@ -20,7 +20,8 @@ func TestSort(t *testing.T) {
 				all[i] = rng.IntN(n)
 			}
 			want := slices.Sorted(slices.Values(all))
-			if Sort(workers, all, cmp.Compare[int]); !slices.Equal(all, want) {
+			Sort(workers, all, cmp.Compare[int])
+			if !slices.Equal(all, want) {
 				t.Errorf("%d elements on %d workers are not in order", n, workers)
 			}
 		}

@@ -124,7 +124,8 @@ func (a *adopter) examine(spans []branch.Span) error {
 		}
 	}
 	if a.isUnordered {
-		if slices.Sort(a.hashes); len(slices.Compact(a.hashes)) < len(a.hashes) {
+		slices.Sort(a.hashes)
+		if len(slices.Compact(a.hashes)) < len(a.hashes) {
 			return errNotAdoptable
 		}
 	}
@@ -159,7 +160,8 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	isPlain := false
 	if tx.Kind == object.TransactionOperations && len(tx.Extensions) == 0 {
 		a.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			if isPlain = len(ops) == 1 && a.isPlainEdit(&ops[0]); isPlain {
+			isPlain = len(ops) == 1 && a.isPlainEdit(&ops[0])
+			if isPlain {
 				a.addEdit(ops, tx, dict)
 			}
 		})

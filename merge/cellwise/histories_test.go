@@ -188,7 +188,8 @@ func (p *repoSubject) checkPlain(merge object.Hash) error {
 	p.must(err)
 	for row, want := range rows {
 		got, err := conflicts.Row(ctx, p.ledger.State(b), row)
-		if p.must(err); !bytes.Equal(got.Fields, want.Fields) || len(got.Open)+len(want.Open) > 0 {
+		p.must(err)
+		if !bytes.Equal(got.Fields, want.Fields) || len(got.Open)+len(want.Open) > 0 {
 			return fmt.Errorf("the plain row %q has come to %x, and the law makes %x of it, with %d open",
 				row, got.Fields, want.Fields, len(want.Open))
 		}
@@ -204,7 +205,8 @@ func (p *repoSubject) Decide(on *historycheck.View, tx int, do bool) *historyche
 	}
 	var decided repo.MergeResult
 	for id, n := range p.txs {
-		if next = max(next, n+1); n == tx {
+		next = max(next, n+1)
+		if n == tx {
 			var err error
 			decided, err = decide(p.t.Context(), fmt.Sprintf("%s.%d", id.Batch, id.Index), "")
 			p.must(err)
@@ -223,7 +225,8 @@ func (p *repoSubject) choices(block object.Hash, next int) (txs [][]historycheck
 	body, err := chain.Body(ctx, b)
 	p.must(err)
 	batch, err := chain.Batch(ctx, body.Entries[len(body.Entries)-1].Batch)
-	if p.must(err); !batch.ByMerge() || body.Entries[len(body.Entries)-1].Order != 0 {
+	p.must(err)
+	if !batch.ByMerge() || body.Entries[len(body.Entries)-1].Order != 0 {
 		return nil
 	}
 	p.must(chain.Transactions(ctx, batch, 0, batch.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {

@@ -83,7 +83,8 @@ func (p *planner) findIncoming() []branch.Span {
 		for _, e := range slices.Backward(body.Entries) {
 			if wanted := needed[e.Batch]; wanted != nil {
 				spans = append(spans, p.decidedBy(b, &e, runset.Sorted(wanted))...)
-				if needed[e.Batch] = runset.Subtract(wanted, e.Runs); len(needed[e.Batch]) == 0 {
+				needed[e.Batch] = runset.Subtract(wanted, e.Runs)
+				if len(needed[e.Batch]) == 0 {
 					delete(needed, e.Batch)
 				}
 			}
@@ -111,7 +112,8 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 				continue
 			}
 			for _, x := range reasons[part.First-run.First:][:part.Count] {
-				if s.First, s.Count, s.Block = x.Index, 1, b.ID; x.Reason == object.ReasonInherited {
+				s.First, s.Count, s.Block = x.Index, 1, b.ID
+				if x.Reason == object.ReasonInherited {
 					s.Block = x.Block
 				}
 				spans = append(spans, s)

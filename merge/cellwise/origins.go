@@ -83,7 +83,8 @@ func (h *history) indexBlock(b branch.Block) error {
 		if err != nil {
 			return err
 		}
-		if merges[1+i] = order.Kind == object.OrderMerge; merges[1+i] || order.Kind == object.OrderReplay {
+		merges[1+i] = order.Kind == object.OrderMerge
+		if merges[1+i] || order.Kind == object.OrderReplay {
 			h.origins.choosing[b.ID] = true
 		}
 	}

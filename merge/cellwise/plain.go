@@ -41,7 +41,8 @@ func (p *planner) findContested() {
 		return
 	}
 	for i, row := range p.sortedRows {
-		if row.onTarget, row.current = rows[i], rows[i]; p.conflicts.Row(row.key).Open != nil {
+		row.onTarget, row.current = rows[i], rows[i]
+		if p.conflicts.Row(row.key).Open != nil {
 			p.contested[row.key] = true
 		}
 	}
@@ -225,7 +226,8 @@ func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 			return false
 		}
 	}
-	if row.opsLeft--; row.opsLeft == 0 && !row.needsBase {
+	row.opsLeft--
+	if row.opsLeft == 0 && !row.needsBase {
 		return true
 	}
 	var err error

@@ -93,7 +93,8 @@ func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 	for _, kind := range []historycheck.Kind{historycheck.Add, historycheck.Delete} {
 		ours := p.commit(written, historycheck.Act{Kind: kind, Row: 1, Field: historycheck.Number, Value: 1})
 		b, err := p.ledger.Block(t.Context(), ours.Head.(object.Hash))
-		if p.must(err); horizon(ours) != b.TimeMillis {
+		p.must(err)
+		if horizon(ours) != b.TimeMillis {
 			t.Errorf("a merge reads back to %d, want to the block of %d", horizon(ours), b.TimeMillis)
 		}
 	}
@@ -112,7 +113,8 @@ func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
 	if len(bob.Waiting) != 1 {
 		t.Fatalf("bob has %v", bob)
 	}
-	if ann = p.Merge(ann, bob); !slices.Equal(ann.Cell(0, historycheck.Existence), []int{historycheck.Gone, historycheck.There}) {
+	ann = p.Merge(ann, bob)
+	if !slices.Equal(ann.Cell(0, historycheck.Existence), []int{historycheck.Gone, historycheck.There}) {
 		t.Errorf("ann has %v", ann)
 	}
 }

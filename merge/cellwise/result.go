@@ -170,7 +170,8 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
 		s.Decision = s.Next(cellmerge.GivenUp)
 	}
-	if s.IsAbsent = true; p.status(p.ours, tx).Waits() { // keep the cell that the first exclusion recorded
+	s.IsAbsent = true
+	if p.status(p.ours, tx).Waits() { // keep the cell that the first exclusion recorded
 		return s
 	}
 	x := p.found.Rulings[tx].Exclusion
@@ -228,7 +229,8 @@ func (p *planner) addTx(in *incomingTx) {
 	s := branch.Span{Batch: in.span.Batch, First: in.Index, Count: 1, Merged: in.span.Merged, Replayed: in.span.Replayed}
 	ruling := p.found.Rulings[in.Tx]
 	_, waits := p.waiting[in.Tx]
-	if s.Again = s.Merged && p.Lacks(p.ours.ID, in.Tx); s.Again {
+	s.Again = s.Merged && p.Lacks(p.ours.ID, in.Tx)
+	if s.Again {
 		verdict, _ := p.verdict(p.ours, in.Tx)
 		if p.merge.Left[in.Tx] && (!waits || verdict != object.VerdictDropped) {
 			return

@@ -172,7 +172,8 @@ func applyAdditions(v []byte, steps []step) ([]byte, bool) {
 			continue
 		}
 		var fits bool
-		if v, fits = cellmerge.ApplyAddition(v, steps[i].effect); !fits {
+		v, fits = cellmerge.ApplyAddition(v, steps[i].effect)
+		if !fits {
 			return nil, false
 		}
 	}
@@ -291,7 +292,8 @@ func (s *rowSplit) assignSteps(now []byte, steps []step) {
 		t, onlyAdds := steps[0].tx, true
 		var effects []execution.FieldEffect
 		for ; len(steps) > 0 && steps[0].tx == t; steps = steps[1:] {
-			if effects = append(effects, steps[0].effect); steps[0].adds() {
+			effects = append(effects, steps[0].effect)
+			if steps[0].adds() {
 				now, _ = cellmerge.ApplyAddition(now, steps[0].effect)
 			} else {
 				now, onlyAdds = nilIfAbsent(steps[0].effect.Value), false

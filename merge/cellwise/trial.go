@@ -48,7 +48,8 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	clear(t.found.Rulings)
 	t.order, t.calledRows = t.findCallOrder(), map[cellmerge.Tx][]calledRow{}
 	t.refreshDependents()
-	if t.runRest(t.makeRulings()); t.mustRestart {
+	t.runRest(t.makeRulings())
+	if t.mustRestart {
 		return nil
 	}
 	for i := range t.txs {
@@ -84,7 +85,8 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 		if s.from == nil && len(txs) > 0 && key.Kind(row[0]) == key.KindRow { // rules may require a new row to be complete at once
 			s.carrier = txs[0]
 		}
-		if t.addShares(&s); s.rest != nil && !t.frozen[row] {
+		t.addShares(&s)
+		if s.rest != nil && !t.frozen[row] {
 			rest = append(rest, *s.rest)
 		}
 	}

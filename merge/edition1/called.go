@@ -59,7 +59,8 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 	touches := branch.NewDeclarer(ctx, r.Runtime, r.common.state(r.target), r.Directory)
 	for i := range r.incoming {
 		t := &r.incoming[i]
-		if t.skipsComparison = t.tx.Kind == object.TransactionCall; !t.skipsComparison {
+		t.skipsComparison = t.tx.Kind == object.TransactionCall
+		if !t.skipsComparison {
 			continue
 		}
 		err := touches.Declare(t.tx, t.dict, nil, func(a execution.Access) {

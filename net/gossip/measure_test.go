@@ -47,7 +47,8 @@ func (a *arrivals) record(text string) {
 		return
 	}
 	a.at[i] = time.Now()
-	if a.left--; a.left == 0 {
+	a.left--
+	if a.left == 0 {
 		close(a.all)
 	}
 }

@@ -160,7 +160,8 @@ func (e endlessFS) Open(name string) (billy.File, error) {
 var errRead = errors.New("it is read without end")
 
 func (f *endlessFile) Read(b []byte) (int, error) {
-	if f.left -= len(b); f.left < 0 {
+	f.left -= len(b)
+	if f.left < 0 {
 		return 0, errRead
 	}
 	return len(b), nil

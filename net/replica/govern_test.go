@@ -46,7 +46,8 @@ func TestContradictingChanges(t *testing.T) {
 			if at[a.Height] {
 				t.Errorf("block %d has two changes of the same", a.Height)
 			}
-			if at[a.Height] = true; a.Height > last.Height {
+			at[a.Height] = true
+			if a.Height > last.Height {
 				last = a
 			}
 		}

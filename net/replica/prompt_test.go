@@ -21,7 +21,8 @@ const slot = slotMillis * time.Millisecond
 func takesAtMost(t *testing.T, most time.Duration, what string, do func()) {
 	t.Helper()
 	began := time.Now()
-	if do(); time.Since(began) > most {
+	do()
+	if time.Since(began) > most {
 		t.Errorf("%s takes %s, want %s at most", what, time.Since(began), most)
 	}
 }

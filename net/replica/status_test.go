@@ -60,7 +60,8 @@ func TestReorganisationsAreCounted(t *testing.T) {
 		"from work further down":   {after(work, true), idle, 1},
 	} {
 		n := &Node{final: final, head: c.from}
-		if n.moveHead(c.to); n.reorganisations != c.want || n.head != c.to {
+		n.moveHead(c.to)
+		if n.reorganisations != c.want || n.head != c.to {
 			t.Errorf("%s: %d", name, n.reorganisations)
 		}
 	}

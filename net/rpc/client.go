@@ -259,7 +259,8 @@ func (e *clientCall) wait() (*result, error) {
 		case kindNote:
 			err = e.handleNote(m.payload)
 		case kindValue:
-			if e.values = append(e.values, m.payload); len(e.values) > len(e.out) {
+			e.values = append(e.values, m.payload)
+			if len(e.values) > len(e.out) {
 				err = fmt.Errorf("%w: more results than %s has", ErrProtocol, e.verb)
 			}
 		case kindResult:

@@ -100,7 +100,8 @@ func encodeFault(err error, depth int) fault {
 		return f
 	}
 	var failed error
-	if f.Detail, failed = encode(detail); failed != nil {
+	f.Detail, failed = encode(detail)
+	if failed != nil {
 		f.Type, f.Detail = "", nil // no type above can fail to encode
 	}
 	return f

@@ -83,7 +83,8 @@ func TestCallersWaitForEachOther(t *testing.T) {
 		served := make(chan error, 1)
 		go func() { served <- (&Server{Callers: 2}).Serve(ctx, p) }()
 		for left, want := range []int64{2, 3} {
-			if synctest.Wait(); p.taken.Load() != want {
+			synctest.Wait()
+			if p.taken.Load() != want {
 				t.Errorf("%d callers are taken when %d have left, want %d", p.taken.Load(), left, want)
 			}
 			callers[left].Close()

@@ -123,7 +123,8 @@ func TestWalkEndsWhenItsCallerHasEnough(t *testing.T) {
 	errEnough := errors.New("enough")
 	n := 0
 	err := c.Rows(t.Context(), "t", "", func(repo.Row) error {
-		if n++; n == 1000 {
+		n++
+		if n == 1000 {
 			return errEnough
 		}
 		return nil
@@ -333,7 +334,8 @@ func TestCallsInsideOfCalls(t *testing.T) {
 	n := uint64(0)
 	var last error
 	for e, err := range c.Operations(t.Context()) {
-		if last = err; err != nil {
+		last = err
+		if err != nil {
 			break
 		}
 		if e.N != n {

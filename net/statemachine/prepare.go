@@ -446,7 +446,8 @@ type blockSizer struct {
 // startTurn starts a turn with a time limit for the execution of its blocks, and returns the limit in
 // transactions.
 func (p *blockSizer) startTurn(within time.Duration) uint64 {
-	if p.within = within; p.capacity == 0 {
+	p.within = within
+	if p.capacity == 0 {
 		p.capacity = firstTurnTransactions
 	}
 	return p.capacity

@@ -499,7 +499,8 @@ func TestVerbsLeaveRoomInATurn(t *testing.T) {
 			break
 		}
 		must.Do(t, refusal)
-		if done++; done > 3 {
+		done++
+		if done > 3 {
 			t.Fatal("a turn has no end")
 		}
 	}

@@ -110,7 +110,8 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 			"nothing was changed; choose a branch name that is not in use; aergo branch lists the names")
 	}
 	moved := old
-	if moved.Head = b.Head; moved != b {
+	moved.Head = b.Head
+	if moved != b {
 		return fmt.Errorf("%w: only its head may change", directorytree.ErrInvalid)
 	}
 	return t.checkBlocks(ctx, b.Head, old.Head, b.ID)

@@ -138,7 +138,8 @@ func appendExclusions(b []byte, all []repo.Exclusion) []byte {
 		b = object.AppendText(b, x.Table)
 		b = object.AppendBytes(b, rowkey.Append(nil, x.Key...))
 		b = object.AppendText(b, x.Field)
-		if b = object.AppendHash(b, x.Block); x.Words != "" {
+		b = object.AppendHash(b, x.Block)
+		if x.Words != "" {
 			b = object.AppendText(b, x.Words)
 		}
 	}
@@ -176,7 +177,8 @@ func readExclusions(r *object.Reader) []repo.Exclusion {
 			}
 			x.Key = key
 		}
-		if x.Field, x.Block = r.Text(object.MaxNameBytes), r.Hash(); parts > 8 {
+		x.Field, x.Block = r.Text(object.MaxNameBytes), r.Hash()
+		if parts > 8 {
 			x.Words = r.Text(object.MaxReasonBytes)
 		}
 		all = append(all, x)

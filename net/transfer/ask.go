@@ -45,7 +45,8 @@ func (a *objectRequester) receive(fn func(reply) error) error {
 	if len(a.unanswered) == 0 || len(part.Sizes)/2 > a.unanswered[0] {
 		return fmt.Errorf("%w: received objects that were not requested", ErrProtocol)
 	}
-	if a.unanswered[0] -= len(part.Sizes) / 2; a.unanswered[0] == 0 {
+	a.unanswered[0] -= len(part.Sizes) / 2
+	if a.unanswered[0] == 0 {
 		a.unanswered = a.unanswered[1:]
 	}
 	plain, err := a.codec.unpack(part, a.scratch)

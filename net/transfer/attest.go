@@ -67,7 +67,8 @@ func (s *Server) attest(ctx context.Context, w *wire, r Repository, m *attest) e
 		if err != nil {
 			return err
 		}
-		if answer.Then = a.Then; a.Finality != nil {
+		answer.Then = a.Then
+		if a.Finality != nil {
 			answer.Finality = a.Finality.Encode()
 		}
 	}

@@ -84,7 +84,8 @@ func TestMemoryIsBounded(t *testing.T) {
 	peak := uint64(0)
 	known := func(context.Context, object.Hash) (bool, error) { return false, nil }
 	g, err := newGatherer(t.Context(), c.spool, repo.Walk{Heads: []object.Hash{object.Sum(e.batch)}, Known: known}, func(int) {
-		if c.objects++; c.objects%20 == 0 {
+		c.objects++
+		if c.objects%20 == 0 {
 			runtime.GC()
 			runtime.ReadMemStats(&now)
 			peak = max(peak, now.HeapAlloc)

@@ -190,7 +190,8 @@ func (d *downloadJob) handleFrames(received [][]byte) error {
 func (d *downloadJob) deliver() error {
 	d.fast = true
 	for _, f := range d.buffered {
-		if d.failed = d.fn(f); d.failed != nil {
+		d.failed = d.fn(f)
+		if d.failed != nil {
 			return fmt.Errorf("%w: %w", store.ErrRefused, d.failed)
 		}
 		d.delivered++

@@ -49,7 +49,8 @@ func (s liarSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if err != nil || s.get == nil {
 		return data, err
 	}
-	if data = s.get(h, slices.Clone(data)); data == nil {
+	data = s.get(h, slices.Clone(data))
+	if data == nil {
 		return nil, store.ErrNotFound
 	}
 	return data, nil

@@ -280,7 +280,8 @@ func (m *blocks) read(r *object.Reader)  { m.IDs = readHashes(r, maxHistory) }
 func (m *want) size() int              { return 2 }
 func (m *want) append(b []byte) []byte { return appendHashes(appendHead(b, m, numberWant), m.Hashes) }
 func (m *want) read(r *object.Reader) {
-	if m.Hashes = readHashes(r, maxWant); len(m.Hashes) == 0 {
+	m.Hashes = readHashes(r, maxWant)
+	if len(m.Hashes) == 0 {
 		r.Fail("nothing is wanted")
 	}
 }

@@ -27,7 +27,8 @@ func (m *refs) appendTo(b []byte) []byte {
 
 func (m *refs) read(r *object.Reader) {
 	m.Directory, m.Lineage = r.Hash(), r.Hash()
-	if m.Head.Branch = readOptionalName(r); m.Head.Branch == "" {
+	m.Head.Branch = readOptionalName(r)
+	if m.Head.Branch == "" {
 		m.Head.Tag = readName(r)
 	} else if r.Text(0) != "" {
 		return
@@ -58,7 +59,8 @@ func (m *prunedRefs) append(b []byte) []byte {
 
 func (m *prunedRefs) read(r *object.Reader) {
 	m.refs.read(r)
-	if m.Boundary = readHashes(r, maxBoundary); len(m.Boundary) == 0 {
+	m.Boundary = readHashes(r, maxBoundary)
+	if len(m.Boundary) == 0 {
 		r.Fail("empty boundary")
 	}
 }

@@ -252,7 +252,8 @@ func (s *Server) admit(peer string) (release func(), err error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.total--
-		if s.perPeer[peer]--; s.perPeer[peer] == 0 {
+		s.perPeer[peer]--
+		if s.perPeer[peer] == 0 {
 			delete(s.perPeer, peer)
 		}
 	}, nil

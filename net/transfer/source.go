@@ -118,7 +118,8 @@ const progressEvery = 256
 // count counts a received object. The caller must hold c.mu, as every callback of withStream does.
 func (c *Client) count(sizeBytes int) {
 	c.bytes += uint64(sizeBytes)
-	if c.objects++; c.objects%progressEvery == 0 {
+	c.objects++
+	if c.objects%progressEvery == 0 {
 		c.opts.Progress(c.objects, c.bytes)
 	}
 }

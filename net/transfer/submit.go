@@ -131,7 +131,8 @@ func (s *Server) submit(
 	var answer submitReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) error {
 		out, err := do(ctx, to)
-		if answer.Failed = refusalOf(err); err == nil {
+		answer.Failed = refusalOf(err)
+		if err == nil {
 			answer.SubmitResult = out
 		}
 		return ctx.Err()

@@ -124,7 +124,8 @@ func TestSubmissionsAreTakenOnce(t *testing.T) {
 	for n := 1; n < 1200; n += 60 {
 		count := 0
 		once := func() int {
-			if count++; count > 2 { // both directions of the first stream
+			count++
+			if count > 2 { // both directions of the first stream
 				return plenty
 			}
 			return n
@@ -173,7 +174,8 @@ func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 	for n := 1; n < 1200; n += 60 {
 		count := 0
 		once := func() int {
-			if count++; count > 2 { // both directions of the first stream
+			count++
+			if count > 2 { // both directions of the first stream
 				return plenty
 			}
 			return n

@@ -119,7 +119,8 @@ func (w *wire) send(m message) error {
 		if err := w.write(frame); err != nil {
 			return err
 		}
-		if rest = rest[n:]; len(rest) == 0 {
+		rest = rest[n:]
+		if len(rest) == 0 {
 			return nil
 		}
 	}

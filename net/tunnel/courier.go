@@ -183,7 +183,8 @@ type retryState struct {
 func (p *retryState) shouldRetry(ctx context.Context, err error, began time.Time) bool {
 	transient := errors.Is(err, ErrUnreachable) || statusIs(err, http.StatusRequestTimeout, http.StatusTooManyRequests,
 		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)
-	if p.failures++; !transient || p.failures > maxFailures {
+	p.failures++
+	if !transient || p.failures > maxFailures {
 		return false
 	}
 

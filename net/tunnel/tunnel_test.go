@@ -180,7 +180,8 @@ func TestTheServerKnowsWhereTheNameBegins(t *testing.T) {
 		"/data/prices": "prices", "/data/r/team/prices/": "team/prices", "/data/r/r/x": "r/x", "/data": "",
 	} {
 		stream := s.open(path, ClientOptions{Key: ada}, ada)
-		if stream.Close(); stream.Repository != want {
+		stream.Close()
+		if stream.Repository != want {
 			t.Errorf("%s leads to %q, want %q", path, stream.Repository, want)
 		}
 	}
@@ -259,7 +260,8 @@ func TestAProofHoldsForOneStream(t *testing.T) {
 		var answer reply
 		must.Do(t, stream.writeMessage(greeting{Protocol: "echo", Key: ada.Public().String(), Signature: signature}))
 		must.Do(t, stream.readMessage(&answer))
-		if stream.Close(); answer.Refusal != want {
+		stream.Close()
+		if answer.Refusal != want {
 			t.Errorf("the refusal is %q, want %q", answer.Refusal, want)
 		}
 	}
@@ -303,7 +305,8 @@ func TestStreamsAreBounded(t *testing.T) {
 	} {
 		r, w := httptest.NewRequest(http.MethodPost, "/prices"+pathSuffix, strings.NewReader(body)), httptest.NewRecorder()
 		r.Header.Set("Content-Type", mediaType)
-		if s.tunnel.Answer(w, r); w.Code != want {
+		s.tunnel.Answer(w, r)
+		if w.Code != want {
 			t.Errorf("%d bytes are answered by %d, want %d", len(body), w.Code, want)
 		}
 	}
@@ -334,7 +337,8 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 	}))
 	proxy := http.ProxyURL(&url.URL{Scheme: "http", Host: forward.Listener.Addr().String(), User: url.UserPassword("ada", "secret")})
 	_, err := s.client("/prices", ClientOptions{Proxy: proxy}).Open(t.Context(), "echo")
-	if forward.Close(); !statusIs(err, http.StatusProxyAuthRequired) || strings.Contains(err.Error(), "secret") {
+	forward.Close()
+	if !statusIs(err, http.StatusProxyAuthRequired) || strings.Contains(err.Error(), "secret") {
 		t.Errorf("a proxy that wants a password: %v", err)
 	}
 
@@ -354,7 +358,8 @@ func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
 	if p.shouldRetry(t.Context(), &statusError{status: http.StatusForbidden}, time.Now()) {
 		t.Error("what is forbidden is tried again")
 	}
-	if p.failures = maxFailures; p.shouldRetry(t.Context(), ErrUnreachable, time.Now()) {
+	p.failures = maxFailures
+	if p.shouldRetry(t.Context(), ErrUnreachable, time.Now()) {
 		t.Error("it never gives up")
 	}
 }

@@ -245,7 +245,8 @@ func TestChangedRowsAreNotGuessed(t *testing.T) {
 	for range 3 {
 		commit(t, r, callLine("pay", 1, 1))
 	}
-	if calls, misses = counter(t, p, "done")-calls, counter(t, p, "miss")-misses; misses != 2*calls || calls == 0 {
+	calls, misses = counter(t, p, "done")-calls, counter(t, p, "miss")-misses
+	if misses != 2*calls || calls == 0 {
 		t.Errorf("%d calls had %d misses", calls, misses)
 	}
 }

@@ -45,7 +45,8 @@ func TestWorkerRefusesStrangers(t *testing.T) {
 	} {
 		p := newPool(t, address)
 		change(p.opts.Secret.tls)
-		if p.Refresh(t.Context()); p.countUp() > 0 {
+		p.Refresh(t.Context())
+		if p.countUp() > 0 {
 			t.Errorf("a daemon with %s was served", name)
 		}
 	}

@@ -24,7 +24,8 @@ func (s *session) run(k kind, body []byte, answer func(question []byte) ([]byte,
 			return r, s.cancel(k == kindAnswer, fmt.Errorf("%w: %w", errFailed, errTooLarge))
 		}
 		s.roundTrips++
-		if s.broken = s.wire.send(k, body); s.broken == nil {
+		s.broken = s.wire.send(k, body)
+		if s.broken == nil {
 			k, body, s.broken = s.wire.receive()
 		}
 

@@ -197,7 +197,8 @@ func (v *remoteView) ask(q question) (a answer) {
 		if r.answer, v.err = v.guessOrAsk(name, encoded); v.err != nil {
 			return a
 		}
-		if v.readBytes += len(name) + len(r.answer); v.readBytes <= maxReadBytes {
+		v.readBytes += len(name) + len(r.answer)
+		if v.readBytes <= maxReadBytes {
 			v.reads[name] = r
 		}
 	}

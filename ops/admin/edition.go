@@ -84,7 +84,8 @@ func VoteForEdition(
 	if err := checkReservedTables(ctx, r, l); err != nil {
 		return UpgradeResult{}, err
 	}
-	if out.Already = d.EditionOf(out.Voter) >= out.To; !out.Already && !req.DryRun {
+	out.Already = d.EditionOf(out.Voter) >= out.To
+	if !out.Already && !req.DryRun {
 		if _, err := govern(ctx, editionChange(r, out.Voter, out.To)); err != nil {
 			return UpgradeResult{}, err
 		}

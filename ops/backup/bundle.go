@@ -54,7 +54,8 @@ func BundleFor(
 		return out, err
 	}
 	b := bundleJob{repo: r, to: folder}
-	if recipients = append(r.Cipher().Recipients(), recipients...); len(recipients) > 0 {
+	recipients = append(r.Cipher().Recipients(), recipients...)
+	if len(recipients) > 0 {
 		cipher := crypt.New(recipients...)
 		if err := cipher.Save(folder, crypt.Complete); err != nil {
 			return out, err

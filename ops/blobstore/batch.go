@@ -104,7 +104,8 @@ func (b *batch) collect() iter.Seq[piece] {
 		bytes := 0
 		pass := func(objects []piece) bool {
 			for _, p := range objects {
-				if bytes += len(p.data); !yield(p) {
+				bytes += len(p.data)
+				if !yield(p) {
 					return false
 				}
 			}

@@ -212,7 +212,8 @@ func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err er
 			continue
 		}
 		n, err := s.fill(ctx, v, r.Acquire)
-		if copied += n; err != nil {
+		copied += n
+		if err != nil {
 			return copied, fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}

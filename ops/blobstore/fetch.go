@@ -71,7 +71,8 @@ func fetch(
 	for ref, isAbsent := range lacking {
 		f.deep = f.deep || !isAbsent
 		f.group = append(f.group, ref)
-		if f.bytes += ref.SizeBytes; f.bytes >= groupBytes {
+		f.bytes += ref.SizeBytes
+		if f.bytes >= groupBytes {
 			if err := f.fetchGroup(); err != nil {
 				return nil, errors.Join(err, w.Flush())
 			}

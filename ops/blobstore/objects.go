@@ -208,11 +208,13 @@ func (o *objectStore) Has(ctx context.Context, h object.Hash) (bool, error) {
 
 // Stored implements store.StoredReader.
 func (o *objectStore) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
-	if packed, sizeBytes = o.Disk.Stored(ctx, h); packed != nil || !o.hasCached(h) {
+	packed, sizeBytes = o.Disk.Stored(ctx, h)
+	if packed != nil || !o.hasCached(h) {
 		return packed, sizeBytes
 	}
 	for _, v := range o.cached.Load().online() {
-		if packed, sizeBytes = v.disk.Stored(ctx, h); packed != nil {
+		packed, sizeBytes = v.disk.Stored(ctx, h)
+		if packed != nil {
 			break
 		}
 	}

@@ -102,7 +102,8 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 				out.all = append(out.all, v)
 			}
 		}
-		if out.all = append(out.all, remote...); len(out.all) > 0 {
+		out.all = append(out.all, remote...)
+		if len(out.all) > 0 {
 			return out, nil
 		}
 	}

@@ -27,7 +27,8 @@ func TestKeysSortAsValues(t *testing.T) {
 		}
 		enc, err := value.ParsePlain(nil, value.TypeAny, text)
 		must.Do(t, err)
-		if key = f.AppendKey(nil, enc); !bytes.Equal(key, f.AppendTextKey(nil, text)) {
+		key = f.AppendKey(nil, enc)
+		if !bytes.Equal(key, f.AppendTextKey(nil, text)) {
 			t.Fatalf("%q has two keys", text)
 		}
 		return text, key

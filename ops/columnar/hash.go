@@ -102,7 +102,8 @@ func (h *Hash) appendFirstRows(dst []int32, keys *Vector) []int32 {
 func (h *Hash) AppendRows(dst []int32, key []byte) []int32 {
 	start := len(dst)
 	for n := *h.slot(key); n != 0; n = h.next[n-1] {
-		if dst = append(dst, n-1); h.next == nil {
+		dst = append(dst, n-1)
+		if h.next == nil {
 			break
 		}
 	}

@@ -77,7 +77,8 @@ func (r *Reader) offloadSummary(s *summary) error {
 
 		sh := running[0]
 		running = running[1:]
-		if <-sh.done; sh.err != nil {
+		<-sh.done
+		if sh.err != nil {
 			return sh.err
 		}
 		r.read += sh.result.read
@@ -162,7 +163,8 @@ func (j *shareJob) encodeParts(question []byte, load func(part int) (*Batch, err
 		if err != nil {
 			return nil, err
 		}
-		if sizeBytes += b.SizeBytes(); sizeBytes > maxShareBytes {
+		sizeBytes += b.SizeBytes()
+		if sizeBytes > maxShareBytes {
 			return nil, errShareTooLarge
 		}
 		for _, v := range b.vectors() {

@@ -125,7 +125,8 @@ func appendEscaped(dst, text []byte) []byte {
 	dst = append(dst, tagText)
 	for {
 		before, after, found := bytes.Cut(text, []byte{0})
-		if dst = append(dst, before...); !found {
+		dst = append(dst, before...)
+		if !found {
 			return append(dst, 0, 0)
 		}
 		dst, text = append(dst, 0, 0xff), after

@@ -73,7 +73,8 @@ func (s *scan) next() (b *Batch, read int, err error) {
 			return nil, read, err
 		}
 		t := s.tasks[0]
-		if <-t.done; t.err != nil {
+		<-t.done
+		if t.err != nil {
 			return nil, read, t.err
 		}
 

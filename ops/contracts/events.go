@@ -111,7 +111,8 @@ func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, pos
 			if err != nil {
 				return from, err
 			}
-			if from = at; shared == at.block {
+			from = at
+			if shared == at.block {
 				continue
 			}
 			from = eventPosition{shared, allEmitted}

@@ -194,7 +194,8 @@ func (v Service) Contract(ctx context.Context, name, at string) (Contract, error
 // setStatus sets c.Closed and c.Waits from the state s.
 func (c *Contract) setStatus(ctx context.Context, s query.Snapshot) error {
 	found, closed, err := findProgram(ctx, s, c.Name)
-	if c.Closed = closed; found != nil && len(found.Waits) > 0 {
+	c.Closed = closed
+	if found != nil && len(found.Waits) > 0 {
 		c.Waits = found.Waits[0].Name
 	}
 	return err
@@ -293,7 +294,8 @@ func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic strin
 		}
 		chosen := branch.MergeLogic{Name: logic}
 		var builtin bool
-		if chosen.Source, builtin = resolver.BuiltinSource(logic); !builtin {
+		chosen.Source, builtin = resolver.BuiltinSource(logic)
+		if !builtin {
 			contract, err := readContract(ctx, r, logic, b.Head.String())
 			if err != nil {
 				return err

@@ -62,7 +62,8 @@ func parsePositions(text string) ([]eventPosition, error) {
 		if err == nil && isCounted {
 			at.emitted, err = strconv.Atoi(number)
 		}
-		if all = append(all, at); err != nil || at.emitted < 0 || len(all) > maxPositions {
+		all = append(all, at)
+		if err != nil || at.emitted < 0 || len(all) > maxPositions {
 			return nil, fmt.Errorf("%.80q: %w", text, ErrPosition)
 		}
 	}

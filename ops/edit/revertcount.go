@@ -98,7 +98,8 @@ func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, unrea
 		for _, run := range e.Runs {
 			items = append(items, object.Selection{Batch: e.Batch, First: run.First, Count: run.Count})
 		}
-		if unreached[e.Batch] = runset.Subtract(unreached[e.Batch], e.Runs); len(unreached[e.Batch]) == 0 {
+		unreached[e.Batch] = runset.Subtract(unreached[e.Batch], e.Runs)
+		if len(unreached[e.Batch]) == 0 {
 			delete(unreached, e.Batch)
 		}
 	}

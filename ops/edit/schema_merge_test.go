@@ -60,7 +60,8 @@ func TestSchemasMergeInEitherOrder(t *testing.T) {
 		case excluded[0] > 0:
 			conflicts++
 		default:
-			if merges++; schemas[0] != schemas[1] {
+			merges++
+			if schemas[0] != schemas[1] {
 				t.Errorf("the schemas differ:\n%s\n%s", schemas[0], schemas[1])
 			}
 		}

@@ -359,7 +359,8 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 		return nil, nil
 	}
 	fresh, err := d.redactChunk(data)
-	if d.useNulls = len(fresh) > object.MaxSizeBytes; d.useNulls {
+	d.useNulls = len(fresh) > object.MaxSizeBytes
+	if d.useNulls {
 		fresh, err = d.redactChunk(data)
 		d.useNulls = false
 	}

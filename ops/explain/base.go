@@ -98,7 +98,8 @@ func earlierDependencies(ctx context.Context, l *branch.Ledger, batch branch.Bat
 	var out []earlierTx
 	last, next := list[len(list)-1].Transaction.Index, len(list)-1
 	for c, start := len(batch.Chunks)-1, batch.Count; c >= 0; c-- {
-		if start -= batch.Chunks[c].Count; start > last {
+		start -= batch.Chunks[c].Count
+		if start > last {
 			continue
 		}
 		chunk, err := l.Chunk(ctx, batch, c)
@@ -115,7 +116,8 @@ func earlierDependencies(ctx context.Context, l *branch.Ledger, batch branch.Bat
 			var all [][]byte
 			needed := false
 			l.Runtime.Declare(t.tx, dict, nil, func(a execution.Access) {
-				if all = append(all, slices.Clone(a.Key)); a.Mode != execution.Read {
+				all = append(all, slices.Clone(a.Key))
+				if a.Mode != execution.Read {
 					t.keys = append(t.keys, all[len(all)-1])
 					needed = needed || relevant[string(a.Key)]
 				}

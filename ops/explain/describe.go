@@ -288,7 +288,8 @@ func (d *describer) setBase(ctx context.Context, o *OpenRecord, theirs branch.Ba
 	if err != nil {
 		return err
 	}
-	if *to = versionIn(row, o.Field); to.Exists {
+	*to = versionIn(row, o.Field)
+	if to.Exists {
 		d.queueWriterSearch(bases[0], o, &to.By)
 	}
 	return nil

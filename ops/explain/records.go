@@ -322,7 +322,8 @@ func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 	if o.Row == "" {
 		return
 	}
-	if o.Fields, o.IsHidden = shown, recorded.IsHidden(); o.IsHidden {
+	o.Fields, o.IsHidden = shown, recorded.IsHidden()
+	if o.IsHidden {
 		o.Fields = recorded.Fields
 	}
 	if o.Field != cellmerge.Existence || !o.IsHidden {

@@ -103,7 +103,8 @@ func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, 
 		*q.to = &Writer{Author: at.Producer, Time: exchange.TimeOf(at.TimeMillis), Block: at.ID}
 		changed[string(q.key)] = append(changed[string(q.key)], q)
 	}
-	if s.open = left; len(changed) == 0 {
+	s.open = left
+	if len(changed) == 0 {
 		return nil
 	}
 	body, err := s.ledger.Body(ctx, at)

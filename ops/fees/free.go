@@ -66,7 +66,8 @@ func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b br
 	total, writesAnything := SignedBytes(b.Encode()), false
 	for _, ref := range b.Chunks {
 		size, chunk, err := readChunk(ctx, objects, ref)
-		if total += size; err != nil || total > maxFreeBytes {
+		total += size
+		if err != nil || total > maxFreeBytes {
 			return nil, err
 		}
 

@@ -98,7 +98,8 @@ func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 			if looked[folder] {
 				break
 			}
-			if looked[folder] = true; isFile(tupleOf(folder)) {
+			looked[folder] = true
+			if isFile(tupleOf(folder)) {
 				return fmt.Errorf("%s is a file: %w", folder, ErrPathConflict)
 			}
 		}

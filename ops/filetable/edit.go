@@ -135,7 +135,8 @@ type progressReader struct {
 // Read implements io.Reader.
 func (r *progressReader) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p)
-	if r.n += uint64(n); n > 0 {
+	r.n += uint64(n)
+	if n > 0 {
 		r.report(r.n)
 	}
 	return n, err

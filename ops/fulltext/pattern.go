@@ -49,7 +49,8 @@ func Parse(text string) (*Pattern, error) {
 
 		phrase := Phrase{IsOpen: strings.HasSuffix(strings.TrimSuffix(piece, `"`), "*")}
 		for word := range Words([]byte(piece)) {
-			if count++; count > MaxWords {
+			count++
+			if count > MaxWords {
 				return nil, fmt.Errorf("the pattern has more than %d words", MaxWords)
 			}
 			phrase.Words = append(phrase.Words, string(word))
@@ -76,7 +77,8 @@ func cutPiece(text string) (piece, rest string, err error) {
 	}
 
 	// Other search engines treat these as operators, so matching them as words would find the wrong rows.
-	if piece = text[:len(text)-len(rest)]; piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
+	piece = text[:len(text)-len(rest)]
+	if piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
 		return "", "", fmt.Errorf("%.40s is not supported in a pattern: all words must match", piece)
 	}
 	return piece, rest, nil
@@ -116,7 +118,8 @@ func (p *Pattern) Rank(texts ...[]byte) float64 {
 	rank, damping := 0.0, saturation*(1-lengthShare+lengthShare*float64(length)/usualWords)
 	for _, phrases := range p.Alternatives {
 		own := matchers[:len(phrases)]
-		if matchers = matchers[len(phrases):]; slices.ContainsFunc(own, func(s phraseMatcher) bool { return s.hits == 0 }) {
+		matchers = matchers[len(phrases):]
+		if slices.ContainsFunc(own, func(s phraseMatcher) bool { return s.hits == 0 }) {
 			continue
 		}
 		for _, s := range own {

@@ -43,7 +43,8 @@ func Words(text []byte) iter.Seq[[]byte] {
 					return
 				}
 			case unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.IsMark(r):
-				if word = appendFolded(word, r); isVoicing(r) && !end() {
+				word = appendFolded(word, r)
+				if isVoicing(r) && !end() {
 					return
 				}
 			case !end():

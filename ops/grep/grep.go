@@ -22,7 +22,8 @@ func Cells(finder *fulltext.Finder, found func(tableName, key string, field valu
 			return err
 		}
 		key := keytext.Format(components)
-		if plain = append(plain[:0], key...); finder.In(plain) {
+		plain = append(plain[:0], key...)
+		if finder.In(plain) {
 			if err := found(row.Table, key, value.Field{}); err != nil {
 				return err
 			}
@@ -32,7 +33,8 @@ func Cells(finder *fulltext.Finder, found func(tableName, key string, field valu
 			if value.KindOf(field.Enc) == value.KindNull { // an empty cell must not match the word "null"
 				continue
 			}
-			if plain = value.AppendPlain(plain[:0], field.Enc); finder.In(plain) {
+			plain = value.AppendPlain(plain[:0], field.Enc)
+			if finder.In(plain) {
 				if err := found(row.Table, key, field); err != nil {
 					return err
 				}

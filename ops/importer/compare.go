@@ -235,7 +235,8 @@ func (c *comparison) rebaseChanges(changed change.List) (all change.List) {
 		now.Added = had == nil
 		all = append(all, change.List{now}.Where(func(_ *format.Change, f *format.FieldChange) bool {
 			k, compared := c.columns[f.Name]
-			if f.Before = nil; had != nil {
+			f.Before = nil
+			if had != nil {
 				f.Before = c.file.plainValue(k.inFile, cellIn(had.data, k.inFile))
 			}
 			return compared && !normalize.SamePlain(f.Before, f.After)

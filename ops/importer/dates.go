@@ -76,7 +76,8 @@ func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile [
 				break
 			}
 		}
-		if c.Type = types[2]; c.Type.IsDate() {
+		c.Type = types[2]
+		if c.Type.IsDate() {
 			out = append(out, c)
 		}
 	}
@@ -91,7 +92,8 @@ func (t *Table) inferType(ctx context.Context, column string, r ReadSettings) (v
 		return value.TypeAny, err
 	}
 	part := slices.Index(t.Schema.Key, column)
-	if opt.Key = []string{column}; part < 0 { // do not read the column as a key, which allows no exceptions
+	opt.Key = []string{column}
+	if part < 0 { // do not read the column as a key, which allows no exceptions
 		opt.Key, opt.Heads = nil, func(byte, []string) bool { return true }
 	}
 	sheet, err := format.NewSheet(opt)

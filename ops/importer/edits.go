@@ -113,7 +113,8 @@ func (e *Edits) tableChanges(all change.List) change.List {
 	before := e.Copy.Names.Reversed()
 	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
 		was, is := e.Copy.Names[f.Name], e.File.Names[f.Name]
-		if f.Name = is; c.Removed {
+		f.Name = is
+		if c.Removed {
 			f.Name = was
 		}
 		return f.Name != "" && (c.Added || c.Removed || was == is)
@@ -128,7 +129,8 @@ func (e *Edits) tableChanges(all change.List) change.List {
 		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
 			if had := e.Copy.rowAt(e.Copy.Rows.Find(tuple)); had != nil {
 				f := format.FieldChange{Name: name, Before: e.Copy.plainValue(before[name], cellIn(had.data, before[name]))}
-				if f.After = bytes.Clone(e.Copy.plainValue(before[name], cellIn(data, k.Name))); !normalize.SamePlain(f.Before, f.After) {
+				f.After = bytes.Clone(e.Copy.plainValue(before[name], cellIn(data, k.Name)))
+				if !normalize.SamePlain(f.Before, f.After) {
 					more = append(more, format.Change{Tuple: had.tuple, Fields: []format.FieldChange{f}})
 				}
 			}

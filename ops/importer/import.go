@@ -191,7 +191,8 @@ func sampleOf(rows *format.Table) (sample []format.Change, err error) {
 func (im *importer) compare(ctx context.Context) error {
 	c := newComparison(im.file, im.addRow)
 	c.isPart, c.progress = !im.req.DeleteMissing, func() error {
-		if im.done++; im.done&0x3fff != 1 {
+		im.done++
+		if im.done&0x3fff != 1 {
 			return nil
 		}
 		im.repo.Opts.Progress(plumbing.Progress{Phase: "importing", Done: im.done - 1, Total: im.out.Rows})
@@ -240,7 +241,8 @@ func (im *importer) addRow(c *format.Change) error {
 	case c.Removed:
 		im.out.Removed++
 	default:
-		if c.Fields = slices.DeleteFunc(c.Fields, im.isSameCell); len(c.Fields) == 0 {
+		c.Fields = slices.DeleteFunc(c.Fields, im.isSameCell)
+		if len(c.Fields) == 0 {
 			return nil
 		}
 		im.out.Changed++

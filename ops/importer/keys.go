@@ -35,7 +35,8 @@ func newKeyMatcher(rows *format.Table) *keyMatcher {
 
 	i := -1
 	for tuple := range rows.Keys {
-		if i++; normalize.IsCanonicalKey(tuple) {
+		i++
+		if normalize.IsCanonicalKey(tuple) {
 			continue
 		}
 		if j, twice := s.findVariant(tuple); twice {
@@ -111,7 +112,8 @@ func (f File) Keyed(all change.List) change.List {
 	all = slices.Clone(all)
 	for i := range all {
 		c, s := &all[i], f.keys()
-		if c.Tuple = s.keyForNewRow(c.Tuple); c.Added || f.hasRow(c.Tuple) {
+		c.Tuple = s.keyForNewRow(c.Tuple)
+		if c.Added || f.hasRow(c.Tuple) {
 			continue
 		}
 		if row := f.rowAt(s.findVariant(c.Tuple)); row != nil {

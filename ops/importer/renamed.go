@@ -129,10 +129,12 @@ func (s *columnSimilarity) observe(was, is string) {
 	if was == "" && is == "" {
 		return
 	}
-	if s.all++; was != is {
+	s.all++
+	if was != is {
 		return
 	}
-	if s.same++; s.same == 1 {
+	s.same++
+	if s.same == 1 {
 		s.first = is
 	}
 	s.hasSeveralValues = s.hasSeveralValues || is != s.first
@@ -152,7 +154,8 @@ func (e *Edits) detectRenames(v *View) (err error) {
 		if e.WasCalled[column.Field()] != "" {
 			continue
 		}
-		if as.Columns[column.Field()] = r.To; column.Name == r.From { // otherwise another user has renamed it first
+		as.Columns[column.Field()] = r.To
+		if column.Name == r.From { // otherwise another user has renamed it first
 			e.Renamed = append(e.Renamed, r)
 		}
 	}

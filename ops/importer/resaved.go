@@ -217,7 +217,8 @@ func (f File) restoreKeyZeros(a File) File {
 				width.Observe(comps[i].String())
 			}
 		}
-		if as.Reading.Dates[f.Options.Key[i]] = width.Layout(); width.Layout() == "" {
+		as.Reading.Dates[f.Options.Key[i]] = width.Layout()
+		if width.Layout() == "" {
 			return f
 		}
 	}

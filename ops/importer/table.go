@@ -116,7 +116,8 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	}
 	err = errors.Join(each(w.WriteRow), w.Close())
 
-	if data = out.Bytes(); as == linesName {
+	data = out.Bytes()
+	if as == linesName {
 		data = bytes.ReplaceAll(bytes.TrimSuffix(bytes.TrimPrefix(data, []byte("[\n")), []byte("]\n")), []byte(",\n"), []byte("\n"))
 		data = bytes.TrimPrefix(data, []byte("[")) // left over if there are no rows
 	}

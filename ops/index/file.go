@@ -70,7 +70,8 @@ func writeFile(to io.Writer, seal object.Hash, next entryIterator) error {
 			first = append(first[:0], e.bytes...)
 		}
 		block = appendPrefixCompressed(block, last, e)
-		if last = append(last[:0], e.bytes...); len(block) >= blockBytes {
+		last = append(last[:0], e.bytes...)
+		if len(block) >= blockBytes {
 			endBlock()
 		}
 	}
@@ -146,7 +147,8 @@ func (f *file) readDirectory(seal object.Hash) bool {
 
 	numbers := trailer[object.HashSize:]
 	length, sum := binary.BigEndian.Uint64(numbers[8:]), binary.BigEndian.Uint32(numbers[16:])
-	if f.count = binary.BigEndian.Uint64(numbers); length > before {
+	f.count = binary.BigEndian.Uint64(numbers)
+	if length > before {
 		return false
 	}
 	directory := make([]byte, length)
@@ -195,7 +197,8 @@ func (f *file) entriesFrom(least []byte) entryIterator {
 			if r.failed || shared > uint64(len(last)) || len(own) == 0 {
 				return entry{}, errDamaged
 			}
-			if last = append(last[:shared], own...); least == nil || bytes.Compare(last, least) >= 0 {
+			last = append(last[:shared], own...)
+			if least == nil || bytes.Compare(last, least) >= 0 {
 				least = nil
 				return entry{last, rest%2 == 1}, nil
 			}

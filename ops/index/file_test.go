@@ -18,7 +18,8 @@ func collect(t testing.TB, next entryIterator) (all [][]byte) {
 	t.Helper()
 	for {
 		e, err := next()
-		if must.Do(t, err); e.bytes == nil {
+		must.Do(t, err)
+		if e.bytes == nil {
 			return all
 		}
 		all = append(all, slices.Clone(e.bytes))
@@ -34,7 +35,8 @@ func TestEntriesAreSortedThroughFiles(t *testing.T) {
 	for i := range 5000 {
 		e := binary.BigEndian.AppendUint32(bytes.Repeat([]byte{byte(rng.IntN(3))}, rng.IntN(40)), uint32(i)<<8|0xff)
 		want = append(want, e)
-		if s.add(append(s.data, e...)); i%1500 == 1499 {
+		s.add(append(s.data, e...))
+		if i%1500 == 1499 {
 			must.Do(t, s.spill())
 		}
 	}

@@ -146,7 +146,8 @@ func (f folder) write(ctx context.Context, draft billy.File, n fileName, all ent
 
 	// An erasure is recorded first, and then removes all index files. So either this check sees the erasure,
 	// or the erasure sees this file.
-	if f.repo.RefreshErasures(ctx); f.repo.Erasures().Sum() != f.erased {
+	f.repo.RefreshErasures(ctx)
+	if f.repo.Erasures().Sum() != f.erased {
 		f.remove(n)
 		return unavailableError(errors.New("values were erased while it was being built"))
 	}

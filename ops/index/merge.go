@@ -51,7 +51,8 @@ func mergeRuns(a, b entryIterator) entryIterator {
 			case heads[1].bytes != nil:
 				order = compareEntries(heads[0], heads[1])
 			}
-			if used = [2]bool{order <= 0, order >= 0}; order != 0 {
+			used = [2]bool{order <= 0, order >= 0}
+			if order != 0 {
 				return heads[max(order, 0)], nil
 			}
 		}

@@ -177,7 +177,8 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 
 	var changes []entry
 	err := state.DiffWithin(ctx, x.tree, tree, rows, func(k, before, after []byte) error {
-		if most--; most < 0 {
+		most--
+		if most < 0 {
 			return errTooFar
 		}
 		was, is := entriesOf(k, before), entriesOf(k, after)

@@ -43,7 +43,8 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 
 	return filepath.WalkDir(root, func(at string, e fs.DirEntry, err error) error {
 		if err == nil && !kept[at] {
-			if _ = os.RemoveAll(at); e.IsDir() {
+			_ = os.RemoveAll(at)
+			if e.IsDir() {
 				return fs.SkipDir
 			}
 		}

@@ -34,7 +34,8 @@ type patchedFile struct {
 // restorePoolFiles restores damaged or missing pool files that a backup can complete. It runs before any pool
 // file is discarded, so that everything, including undo, works as before the damage.
 func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
-	if rj.backups = backupsAt(rj.from, rj.repo.Opts.Keys); len(rj.backups) == 0 {
+	rj.backups = backupsAt(rj.from, rj.repo.Opts.Keys)
+	if len(rj.backups) == 0 {
 		return nil
 	}
 	if rj.histories, err = poolHistories(ctx, rj.repo.Log); err != nil {
@@ -182,7 +183,8 @@ func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps
 		if err != nil {
 			return best, err
 		}
-		if p.from = b; len(p.data) > len(best.data) {
+		p.from = b
+		if len(p.data) > len(best.data) {
 			best = p
 		}
 	}

@@ -211,7 +211,8 @@ func TestRetry(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			calls, told, began := 0, 0, time.Now()
 			err := Retry(t.Context(), c.patience, func(*BusyError) { told++ }, func() error {
-				if calls++; calls > c.busy {
+				calls++
+				if calls > c.busy {
 					return nil
 				}
 				return fmt.Errorf("submit: %w", &BusyError{RetryAfter: time.Second})

@@ -231,7 +231,8 @@ const maxLockTime = 200 * time.Millisecond
 func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*request) (more bool) {
 	var err error
 	defer func() {
-		if more = len(group) > 0; more {
+		more = len(group) > 0
+		if more {
 			p.answer(q, group, err, recover())
 		}
 	}()
@@ -291,7 +292,8 @@ func (p *Pool) answer(q *queue, group []*request, err error, panicked any) {
 	q.groupSize = len(group) + len(q.waiting) // counted before the answered callers submit again
 	p.mu.Unlock()
 	for _, req := range group {
-		if req.panicked = panicked; req.err == nil {
+		req.panicked = panicked
+		if req.err == nil {
 			req.err = err
 		}
 		close(req.done)

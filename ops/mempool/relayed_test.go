@@ -92,13 +92,15 @@ func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
 func TestRelayNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(&plumbing.Repository{})
-		if p.RelayNow(); len(p.relayNow) != 0 {
+		p.RelayNow()
+		if len(p.relayNow) != 0 {
 			t.Error("the next pause ends, though no batch waits")
 		}
 
 		p.unrelayed = make([]Submission, 1)
 		p.RelayNow()
-		if p.RelayNow(); len(p.relayNow) != 1 {
+		p.RelayNow()
+		if len(p.relayNow) != 1 {
 			t.Error("the pause does not end")
 		}
 	})

@@ -75,7 +75,8 @@ func sealAll(ctx context.Context, r *plumbing.Repository, report func(SealedSubm
 			if stopped := errors.Is(err, context.Canceled) && ctx.Err() != nil; !stopped && (err != nil || sealed.Batches+sealed.Refused > 0) {
 				report(sealed, err)
 			}
-			if more = err == nil && sealed.Postponed > 0; first == nil {
+			more = err == nil && sealed.Postponed > 0
+			if first == nil {
 				first = err
 			}
 		}

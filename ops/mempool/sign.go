@@ -131,7 +131,8 @@ func SignLines(
 	}
 
 	out.Exceptions, out.Counters = w.normalizer.Exceptions(), w.counter.Take()
-	if out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.normalizer.Grown(); out.Transactions == 0 {
+	out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.normalizer.Grown()
+	if out.Transactions == 0 {
 		return s, out, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}
 
@@ -314,7 +315,8 @@ func (w *lineWriter) takeIsLarge() (isLarge bool) {
 
 // closeChunk adds sizeBytes to the size of the submission, and closes the open chunk if it is full.
 func (w *lineWriter) closeChunk(sizeBytes int) error {
-	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
+	w.sizeBytes += sizeBytes
+	if w.sizeBytes > MaxSubmissionBytes {
 		return hint.With(fmt.Errorf("%w: a submission is limited to %d bytes", plumbing.ErrTooLarge, MaxSubmissionBytes),
 			"make the change in a clone, then run aergo commit and aergo push")
 	}

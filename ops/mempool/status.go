@@ -73,7 +73,8 @@ func FindDecision(
 	if receipt == nil {
 		return s, nil
 	}
-	if s.Receipt = *receipt; receipt.Kept(s.Runs, s.Excluded) {
+	s.Receipt = *receipt
+	if receipt.Kept(s.Runs, s.Excluded) {
 		s.Runs, s.Excluded = nil, nil
 	}
 	return s, nil

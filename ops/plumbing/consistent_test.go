@@ -186,7 +186,8 @@ func TestReadersSeeOneTime(t *testing.T) {
 			for at := 1; ; at += tier.Stride(t) {
 				before, looks := c.observe(c.writer), 0
 				meddle := func(string) error {
-					if looks++; looks == at {
+					looks++
+					if looks == at {
 						change(at)
 					}
 					return nil
@@ -220,7 +221,8 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 			return nil
 		}
 		step := func(string) error {
-			if steps++; steps != at {
+			steps++
+			if steps != at {
 				return nil
 			}
 			c.reads.Store(&look)
@@ -238,7 +240,8 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 		_, err := c.writer.RenameBranch(t.Context(), "", ref.Name(fmt.Sprintf("renamed-%d", at%2)))
 		c.writes.Store(nil)
 		must.Do(t, err)
-		if done = steps < at; !done {
+		done = steps < at
+		if !done {
 			c.check(before, <-seen, c.observe(c.writer))
 		}
 		c.reads.Store(nil)
@@ -329,7 +332,8 @@ func TestReadersGetOverGarbageCollection(t *testing.T) {
 			for at, looks := 1, 1; looks >= at; at += tier.Stride(t) {
 				looks = 0
 				meddle := func(string) error {
-					if looks++; looks == at {
+					looks++
+					if looks == at {
 						c.unlessBusy(func(ctx context.Context) error { return c.commitAndCollect(ctx, -at) })
 					}
 					return nil
@@ -378,7 +382,8 @@ func TestVolumesThatAreBeingFilledLackNothing(t *testing.T) {
 	for at, looks := 1, 1; looks >= at; at++ {
 		looks = 0
 		meddle := func(string) error {
-			if looks++; looks == at {
+			looks++
+			if looks == at {
 				c.unlessBusy(func(ctx context.Context) error {
 					_, err := c.writer.StoreFile(ctx, strings.NewReader(fmt.Sprint("content ", at)))
 					return err

@@ -111,7 +111,8 @@ func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*orig
 	}
 
 	l := at.ledger
-	if at.directory = l.Directory; remote != "" && l.Directory.Source() != nil {
+	at.directory = l.Directory
+	if remote != "" && l.Directory.Source() != nil {
 		at.directory = l.Directory.Source()
 	}
 	if !has {
@@ -123,7 +124,8 @@ func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*orig
 		return nil, err
 	}
 	tree := l.State(head)
-	if at.log.tree = &tree; remote == "" {
+	at.log.tree = &tree
+	if remote == "" {
 		return at, nil
 	}
 
@@ -215,7 +217,8 @@ func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalStat
 	for i := range events {
 		p.applyEvent(&events[i])
 	}
-	if p.ended = p.State != IsOpen; !p.ended {
+	p.ended = p.State != IsOpen
+	if !p.ended {
 		err = o.updateHeads(ctx, p)
 	}
 	if err != nil {

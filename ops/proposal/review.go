@@ -280,7 +280,8 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 	}
 
 	for n, isAccepted := 1, false; !isAccepted; n++ {
-		if act.From = ref.Name(first); n > 1 {
+		act.From = ref.Name(first)
+		if n > 1 {
 			act.From += ref.Name("+" + strconv.Itoa(n))
 		}
 		if isAccepted, isOpen, err = o.acceptsPush(ctx, act.From, source.Head, target); err != nil {

@@ -260,7 +260,8 @@ func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 		if err != nil {
 			return Difference{}, err
 		}
-		if old, new = sc.Show(old), sc.Show(new); old != nil && new != nil && bytes.Equal(old, new) {
+		old, new = sc.Show(old), sc.Show(new)
+		if old != nil && new != nil && bytes.Equal(old, new) {
 			return Difference{}, nil
 		}
 	}

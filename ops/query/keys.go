@@ -185,7 +185,8 @@ func (k *KeyFinder) keyForNewRow(tableName string, comps []rowkey.Component, kin
 				want = rowkey.TypeInt
 			}
 		}
-		if out[i] = c; !stated {
+		out[i] = c
+		if !stated {
 			continue
 		}
 		if n, ok := normalize.AsInteger(c); ok && want == rowkey.TypeInt {

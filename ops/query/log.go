@@ -60,7 +60,8 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 		if err := fn(b); err != nil {
 			return err
 		}
-		if n++; n == req.Limit {
+		n++
+		if n == req.Limit {
 			return errStopWalk
 		}
 		return nil

@@ -148,7 +148,8 @@ func (t *TableReader) In(other state.Tree) *TableReader {
 // appendBounds converts the range of encoded keys from <= key < to into state keys, and appends them to first
 // and end. A nil to means the end of the table.
 func (t *TableReader) appendBounds(first, end, from, to []byte) ([]byte, []byte) {
-	if first = append(append(first, t.prefix...), from...); to == nil {
+	first = append(append(first, t.prefix...), from...)
+	if to == nil {
 		return first, append(end, t.end...)
 	}
 	return first, append(append(end, t.prefix...), to...)

@@ -39,7 +39,8 @@ func EachDeclared(
 		}
 		for _, run := range body.Entries[i].Runs {
 			position := end
-			if end += int(run.Count); !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
+			end += int(run.Count)
+			if !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
 				continue
 			}
 			err := l.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) (err error) {

@@ -139,7 +139,8 @@ func copyRows(ctx context.Context, from state.Tree, table string, rows link.Rang
 	size := 0
 	add := func(k, data []byte) error {
 		edits = append(edits, state.Edit{Key: bytes.Clone(k), Value: append([]byte{}, data...)})
-		if size += len(k) + len(data); size > state.MaxProofBytes {
+		size += len(k) + len(data)
+		if size > state.MaxProofBytes {
 			return fmt.Errorf("proof: %w of %d bytes", state.ErrTooLarge, state.MaxProofBytes)
 		}
 		return nil

@@ -56,7 +56,8 @@ func TestClonesInOneFileSystemSharePacks(t *testing.T) {
 	if c.Transfer.Objects == 0 || c.Transfer.Bytes < 2<<20 || c.Transfer.Blocks == 0 {
 		t.Errorf("transfer %+v", c.Transfer)
 	}
-	if w.CloneOf("own", "bob", repo.CloneRequest{From: "up"}); sharesPacks(t, w, "up", "own") {
+	w.CloneOf("own", "bob", repo.CloneRequest{From: "up"})
+	if sharesPacks(t, w, "up", "own") {
 		t.Error("a clone that is verified at once shares packs")
 	}
 	for _, r := range []*repo.Repo{r, up} { // the two must be able to change independently

@@ -74,7 +74,8 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	whole, isVisible := s, first.cell.Fields != nil && !first.cell.IsHidden
 	switch {
 	case first.deletes() || first.Value == nil && first.cell.Fields == nil:
-		if s.Code = table.Del; !isVisible {
+		s.Code = table.Del
+		if !isVisible {
 			s.Flags = table.Force
 		}
 		return []table.Spec{s}, nil
@@ -82,7 +83,8 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 		whole.Fields = table.FieldList(first.cell.Fields)
 		out = append(out, whole)
 	case first.cell.HasRivals, first.cell.Field == cellmerge.Existence && !first.cell.Same(first.Option, first.cell.Shown):
-		if whole.Fields = table.FieldList(first.Value); s.Code == table.Put {
+		whole.Fields = table.FieldList(first.Value)
+		if s.Code == table.Put {
 			whole.Code = table.Replace
 		}
 		out = append(out, whole)
@@ -158,7 +160,8 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 		if excluded != nil {
 			return nil, fmt.Errorf("%s: %w", rowName(specs[i].Table, specs[i].Key), edit.Refusal(excluded))
 		}
-		if p.Open.Add(&tx); p.Open.SizeBytes() >= object.ChunkTargetBytes {
+		p.Open.Add(&tx)
+		if p.Open.SizeBytes() >= object.ChunkTargetBytes {
 			author = nil
 			if err := p.CloseChunk(d.change.Writer, true); err != nil {
 				return nil, err
@@ -242,7 +245,8 @@ func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) erro
 		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) && !(c.cell.HasRivals && c.Waits) {
 			return d.ambiguityError(ctx, c.cell)
 		}
-		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too
+		other, is = deleted[c.cell.Row]
+		if is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too
 			return d.ambiguityError(ctx, other.cell, c.cell)
 		}
 	}

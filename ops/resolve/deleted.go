@@ -55,7 +55,8 @@ func (d *decisionBuilder) withRestoredRows(
 		}
 		for _, f := range described[i].Fields {
 			fields := slices.DeleteFunc(insertsDescribed[at].Fields, func(o value.Field) bool { return o.Name == f.Name })
-			if insertsDescribed[at].Fields = fields; !value.Absent(f.Enc) {
+			insertsDescribed[at].Fields = fields
+			if !value.Absent(f.Enc) {
 				insertsDescribed[at].Fields = append(fields, f)
 			}
 		}

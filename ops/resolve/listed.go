@@ -243,7 +243,8 @@ func repeatWithValue(ops []exchange.Operation, in RowChange, f value.Field) ([]t
 		}
 		at := slices.IndexFunc(o.Fields, func(own value.Field) bool { return own.Name == f.Name })
 		if at < 0 || !o.Code.IsDelta() {
-			if sets = sets || !o.Code.IsDelta() && o.Code != table.Del; at >= 0 {
+			sets = sets || !o.Code.IsDelta() && o.Code != table.Del
+			if at >= 0 {
 				break
 			}
 			continue

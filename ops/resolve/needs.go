@@ -167,7 +167,8 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 			return exchange.TxID{}, false, err
 		}
 		if here {
-			if out, found = (exchange.TxID{Batch: e.Batch, Index: n}), true; s.wantsCreator {
+			out, found = (exchange.TxID{Batch: e.Batch, Index: n}), true
+			if s.wantsCreator {
 				break
 			}
 		}

@@ -100,7 +100,8 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if err := o.decide(ctx, rest); err != nil {
 		return err
 	}
-	if o.out.UpToDate = o.head.ID == head.ID; o.out.UpToDate {
+	o.out.UpToDate = o.head.ID == head.ID
+	if o.out.UpToDate {
 		return nil
 	}
 

@@ -160,7 +160,8 @@ func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 		s.out.Excluded = append(s.out.Excluded, exchange.Exclusion{Transaction: out.Original, Reason: object.ReasonContract, Words: out.Why})
 		return nil
 	}
-	if s.out.Applied++; len(s.renewing.originals) == object.MaxOrderItems {
+	s.out.Applied++
+	if len(s.renewing.originals) == object.MaxOrderItems {
 		return s.sealRenewed(ctx)
 	}
 	return nil
@@ -259,7 +260,8 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 // sealRenewed makes the block that drops the original calls and applies their replacements.
 func (s *replayJob) sealRenewed(ctx context.Context) error {
 	block := s.renewing
-	if s.renewing = nil; block == nil || len(block.batches) == 0 {
+	s.renewing = nil
+	if block == nil || len(block.batches) == 0 {
 		return nil
 	}
 

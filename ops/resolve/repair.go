@@ -129,7 +129,8 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 
 // repairMessage returns the message of the new batch, with a reference to the original.
 func repairMessage(message string, from originalTx) string {
-	if message = strings.TrimRight(message, "\n"); message == "" {
+	message = strings.TrimRight(message, "\n")
+	if message == "" {
 		message = fmt.Sprintf("Repair %s of %s", from.id(), from.batch.Author.Name)
 	}
 	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, from.batch.ID, from.index, from.batch.Author.Name)

@@ -57,7 +57,8 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 					"why one conflicts, and aergo excluded drop TX discards it")
 		}
 
-		if out.UpToDate = d.head.ID == d.branch.Head; !req.DryRun {
+		out.UpToDate = d.head.ID == d.branch.Head
+		if !req.DryRun {
 			out.Block, out.Height = d.head.ID, d.head.Height
 		}
 		return nil

@@ -339,7 +339,8 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 			continue // another version of the same row
 		}
 		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.namesWriter(by) {
-			if out = append(out, choice{o, x}); x.Waits && by != nil {
+			out = append(out, choice{o, x})
+			if x.Waits && by != nil {
 				authors[by.Author.Name] = true
 			}
 		}

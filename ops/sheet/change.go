@@ -363,7 +363,8 @@ func (d *Session) localChanges(ctx context.Context, limit int) (out []*Change, e
 
 	rows := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
 	err = state.DiffWithin(ctx, d.ledger.State(d.head), pending, rows, func(key, before, after []byte) error {
-		if limit--; limit < 0 {
+		limit--
+		if limit < 0 {
 			return errStopWalk
 		}
 		_, name, tuple, err := rowkey.Split(key)

@@ -65,7 +65,8 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 		}
 
 		f.Rows = slices.DeleteFunc(f.Rows, e.isObsolete)
-		if undo = e.undo; f.Size() > MaxCells {
+		undo = e.undo
+		if f.Size() > MaxCells {
 			return tooMany
 		}
 		if f.SizeBytes() > max(MaxBytes, bytesBefore) { // a draft that is already too large may still shrink

@@ -265,7 +265,8 @@ func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 	var removed, added []span
 	changed := 0
 	err := state.DiffWithin(ctx, state.New(s.grid.session.ledger.Objects, old.root), now, rows, func(key, before, after []byte) (err error) {
-		if changed++; changed > maxIncrementalRows {
+		changed++
+		if changed > maxIncrementalRows {
 			return errStopWalk
 		}
 		if removed, err = s.add(removed, d, key[len(rows.From):], before); err == nil {

@@ -190,7 +190,8 @@ func TestUndoLeadsBackThroughEveryStep(t *testing.T) {
 		if look() != after {
 			t.Errorf("step %d is not done again", i)
 		}
-		if s.edit("Bo", undo...); look() != before[i] {
+		s.edit("Bo", undo...)
+		if look() != before[i] {
 			t.Errorf("step %d is not taken back:\n%s\nwant\n%s", i, look(), before[i])
 		}
 	}

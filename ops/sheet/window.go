@@ -296,7 +296,8 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 
 	for i, c := range b.columns {
 		text := c.text(values[i])
-		if b.textBytes += len(text); !isTypable(values[i]) || b.textBytes > windowBytes && len(text) > cutBytes {
+		b.textBytes += len(text)
+		if !isTypable(values[i]) || b.textBytes > windowBytes && len(text) > cutBytes {
 			text, row.mark(i).Cut = strings.ToValidUTF8(text[:min(len(text), cutBytes)], "")+"…", true
 		}
 		row.Cells = append(row.Cells, text)

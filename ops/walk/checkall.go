@@ -38,7 +38,8 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 	var unreadable error // reported last, since the error of an earlier block comes first
 	for _, id := range ids {
 		var b ClassifiedBlock
-		if b, unreadable = v.Classify(ctx, id); unreadable != nil {
+		b, unreadable = v.Classify(ctx, id)
+		if unreadable != nil {
 			break
 		}
 		n := b.Body.Transactions()

@@ -119,7 +119,8 @@ func (h *History) ExtentAt(ctx context.Context, chain branch.Chain, id object.Ha
 	open := slices.Collect(maps.Keys(h.Boundary))
 	for seen := map[object.Hash]bool{{}: true}; len(open) > 0; {
 		at := open[len(open)-1]
-		if open = open[:len(open)-1]; seen[at] {
+		open = open[:len(open)-1]
+		if seen[at] {
 			continue
 		}
 		seen[at] = true

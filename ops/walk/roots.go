@@ -115,7 +115,8 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 				}
 			}
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			return nil
 		}
 	}

@@ -96,7 +96,8 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 		ended := false
 		for at.TimeMillis >= b.TimeMillis && !ended {
 			// Where two chains meet, only one walk continues.
-			if ended = v.onChain[at.ID]; ended {
+			ended = v.onChain[at.ID]
+			if ended {
 				break
 			}
 			v.onChain[at.ID] = true
@@ -104,7 +105,8 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 			if err != nil {
 				return false, err
 			}
-			if ended = block.Parent.IsZero(); ended {
+			ended = block.Parent.IsZero()
+			if ended {
 				break
 			}
 			next, err := v.Ledger.Block(ctx, block.Parent)
@@ -135,7 +137,8 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if verdict = v.Ledger.Directory.Native(cited, b.Header); !verdict || b.Parent.IsZero() {
+		verdict = v.Ledger.Directory.Native(cited, b.Header)
+		if !verdict || b.Parent.IsZero() {
 			break
 		}
 		done, err := v.onOwnChain(ctx, b)
@@ -195,7 +198,8 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
 		return out, err
 	}
-	if out.Body = (&object.Body{}); out.Branch.IsZero() || v.HeadersOnly == nil || !v.HeadersOnly(id) {
+	out.Body = (&object.Body{})
+	if out.Branch.IsZero() || v.HeadersOnly == nil || !v.HeadersOnly(id) {
 		out.Body, err = v.Ledger.Body(ctx, out.Block)
 	}
 	if err != nil || out.Branch.IsZero() {

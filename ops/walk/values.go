@@ -107,7 +107,8 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	var files []object.FileRef
 	err := state.New(w.From, h).Range(ctx, nil, nil, func(k, row []byte) error {
 		if of, holds := conflicts.HoldsValues(k, row); holds {
-			if k = of; k == nil && w.Rows == nil { // a filtered clone skips a hidden row, whose table is unknown
+			k = of
+			if k == nil && w.Rows == nil { // a filtered clone skips a hidden row, whose table is unknown
 				k = []byte{byte(key.KindRow)}
 			}
 		}

@@ -125,7 +125,8 @@ func TestRewriteSurvivesACrashAtEveryWrite(t *testing.T) {
 		disk := start.Clone()
 		disk.SetPlan(faultfs.CrashAt(n))
 		isDone = w.Rewrite(t.Context(), disk, ".") == nil
-		if disk = disk.CrashClone(rng); !isDone {
+		disk = disk.CrashClone(rng)
+		if !isDone {
 			must.Do(t, w.Rewrite(t.Context(), disk, "."))
 		}
 		for name, want := range files {

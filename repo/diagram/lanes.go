@@ -24,7 +24,8 @@ func Ordered(blocks map[object.Hash]repo.Block, first object.Hash) []repo.Block 
 		b := heap.Pop(ready).(repo.Block)
 		out = append(out, b)
 		for _, p := range b.Parents {
-			if children[p]--; children[p] == 0 && blocks[p].ID == p { // a shallow clone may lack the parent
+			children[p]--
+			if children[p] == 0 && blocks[p].ID == p { // a shallow clone may lack the parent
 				heap.Push(ready, blocks[p])
 			}
 		}

@@ -85,7 +85,8 @@ func (q *taskHeap) schedule(n *repo.ScheduleNode, claimed bool, done func()) {
 		left := len(n.Children)
 		for i := range n.Children {
 			q.schedule(&n.Children[i], claimed && (i == 0 || n.Kind == "parallel") || i > 0 && n.Kind == "cut", func() {
-				if left--; left == 0 {
+				left--
+				if left == 0 {
 					done()
 				}
 			})

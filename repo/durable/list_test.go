@@ -68,7 +68,8 @@ type vanishingFS struct {
 }
 
 func (b *vanishingFS) ReadDir(name string) ([]os.FileInfo, error) {
-	if b.vanishing--; b.vanishing >= 0 {
+	b.vanishing--
+	if b.vanishing >= 0 {
 		return nil, fs.ErrNotExist
 	}
 	return b.Filesystem.ReadDir(name)

@@ -47,7 +47,8 @@ func TestStamps(t *testing.T) {
 	} {
 		write("one", time.Hour)
 		stamp := durable.StampOf(fs, "file")
-		if change(); stamp.Holds(fs, "file") {
+		change()
+		if stamp.Holds(fs, "file") {
 			t.Errorf("%s: it looks the same", name)
 		}
 	}

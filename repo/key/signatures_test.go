@@ -19,7 +19,8 @@ func TestSignatureSet(t *testing.T) {
 		"signature": func(s *signedMessage) { s.sig[0]++ },
 	} {
 		other := first
-		if change(&other); set.has(&other) {
+		change(&other)
+		if set.has(&other) {
 			t.Errorf("it is known with another %s", name)
 		}
 	}

@@ -245,7 +245,8 @@ func TestVerifyAllEdges(t *testing.T) {
 	if v.Len() != 100 {
 		t.Errorf("%d signatures are left", v.Len())
 	}
-	if v.Reset(); v.Len() != 0 {
+	v.Reset()
+	if v.Len() != 0 {
 		t.Error("Reset keeps signatures")
 	}
 }

@@ -82,7 +82,8 @@ func (c *connector) open(ctx context.Context, to transport, extra transfer.Diale
 	}
 
 	dial := func(ctx context.Context) (s transfer.Stream, err error) {
-		if s, first = first, nil; s == nil {
+		s, first = first, nil
+		if s == nil {
 			s, _, err = to.open(ctx, transfer.Protocol)
 		}
 		return s, err

@@ -35,7 +35,8 @@ func ReadPassphrase(file string) (string, error) {
 		return "", fmt.Errorf("%w: %v", crypt.ErrPassphrase, err) //nolint:errorlint // it must not pass for a missing key
 	}
 	line, _, _ := strings.Cut(string(text), "\n")
-	if line = strings.TrimSuffix(line, "\r"); line == "" {
+	line = strings.TrimSuffix(line, "\r")
+	if line == "" {
 		return "", fmt.Errorf("%w: the first line of %s is empty", crypt.ErrPassphrase, file)
 	}
 	return line, nil

@@ -70,7 +70,8 @@ func BenchmarkChunkSkip(b *testing.B) {
 	data := benchChunk().Encode()
 	for b.Loop() {
 		r := object.ReaderOf(data)
-		if r.Skip(8); r.End() != nil {
+		r.Skip(8)
+		if r.End() != nil {
 			b.Fatal(r.End())
 		}
 	}

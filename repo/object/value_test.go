@@ -119,7 +119,8 @@ func TestValueOfEverySizeIsReadBack(t *testing.T) {
 			t.Errorf("a value of %d bytes is another one when it is read", size)
 		}
 		same, err := object.CutValue(long[:size], nil)
-		if must.Do(t, err); same != root {
+		must.Do(t, err)
+		if same != root {
 			t.Errorf("a value of %d bytes has two roots", size)
 		}
 	}
@@ -162,7 +163,8 @@ func TestChunkNamesItsLongValues(t *testing.T) {
 	b, _ := s.cut(t, bytes.Repeat([]byte("two"), 100_000))
 	chunk := object.Chunk{Names: []string{"accounts", a.Name(), "note", b.Name()}, Transactions: []object.Transaction{{Payload: []byte("x")}}}
 	refs, err := object.NamedValues(chunk.Encode())
-	if must.Do(t, err); !slices.Equal(refs, []object.BlobRef{a, b}) {
+	must.Do(t, err)
+	if !slices.Equal(refs, []object.BlobRef{a, b}) {
 		t.Errorf("named values: %v", refs)
 	}
 	for _, name := range []string{"", "accounts", "\x07", "\x07accounts", a.Name() + "A", a.Name()[1:]} {

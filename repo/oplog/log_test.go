@@ -275,7 +275,8 @@ type brokenFS struct {
 var errBroken = errors.New("broken disk")
 
 func (b *brokenFS) step() error {
-	if b.left--; b.left < 0 {
+	b.left--
+	if b.left < 0 {
 		return errBroken
 	}
 	return nil

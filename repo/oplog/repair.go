@@ -117,7 +117,8 @@ func (m *RepairResult) read(data []byte) (entries []Entry) {
 		data = data[end:]
 		e, err := decode(line)
 		if err != nil {
-			if line = repairLine(line); line == nil {
+			line = repairLine(line)
+			if line == nil {
 				m.Lost++
 				continue
 			}

@@ -19,7 +19,8 @@ type killFS struct {
 var errKilled = errors.New("killed")
 
 func (k *killFS) step() error {
-	if k.left--; k.left < 0 {
+	k.left--
+	if k.left < 0 {
 		return errKilled
 	}
 	return nil

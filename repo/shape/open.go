@@ -41,7 +41,8 @@ func OfOpenCell(c repo.OpenCell) OpenCell {
 func OfClaims(list []repo.Claim, field string) []Claim {
 	out := make([]Claim, len(list))
 	for i, c := range list {
-		if out[i].Side = ofSide(c.Version, field); c.Waits {
+		out[i].Side = ofSide(c.Version, field)
+		if c.Waits {
 			out[i].Is, out[i].Operations = "transaction", OfOperations(c.Operations)
 		}
 	}

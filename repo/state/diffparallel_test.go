@@ -29,7 +29,8 @@ func TestDiffEnds(t *testing.T) {
 			if string(key) != string(edits[seen].Key) {
 				t.Fatalf("difference %d is at %s", seen, key)
 			}
-			if seen++; seen == most {
+			seen++
+			if seen == most {
 				return errEnough
 			}
 			return nil
@@ -71,7 +72,8 @@ func TestDiffInParts(t *testing.T) {
 			to, every := from+rng.IntN(100_000), 1+rng.IntN(2000)
 			for n := from; n < min(to, 400_000); n += every {
 				e := Edit{Key: fmt.Appendf(nil, "row/%07d", n), Value: fmt.Appendf(nil, "new %d", n), Delete: rng.IntN(3) == 0}
-				if after[string(e.Key)] = string(e.Value); e.Delete {
+				after[string(e.Key)] = string(e.Value)
+				if e.Delete {
 					delete(after, string(e.Key))
 				}
 				edits = append(edits, e)

@@ -74,7 +74,8 @@ func TestHistoryDoesNotShow(t *testing.T) {
 			for i := range rows {
 				rows[i] = Edit{Key: rows[i].Key, Delete: true}
 			}
-			if tree = update(t, tree, store, rows, 2); tree.Root() != EmptyRoot() {
+			tree = update(t, tree, store, rows, 2)
+			if tree.Root() != EmptyRoot() {
 				t.Fatal("deleting everything does not give the empty tree")
 			}
 		})

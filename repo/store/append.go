@@ -134,7 +134,8 @@ const syncAheadBytes = 4 << 20
 // syncAhead counts written bytes, and starts a background sync after every syncAheadBytes, so that syncing
 // overlaps with writing.
 func (o *appender) syncAhead(written int) error {
-	if o.bytesSinceSync += written; o.bytesSinceSync < syncAheadBytes {
+	o.bytesSinceSync += written
+	if o.bytesSinceSync < syncAheadBytes {
 		return nil
 	}
 	if err := o.awaitSync(); err != nil {

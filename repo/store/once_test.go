@@ -66,7 +66,8 @@ func TestLargeObjectsKeepTheirOrder(t *testing.T) {
 	last := int64(0)
 	for i, h := range hashes {
 		at, ok, err := d.find(h)
-		if must.Do(t, err); !ok || at.slot.offset <= last {
+		must.Do(t, err)
+		if !ok || at.slot.offset <= last {
 			t.Fatalf("object %d lies at %d, the one before it at %d", i, at.slot.offset, last)
 		}
 		last = at.slot.offset

@@ -143,7 +143,8 @@ func (s *scanner) run(number uint32) error {
 		return err
 	}
 	h, err := packfile.DecodePackHeader(head, number)
-	if s.salt, s.version = h.Salt, h.Version; errors.Is(err, object.ErrLater) {
+	s.salt, s.version = h.Salt, h.Version
+	if errors.Is(err, object.ErrLater) {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
 	if err != nil {

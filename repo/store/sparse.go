@@ -58,7 +58,8 @@ func openSparse(dir *packDir, number uint32) (_ *sparseIndex, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if head = head[:n]; n < packfile.IndexHeaderBytes+packfile.FanoutBytes {
+	head = head[:n]
+	if n < packfile.IndexHeaderBytes+packfile.FanoutBytes {
 		return nil, io.ErrUnexpectedEOF
 	}
 	size, err := dir.Size(file)

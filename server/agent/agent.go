@@ -110,7 +110,8 @@ func (a *Agent) Once(ctx context.Context) error {
 	loaded, err := a.loadJobs()
 	for _, j := range loaded {
 		err := j.runRound(ctx)
-		if j.close(); ctx.Err() != nil {
+		j.close()
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {

@@ -33,7 +33,8 @@ func (j *jobSettings) parseCall(setting, text string) (*call, error) {
 	rest, isClosed := strings.CutSuffix(rest, ")")
 
 	c := new(call)
-	if c.contract, c.function = cutLast(name); !isClosed || c.contract == "" || c.function == "" {
+	c.contract, c.function = cutLast(name)
+	if !isClosed || c.contract == "" || c.function == "" {
 		return nil, bad
 	}
 

@@ -103,7 +103,8 @@ func (j *jobSettings) placeholderNames(ctx context.Context, l *ledger) ([]string
 
 	var names, numbers, others []string
 	for _, e := range offered.Events() {
-		if others = append(others, e.Name); e.Name != j.event {
+		others = append(others, e.Name)
+		if e.Name != j.event {
 			continue
 		}
 		for i, name := range e.Names {

@@ -299,7 +299,8 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 		must.Do(w.t, err)
 		defer res.Body.Close()
 		var said struct{ Token string }
-		if must.Do(w.t, json.NewDecoder(res.Body).Decode(&said)); res.StatusCode != http.StatusOK {
+		must.Do(w.t, json.NewDecoder(res.Body).Decode(&said))
+		if res.StatusCode != http.StatusOK {
 			return strconv.Itoa(res.StatusCode)
 		}
 		tokens = append(tokens, said.Token)

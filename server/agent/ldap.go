@@ -121,7 +121,8 @@ func (d *ldapAction) act(ctx context.Context, t task) (any, error) {
 func listOf(texts []string) []any {
 	list := make([]any, len(texts))
 	for i, text := range texts {
-		if list[i] = text; !utf8.ValidString(text) {
+		list[i] = text
+		if !utf8.ValidString(text) {
 			list[i] = hex.EncodeToString([]byte(text))
 		}
 	}

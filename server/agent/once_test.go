@@ -66,7 +66,8 @@ type crashCountdown struct{ left int }
 var errCrash = errors.New("death")
 
 func (f *crashCountdown) step() {
-	if f.left--; f.left == 0 {
+	f.left--
+	if f.left == 0 {
 		panic(errCrash)
 	}
 }
@@ -112,7 +113,8 @@ func (w *world) injectCrashes() *crashCountdown {
 func (w *world) runUntilCrash() (died bool) {
 	defer func() {
 		bug := recover()
-		if died = bug == any(errCrash); bug != nil && !died {
+		died = bug == any(errCrash)
+		if bug != nil && !died {
 			panic(bug)
 		}
 	}()
@@ -160,7 +162,8 @@ func TestDeathAtEveryStep(t *testing.T) {
 		found, err := db.Select(t.Context(), 1<<10, "SELECT count(*) FROM rung")
 		must.Do(t, errors.Join(err, db.Close()))
 		w.wantEqual("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
-		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // one per request
+		t.Logf("%d steps, %d repeated", steps, repeated)
+		if steps < 20 || repeated != 3 { // one per request
 			t.Errorf("%d steps, of which %d have repeated a request", steps, repeated)
 		}
 	}

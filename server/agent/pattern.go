@@ -158,7 +158,8 @@ func (p pattern) value(v values) (any, error) {
 func (p pattern) withPlaceholder(text string) string {
 	var out strings.Builder
 	for _, each := range p {
-		if out.WriteString(each.text); each.name != "" {
+		out.WriteString(each.text)
+		if each.name != "" {
 			out.WriteString(text)
 		}
 	}

@@ -43,7 +43,8 @@ func (q *sqlAction) configure(s *Settings, j *jobSettings) (source string, err e
 	q.job = j
 	p, err := j.parseSetting("sql", q.Query+q.Execute, nil)
 	for _, each := range p {
-		if q.text += each.text; each.name == "" {
+		q.text += each.text
+		if each.name == "" {
 			continue
 		}
 		if strings.Count(q.text, "'")%2 == 1 {

@@ -155,7 +155,8 @@ func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []t
 			}
 			ifaceBlock = e.Block
 		}
-		if indexInCall++; i > 0 && events[i-1].Transaction != e.Transaction {
+		indexInCall++
+		if i > 0 && events[i-1].Transaction != e.Transaction {
 			indexInCall = 1
 		}
 
@@ -192,7 +193,8 @@ func (j *job) markEventDone(t task, place, prefix string, endsCall bool) {
 	}
 
 	left := slices.DeleteFunc(slices.Clone(j.Done), func(id string) bool { return strings.HasPrefix(id, prefix) })
-	if j.Seen = place; len(left) < len(j.Done) {
+	j.Seen = place
+	if len(left) < len(j.Done) {
 		j.Acted, j.Done = place, left
 	}
 }
@@ -208,7 +210,8 @@ func (v values) addEvent(e repo.TracedEvent, offered *lang.Interface) {
 
 	for i, enc := range e.Values {
 		given := valueOf(enc)
-		if v[strconv.Itoa(i+1)] = given; names[i] != "" {
+		v[strconv.Itoa(i+1)] = given
+		if names[i] != "" {
 			v[names[i]] = given
 		}
 	}

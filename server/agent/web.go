@@ -40,13 +40,15 @@ type webRequest struct {
 
 func (w *webRequest) configure(s *Settings, j *jobSettings) (source string, err error) {
 	kind, method, secrets := "http", http.MethodGet, len(s.secrets)
-	if w.isWebhook = j.Webhook != nil; w.isWebhook {
+	w.isWebhook = j.Webhook != nil
+	if w.isWebhook {
 		kind = "webhook"
 	}
 	if w.isWebhook || w.Body != nil || w.Form != nil {
 		method = http.MethodPost
 	}
-	if w.Method = cmp.Or(w.Method, method); !slices.Contains([]string{"GET", "POST", "PUT", "PATCH", "DELETE"}, w.Method) {
+	w.Method = cmp.Or(w.Method, method)
+	if !slices.Contains([]string{"GET", "POST", "PUT", "PATCH", "DELETE"}, w.Method) {
 		return "", fmt.Errorf("%s.method must be GET, POST, PUT, PATCH or DELETE", kind)
 	}
 	if w.Body != nil && w.Form != nil {

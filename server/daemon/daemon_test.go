@@ -302,7 +302,8 @@ func TestTokensHaveALimit(t *testing.T) {
 			break
 		}
 		must.Do(t, err)
-		if made[name] = token; len(made) > 10 {
+		made[name] = token
+		if len(made) > 10 {
 			t.Fatal("there is no end to them")
 		}
 	}

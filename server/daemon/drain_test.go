@@ -24,7 +24,8 @@ func TestStopWaitsForAnswers(t *testing.T) {
 	}
 	_, err := w.Write([]byte("merged"))
 	must.Do(t, err)
-	if w.lastActive.Store(0); d.hasActiveStream() {
+	w.lastActive.Store(0)
+	if d.hasActiveStream() {
 		t.Error("an answer is waited for that was written long ago")
 	}
 }

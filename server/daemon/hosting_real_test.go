@@ -71,7 +71,8 @@ func (m manual) runLine(beginning, says string) string {
 	cmd.Stderr = &notes
 
 	out, err := cmd.Output()
-	if m.t.Logf("$ %s\n%s%s", line, &notes, out); err != nil || line == "" || !strings.Contains(string(out), says) {
+	m.t.Logf("$ %s\n%s%s", line, &notes, out)
+	if err != nil || line == "" || !strings.Contains(string(out), says) {
 		m.t.Fatalf("%q: want %q: %v", beginning, says, err)
 	}
 	return string(out)

@@ -167,7 +167,8 @@ func TestEveryEntranceActsAsThePerson(t *testing.T) {
 		entrance.write(v)
 
 		trail, err := audit.Read(t.Context(), c.registry, c.d.hosting, audit.Filter{Who: entrance.name, Verb: "commit"})
-		if must.Do(t, err); len(trail.Events) == 0 {
+		must.Do(t, err)
+		if len(trail.Events) == 0 {
 			t.Fatalf("the audit has no commit by %s", entrance.name)
 		}
 		c.review(v, "approve", 409, "cannot approve it")

@@ -131,7 +131,8 @@ func BenchmarkTenThousand(b *testing.B) {
 			_, err := dirsync.Await(b.Context(), c.registry, 2*9900)
 			must.Do(b, err)
 		}
-		if staff = append(staff, c.hire(fmt.Sprint("p", n), "finance")); n >= 9900 {
+		staff = append(staff, c.hire(fmt.Sprint("p", n), "finance"))
+		if n >= 9900 {
 			staff[n].Wants(200, "", shopAPI+"status", nil)
 		}
 	}

@@ -190,10 +190,12 @@ func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
 	before := c.directory("shop").Height
 	c.do(people.Request{Verb: people.Revoke, Person: "cyd"})
 	cyd.Wants(401, "", shopAPI+"status", nil)
-	if ben.Wants(200, "", shopAPI+"status", nil); c.directory("shop").Height != before {
+	ben.Wants(200, "", shopAPI+"status", nil)
+	if c.directory("shop").Height != before {
 		t.Error("who reads has waited for another's revocation")
 	}
-	if ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)); c.directory("shop").Identity("cyd").Key != (directory.Key{}) {
+	ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1))
+	if c.directory("shop").Identity("cyd").Key != (directory.Key{}) {
 		t.Error("a block was made before the revocation")
 	}
 

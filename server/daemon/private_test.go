@@ -160,7 +160,8 @@ func TestSchedulesActUnderTheirOwnNames(t *testing.T) {
 
 	for who, branch := range map[string]string{"nightly": "ours", "schedule:host": "plain"} {
 		trail, err := audit.Read(t.Context(), c.registry, c.d.hosting, audit.Filter{Who: who, Verb: "merge"})
-		if must.Do(t, err); len(trail.Events) != 1 || trail.Events[0].Subject != branch {
+		must.Do(t, err)
+		if len(trail.Events) != 1 || trail.Events[0].Subject != branch {
 			t.Errorf("the audit of %s has %v", who, trail.Events)
 		}
 	}

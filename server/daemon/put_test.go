@@ -89,7 +89,8 @@ func TestAPageOfAnotherSitePutsFiles(t *testing.T) {
 func TestOriginsAreSites(t *testing.T) {
 	for _, typed := range []string{"*", "null", "app.test", "https://*.test", "https://app.test/page", "https://ada@app.test"} {
 		s := Defaults()
-		if s.Origins = []string{typed}; s.check() == nil {
+		s.Origins = []string{typed}
+		if s.check() == nil {
 			t.Errorf("%s is taken", typed)
 		}
 	}

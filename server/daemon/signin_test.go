@@ -49,7 +49,8 @@ func TestSignInByOpenID(t *testing.T) {
 	other.Wants(401, "", accountAPI, nil)
 
 	for _, elsewhere := range []string{provider.URL, "//" + strings.TrimPrefix(provider.URL, "http://"), `/\x`} {
-		if ben.Wants(200, "", "/signin-oidc?next="+url.QueryEscape(elsewhere), nil); ben.At.String() != c.d.GatewayURL()+"/" {
+		ben.Wants(200, "", "/signin-oidc?next="+url.QueryEscape(elsewhere), nil)
+		if ben.At.String() != c.d.GatewayURL()+"/" {
 			t.Errorf("next=%s leads to %s", elsewhere, ben.At)
 		}
 	}

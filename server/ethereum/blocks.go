@@ -42,7 +42,8 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 		}
 		transactions := make([]any, len(all))
 		for i, r := range all {
-			if transactions[i] = r.Hash; isFull {
+			transactions[i] = r.Hash
+			if isFull {
 				transactions[i] = transactionOf(r)
 			}
 		}

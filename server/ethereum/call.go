@@ -67,7 +67,8 @@ func (v *visit) call(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	if s.snapshot.Next = v.nextBlock(s); !n.isPending && !s.block.Parent.IsZero() {
+	s.snapshot.Next = v.nextBlock(s)
+	if !n.isPending && !s.block.Parent.IsZero() {
 		parent, err := v.ledger.Block(v.ctx, s.block.Parent)
 		if err != nil {
 			return nil, err

@@ -272,7 +272,8 @@ func (fs *filters) add(f *filter) (id string, err error) {
 		return "", jsonrpc.Errorf(jsonrpc.CodeLimit, "the limit of %d filters is reached: remove one with eth_uninstallFilter", own)
 	}
 
-	if id = newID(); fs.all == nil {
+	id = newID()
+	if fs.all == nil {
 		fs.all = map[string]*filter{}
 	}
 	fs.all[id] = f
@@ -318,7 +319,8 @@ func (fs *filters) lookup(id string, at endpoint, remove bool) *filter {
 		return nil
 	}
 
-	if f.used = time.Now(); remove {
+	f.used = time.Now()
+	if remove {
 		delete(fs.all, id)
 	}
 	return f

@@ -100,7 +100,8 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 		defer senderLock.Unlock()
 		return v.submit(commitMessage(from), call)
 	}()
-	if next.raise(); err == nil {
+	next.raise()
+	if err == nil {
 		_, err = v.awaitFinal(accepted)
 	}
 	return err

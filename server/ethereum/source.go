@@ -55,7 +55,8 @@ func (s receiptSource) replay(ctx context.Context, b branch.Block) (all []receip
 			return err
 		}
 
-		if r.Seconds = after.seconds(); r.Hash == (wire.Hash{}) {
+		r.Seconds = after.seconds()
+		if r.Hash == (wire.Hash{}) {
 			r.Hash = wire.Keccak(fmt.Appendf(nil, "%s.%d", t.Batch.ID, t.Index)) // hash the aergo transaction ID
 		} else if err := calls.complete(ctx, t, &r.Transaction); err != nil {
 			return err

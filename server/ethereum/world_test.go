@@ -120,7 +120,8 @@ func (w *world) call(path, method string, params ...any) any {
 		Error  *jsonrpc.Error
 	}
 	_, text := w.post(path, request(method, params...))
-	if must.Do(w.t, json.Unmarshal([]byte(text), &answer)); answer.Error != nil {
+	must.Do(w.t, json.Unmarshal([]byte(text), &answer))
+	if answer.Error != nil {
 		return fmt.Sprintf("error %d: %s %v", answer.Error.Code, answer.Error.Message, answer.Error.Data)
 	}
 	return answer.Result

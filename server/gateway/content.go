@@ -136,7 +136,8 @@ func ReadTextPrefix(ctx context.Context, from FileSource, ref object.FileRef, ma
 		b = append(b, part...)
 		return nil
 	})
-	if cut = uint64(len(b)) < ref.SizeBytes; cut { // the cut may split a character
+	cut = uint64(len(b)) < ref.SizeBytes
+	if cut { // the cut may split a character
 		for range utf8.UTFMax - 1 {
 			if r, size := utf8.DecodeLastRune(b); r == utf8.RuneError && size == 1 {
 				b = b[:len(b)-1]

@@ -69,7 +69,8 @@ func (v *visit) resumeCounted(params ...string) (skip int, err error) {
 func skipItems[T any](skip int, fn func(item T, place string) error) func(T) error {
 	n := 0
 	return func(item T) error {
-		if n++; n <= skip {
+		n++
+		if n <= skip {
 			return nil
 		}
 		return fn(item, strconv.Itoa(n))

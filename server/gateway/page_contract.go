@@ -76,7 +76,8 @@ func (v *visit) contractPage() (answer, error) {
 	}
 
 	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
-	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver has no interface
+	m.Offers, _ = shape.OfInterface(c)
+	if len(m.Offers.Events) > 0 { // a resolver has no interface
 		m.Events, err = v.newestEvents(callform.Request{
 			Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks,
 		})

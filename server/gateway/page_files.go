@@ -104,7 +104,8 @@ func (v *visit) showFolder(m *filesView, at string) error {
 				last = prefix + name + "/" + string(utf8.MaxRune)
 				return errFull
 			}
-			if m.Files = append(m.Files, newFileItem(f)); len(m.Folders)+len(m.Files) == v.g.opts.limits.rows {
+			m.Files = append(m.Files, newFileItem(f))
+			if len(m.Folders)+len(m.Files) == v.g.opts.limits.rows {
 				return errFull
 			}
 			return nil

@@ -154,7 +154,8 @@ var errNotModified = errors.New("not modified")
 func (v *visit) checkETag(etag string) error {
 	for _, header := range v.req.Header.Values("If-None-Match") {
 		for tag := range strings.SplitSeq(header, ",") {
-			if tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/"); tag == "*" || tag == etag {
+			tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/")
+			if tag == "*" || tag == etag {
 				return errNotModified
 			}
 		}

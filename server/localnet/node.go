@@ -108,7 +108,8 @@ func freePorts(n int) ([]string, error) {
 			continue
 		}
 		held = append(held, l)
-		if free = append(free, l.Addr().String()); len(free) == n {
+		free = append(free, l.Addr().String())
+		if len(free) == n {
 			return free, nil
 		}
 	}

@@ -70,7 +70,8 @@ func BenchmarkSheet(b *testing.B) {
 				req := httptest.NewRequest(c.method, "/api/v1/repositories/shop/-/"+numbered(c.route), strings.NewReader(numbered(c.body)))
 				req.Header.Set("Authorization", "Bearer "+s.session)
 				out := httptest.NewRecorder()
-				if s.pages.ServeHTTP(out, req); out.Code != http.StatusOK {
+				s.pages.ServeHTTP(out, req)
+				if out.Code != http.StatusOK {
 					b.Fatal(out.Body)
 				}
 			}

@@ -49,7 +49,8 @@ func (h *sheetDriver) follow(selector string) string {
 	}
 
 	for range 60 {
-		if h.press("Tab"); h.evaluate(fmt.Sprintf(`String(document.activeElement.matches(%q))`, selector)) == "true" {
+		h.press("Tab")
+		if h.evaluate(fmt.Sprintf(`String(document.activeElement.matches(%q))`, selector)) == "true" {
 			return h.navigateBy(chromedp.KeyEvent("\r"))
 		}
 	}

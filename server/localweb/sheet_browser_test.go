@@ -174,7 +174,8 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 
 		h.click("#add")
 		h.press("e5", "Tab", "Nails", "Enter")
-		if h.waitForRow(4, "e5|Nails||"); width == desktop {
+		h.waitForRow(4, "e5|Nails||")
+		if width == desktop {
 			h.drag(cell(0, 1), cell(1, 2))
 			h.waitFor(`document.querySelectorAll("[aria-selected=true]").length`, "4")
 		} else {

@@ -169,7 +169,8 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 	}
 	state.planNextRun(j.every, state.Tried)
 
-	if s.runs[state.Outcome]++; state.Failures == 1 {
+	s.runs[state.Outcome]++
+	if state.Failures == 1 {
 		service.Report(s.host, service.Trouble{Kind: service.ScheduleFailed, Repository: j.repository, Branch: j.into, Err: failed})
 	}
 

@@ -82,7 +82,8 @@ var errReached = errors.New("the earlier head is reached")
 
 func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 	descends, err := r.Inside().IsAncestor(ctx, m.Before, m.After)
-	if m.Rewound = !descends; err != nil || m.Rewound {
+	m.Rewound = !descends
+	if err != nil || m.Rewound {
 		return err
 	}
 
@@ -131,7 +132,8 @@ func (m *branchMove) add(b repo.Block) {
 		case x.Reason == object.ReasonOurs, x.Reason == object.ReasonSuperseded, x.Reason == object.ReasonInherited:
 			continue
 		}
-		if list.Count++; len(list.LeftOut) < maxListed {
+		list.Count++
+		if len(list.LeftOut) < maxListed {
 			cell := Cell{x.Table, truncate(keytext.Format(x.Key)), x.Field}
 			list.LeftOut = append(list.LeftOut, Exclusion{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
 		}

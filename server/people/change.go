@@ -188,7 +188,8 @@ func (r *Registry) completeEntry(ctx context.Context, e *Entry, p *Person, req R
 			err = r.inherit(e, req.WithToken)
 		}
 	case RemoveToken:
-		if e.Token = req.Token; p.tokenIndex(req.Token) < 0 {
+		e.Token = req.Token
+		if p.tokenIndex(req.Token) < 0 {
 			err = errNoChange("%s has no token with the ID %.20q", p.Name, req.Token)
 		}
 	case Invite:
@@ -196,7 +197,8 @@ func (r *Registry) completeEntry(ctx context.Context, e *Entry, p *Person, req R
 			err = errOperatorsKey(e)
 		}
 	case SetMail:
-		if e.Email = req.Email; mailer.CheckAddress(req.Email) != nil {
+		e.Email = req.Email
+		if mailer.CheckAddress(req.Email) != nil {
 			err = problem.Usagef("give an address such as ben@example.org", "%.80q is not a mail address", req.Email)
 		}
 	case SignOut, Revoke:

@@ -85,7 +85,8 @@ func (e Entry) Words() string {
 	case Note:
 		return e.Person + " " + e.Label
 	case Add:
-		if text = "was added, in " + teams; e.Invited {
+		text = "was added, in " + teams
+		if e.Invited {
 			text += ", and invited to sign in"
 		}
 	case Invite:

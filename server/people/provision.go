@@ -155,12 +155,14 @@ func (c *GroupChange) entries(old Group, snapshot Snapshot) (entries []Entry, er
 			return nil, errTooMany(p.Name, "teams", MaxTeams, "select groups with the setting signin_groups")
 		case isMember && !wasMember:
 			e.Verb = JoinGroup
-			if entries = append(entries, e); c.IsRequired {
+			entries = append(entries, e)
+			if c.IsRequired {
 				entries = append(entries, p.suspension(ByGroup, "")...)
 			}
 		case !isMember && (wasMember || isNamed):
 			e.Verb = LeaveGroup
-			if entries = append(entries, e); c.IsRequired {
+			entries = append(entries, e)
+			if c.IsRequired {
 				entries = append(entries, p.suspension(ByGroup, "removed from the group "+c.Name)...)
 			}
 		}

@@ -187,7 +187,8 @@ func TestWhatHappensToAJournal(t *testing.T) {
 	if done := do(t, b, Request{Verb: Revoke, Person: "ben"}); done.N != 2 || !mustFind(t, b, "ben").Left {
 		t.Errorf("after a crash: %+v", done)
 	}
-	if replace(""); mustFind(t, b, "ben").Left {
+	replace("")
+	if mustFind(t, b, "ben").Left {
 		t.Error("the backup does not count")
 	}
 

@@ -34,10 +34,12 @@ func TestWhatATokenAddsEndsWithIt(t *testing.T) {
 		t.Errorf("error is %v", err)
 	}
 
-	if do(t, b, Request{Verb: Leave, Person: "ben", Teams: []string{Admins}}); isValid(t, b, jobs) || !isValid(t, b, child) {
+	do(t, b, Request{Verb: Leave, Person: "ben", Teams: []string{Admins}})
+	if isValid(t, b, jobs) || !isValid(t, b, child) {
 		t.Error("a token outranks its parent")
 	}
-	if do(t, b, Request{Verb: RemoveToken, Person: "ben", Token: first.Token}); isValid(t, b, child) || mustFind(t, b, "ben").Has(machineKey(1).Public()) {
+	do(t, b, Request{Verb: RemoveToken, Person: "ben", Token: first.Token})
+	if isValid(t, b, child) || mustFind(t, b, "ben").Has(machineKey(1).Public()) {
 		t.Error("a token or a key outlives its parent")
 	}
 }
@@ -57,7 +59,8 @@ func TestTokensHaveAMaximumAge(t *testing.T) {
 	if !isValid(t, b, old) || young.Until.After(now.AddDate(0, 0, 31)) {
 		t.Errorf("a new limit ends an old token at once, or a new one lasts until %v", young.Until)
 	}
-	if now = now.AddDate(0, 0, 31); isValid(t, b, old) || isValid(t, b, young) {
+	now = now.AddDate(0, 0, 31)
+	if isValid(t, b, old) || isValid(t, b, young) {
 		t.Error("a token is older than the limit")
 	}
 }

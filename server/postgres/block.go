@@ -96,7 +96,8 @@ func (s *session) end(ctx context.Context, c command.End) (tag string, err error
 	}
 	modes := s.settings.modes()
 
-	if tag = verbRollback; c.Commits && !s.block.hasFailed {
+	tag = verbRollback
+	if c.Commits && !s.block.hasFailed {
 		tag, err = verbCommit, s.commit(ctx)
 	} else {
 		s.rollback()
@@ -238,7 +239,8 @@ func (b *txBlock) release(name string) error {
 	}
 
 	var last sqledit.Savepoint
-	if b.savepoints = b.savepoints[:i]; i > 0 {
+	b.savepoints = b.savepoints[:i]
+	if i > 0 {
 		last = b.savepoints[i-1].at
 	}
 	if b.tx != nil {

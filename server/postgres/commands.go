@@ -20,7 +20,8 @@ func (s *session) describeCommand(st *statement) error {
 	st.verb = strings.ToUpper(strings.TrimPrefix(fmt.Sprintf("%T", st.command), "command."))
 	switch c := st.command.(type) {
 	case command.End:
-		if st.verb = verbRollback; c.Commits {
+		st.verb = verbRollback
+		if c.Commits {
 			st.verb = verbCommit
 		}
 	case command.Return:

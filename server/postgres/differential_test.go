@@ -67,7 +67,8 @@ func compareRound(t *testing.T, address string, seed uint64, count func(differen
 
 	for _, st := range statements {
 		outcome, report := pair.Compare(t.Context(), st)
-		if count(outcome); outcome == differential.Different {
+		count(outcome)
+		if outcome == differential.Different {
 			t.Errorf("different [%s]: %s", st.Family, report)
 		} else if outcome == differential.Refused {
 			t.Logf("refused [%s]: %s", st.Family, report)

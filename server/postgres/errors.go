@@ -256,7 +256,8 @@ func (s *session) fail(err error) {
 		return
 	}
 	s.send(s.errorResponse("ERROR", err))
-	if s.block.hasFailed = s.block.isExplicit; !s.block.isExplicit {
+	s.block.hasFailed = s.block.isExplicit
+	if !s.block.isExplicit {
 		s.rollback()
 	}
 }

@@ -100,7 +100,8 @@ func (s *session) closePortals() {
 
 // close marks the portal as done, stops its query if it has started, and releases its held transaction.
 func (p *portal) close() {
-	if p.isDone = true; p.next != nil {
+	p.isDone = true
+	if p.next != nil {
 		p.stop()
 		p.cancel(nil)
 		p.next = nil

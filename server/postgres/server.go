@@ -148,7 +148,8 @@ func (v *Server) endLogin(conn net.Conn) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	host := hostOf(conn)
-	if v.pendingLogins[host]--; v.pendingLogins[host] == 0 {
+	v.pendingLogins[host]--
+	if v.pendingLogins[host] == 0 {
 		delete(v.pendingLogins, host)
 	}
 }

@@ -218,7 +218,8 @@ func (s *settings) unreported() iter.Seq2[string, string] {
 				continue
 			}
 			if current, _ := s.get(k.name); !wasReported || current != reported {
-				if s.reported[k.name] = current; !yield(k.name, current) {
+				s.reported[k.name] = current
+				if !yield(k.name, current) {
 					return
 				}
 			}

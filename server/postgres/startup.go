@@ -46,7 +46,8 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return // a cancel request, or psql disconnecting to prompt for the password
 	}
-	if s.report(VerbConnect, began, err); err == nil {
+	s.report(VerbConnect, began, err)
+	if err == nil {
 		defer s.close()
 		err = s.serveMessages(end)
 	}

@@ -48,7 +48,8 @@ func (s *session) flush() error {
 		}
 	}
 
-	if s.out = s.out[:0]; cap(s.out) > 4*bufferBytes {
+	s.out = s.out[:0]
+	if cap(s.out) > 4*bufferBytes {
 		s.out = nil
 	}
 	return s.writeErr

@@ -164,7 +164,8 @@ func (c *client) query(script string) string {
 		for _, row := range r.Rows {
 			cells := make([]string, len(row))
 			for i, cell := range row {
-				if cells[i] = string(cell); cell == nil {
+				cells[i] = string(cell)
+				if cell == nil {
 					cells[i] = "NULL"
 				}
 			}

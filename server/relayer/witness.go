@@ -99,7 +99,8 @@ func (s *Service) witnesses() ([]*linkWitness, error) {
 			all = append(all, byLink[name])
 		}
 		w := byLink[name]
-		if w.duties = append(w.duties, d); d.remote != w.duties[0].remote {
+		w.duties = append(w.duties, d)
+		if d.remote != w.duties[0].remote {
 			return nil, setting.Invalidf("links_witness", "%q: all rules for a link must have the same --remote", rule)
 		}
 	}

@@ -141,7 +141,8 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 	var list []repo.Difference
 	seen := uint64(0)
 	err := v.Repository().Diff(v.Context(), m.Base.String(), m.Head.String(), "", func(d repo.Difference) error {
-		if seen++; seen > m.Skip+maxShownRows {
+		seen++
+		if seen > m.Skip+maxShownRows {
 			m.Next = seen - 1
 			return errFull
 		}
@@ -150,7 +151,8 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		}
 		return nil
 	})
-	if m.IsGone = errors.Is(err, repo.ErrNoRevision); err != nil && !m.IsGone && !errors.Is(err, errFull) {
+	m.IsGone = errors.Is(err, repo.ErrNoRevision)
+	if err != nil && !m.IsGone && !errors.Is(err, errFull) {
 		return err
 	}
 

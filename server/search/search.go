@@ -123,7 +123,8 @@ func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder
 	ctx, cancel := context.WithTimeout(ctx, MaxTime)
 	defer cancel()
 	found := func(tableName, key string, field value.Field) error {
-		if maxHits--; maxHits < 0 {
+		maxHits--
+		if maxHits < 0 {
 			return errEnough
 		}
 		out.Hits = append(out.Hits, Hit{name, tableName, key, field.Name, textOf(field)})
@@ -163,7 +164,8 @@ func textOf(field value.Field) string {
 
 	text, count := string(value.AppendPlain(nil, field.Enc)), 0
 	for at := range text {
-		if count++; count > maxCellRunes {
+		count++
+		if count > maxCellRunes {
 			return text[:at] + "…"
 		}
 	}

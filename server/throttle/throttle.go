@@ -75,7 +75,8 @@ func (g *Gate) addRequest(client string) bool {
 func (g *Gate) removeRequest(client string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.clients[client]--; g.clients[client] == 0 {
+	g.clients[client]--
+	if g.clients[client] == 0 {
 		delete(g.clients, client)
 	}
 }

@@ -59,7 +59,8 @@ func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
 		if !sheet.IsReserved(d.Table) && !slices.Contains(m.Tables, d.Table) {
 			m.Tables = append(m.Tables, d.Table)
 		}
-		if rows++; rows == maxReadChanges {
+		rows++
+		if rows == maxReadChanges {
 			return errEnough
 		}
 		return nil

@@ -84,7 +84,8 @@ func (p *parser) parseCreateTable() *Definition {
 	}
 	d := &Definition{Tolerant: p.parseIfExists("not")}
 	from := p.Pos
-	if d.Table = p.parseIdentifier().Unquoted(); p.Is("as") {
+	d.Table = p.parseIdentifier().Unquoted()
+	if p.Is("as") {
 		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table must list its columns")
 	}
 
@@ -128,7 +129,8 @@ func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 	}
 
 	p.parseColumnDefinition(d)
-	if hasRules = isConstraint(p.Next().Word); hasRules && p.skipRules() {
+	hasRules = isConstraint(p.Next().Word)
+	if hasRules && p.skipRules() {
 		d.Key = append(d.Key, d.Columns[len(d.Columns)-1].Name)
 	}
 	return hasRules

@@ -52,7 +52,8 @@ func (e *expr) guardBy(g guard) {
 	if e == nil || !e.odd {
 		return
 	}
-	if e.guard = g; e.wrap == wrapNone {
+	e.guard = g
+	if e.wrap == wrapNone {
 		e.setResultKind(e.kind)
 	}
 }
@@ -154,10 +155,12 @@ func (t *term) sortLast(results []Column) {
 	if i := t.resultIndex(results); i >= 0 {
 		by = results[i]
 	}
-	if t.collation = ""; !by.Odd {
+	t.collation = ""
+	if !by.Odd {
 		return
 	}
-	if t.collation = "exact"; by.Kind.isDate() {
+	t.collation = "exact"
+	if by.Kind.isDate() {
 		t.collation = DateCollation
 	}
 	if strings.Contains(strings.ToUpper(t.words), "DESC") {
@@ -187,7 +190,8 @@ func (t *term) findBools(p *selectCore, results []Column) {
 	if i := t.resultIndex(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {
 		by = p.items[i].value
 	}
-	if t.bools = nil; by.odd && by.kind == Bool {
+	t.bools = nil
+	if by.odd && by.kind == Bool {
 		t.bools = by
 	}
 }

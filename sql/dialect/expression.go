@@ -244,7 +244,8 @@ func (p *parser) parseCall(e *expr) {
 	p.Take()
 	p.expect("(")
 	e.op, e.call = opCall, &call{}
-	if e.call.distinct = p.Accept("distinct"); !e.call.distinct {
+	e.call.distinct = p.Accept("distinct")
+	if !e.call.distinct {
 		p.Accept("all") // ALL is the default
 	}
 	if p.Accept("*") {

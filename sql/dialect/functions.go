@@ -32,7 +32,8 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
 	switch e.word {
 	case "sum", "abs":
-		if e.kind = Integer; !native { // SQLite's versions are exact for integers, and fail on overflow
+		e.kind = Integer
+		if !native { // SQLite's versions are exact for integers, and fail on overflow
 			e.useExactFunction(e.word)
 		}
 	case "avg", "total", "round", "floor", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
@@ -46,7 +47,8 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 	case "trunc":
 		e.useExactFunction("trunc")
 	case "min", "max":
-		if e.setResultKind(kindOf(e.args...)); len(e.args) > 1 && e.kind.isExact() {
+		e.setResultKind(kindOf(e.args...))
+		if len(e.args) > 1 && e.kind.isExact() {
 			e.as = "num_" + e.word
 		} else if len(e.args) > 1 {
 			makeDatesComparable(e.args...)
@@ -73,7 +75,8 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 	case "matches", "match_rank":
 		e.as, e.kind = e.word, resultKinds[e.word]
 	case "typeof":
-		if e.kind = Text; kindOf(e.args...).isExact() {
+		e.kind = Text
+		if kindOf(e.args...).isExact() {
 			e.as = "num_typeof"
 		}
 	case "as_date", "as_time", "as_timestamp", "as_timestamptz", "to_timestamp", "to_char", "date_part", "date_trunc", "date_add", "timezone":

@@ -82,7 +82,8 @@ func FuzzScripts(f *testing.F) {
 			}
 			for _, wide := range []bool{false, true} {
 				q, err := s.Write(fakeCatalogue{}, wide)
-				if wantPosition(t, script, err); err != nil {
+				wantPosition(t, script, err)
+				if err != nil {
 					break
 				}
 				wantOneStatement(t, q.Text)

@@ -24,7 +24,8 @@ func (p *parser) parseCreateIndex() *Definition {
 		p.Accept("using", "hash")
 	}
 
-	if x.Columns = parseBracketed(p, p.parseIndexColumn); p.Is("where") {
+	x.Columns = parseBracketed(p, p.parseIndexColumn)
+	if p.Is("where") {
 		p.refuse("omit WHERE, or put its column first in the index", "partial indexes are not supported")
 	}
 	d.Index = x

@@ -128,7 +128,8 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 		makeComparable(e.args...)
 		e.kind = Bool
 	case opIn:
-		if makeComparable(e.args...); e.query != nil && len(e.query.columns) == 1 {
+		makeComparable(e.args...)
+		if e.query != nil && len(e.query.columns) == 1 {
 			if kind := e.query.columns[0].Kind; kind.isExact() {
 				e.args[0].makeExact()
 			} else if kind.isDate() {
@@ -170,7 +171,8 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 // setResultKind sets the kind of an expression whose result loses its collation in SQLite, and adds the
 // wrapper that restores the collation.
 func (e *expr) setResultKind(kind Kind) {
-	if e.kind = kind; kind.isExact() {
+	e.kind = kind
+	if kind.isExact() {
 		e.wrap = wrapExact
 	} else if kind.isCollated() {
 		e.wrap = wrapDates
@@ -193,7 +195,8 @@ func (r *resolver) resolveLiteral(e *expr) {
 	case lexer.Bytes:
 		e.kind = Bytes
 	case lexer.Number:
-		if e.kind = Integer; lexer.IsHex(e.token.Text) {
+		e.kind = Integer
+		if lexer.IsHex(e.token.Text) {
 			return
 		}
 		e.as = strings.ReplaceAll(e.token.Text, "_", "") // digit separators, as in 1_000

@@ -244,7 +244,8 @@ func (e *expr) bindParameterCopy(kind Kind) {
 		}
 	default:
 		text := string(value.AppendPlain(nil, enc))
-		if become(lexer.String, lexer.Literal(text), Text, text); value.KindOf(enc) == value.KindList {
+		become(lexer.String, lexer.Literal(text), Text, text)
+		if value.KindOf(enc) == value.KindList {
 			e.kind = JSON
 		}
 	}
@@ -258,7 +259,8 @@ func (e *expr) expectOperands() {
 	case opBetween, opKept:
 		expectAlike(e.args...)
 	case opIn:
-		if expectAlike(e.args...); e.query != nil && len(e.query.columns) == 1 {
+		expectAlike(e.args...)
+		if e.query != nil && len(e.query.columns) == 1 {
 			e.args[0].expect(e.query.columns[0].Kind)
 		}
 	case opCase:
@@ -267,7 +269,8 @@ func (e *expr) expectOperands() {
 		for i := 1; i < last; i += 2 {
 			when, results = append(when, e.args[i]), append(results, e.args[i+1])
 		}
-		if expectAlike(results...); e.args[0] == nil {
+		expectAlike(results...)
+		if e.args[0] == nil {
 			expectAll(Bool, when...)
 		} else {
 			expectAlike(when...)

@@ -308,7 +308,8 @@ func (p *parser) parseSource(join string) *source {
 		return s
 	default:
 		p.parseTableName(s)
-		if s.called = p.Is("("); s.called && !p.Accept("(", ")") {
+		s.called = p.Is("(")
+		if s.called && !p.Accept("(", ")") {
 			s.arguments = parseBracketed(p, p.parseValue)
 		}
 		p.parseAsOf(s)

@@ -83,7 +83,8 @@ func (p *parser) describeNext() string {
 
 // enter increases the nesting depth, and fails if it exceeds maxDepth. leave decreases it.
 func (p *parser) enter() {
-	if p.depth++; p.depth > maxDepth {
+	p.depth++
+	if p.depth > maxDepth {
 		p.fail("more than %d levels are nested here", maxDepth)
 	}
 }

@@ -137,7 +137,8 @@ func (r *resolver) precomputeCount(p *selectCore) {
 		return
 	}
 	n, known, err := r.catalogue.Count(p.from[0].table, conditions)
-	if check(err); known {
+	check(err)
+	if known {
 		p.count = strconv.FormatUint(n, 10)
 	}
 }

@@ -111,7 +111,8 @@ func (r *resolver) resolveQuery(q *query, outer *scope, onFirstPart func([]Colum
 	var inner *scope
 	for i, p := range q.parts {
 		columns, within := r.resolveCore(p, sc)
-		if all = append(all, columns); i == 0 {
+		all = append(all, columns)
+		if i == 0 {
 			inner = within
 			if onFirstPart != nil {
 				onFirstPart(columns)
@@ -204,7 +205,8 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	for i, row := range p.values {
 		r.resolveAll(row, sc)
 		for j, e := range row {
-			if p.expectColumnKinds(j, e); i == 0 {
+			p.expectColumnKinds(j, e)
+			if i == 0 {
 				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
 			} else if j < len(columns) {
 				columns[j].Kind, columns[j].Odd = commonKind(columns[j].Kind, e.kind), columns[j].Odd || e.odd

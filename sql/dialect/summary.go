@@ -102,7 +102,8 @@ func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Co
 	}
 
 	t, err := r.catalogue.Narrow(s.table, ScanRequest{Conditions: conditions, Measures: m.measures})
-	if check(err); t == nil {
+	check(err)
+	if t == nil {
 		return false
 	}
 	s.table = t

@@ -33,7 +33,8 @@ func (p *parser) parseCreateView() (*Definition, *query) {
 	from = p.Pos
 	q := p.parseQuery()
 
-	if d.Query = p.Since(from); named.columns != nil {
+	d.Query = p.Since(from)
+	if named.columns != nil {
 		named.query, d.Query = q, "WITH "+named.name.Text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.Text
 		q = &query{
 			at: q.at, common: []*commonTable{named}, parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}},

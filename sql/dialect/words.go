@@ -24,7 +24,8 @@ func (e *expr) expandSearchColumns(sc *scope) {
 		return
 	}
 	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.visibleName(), first.names[0].Unquoted()) })
-	if sc.resolveColumn(first); at < 0 || first.source != nil {
+	sc.resolveColumn(first)
+	if at < 0 || first.source != nil {
 		return
 	}
 

@@ -378,7 +378,8 @@ func (w *writer) writeCall(e *expr) {
 	w.put(")")
 	w.writeFilter(e.call.filter)
 	if over := e.call.over; over != nil {
-		if w.put("OVER"); over.plain {
+		w.put("OVER")
+		if over.plain {
 			w.put(lexer.Quote(over.name.Unquoted()))
 		} else {
 			w.writeWindow(over)

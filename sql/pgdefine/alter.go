@@ -111,7 +111,8 @@ func (e *tableEdit) addColumn(a *pgparse.Action) {
 	if !isFilled && (c.Default != "" || c.Generated != "") {
 		e.query("UPDATE "+lexer.Quote(e.t.Name)+" SET "+name+" = DEFAULT", nil)
 	}
-	if at = e.t.Column(c.Name); !isFilled && c.NotNull {
+	at = e.t.Column(c.Name)
+	if !isFilled && c.NotNull {
 		e.checkNoNulls(at)
 		e.requireNotNull(at)
 		e.save()

@@ -163,7 +163,8 @@ func (e *tableEdit) translate(x *pgparse.Expr) (text, class string) {
 		}
 	case pgparse.Cast: // pg_dump writes implicit casts explicitly
 		wide := map[string]string{"numeric": numberClass, "text": textClass, "varchar": textClass}[x.Type.Name]
-		if text, class = e.translate(x.Args[0]); class == wide && x.Type.Modifiers == nil && !x.Type.IsArray {
+		text, class = e.translate(x.Args[0])
+		if class == wide && x.Type.Modifiers == nil && !x.Type.IsArray {
 			return text, class
 		}
 	case pgparse.Any:

@@ -48,7 +48,8 @@ func (p *parser) call(name string) *Expr {
 // FROM first FOR length).
 func (p *parser) arguments(e *Expr) {
 	p.refuseIfNext("variadic")
-	if e.Call.Distinct = p.Accept("distinct"); !e.Call.Distinct {
+	e.Call.Distinct = p.Accept("distinct")
+	if !e.Call.Distinct {
 		p.Accept("all")
 	}
 	for more := true; more; more = p.Accept(",") {

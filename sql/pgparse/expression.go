@@ -254,7 +254,8 @@ func canonicalOperator(operator string, not bool) string {
 func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	e := operation(operator, left)
 	if p.Is("any", "some", "all") && level >= levelCompare {
-		if e.Op = Any; p.text() == "all" {
+		e.Op = Any
+		if p.text() == "all" {
 			e.Op = All
 		}
 		list, q := p.bracketed()

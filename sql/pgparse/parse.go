@@ -110,7 +110,8 @@ func (p *parser) finish() {
 func (p *parser) enter() {
 	p.outerHeights = append(p.outerHeights, p.height)
 	p.height = 0
-	if p.depth++; p.depth > maxDepth {
+	p.depth++
+	if p.depth > maxDepth {
 		panic(Errorf(CodeLimit, "more than %d levels are nested", maxDepth))
 	}
 }

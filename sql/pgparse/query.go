@@ -102,7 +102,8 @@ func (p *parser) intersections(q *Query) *Query {
 // setOperation reads UNION, INTERSECT or EXCEPT, with an optional ALL or DISTINCT.
 func (p *parser) setOperation(left *Query) *Query {
 	q := &Query{Set: p.text(), Left: left}
-	if q.All = p.Accept("all"); !q.All {
+	q.All = p.Accept("all")
+	if !q.All {
 		p.Accept("distinct")
 	}
 	return q
@@ -121,7 +122,8 @@ func (p *parser) limits(q *Query) {
 			q.Offset = p.value()
 			rows()
 		case q.Limit == nil && (p.Accept("fetch", "first") || p.Accept("fetch", "next")):
-			if q.Limit = (&Expr{Op: Number, Text: "1"}); !rows() {
+			q.Limit = (&Expr{Op: Number, Text: "1"})
+			if !rows() {
 				q.Limit = p.value()
 				rows()
 			}
@@ -230,7 +232,8 @@ func (p *parser) selection() *Select {
 func (p *parser) items() []Item {
 	var all []Item
 	for more := true; more; more = p.Accept(",") {
-		if checkColumnCount(len(all)); p.Accept("*") {
+		checkColumnCount(len(all))
+		if p.Accept("*") {
 			all = append(all, Item{Value: &Expr{Op: Star}})
 			continue
 		}
@@ -249,7 +252,8 @@ func (p *parser) ordering() []Term {
 	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
 		checkColumnCount(len(all))
 		t := Term{Value: p.value()}
-		if t.Descending = p.Accept("desc"); !t.Descending {
+		t.Descending = p.Accept("desc")
+		if !t.Descending {
 			p.Accept("asc")
 		}
 		if p.Is("using") {
@@ -349,7 +353,8 @@ func (p *parser) joins() *Source {
 			s.Right = p.fromItem()
 			continue
 		}
-		if s.Right = p.joins(); p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
+		s.Right = p.joins()
+		if p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
 			s.Using = p.names()
 			if s.Using == nil {
 				p.fail("(")

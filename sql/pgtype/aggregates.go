@@ -27,7 +27,8 @@ type aggregate[S any] struct {
 
 func (a *accumulator[S]) Add(args []Value) error {
 	a.add(a, args)
-	if a.rows++; a.keepsAllRows {
+	a.rows++
+	if a.keepsAllRows {
 		a.bytes += Size(args[len(args)-1])
 	}
 	return nil

@@ -32,7 +32,8 @@ func evaluate(t *testing.T, expression string) string {
 	_, err = plan.Run(nil, func(row []pgtype.Value) error {
 		cells := make([]string, len(row))
 		for i, v := range row {
-			if cells[i] = "∅"; v != nil {
+			cells[i] = "∅"
+			if v != nil {
 				cells[i] = pgtype.Show(env, plan.Columns[i].Type, v)
 			}
 		}

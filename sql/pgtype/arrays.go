@@ -203,7 +203,8 @@ func (l library) addElements(name string, result Type, list func(*Call, []Value)
 	return l.addRows(name, result, func(c *Call, v []Value, yield func([]Value) bool) error {
 		row := make([]Value, 1)
 		for _, element := range list(c, v).Elements {
-			if row[0] = element; !yield(row) {
+			row[0] = element
+			if !yield(row) {
 				break
 			}
 		}
@@ -265,7 +266,8 @@ func series[T, Step any](defaultStep Step, next func(c *Call, at T, step Step) (
 
 		row := make([]Value, 1)
 		for at, ok := v[0].(T), true; ok; at, ok = next(c, at, step) {
-			if row[0] = at; compare(0, row[0], v[1]) == direction || !yield(row) {
+			row[0] = at
+			if compare(0, row[0], v[1]) == direction || !yield(row) {
 				break
 			}
 		}

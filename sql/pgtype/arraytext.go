@@ -36,11 +36,13 @@ func parseArray(env *Env, t Type, text string) Array {
 	isEmpty := strings.TrimLeft(rest[1:], spaces) == "}"
 	for !isEmpty && rest != "}" {
 		item, isNull, after := cutElement(strings.TrimLeft(rest[1:], spaces))
-		if rest = after; rest != "}" && !strings.HasPrefix(rest, ",") {
+		rest = after
+		if rest != "}" && !strings.HasPrefix(rest, ",") {
 			panic(malformed())
 		}
 		checkElements(len(a.Elements) + 1)
-		if a.Elements = append(a.Elements, nil); !isNull {
+		a.Elements = append(a.Elements, nil)
+		if !isNull {
 			a.Elements[len(a.Elements)-1] = parse(env, element, item)
 		}
 	}
@@ -73,7 +75,8 @@ func cutElement(text string) (element string, isNull bool, rest string) {
 			}
 			return string(item[:trimmedLen]), i == len(item) && bytes.EqualFold(item[:trimmedLen], []byte("null")), text[i:]
 		default:
-			if item = append(item, c); strings.IndexByte(spaces, c) < 0 {
+			item = append(item, c)
+			if strings.IndexByte(spaces, c) < 0 {
 				trimmedLen = len(item)
 			}
 		}

@@ -99,7 +99,8 @@ func appendBinaryArray(dst []byte, env *Env, element Type, a Array) []byte {
 
 func appendWithLength(dst []byte, env *Env, t Type, v Value) []byte {
 	start := len(dst)
-	if dst = appendInt32(dst, -1); v != nil {
+	dst = appendInt32(dst, -1)
+	if v != nil {
 		dst = appendBinary(dst, env, t, v)
 		binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
 	}

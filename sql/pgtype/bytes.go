@@ -85,7 +85,8 @@ func encodeBytes(data []byte, format string) string {
 	case "base64":
 		const lineBytes = 57
 		for line := range slices.Chunk(data, lineBytes) {
-			if out = base64.StdEncoding.AppendEncode(out, line); len(line) == lineBytes {
+			out = base64.StdEncoding.AppendEncode(out, line)
+			if len(line) == lineBytes {
 				out = append(out, '\n')
 			}
 		}

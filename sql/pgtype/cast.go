@@ -40,7 +40,8 @@ func (convert conversion) then(next conversion) conversion {
 		return convert
 	}
 	return func(env *Env, v Value) Value {
-		if v = convert(env, v); v == nil {
+		v = convert(env, v)
+		if v == nil {
 			return nil
 		}
 		return next(env, v)
@@ -86,7 +87,8 @@ func FindCast(from, to Type, mod Mod, c Context) (Cast, error) {
 		}
 		convert = convertBy(func(text string) datetime.Interval { return datetime.ParseInterval(text, last) })
 	}
-	if convert = convert.then(to.modConversion(mod, c)).then(to.Element().modConversion(mod, c).forElements()); convert == nil {
+	convert = convert.then(to.modConversion(mod, c)).then(to.Element().modConversion(mod, c).forElements())
+	if convert == nil {
 		return nil, nil
 	}
 
@@ -163,7 +165,8 @@ func (t Type) checkInteger(n int64) int64 {
 // checkFloat rounds a result to the precision of t. It panics on overflow to infinity unless mayBeInfinite is
 // set, and on underflow to zero unless mayBeZero is set.
 func (t Type) checkFloat(f float64, mayBeInfinite, mayBeZero bool) float64 {
-	if f = t.narrow(f); math.IsInf(f, 0) && !mayBeInfinite {
+	f = t.narrow(f)
+	if math.IsInf(f, 0) && !mayBeInfinite {
 		panic(pgparse.Errorf(pgparse.CodeOutOfRange, "value out of range: overflow"))
 	} else if f == 0 && !mayBeZero {
 		panic(pgparse.Errorf(pgparse.CodeOutOfRange, "value out of range: underflow"))
@@ -195,7 +198,8 @@ func numberConversion(from, to Type) conversion {
 		return convertBy(func(f float64) numeric.Number { return numeric.FromFloat(f, 15, 64) })
 	}
 	return convertBy(func(f float64) int64 {
-		if f = math.RoundToEven(f); !(f >= math.MinInt64 && f < -math.MinInt64) {
+		f = math.RoundToEven(f)
+		if !(f >= math.MinInt64 && f < -math.MinInt64) {
 			panic(to.outOfRange())
 		}
 		return to.checkInteger(int64(f))

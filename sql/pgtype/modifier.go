@@ -240,7 +240,8 @@ func (t Type) fitText(text string, mod Mod, c Context) string {
 // runeOffset returns the length in bytes of the first n characters of a text.
 func runeOffset(text string, n int64) int {
 	for at := range text {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			return at
 		}
 	}

@@ -124,7 +124,8 @@ func chooseOverloads(overloads []*Function, args []Type) []*Call {
 	if len(calls) < 2 || !slices.Contains(args, Unknown) {
 		return calls
 	}
-	if calls = narrowByCategory(calls, args); len(calls) == 1 {
+	calls = narrowByCategory(calls, args)
+	if len(calls) == 1 {
 		return calls
 	}
 
@@ -220,7 +221,8 @@ func (f *Function) match(args []Type) *Call {
 		}
 	}
 
-	if elements = slices.Compact(elements); len(elements) > 0 {
+	elements = slices.Compact(elements)
+	if len(elements) > 0 {
 		var err error
 		c.element, err = CommonType("", elements...)
 		needsArray := slices.Contains(f.Args, AnyCompatibleArray) || slices.Contains(f.Args, AnyArray)

@@ -97,7 +97,8 @@ func allMatchGroups(c *Call, v []Value) (all Array) {
 	flags, isGlobal := cutGlobalFlag(optional(v, 2, ""))
 	for match := range c.compile(v[1].(string), flags).AllGroups(v[0].(string), 0) {
 		checkElements((len(all.Elements) + 1) * len(match) / 2)
-		if all.Elements = append(all.Elements, groupsOf(v[0].(string), match)); !isGlobal {
+		all.Elements = append(all.Elements, groupsOf(v[0].(string), match))
+		if !isGlobal {
 			break
 		}
 	}
@@ -120,13 +121,15 @@ func replaceMatches(c *Call, v []Value, flags string, start int, occurrence int6
 	var out []byte
 	end, work := 0, 0
 	for match := range matches(text, start) {
-		if occurrence--; occurrence > 0 {
+		occurrence--
+		if occurrence > 0 {
 			continue
 		}
 		out = expandGroups(append(out, text[end:match[0]]...), with, text, match)
 		work += len(with)
 		checkTextBytes(max(len(out), work))
-		if end = match[1]; !isGlobal {
+		end = match[1]
+		if !isGlobal {
 			break
 		}
 	}
@@ -204,7 +207,8 @@ func findOccurrence(c *Call, v []Value, flagsAt int) (start, end int) {
 		matches = re.AllGroups
 	}
 	for match := range matches(v[0].(string), searchStart(v)) {
-		if left--; left == 0 && group <= re.Groups() {
+		left--
+		if left == 0 && group <= re.Groups() {
 			return match[2*group], match[2*group+1]
 		}
 	}

@@ -89,7 +89,8 @@ func (l library) addVariance(names string, correction int64, isRoot bool) {
 			if a.rows <= correction || spread.Sign() <= 0 {
 				return orNull(numeric.Int(0), a.rows > correction)
 			}
-			if spread = spread.Quo(rows.Mul(numeric.Int(a.rows - correction))); isRoot {
+			spread = spread.Quo(rows.Mul(numeric.Int(a.rows - correction)))
+			if isRoot {
 				return spread.SqrtAt(spread.Scale())
 			}
 			return spread

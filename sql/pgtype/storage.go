@@ -63,7 +63,8 @@ func Decode(t Type, enc []byte) (v Value, ok bool) {
 	if kind == value.KindNull || value.Absent(enc) {
 		return nil, true
 	}
-	if v = decode(t, kind, enc); v == nil {
+	v = decode(t, kind, enc)
+	if v == nil {
 		return nil, false
 	}
 	return v, true

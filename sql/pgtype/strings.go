@@ -138,7 +138,8 @@ func capitalizeWords(text string) string {
 	isInWord := false
 	return strings.Map(func(r rune) rune {
 		wasInWord := isInWord
-		if isInWord = unicode.IsLetter(r) || unicode.IsDigit(r); wasInWord {
+		isInWord = unicode.IsLetter(r) || unicode.IsDigit(r)
+		if wasInWord {
 			return unicode.ToLower(r)
 		}
 		return unicode.ToUpper(r)
@@ -259,7 +260,8 @@ func replaceText(text, old, with string) string {
 func translateText(text, from, to string) string {
 	replacements, targets := map[rune]rune{}, []rune(to)
 	for i, r := range slices.Backward([]rune(from)) {
-		if replacements[r] = -1; i < len(targets) {
+		replacements[r] = -1
+		if i < len(targets) {
 			replacements[r] = targets[i]
 		}
 	}
@@ -302,7 +304,8 @@ func formatText(c *Call, v []Value) Value {
 	for next := int64(1); ; rest = rest[1:] {
 		var before string
 		before, rest, ok = strings.Cut(rest, "%")
-		if b.WriteString(before); !ok {
+		b.WriteString(before)
+		if !ok {
 			return b.String()
 		} else if strings.HasPrefix(rest, "%") {
 			b.WriteByte('%')

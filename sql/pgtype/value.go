@@ -149,7 +149,8 @@ func (a Array) At(i int64) Value {
 
 // Slice returns the elements with subscripts from low to high.
 func (a Array) Slice(low, high int64) Array {
-	if low, high = max(low, a.Lower), min(high, a.upper()); low > high {
+	low, high = max(low, a.Lower), min(high, a.upper())
+	if low > high {
 		return Array{Lower: 1}
 	}
 	return Array{Lower: 1, Elements: slices.Clip(a.Elements[low-a.Lower : high-a.Lower+1])}
@@ -258,7 +259,8 @@ func AppendKey(dst []byte, t Type, v Value) []byte {
 		}
 		return binary.BigEndian.AppendUint64(dst, math.Float64bits(v))
 	case numeric.Number:
-		if dst = v.Append(dst); v.Scale() > 0 {
+		dst = v.Append(dst)
+		if v.Scale() > 0 {
 			dst = bytes.TrimSuffix(bytes.TrimRight(dst, "0"), []byte("."))
 		}
 		return append(dst, ';')

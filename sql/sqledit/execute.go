@@ -239,7 +239,8 @@ func (x *executor) run(st *dialect.Statement) error {
 	known := len(x.effects)
 	err := x.change(st)
 	transactions := x.script.Rollback()
-	if x.effects = x.effects[:known]; err != nil {
+	x.effects = x.effects[:known]
+	if err != nil {
 		return err
 	}
 	return x.explain(transactions)

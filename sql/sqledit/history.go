@@ -70,7 +70,8 @@ func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*history
 		} else {
 			_, err = replayed.Run(stepCtx, original.sql, original.params.unpack(), discardRow)
 		}
-		if cancel(); !original.changes {
+		cancel()
+		if !original.changes {
 			remaining -= time.Since(began)
 		}
 
@@ -121,7 +122,8 @@ func (h *history) add(sql string, params []param.Param, changes bool, maxBytes i
 func (h *history) record(s *historyEntry, sizeBytes, maxBytes int64) {
 	s.answer.SetSeed(h.seed)
 	h.sizeBytes += stepBytes + sizeBytes
-	if h.isLost = h.isLost || h.sizeBytes > maxBytes; h.isLost {
+	h.isLost = h.isLost || h.sizeBytes > maxBytes
+	if h.isLost {
 		h.steps = nil
 	} else {
 		h.steps = append(h.steps, s)

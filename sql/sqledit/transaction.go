@@ -210,7 +210,8 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 	x := t.x
 	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithCurrentState(ctx, x.state), fn, !describe, nil, false
 	err := t.opts.Spare.Use(x.ctx, t.opts.Source, st.names, t.opts.MemoryBytes, func(s *sqlquery.Session) error {
-		if x.queries = s; describe {
+		x.queries = s
+		if describe {
 			x.queries = describer{s}
 		}
 		return x.runAll([]*dialect.Statement{st.Statement})

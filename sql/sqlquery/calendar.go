@@ -117,7 +117,8 @@ func AddInterval(at time.Time, interval string, times decimal.Number) (time.Time
 	if !ok {
 		return at, fmt.Errorf("%.40q is not an interval", interval)
 	}
-	if months = months.Mul(times); months.Cmp(months.Truncate()) != 0 {
+	months = months.Mul(times)
+	if months.Cmp(months.Truncate()) != 0 {
 		return at, fmt.Errorf("the interval has %s months, but only whole months can be added", months.Append(nil))
 	}
 	n, fits := months.Truncate().Int64()

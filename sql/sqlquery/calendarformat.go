@@ -52,7 +52,8 @@ func formatTimeField(at time.Time, pattern string) (text string, n int) {
 		{"MI", "%02d", at.Minute()}, {"SSSS", "", nil}, {"SS", "%02d", at.Second()}, {"MS", "%03d", at.Nanosecond() / 1e6},
 		{"US", "%06d", at.Nanosecond() / 1e3}, {"AM", "%s", at.Format("PM")}, {"PM", "%s", at.Format("PM")},
 	} {
-		if n = len(f.name); len(pattern) < n || !strings.EqualFold(pattern[:n], f.name) {
+		n = len(f.name)
+		if len(pattern) < n || !strings.EqualFold(pattern[:n], f.name) {
 			continue
 		} else if f.value == nil {
 			break

@@ -126,7 +126,8 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 		if misfit && (c.Key || col.typ == value.TypeInteger || col.typ == value.TypeBool) {
 			col.typ = value.TypeAny
 		}
-		if col.kind = kindsOfTypes[col.typ]; col.exceptions != nil && col.kind == dialect.Integer {
+		col.kind = kindsOfTypes[col.typ]
+		if col.exceptions != nil && col.kind == dialect.Integer {
 			col.kind = dialect.Number // SQLite applies no collation when comparing integers with text
 		}
 		columns = append(columns, col)

@@ -56,7 +56,8 @@ func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
 		if err != nil && !errors.Is(err, query.ErrNoTable) { // a table need not exist at every revision
 			return false, err
 		}
-		if c.reader, c.revision, c.counted = nil, &revision, 0; err == nil {
+		c.reader, c.revision, c.counted = nil, &revision, 0
+		if err == nil {
 			c.reader = columnar.NewTable(rows, t.readsByName).NewReader(s.ctx, p.fields)
 			s.noteRead(p, revision)
 		}
@@ -106,12 +107,14 @@ func (c *rowsCursor) startBatch(b *columnar.Batch) error {
 func (c *rowsCursor) Next() error {
 	c.key = c.key[:0]
 	if c.isStreaming {
-		if c.row++; c.row == c.batch.Len() {
+		c.row++
+		if c.row == c.batch.Len() {
 			return c.fetch()
 		}
 		return nil
 	}
-	if c.at++; c.at == len(c.order) {
+	c.at++
+	if c.at == len(c.order) {
 		c.batch = nil
 	} else {
 		c.row = int(c.order[c.at])

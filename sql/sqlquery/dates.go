@@ -24,7 +24,8 @@ func (c *column) dateComponent(text []byte) (key.Component, bool) {
 	if !ok {
 		return key.Text(string(text)), len(text) <= len("2024-03-01")
 	}
-	if at = at.UTC(); (t == value.TypeTime) != (c.typ == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
+	at = at.UTC()
+	if (t == value.TypeTime) != (c.typ == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
 		return key.Component{}, false
 	}
 	return key.Text(string(value.AppendDate(nil, c.typ, at))), true

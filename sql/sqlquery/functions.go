@@ -185,7 +185,8 @@ func typeName(to sqlite3.Context, args ...sqlite3.Value) {
 	if args[0].Type() == sqlite3.NULL {
 		name = "null"
 	} else if n, ok := decimal.Parse([]byte(args[0].Text())); ok {
-		if name = "decimal"; n.Scale() == 0 {
+		name = "decimal"
+		if n.Scale() == 0 {
 			name = "integer"
 		}
 	}

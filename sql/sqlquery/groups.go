@@ -37,13 +37,15 @@ func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 		if err != nil {
 			return err
 		}
-		if name = name[:0]; !columnar.IsNull(enc) {
+		name = name[:0]
+		if !columnar.IsNull(enc) {
 			name = value.AppendPlain(append(name, 1), enc)
 		}
 
 		group := groups[string(name)]
 		if group == nil {
-			if size += int64(len(name)) + groupBytes; size > s.memoryBytes {
+			size += int64(len(name)) + groupBytes
+			if size > s.memoryBytes {
 				return s.errTooMuchToSort()
 			}
 			group = new([]int32)

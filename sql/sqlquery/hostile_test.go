@@ -76,7 +76,8 @@ func TestQueriesAreBounded(t *testing.T) {
 	}
 	enough, n := errors.New("enough"), 0
 	err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, emptySource{}, endless+"x FROM c", func(sqlquery.Row) error {
-		if n++; n == 5_000 {
+		n++
+		if n == 5_000 {
 			return enough
 		}
 		return nil

@@ -180,7 +180,8 @@ func TestIndexFilesFollowTheChange(t *testing.T) {
 	execute(t, r, "DROP INDEX by_mail")
 	for _, want := range []int{9, 0} { // the index stays until its removal is committed
 		_, err := r.GC(t.Context())
-		if must.Do(t, err); len(indexFiles(t, derived)) != want {
+		must.Do(t, err)
+		if len(indexFiles(t, derived)) != want {
 			t.Errorf("gc has left %d files, want %d", len(indexFiles(t, derived)), want)
 		}
 		if want > 0 {
@@ -254,12 +255,14 @@ func TestNoIndexKeepsWhatIsErased(t *testing.T) {
 		t.Helper()
 		cases{{"SELECT id FROM people WHERE mail = 'secret'", want}, {"SELECT id FROM people WHERE mail LIKE 's%'", want}}.check(t, r, "HEAD~1")
 	}
-	if ask("700"); !indexHasSecret() {
+	ask("700")
+	if !indexHasSecret() {
 		t.Fatal("the index does not have the value")
 	}
 
 	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "people", Key: "700", Fields: []string{"mail"}, Reason: "asked"})
-	if must.Do(t, err); indexHasSecret() {
+	must.Do(t, err)
+	if indexHasSecret() {
 		t.Error("a file has the value still")
 	}
 	ask("")

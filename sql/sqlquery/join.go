@@ -40,7 +40,8 @@ func (p *plan) hashTerms() (by []term) {
 // searchHash runs a search in the plan's hash, and reports whether the hash could be used.
 func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	p := c.plan
-	if p.searches++; p.hash == nil && !p.cannotHash && p.searches > 1 && p.work >= c.table.count {
+	p.searches++
+	if p.hash == nil && !p.cannotHash && p.searches > 1 && p.work >= c.table.count {
 		if err := c.makeHash(); err != nil {
 			return false, err
 		}

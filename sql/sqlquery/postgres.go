@@ -206,7 +206,8 @@ func splitPart(args []sqlite3.Value) (any, error) {
 		return nil, errors.New("split_part numbers the parts from 1")
 	}
 	for part := range strings.SplitSeq(text, cmp.Or(separator, text+".")) {
-		if n--; n == 0 {
+		n--
+		if n == 0 {
 			return part, nil
 		}
 	}

@@ -66,7 +66,8 @@ func (p *progress) add(cells []byte, ends []int) error {
 	switch {
 	case p.toSkip > 0 && p.missing == nil:
 		_, _ = p.skippedSum.Write(cells)
-		if p.toSkip--; p.toSkip == 0 && p.skippedSum.Sum64() != p.sum.Sum64() {
+		p.toSkip--
+		if p.toSkip == 0 && p.skippedSum.Sum64() != p.sum.Sum64() {
 			return errDifferentRows
 		}
 		return nil
@@ -123,7 +124,8 @@ func (p *progress) sendRow(cells []byte, ends []int) error {
 	if err := p.sendColumns(); err != nil {
 		return err
 	}
-	if p.sent++; p.joins && p.sent <= maxKnownRows {
+	p.sent++
+	if p.joins && p.sent <= maxKnownRows {
 		p.hashes = append(p.hashes, maphash.Bytes(p.sum.Seed(), cells))
 	}
 	_, _ = p.sum.Write(cells)

@@ -178,7 +178,8 @@ func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) 
 	if len(out.Changes)+len(out.Events) > 0 { // through a contract that only the arguments name
 		return nil, f.refuseWriting()
 	}
-	if *leftSteps -= int64(out.Steps); *leftSteps < 0 {
+	*leftSteps -= int64(out.Steps)
+	if *leftSteps < 0 {
 		return nil, ErrStepBudget
 	}
 	return out.Result, nil

@@ -90,7 +90,8 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 	var enc []byte
 	switch v.Type() {
 	case sqlite3.INTEGER:
-		if enc = value.AppendInt(nil, v.Int64()); kind == dialect.Bool || typ == value.TypeBool && v.Int64()&^1 == 0 {
+		enc = value.AppendInt(nil, v.Int64())
+		if kind == dialect.Bool || typ == value.TypeBool && v.Int64()&^1 == 0 {
 			enc = value.AppendBool(nil, v.Bool())
 		}
 	case sqlite3.FLOAT:

@@ -142,7 +142,8 @@ func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bo
 		}
 	}
 
-	if c.prefix = prefix; fixed == len(t.keys) {
+	c.prefix = prefix
+	if fixed == len(t.keys) {
 		return prefix, nil, true
 	}
 	if from == nil {

@@ -113,7 +113,8 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 	if !ok {
 		return
 	}
-	if m.chargeMemory(args[0], 1); m.session.medianBytes > m.session.memoryBytes {
+	m.chargeMemory(args[0], 1)
+	if m.session.medianBytes > m.session.memoryBytes {
 		to.ResultError(m.session.fail(m.session.errTooMuchToSort()))
 		return
 	}

@@ -239,12 +239,14 @@ func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
 	}
 	from, to = prefix, key.PrefixEnd(prefix)
 	if low, operator := next(">", ">="); low != nil {
-		if from = low; operator == ">" {
+		from = low
+		if operator == ">" {
 			from = key.PrefixEnd(low)
 		}
 	}
 	if high, operator := next("<", "<="); high != nil {
-		if to = high; operator == "<=" {
+		to = high
+		if operator == "<=" {
 			to = key.PrefixEnd(high)
 		}
 	}

@@ -48,7 +48,8 @@ func checkHistories(t *testing.T, playOne player, opts historycheck.Options, cal
 		opts := opts
 		opts.NoRivals = opts.NoRivals || seed/8%2 == 0 // half of the histories use edition 3
 		result, err := playOne(func() historycheck.Subject { return newWorld(calls, opts.NoRivals) }, seed, opts)
-		if merges += result.Merges; result.AsksTooMuch {
+		merges += result.Merges
+		if result.AsksTooMuch {
 			needlessConflicts++
 		}
 		if err != nil {

@@ -205,7 +205,8 @@ func (w *world) commit(parent *block, ops ...op) *block {
 	for _, o := range ops {
 		was := b.rows[o.row]
 		template.Replaces = o.replaces
-		if template.Makes, template.Exact, template.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
+		template.Makes, template.Exact, template.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses
+		if was.IsHidden() && o.keeps {
 			for _, name := range fieldNames {
 				if v := was.Cell(name).Shown(); v != nil {
 					o.fields = append(o.fields, execution.FieldEffect{Name: name, Value: v})
@@ -257,7 +258,8 @@ func signature(tx cellmerge.Tx, ops []op) object.Hash {
 	for _, o := range ops {
 		data = append(data, o.row...)
 		for _, f := range o.fields {
-			if data = append(append(data, f.Name...), f.Value...); f.Kind != execution.FieldSet || o.exact {
+			data = append(append(data, f.Name...), f.Value...)
+			if f.Kind != execution.FieldSet || o.exact {
 				data = append(data, byte(tx.Index))
 			}
 		}

@@ -20,13 +20,15 @@ func TestGrowthAddsUpRowsAndTakesTheGreatestOfAField(t *testing.T) {
 		if step.field != "" {
 			a.Part = execution.PartField
 		}
-		if g.Add(&a); g.Bytes() != step.want {
+		g.Add(&a)
+		if g.Bytes() != step.want {
 			t.Fatalf("after %+v the bound is %d", step, g.Bytes())
 		}
 	}
 
 	g.Reset()
-	if g.Add(&execution.Access{Part: execution.PartField, Field: "a", GrowBytes: 2}); g.Bytes() != 2 {
+	g.Add(&execution.Access{Part: execution.PartField, Field: "a", GrowBytes: 2})
+	if g.Bytes() != 2 {
 		t.Errorf("after Reset the bound is %d, want 2", g.Bytes())
 	}
 }

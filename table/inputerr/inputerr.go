@@ -96,7 +96,8 @@ func Abbreviate(s string) string {
 	const maxRunes = 60
 	runes := 0
 	for i := range s {
-		if runes++; runes > maxRunes {
+		runes++
+		if runes > maxRunes {
 			return s[:i] + "..."
 		}
 	}

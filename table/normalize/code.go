@@ -21,7 +21,8 @@ func StripZeros(text string) (string, bool) {
 	if len(text) < 2 || text[0] != '0' || !IsCode(text) {
 		return text, false
 	}
-	if text = strings.TrimLeft(text, "0"); text == "" {
+	text = strings.TrimLeft(text, "0")
+	if text == "" {
 		text = "0"
 	}
 	return text, true
@@ -48,7 +49,8 @@ type LostZeros struct {
 func FindLostZeros(minLost int, oldKeys iter.Seq[[]byte], wasKey, isKey func(tuple []byte) bool) *LostZeros {
 	out, lost, kept, rows := &LostZeros{}, 0, 0, 0
 	for tuple := range oldKeys {
-		if rows++; rows > sampleKeys {
+		rows++
+		if rows > sampleKeys {
 			break
 		}
 		before, err := key.Decode(tuple)
@@ -66,7 +68,8 @@ func FindLostZeros(minLost int, oldKeys iter.Seq[[]byte], wasKey, isKey func(tup
 			if wasKey(bare) {
 				return nil
 			}
-			if lost++; lost == 1 {
+			lost++
+			if lost == 1 {
 				out.Before, out.After = before, after
 			}
 			for _, i := range changed {

@@ -73,7 +73,8 @@ func randomKey(r *rand.Rand) []key.Component {
 	words := []string{"1", "1.0", "01", "a", "Zo\u00eb", "Zoe\u0308", "-3", "-3.00", "", "1.5", "\ud55c"}
 	comps := make([]key.Component, 1+r.IntN(4))
 	for i := range comps {
-		if comps[i] = key.Text(words[r.IntN(len(words))]); r.IntN(3) == 0 {
+		comps[i] = key.Text(words[r.IntN(len(words))])
+		if r.IntN(3) == 0 {
 			comps[i] = key.Int(int64(r.IntN(5) - 2))
 		}
 	}

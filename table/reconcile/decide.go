@@ -152,7 +152,8 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 			r.findDeltas(c)
 		case open && c.agreed: // equal values agree, unless the source's comes from deltas
 			probe := *c
-			if r.findDeltas(&probe); probe.deltas {
+			r.findDeltas(&probe)
+			if probe.deltas {
 				c.status, c.reason, c.agreed = execution.CellDisputed, object.ReasonFieldChanged, false
 			}
 		}

@@ -138,7 +138,8 @@ func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 		for _, c := range row.decidedCells() {
 			if t.blocker != nil && c.deltas && c.status == execution.CellTaken {
 				e := execution.Effect{Key: row.key, Kind: execution.EffectFields, Ensure: true}
-				if r.addDeltas(&e, c, number); len(e.Fields) > 0 {
+				r.addDeltas(&e, c, number)
+				if len(e.Fields) > 0 {
 					out.Left = append(out.Left, e)
 				}
 			}

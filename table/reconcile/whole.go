@@ -34,7 +34,8 @@ func (r *Reconciler) enforceAtomicity() {
 			if !t.needsRuling() || t.blocker != nil || !t.isAtomic() {
 				continue
 			}
-			if t.blocker = r.findSplitCell(int32(i)); t.blocker == nil {
+			t.blocker = r.findSplitCell(int32(i))
+			if t.blocker == nil {
 				continue
 			}
 			again = true

@@ -38,7 +38,8 @@ func Copy(ctx context.Context, to io.Writer, from object.Getter, enc []byte) err
 	data, isText := AsText(enc)
 	if !isText {
 		var isBytes bool
-		if data, isBytes = AsBytes(enc); !isBytes {
+		data, isBytes = AsBytes(enc)
+		if !isBytes {
 			data = AppendJSON(nil, enc)
 		}
 	}
@@ -60,7 +61,8 @@ func (l *listWriter) Write(part []byte) (int, error) {
 	l.rest = append(l.rest, part...)
 	at := 0
 	if l.separator == 0 {
-		if at = l.begin(); at == 0 {
+		at = l.begin()
+		if at == 0 {
 			return 0, fmt.Errorf("list: %w", object.ErrMalformed)
 		}
 	}

@@ -90,7 +90,8 @@ func (s *dateScanner) date() (at time.Time, t Type, ok bool) {
 		month = s.number(2, 1, 12)
 		s.expect("-")
 		day = s.number(2, 1, 31)
-		if t = TypeDate; len(s.rest) > 0 {
+		t = TypeDate
+		if len(s.rest) > 0 {
 			t = TypeTimestamp
 			s.expect("Tt ")
 		}
@@ -109,7 +110,8 @@ func (s *dateScanner) date() (at time.Time, t Type, ok bool) {
 	if s.failed || len(s.rest) > 0 || day > 28 && at.Day() != day {
 		return time.Time{}, TypeAny, false
 	}
-	if at = at.Add(clock); offset != 0 {
+	at = at.Add(clock)
+	if offset != 0 {
 		at = at.Add(-time.Duration(offset) * time.Second).In(time.FixedZone("", offset))
 	}
 	return at, t, true

@@ -182,7 +182,8 @@ func (r *JSONReader) object(path string, depth int) error {
 	}
 	n, isBytes := 0, false
 	err := r.Members(func(member []byte, at int) (err error) {
-		if n++; isBytes || string(member) == bytesMember {
+		n++
+		if isBytes || string(member) == bytesMember {
 			if depth == 0 {
 				return &JSONError{at, syntaxError(bytesMember + " has no place here")}
 			}

@@ -40,7 +40,8 @@ func MayHoldLong(row []byte) bool {
 		if i < 0 {
 			return false
 		}
-		if at += i; row[at-1] >= longHead && row[at-1] <= longChangeHead {
+		at += i
+		if row[at-1] >= longHead && row[at-1] <= longChangeHead {
 			return true
 		}
 	}
@@ -162,7 +163,8 @@ func equalLong(a, b []byte) bool {
 func describeLong(enc []byte) (Kind, object.BlobRef) {
 	kind, ref, _ := AsLong(enc)
 	for _, c := range longChanges(enc) {
-		if ref.Hash = object.Sum(enc); !c.Remove {
+		ref.Hash = object.Sum(enc)
+		if !c.Remove {
 			ref.SizeBytes += uint64(len(c.Element))
 		}
 	}

@@ -34,7 +34,8 @@ func CheckName(name string) error {
 		if name[i] != '\\' {
 			continue
 		}
-		if i++; i == len(name) || name[i] != '.' && name[i] != '\\' {
+		i++
+		if i == len(name) || name[i] != '.' && name[i] != '\\' {
 			return hint.With(fmt.Errorf("field name %q: %w: write a '\\' as '\\\\'", name, ErrSyntax),
 				"double the backslash, or remove it from the name")
 		}

@@ -225,7 +225,8 @@ func isDocument(name string) bool { return formats.IsDocumentFormat(formatOf(nam
 func nameTables(files []*dataFile) {
 	taken := map[string]bool{}
 	name := func(f *dataFile, name string) {
-		if name = tableName(name); f.table == "" && !taken[name] && rowkey.CheckTable(name) == nil {
+		name = tableName(name)
+		if f.table == "" && !taken[name] && rowkey.CheckTable(name) == nil {
 			f.table, taken[name] = name, true
 		}
 	}

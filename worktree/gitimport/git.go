@@ -70,7 +70,8 @@ func (s *source) clone(from string) error {
 	}
 	s.folder = "."
 	_, err = s.run(nil, "clone", "--quiet", "--bare", "--template=", "--", from, folder)
-	if s.folder, s.isTemporary = folder, true; err != nil {
+	s.folder, s.isTemporary = folder, true
+	if err != nil {
 		s.close()
 	}
 	return err

@@ -99,7 +99,8 @@ func (s *source) loadChanges(commits []*commit, isRelevant func(path string) boo
 		if current == nil || len(f) != 5 {
 			return hint.With(fmt.Errorf("%w: unexpected output from diff-tree: %q", ErrGit, head), hintGitOutput)
 		}
-		if path, rest, _ = strings.Cut(rest, "\x00"); isRelevant(path) {
+		path, rest, _ = strings.Cut(rest, "\x00")
+		if isRelevant(path) {
 			if current.changes == nil {
 				current.changes = map[string]change{}
 			}

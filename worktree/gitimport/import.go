@@ -141,7 +141,8 @@ func (im *importer) importCommit(c *commit) error {
 			changed = append(changed, i)
 		}
 	}
-	if im.blocks[c.id] = head; len(changed) == 0 {
+	im.blocks[c.id] = head
+	if len(changed) == 0 {
 		return nil
 	}
 

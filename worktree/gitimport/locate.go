@@ -67,7 +67,8 @@ func (s *source) followDiff(files []location, st *parentDiff, back bool) ([]loca
 		if _, changed := st.changes[p.path]; !changed || near(p.path) != p.blob {
 			continue // the file is unchanged, or a different file has its path
 		}
-		if out[i].blob = far(p.path); out[i].exists() || !p.exists() {
+		out[i].blob = far(p.path)
+		if out[i].exists() || !p.exists() {
 			continue
 		}
 		if err := s.findRenames(st); err != nil {

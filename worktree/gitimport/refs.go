@@ -47,7 +47,8 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 			im.note("skipped %s: it does not point to a commit", full)
 			continue
 		}
-		if p.name = uniqueRefName(name, p.tag, taken); string(p.name) != name {
+		p.name = uniqueRefName(name, p.tag, taken)
+		if string(p.name) != name {
 			im.note("imported %s as %s", full, p.name)
 		}
 		if strings.HasPrefix(rest, "*") {
@@ -75,7 +76,8 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	if len(remote) > 0 {
 		im.note("skipped branches that exist only on a remote: %s; run git checkout %s to create a local one", listFirst(remote), remote[0])
 	}
-	if all = mainFirst(all, checkedOut, head); head != "" && head != all[0].commit {
+	all = mainFirst(all, checkedOut, head)
+	if head != "" && head != all[0].commit {
 		im.note("HEAD is detached, so the files come from %s; to import HEAD, first run git switch -c NAME", all[0].name)
 	}
 	return all, nil
@@ -119,7 +121,8 @@ func uniqueRefName(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 	}, name)
 	next := ref.Name(clean)
 	for n := 1; taken[next] || next.Check() != nil; n++ {
-		if next = ref.Name(kind + "-" + clean); n > 1 {
+		next = ref.Name(kind + "-" + clean)
+		if n > 1 {
 			next = ref.Name(fmt.Sprint(kind, "-", n))
 		}
 	}
@@ -140,7 +143,8 @@ func assignBranches(commits []*commit, refs []gitRef) map[string]ref.Name {
 		}
 	}
 	for _, p := range refs {
-		if taken[p.name] = true; !p.tag {
+		taken[p.name] = true
+		if !p.tag {
 			follow(p.commit, p.name)
 		}
 	}

@@ -72,7 +72,8 @@ func (p *hostPrecompile) RequiredGas(input []byte) uint64 {
 	s := p.state
 	overhead := gateGas + entryGas*uint64(len(s.accounts.order)+len(s.slots.order)+len(s.logs)+len(s.transient))
 	gas := new(uint256.Int).SetBytes32(input).Uint64()
-	if gas -= gas / 64; gas <= overhead+passingGas {
+	gas -= gas / 64
+	if gas <= overhead+passingGas {
 		return math.MaxUint64
 	}
 

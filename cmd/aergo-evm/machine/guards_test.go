@@ -86,7 +86,8 @@ func TestAMessageThatIsRefusedHasItsPrice(t *testing.T) {
 
 	for data, least := range map[string]uint64{"0x": 21_000 / 32, strings.Repeat("x", 32_000): 1000} {
 		called, err := c.try("trier.once", walletOf("ann"), data)
-		if must.Do(t, err); called.Steps < least {
+		must.Do(t, err)
+		if called.Steps < least {
 			t.Errorf("%d bytes cost %d steps", len(data), called.Steps)
 		}
 	}

@@ -34,7 +34,8 @@ func TestTheCallsOfTheManual(t *testing.T) {
 			if meaning, ok := shell[w]; ok {
 				w = meaning
 			}
-			if w = strings.Trim(w, "'"); json.Valid([]byte(w)) {
+			w = strings.Trim(w, "'")
+			if json.Valid([]byte(w)) {
 				args = append(args, json.RawMessage(w))
 			} else {
 				args = append(args, w)

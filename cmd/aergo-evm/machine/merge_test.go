@@ -197,7 +197,8 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 	} {
 		t.Run(want.Error(), func(t *testing.T) {
 			folder := t.TempDir()
-			if t.Setenv("PATH", folder); program != "" {
+			t.Setenv("PATH", folder)
+			if program != "" {
 				must.Do(t, os.WriteFile(filepath.Join(folder, ipc.Program), []byte("#!/bin/sh\n"+program), 0o755))
 			}
 

@@ -44,7 +44,8 @@ func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message,
 
 	m := &message{nonce: tx.Nonce(), accesses: tx.AccessList(), authorizations: tx.SetCodeAuthorizations()}
 	m.Sender, m.Gas, m.Data, m.Creates = sender, tx.Gas(), tx.Data(), tx.To() == nil
-	if tx.Value().FillBytes(m.Value[:]); !m.Creates {
+	tx.Value().FillBytes(m.Value[:])
+	if !m.Creates {
 		m.To = *tx.To()
 	}
 	if !job.HasFees {

@@ -143,7 +143,8 @@ func (s *stateTest) check(w *world, want expectation) error {
 	}
 	for staying := range 1 << len(empty) {
 		for i, address := range empty {
-			if delete(after, address); staying>>i&1 == 1 {
+			delete(after, address)
+			if staying>>i&1 == 1 {
 				after[address] = s.Pre[address]
 			}
 		}

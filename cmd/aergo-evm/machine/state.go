@@ -87,7 +87,8 @@ func set[T any](s *state, at *T, to T) {
 // put changes a map entry, and records the change in the undo log. Storing the zero value deletes the entry.
 func put[K, V comparable](s *state, m map[K]V, k K, to V) {
 	write := func(v V) {
-		if m[k] = v; v == *new(V) {
+		m[k] = v
+		if v == *new(V) {
 			delete(m, k)
 		}
 	}

@@ -66,7 +66,8 @@ func costOf(gas uint64, price *uint256.Int) *uint256.Int {
 func (t *transition) precheck(minGas uint64) error {
 	s := t.state
 	accounts := must(s.host.Admit(&ipc.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
-	if s.accounts.add(t.Sender, accounts[0]); !t.Creates && t.To != t.Sender {
+	s.accounts.add(t.Sender, accounts[0])
+	if !t.Creates && t.To != t.Sender {
 		s.accounts.add(t.To, accounts[1])
 	}
 	if t.job.Signed == nil {
@@ -149,7 +150,8 @@ func (t *transition) authorize(a *types.SetCodeAuthorization) {
 	if err != nil {
 		return
 	}
-	if s.AddAddressToAccessList(holder); t.hasOwnCode(holder) || s.GetNonce(holder) != a.Nonce {
+	s.AddAddressToAccessList(holder)
+	if t.hasOwnCode(holder) || s.GetNonce(holder) != a.Nonce {
 		return
 	}
 

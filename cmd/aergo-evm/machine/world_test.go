@@ -75,7 +75,8 @@ func (w *world) call(function string, args ...any) *execution.Outcome {
 		k := string(out.Effects[i].Key)
 		row, exists, err := w.runtime.Apply(w.rows[k], w.rows[k] != nil, &out.Effects[i])
 		must.Do(w.t, err)
-		if w.rows[k] = append([]byte{}, row...); !exists {
+		w.rows[k] = append([]byte{}, row...)
+		if !exists {
 			delete(w.rows, k)
 		}
 	}

@@ -16,7 +16,8 @@ func CounterLines(all table.Tallies) string {
 		begin := "  " + ui.Clean(t.Column) + " of " + ui.Clean(t.Table) + " is a counter: "
 		by := ""
 		if len(t.By) > 0 {
-			if by = string(value.AppendPlain(nil, t.By)); by[0] != '-' {
+			by = string(value.AppendPlain(nil, t.By))
+			if by[0] != '-' {
 				by = "+" + by
 			}
 		}

@@ -96,7 +96,8 @@ func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 
 		var shown []string
 		m.Context, d.onPoll = ctx, func() {
-			if shown = append(shown, m.Out.String()); len(shown) == 3 {
+			shown = append(shown, m.Out.String())
+			if len(shown) == 3 {
 				cancel()
 			}
 		}

@@ -75,7 +75,8 @@ func TestATokenIsPrintedAloneAndOnce(t *testing.T) {
 	}
 
 	for _, line := range []string{"show job", "show job --json", "log", "log --json"} {
-		if m.Ends(problem.ExitDone, "job", "people "+line); strings.Contains(m.Out.String(), printed[0]) {
+		m.Ends(problem.ExitDone, "job", "people "+line)
+		if strings.Contains(m.Out.String(), printed[0]) {
 			t.Errorf("people %s shows the token", line)
 		}
 	}

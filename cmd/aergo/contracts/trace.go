@@ -29,7 +29,8 @@ func (a Commands) printTrace(done repo.CallResult) {
 		case vm.StepCall:
 			depth, text, lines[s.Depth] = s.Depth, "call "+s.Contract+"."+s.Text, 0
 		case vm.StepLine:
-			if lines[s.Depth], text = s.Line, "after "+cli.Count(s.Steps, "step", ""); !a.UI.Verbose {
+			lines[s.Depth], text = s.Line, "after "+cli.Count(s.Steps, "step", "")
+			if !a.UI.Verbose {
 				continue
 			}
 		case vm.StepUndo:

@@ -95,7 +95,8 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 		case into:
 			s.to = path.Join(o.to, path.Base(name))
 		}
-		if s.to = strings.TrimSuffix(s.to, "/"); s.to == "." {
+		s.to = strings.TrimSuffix(s.to, "/")
+		if s.to == "." {
 			s.to = ""
 		}
 		all = append(all, s)

@@ -84,7 +84,8 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 		return err
 	}
 	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
-		if out.Tables, stale = tables.CountChanges(ctx, r, "", "", ""); stale != nil && !errors.Is(stale, repo.ErrStale) {
+		out.Tables, stale = tables.CountChanges(ctx, r, "", "", "")
+		if stale != nil && !errors.Is(stale, repo.ErrStale) {
 			return stale
 		}
 	}

@@ -160,7 +160,8 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 				if err := cmp.Or(err, a.UI.Failed()); err != nil {
 					return err
 				}
-				if n++; limit > 0 && n > limit {
+				n++
+				if limit > 0 && n > limit {
 					break
 				}
 				t.Item(operationShape(e), cli.Number(e.N), cli.FormatTime(e.Time), e.Who, commandLine(e))

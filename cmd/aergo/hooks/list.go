@@ -20,7 +20,8 @@ func (a *commands) list(ctx context.Context, repository string) error {
 	if err != nil {
 		return err
 	}
-	if at.follow(state); len(state.Hooks) == 0 {
+	at.follow(state)
+	if len(state.Hooks) == 0 {
 		a.UI.Note("%s has no webhooks; add one with aergo hooks add %s URL", repository, repository)
 	}
 

@@ -128,7 +128,8 @@ func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Statu
 	}
 	quotes, err := c.Quotes(ctx, l.Name)
 	for _, q := range quotes {
-		if out.Quotes++; q.Dropped {
+		out.Quotes++
+		if q.Dropped {
 			out.Dropped++
 		}
 	}

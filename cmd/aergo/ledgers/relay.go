@@ -137,7 +137,8 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 
 	reported, stuck := 0, uint64(0)
 	r.OnReport = func(c *links.Client, report relay.Report) error {
-		if reported++; report.Trouble != nil {
+		reported++
+		if report.Trouble != nil {
 			stuck++
 		}
 		return a.printRelayed(names[c], report, r.DryRun)

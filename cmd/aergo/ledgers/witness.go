@@ -124,7 +124,8 @@ either job.`,
 			"  aergo link witness btc unspent ADDRESS\n  aergo link witness eth --messages",
 		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if req.Link = args[0]; len(args) > 1 {
+			req.Link = args[0]
+			if len(args) > 1 {
 				req.Table, req.Keys = args[1], args[2:]
 			}
 			return a.withLink(c.Context(), req.Link, func(client *links.Client, l *link.Link) error {

@@ -48,7 +48,8 @@ func contrastText(c repo.OpenCell, x repo.Claim, columns int) (string, bool) {
 		}
 		text = "..." + text[shared:]
 	}
-	if text = ui.Truncate(text, columns); isQuoted {
+	text = ui.Truncate(text, columns)
+	if isQuoted {
 		text = strconv.Quote(text)
 	}
 	return text, true

@@ -91,7 +91,8 @@ func resolveChoices(c repo.OpenCell) string {
 	}
 	theirs := "--theirs"
 	if len(others) > 1 {
-		if theirs = "--of NAME"; len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
+		theirs = "--of NAME"
+		if len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
 			theirs = "--of TX"
 		}
 	}

@@ -160,7 +160,8 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 // settingsFile returns the absolute path of the daemon's settings file, and whether --config or
 // AERGO_DAEMON_CONFIG named it.
 func (a Commands) settingsFile(config string) (path string, stated bool, err error) {
-	if config = cmp.Or(config, a.Env.Getenv("AERGO_DAEMON_CONFIG")); config != "" {
+	config = cmp.Or(config, a.Env.Getenv("AERGO_DAEMON_CONFIG"))
+	if config != "" {
 		path, err = a.Path(config)
 		return path, true, err
 	}

@@ -44,7 +44,8 @@ staked.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.vote(c.Context(), func(v *directory.Vote, tokens uint64) (err error) {
-				if v.For = args[0]; stake != "" {
+				v.For = args[0]
+				if stake != "" {
 					v.Stake, err = parseAmount(stake)
 				} else if v.Stake == 0 {
 					v.Stake = tokens

@@ -192,7 +192,8 @@ func (a Commands) printVoted(out repo.DirectoryChangeResult, m directory.Amendme
 		next = fmt.Sprintf("It has %d of the %d votes that it needs. Until %s, %s can run:\n  aergo network approve %d",
 			len(s.Yes), s.Needs, s.Until.Format("2006-01-02 15:04 MST"), strings.Join(s.Missing(), ", "), s.Number)
 	case directory.Adopted, directory.Enacted:
-		if next = "It is approved. To see when it takes effect, run aergo network changes"; s.At > 0 {
+		next = "It is approved. To see when it takes effect, run aergo network changes"
+		if s.At > 0 {
 			next = fmt.Sprintf("It is approved for height %s of the default branch. To see when it takes effect, run aergo network changes", cli.Number(s.At))
 		}
 	case directory.Rejected, directory.Expired:

@@ -125,7 +125,8 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 func (a Commands) removeKnownNetwork(ctx context.Context, name string) error {
 	var gone string
 	err := a.changeKnownNetworks(ctx, func(k *local.Networks) error {
-		if gone = k.At(name); gone == "" {
+		gone = k.At(name)
+		if gone == "" {
 			return unknownNetworkError(k, name)
 		}
 		k.Remove(name)

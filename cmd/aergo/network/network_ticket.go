@@ -150,7 +150,8 @@ func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message str
 
 	who := directory.Identity{Name: t.Name, Key: t.Key}
 	if i := slices.IndexFunc(d.Identities, func(i directory.Identity) bool { return i.Name == t.Name }); i >= 0 {
-		if who = d.Identities[i]; who.Key != t.Key {
+		who = d.Identities[i]
+		if who.Key != t.Key {
 			hint := "ask for a ticket with another name: aergo network ticket --name NAME; " +
 				"if the same person lost the old key, run aergo network replace NAME --by TICKET"
 			return cli.WithHint(hint, fmt.Errorf("identity %s: %w: it has another key", t.Name, directory.ErrNameTaken))

@@ -69,7 +69,8 @@ digits are enough.`,
 		Example: "  aergo people key ben 4f0c... --label laptop\n  aergo people key ben 4f0c81d2 --remove",
 		Args:    cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			if req.Person, req.Key = args[0], args[1]; remove {
+			req.Person, req.Key = args[0], args[1]
+			if remove {
 				req.Verb = people.RemoveKey
 			}
 			return a.applyChange(c.Context(), req)
@@ -90,7 +91,8 @@ the host stores only its hash. People can also do this on their Account page.`,
 		Example: "  aergo people token nightly --days 90 --label prices\n  aergo people token nightly --remove 3fa1c09b77d2",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if req.Person = args[0]; c.Flags().Changed("remove") {
+			req.Person = args[0]
+			if c.Flags().Changed("remove") {
 				req.Verb = people.RemoveToken
 			}
 			return a.applyChange(c.Context(), req)

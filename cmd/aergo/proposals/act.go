@@ -79,7 +79,8 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 
 func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Request) error {
 	return a.withProposals(ctx, w, func(r repo.API, remote string) error {
-		if req.Remote = remote; req.Kind == proposal.Open && req.From == "" {
+		req.Remote = remote
+		if req.Kind == proposal.Open && req.From == "" {
 			a.notePending(ctx, r)
 		}
 		if req.Kind == proposal.Approve && req.Head == "" {

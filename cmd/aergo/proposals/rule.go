@@ -39,7 +39,8 @@ and wrote none of the merged changes. --approvals 0 removes the protection.`,
 
 			return a.withProposals(c.Context(), w, func(r repo.API, remote string) (err error) {
 				var rules []directory.Protection
-				if req.Remote = remote; sets {
+				req.Remote = remote
+				if sets {
 					rules, err = r.SetRule(c.Context(), req)
 				} else {
 					rules, err = r.Rules(c.Context(), remote)

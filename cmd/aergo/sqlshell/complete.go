@@ -57,7 +57,8 @@ func (s *shell) candidates(statement, before, word string) []string {
 	var found []string
 	add := func(names ...string) {
 		for _, name := range names {
-			if name = quoteName(name); hasPrefix(name, word) && !slices.Contains(found, name) {
+			name = quoteName(name)
+			if hasPrefix(name, word) && !slices.Contains(found, name) {
 				found = append(found, name)
 			}
 		}
@@ -90,7 +91,8 @@ func (s *shell) candidates(statement, before, word string) []string {
 		}
 	}
 	for _, t := range tables {
-		if add(t.Name); !mentioned && word != "" {
+		add(t.Name)
+		if !mentioned && word != "" {
 			add(t.Columns...)
 		}
 	}

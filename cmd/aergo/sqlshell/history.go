@@ -26,7 +26,8 @@ func readHistory(file string) *history {
 		return h
 	}
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSuffix(line, "\n"); line != "" {
+		line = strings.TrimSuffix(line, "\n")
+		if line != "" {
 			h.entries = append(h.entries, line)
 		}
 	}

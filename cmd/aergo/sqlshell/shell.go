@@ -148,7 +148,8 @@ func (s *shell) handleLine(line string) (quit bool) {
 	}
 	s.text += line + "\n"
 	statements, rest := splitStatements(s.text)
-	if s.text = rest; strings.TrimSpace(rest) == "" {
+	s.text = rest
+	if strings.TrimSpace(rest) == "" {
 		s.text = ""
 	}
 	for _, statement := range statements {

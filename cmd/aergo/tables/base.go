@@ -44,7 +44,8 @@ func (a Commands) importSince(
 	}
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		base := cmp.Or(o.base, t.BaseOf(path, o.Table))
-		if known = base != ""; !known {
+		known = base != ""
+		if !known {
 			return nil
 		}
 		if _, err := r.Resolve(ctx, base); err != nil && o.base == "" {

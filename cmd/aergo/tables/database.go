@@ -34,7 +34,8 @@ func (a Commands) updateDatabase(
 	}
 	var all []formats.UpdateResult
 	var err error
-	if o.schemaColumnsOnly = cli.Replaceable(path); !o.schemaColumnsOnly {
+	o.schemaColumnsOnly = cli.Replaceable(path)
+	if !o.schemaColumnsOnly {
 		err = writeViaTempFile(path, func(scratch string) (err error) {
 			all, err = update(scratch)
 			return err

@@ -35,7 +35,8 @@ func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
 		if i < last && isRevision(ctx, r, args[i]) {
 			continue
 		}
-		if args[i] = a.tableFor(ctx, r, args[i]); !isList {
+		args[i] = a.tableFor(ctx, r, args[i])
+		if !isList {
 			break
 		}
 	}

@@ -68,7 +68,8 @@ as by aergo add, unless you give --key.`,
   aergo export accounts --at v1 --format jsonl | aergo import - --format jsonl --table old --key id`,
 		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if o.files = args; o.Table == "" {
+			o.files = args
+			if o.Table == "" {
 				return noTableError(c, args)
 			}
 			if c.Flags().Changed("null") {

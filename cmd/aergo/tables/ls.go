@@ -88,7 +88,8 @@ func rowsOf(ctx context.Context, r repo.API, tableName, at string, limit uint64)
 	return func(fn func(repo.Row) error) error {
 		n := uint64(0)
 		err := r.Rows(ctx, tableName, at, func(row repo.Row) error {
-			if n++; limit > 0 && n > limit {
+			n++
+			if limit > 0 && n > limit {
 				return errEnough
 			}
 			return fn(row)

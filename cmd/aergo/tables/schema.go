@@ -125,7 +125,8 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			return err
 		}
 		shown := shape.OfSchema(tableName, s)
-		if shown.Exceptions = shape.OfExceptions(exceptions); a.UI.JSON {
+		shown.Exceptions = shape.OfExceptions(exceptions)
+		if a.UI.JSON {
 			return a.UI.PrintJSON(shown)
 		}
 		if len(s.Columns)+len(s.Key) == 0 {

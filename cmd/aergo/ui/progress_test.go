@@ -32,7 +32,8 @@ func TestProgress(t *testing.T) {
 	p.Done()
 	now = now.Add(time.Hour)
 	p.Add(1)
-	if want += eraseLine; err.String() != want {
+	want += eraseLine
+	if err.String() != want {
 		t.Errorf("line is %q, want %q", err, want)
 	}
 

@@ -30,7 +30,8 @@ type Cell interface {
 // jsonl if JSON is set, and table otherwise.
 func (s *Streams) Results(format string) (*Results, error) {
 	if format == "" {
-		if format = "table"; s.JSON {
+		format = "table"
+		if s.JSON {
 			format = "jsonl"
 		}
 	}
@@ -93,7 +94,8 @@ func (r *Results) Row(cells []Cell) error {
 	if r.table != nil {
 		texts := make([]string, len(cells))
 		for i, c := range cells {
-			if texts[i] = "NULL"; !c.IsNull() {
+			texts[i] = "NULL"
+			if !c.IsNull() {
 				texts[i] = string(c.AppendText(nil))
 			}
 			if len(texts[i]) >= excerptFrom { // too long to be readable in a table
@@ -113,7 +115,8 @@ func (r *Results) Row(cells []Cell) error {
 		r.line = append(r.line, '}', '\n')
 	} else {
 		for i, c := range cells {
-			if r.text = r.text[:0]; !c.IsNull() {
+			r.text = r.text[:0]
+			if !c.IsNull() {
 				r.text = c.AppendText(r.text)
 			}
 			r.appendCSV(i, r.text)

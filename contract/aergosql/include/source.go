@@ -69,7 +69,8 @@ func Locate(source string, line int) (file string, within int) {
 		} else {
 			open[len(open)-1].line++
 		}
-		if line--; line <= 0 {
+		line--
+		if line <= 0 {
 			break
 		}
 		if name, ok := strings.CutSuffix(rest, beginSuffix); isMark && ok {

@@ -142,7 +142,8 @@ func (c *nameChecker) checkStatement(s syntax.Statement) {
 	case *syntax.Require:
 		c.checkExpressions(nil, s.Condition, s.Words)
 	case *syntax.Let:
-		if c.checkExpressions(nil, s.X); s.Call != nil {
+		c.checkExpressions(nil, s.X)
+		if s.Call != nil {
 			c.checkExpressions(nil, s.Call.Args...)
 		}
 	case *syntax.If:

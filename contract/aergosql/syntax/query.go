@@ -290,7 +290,8 @@ func (p *parser) parseSources(q *Query) error {
 			if err != nil {
 				return err
 			}
-			if s.Left = left; cross {
+			s.Left = left
+			if cross {
 				q.From = append(q.From, s)
 				continue
 			}

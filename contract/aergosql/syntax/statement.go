@@ -123,7 +123,8 @@ func (p *parser) parseLet() (Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l.Slot = p.lookupVariable(name); l.Slot < 0 {
+	l.Slot = p.lookupVariable(name)
+	if l.Slot < 0 {
 		l.Slot = p.declare(name, at)
 	}
 	return l, nil

@@ -133,7 +133,8 @@ func (p *parser) parseColumnDefinition(t *lang.Table) error {
 	if err != nil {
 		return err
 	}
-	if c.Type = typ; size != nil {
+	c.Type = typ
+	if size != nil {
 		c.Digits = size.Scale
 	}
 	t.Columns = append(t.Columns, c)

@@ -30,7 +30,8 @@ type decoder struct {
 // take returns the first n bytes of data, and deducts n from d.left, the number of bytes that may still be
 // decoded. If data is too short or d.left is exceeded, it sets d.failed and returns a word of zeros.
 func (d *decoder) take(data []byte, n int) []byte {
-	if d.left -= n; d.left < 0 || n > len(data) {
+	d.left -= n
+	if d.left < 0 || n > len(data) {
 		d.failed = true
 		return make([]byte, wordBytes)
 	}
@@ -41,7 +42,8 @@ func (d *decoder) take(data []byte, n int) []byte {
 // largest valid value.
 func (d *decoder) readOffset(data []byte, most int) (int, []byte) {
 	n := new(big.Int).SetBytes(d.take(data, wordBytes))
-	if d.failed = d.failed || n.Cmp(big.NewInt(int64(most))) > 0; d.failed {
+	d.failed = d.failed || n.Cmp(big.NewInt(int64(most))) > 0
+	if d.failed {
 		return 0, nil
 	}
 	return int(n.Int64()), data[wordBytes:]

@@ -164,7 +164,8 @@ func elementaryType(name string) Type {
 	case stem == "bytes" && parseSize(digits, wordBytes) > 0:
 		t.kind, t.size = fixedBytes, parseSize(digits, wordBytes)
 	case (stem == "uint" || stem == "int") && parseSize(digits, 256) > 0 && parseSize(digits, 256)%8 == 0:
-		if t.size = parseSize(digits, 256); stem == "int" {
+		t.size = parseSize(digits, 256)
+		if stem == "int" {
 			t.kind = signed
 		}
 	default:

@@ -71,7 +71,8 @@ func (l *conn) receive() (frame, error) {
 // read decodes the frame into fields, which may alias the frame's bytes.
 func (f frame) read(fields ...any) error {
 	c := codec{data: f.data, isReading: true}
-	if c.all(fields...); c.isShort || len(c.data) != 0 {
+	c.all(fields...)
+	if c.isShort || len(c.data) != 0 {
 		return errMalformed
 	}
 	return nil
@@ -156,7 +157,8 @@ func list[T any](c *codec, elements *[]T) {
 // each element takes at least one.
 func (c *codec) length(n int) int {
 	u := uint64(n)
-	if c.number(&u); c.isReading && u > uint64(len(c.data)) {
+	c.number(&u)
+	if c.isReading && u > uint64(len(c.data)) {
 		c.isShort = true
 		return 0
 	}

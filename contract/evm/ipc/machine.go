@@ -43,7 +43,8 @@ func (m *Machine) exchange(job *Job, h Host) (*Result, error) {
 	m.broken = m.send(kindJob, job)
 	for m.broken == nil {
 		var f frame
-		if f, m.broken = m.receive(); m.broken != nil {
+		f, m.broken = m.receive()
+		if m.broken != nil {
 			break
 		}
 		if f.kind == kindResult {

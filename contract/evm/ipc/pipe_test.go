@@ -178,7 +178,8 @@ func TestIdleMachinesEnd(t *testing.T) {
 	pool.mu.Lock()
 	both[0].idleSince, both[1].idleSince = time.Now().Add(-idleTime), time.Now().Add(time.Hour)
 	pool.mu.Unlock()
-	if pool.expire(); both[0].isRunning() || !both[1].isRunning() {
+	pool.expire()
+	if both[0].isRunning() || !both[1].isRunning() {
 		t.Error("not just the machine that has waited long enough has ended")
 	}
 }
@@ -198,7 +199,8 @@ func TestManyCallsShareFewMachines(t *testing.T) {
 			}
 		})
 	}
-	if all.Wait(); len(pool.idle) > 3 {
+	all.Wait()
+	if len(pool.idle) > 3 {
 		t.Errorf("%d machines have started", len(pool.idle))
 	}
 }

@@ -79,7 +79,8 @@ func (p *Pool) expire() {
 		p.idle[0].stop()
 		p.idle = p.idle[1:]
 	}
-	if p.willExpire = len(p.idle) > 0; p.willExpire {
+	p.willExpire = len(p.idle) > 0
+	if p.willExpire {
 		time.AfterFunc(idleTime-time.Since(p.idle[0].idleSince), p.expire)
 	}
 }

@@ -83,7 +83,8 @@ func (c *codec) list(fn func(inner *codec)) {
 	}
 
 	inner.data = c.next(rlpList)
-	if fn(inner); inner.failed || len(inner.data) > 0 {
+	fn(inner)
+	if inner.failed || len(inner.data) > 0 {
 		c.fail()
 	}
 }

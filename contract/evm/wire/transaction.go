@@ -67,7 +67,8 @@ func Decode(raw []byte) (*Transaction, error) {
 		return nil, fmt.Errorf("transaction type not supported: %d; use type 0, 1, 2 or 4", tx.Type)
 	}
 
-	if c.list(tx.signed); c.failed || !bytes.Equal(tx.Encode(), raw) {
+	c.list(tx.signed)
+	if c.failed || !bytes.Equal(tx.Encode(), raw) {
 		return nil, ErrMalformed
 	}
 	if tx.Type == Legacy && tx.V >= protectedV {
@@ -110,7 +111,8 @@ func (tx *Transaction) unsigned(c *codec) {
 	if tx.To != nil {
 		to = tx.To[:]
 	}
-	if c.bytes(&to); len(to) == len(Address{}) {
+	c.bytes(&to)
+	if len(to) == len(Address{}) {
 		tx.To = (*Address)(to)
 	}
 	c.number(tx.Value[:])
@@ -134,7 +136,8 @@ func (a *Authorization) fields(c *codec) {
 }
 
 func (a *Access) fields(c *codec) {
-	if c.fixed(a.Address[:]); a.Keys == nil {
+	c.fixed(a.Address[:])
+	if a.Keys == nil {
 		a.Keys = []Hash{} // so that JSON shows [] and not null
 	}
 	codeList(c, &a.Keys, func(c *codec, key *Hash) { c.fixed(key[:]) })
@@ -143,7 +146,8 @@ func (a *Access) fields(c *codec) {
 // Digest returns the hash that the sender signs.
 func (tx *Transaction) Digest() Hash {
 	return Keccak(tx.envelope(func(c *codec) {
-		if tx.unsigned(c); tx.Type == Legacy && tx.ChainID != 0 {
+		tx.unsigned(c)
+		if tx.Type == Legacy && tx.ChainID != 0 {
 			c.uint(&tx.ChainID)
 			c.uint(new(Uint))
 			c.uint(new(Uint))

@@ -37,7 +37,8 @@ func TestTransactionsOfAnotherLibrary(t *testing.T) {
 		text, err := json.Marshal(tx)
 		must.Do(t, err)
 		var back Transaction
-		if must.Do(t, json.Unmarshal(text, &back)); !bytes.Equal(back.Encode(), raw) {
+		must.Do(t, json.Unmarshal(text, &back))
+		if !bytes.Equal(back.Encode(), raw) {
 			t.Errorf("%s comes back from JSON as %x", raw, back.Encode())
 		}
 
@@ -58,7 +59,8 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		given := bytes.Clone(raw)
 		if tx, err := Decode(raw); err == nil {
-			if _, _ = tx.Sender(); !bytes.Equal(tx.Encode(), given) {
+			_, _ = tx.Sender()
+			if !bytes.Equal(tx.Encode(), given) {
 				t.Errorf("%x is written as %x", given, tx.Encode())
 			}
 		}

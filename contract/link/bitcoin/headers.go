@@ -110,7 +110,8 @@ func (h *headerStore) ancestors(hash string, height uint64) (line []*Entry, err 
 		if err != nil || e == nil {
 			return line, err
 		}
-		if line, hash = append(line, e), e.Parent().String(); e.Height <= height {
+		line, hash = append(line, e), e.Parent().String()
+		if e.Height <= height {
 			return line, nil
 		}
 	}

@@ -173,7 +173,8 @@ func (c call) attempt(do func() error) (words string, err error) {
 // truncateReason returns a refusal's message in the form that a row stores: of bounded length, and never
 // empty.
 func truncateReason(words string) string {
-	if words = strings.ToValidUTF8(words[:min(len(words), maxReasonBytes)], ""); words == "" {
+	words = strings.ToValidUTF8(words[:min(len(words), maxReasonBytes)], "")
+	if words == "" {
 		return "no reason was given"
 	}
 	return words

@@ -63,7 +63,8 @@ func (f field) get() (v lang.Value, typ string) {
 		return lang.OfBool(*at), "bool"
 	}
 
-	if v = *f.at.(*lang.Value); !v.HasElements() {
+	v = *f.at.(*lang.Value)
+	if !v.HasElements() {
 		v, _ = lang.OfList(nil) // an empty list is always valid
 	}
 	return v, "list"

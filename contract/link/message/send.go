@@ -110,7 +110,8 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	}
 
 	e.Source, e.Target, e.Route, e.Number = c.lineage(), target, rest, channel.Int("sent")+1
-	if e.LastHeight = 0; e.Blocks > 0 {
+	e.LastHeight = 0
+	if e.Blocks > 0 {
 		e.LastHeight = int(min(to.Height, math.MaxInt/2)) + e.Blocks
 	}
 	if e.After, err = c.predecessor(name, &e); err != nil {

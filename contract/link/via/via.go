@@ -47,7 +47,8 @@ type Route struct {
 func Trust(routes []Route) string {
 	texts := make([]string, len(routes))
 	for i, r := range routes {
-		if texts[i] = r.String() + "@" + strconv.FormatUint(r.SinceMillis, 10); !r.Pin.IsZero() {
+		texts[i] = r.String() + "@" + strconv.FormatUint(r.SinceMillis, 10)
+		if !r.Pin.IsZero() {
 			texts[i] += "@" + r.Pin.String()
 		}
 	}

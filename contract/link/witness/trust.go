@@ -245,7 +245,8 @@ func activeLink(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 }
 
 func (t *Trust) store(c *builtin.Call, l *link.Link) error {
-	if l.Trust = t.String(); len(l.Trust) > maxTrustBytes {
+	l.Trust = t.String()
+	if len(l.Trust) > maxTrustBytes {
 		return lang.Refuse("link %s has no room for more witnesses", l.Name)
 	}
 	return link.Put(c, l)
@@ -261,7 +262,8 @@ func appoint(c *builtin.Call) error {
 		return err
 	}
 
-	if t.Witnesses, t.Registry = nil, ""; c.Args[1].Kind() == lang.Text {
+	t.Witnesses, t.Registry = nil, ""
+	if c.Args[1].Kind() == lang.Text {
 		t.Registry = c.Args[1].Text()
 		err = t.refresh(c, l.Name)
 	} else if t.Witnesses, err = parsePanel(c.Args[1]); err == nil {

@@ -311,7 +311,8 @@ func (g *stackCode) sequence(depth, results int) {
 			targets = append(targets, modules.Number(len(g.labels)-1-i))
 		}
 	}
-	if g.fillTo(carried); g.IntN(2) == 0 {
+	g.fillTo(carried)
+	if g.IntN(2) == 0 {
 		g.write(0, "\x0c", targets[0])
 		return
 	}

@@ -193,7 +193,8 @@ func (in *Instance) refill() error {
 		if in.paidSlots == MaxSlots {
 			return ErrStack
 		}
-		if *in.ownerFuel -= portionFuel; *in.ownerFuel < 0 {
+		*in.ownerFuel -= portionFuel
+		if *in.ownerFuel < 0 {
 			return ErrFuel
 		}
 		in.paidSlots += portionSlots

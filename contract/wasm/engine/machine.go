@@ -64,7 +64,8 @@ func (m *Machine) load(module *meter.Module) *loadedModule {
 
 	total := 0
 	for i, other := range slices.Backward(m.cache) {
-		if total += weightOf(other.Module); total > cacheWeight {
+		total += weightOf(other.Module)
+		if total > cacheWeight {
 			m.cache = slices.Delete(m.cache, 0, i+1)
 			break
 		}

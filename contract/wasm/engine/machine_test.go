@@ -200,7 +200,8 @@ func TestASessionPaysForLoadingOnce(t *testing.T) {
 		for _, name := range []byte(names) {
 			fuel := int64(loadingFuel * meter.MaxInstructions)
 			_, err := s.load(&machine, of(name), &fuel)
-			if must.Do(t, err); fuel == 0 {
+			must.Do(t, err)
+			if fuel == 0 {
 				which += string(name)
 			}
 		}

@@ -94,7 +94,8 @@ func TestOfficial(t *testing.T) {
 	}
 	const want = "e71e8c3fd4b2f59c6719ade491eaac1d8f7a4a9336eb45eb11b0b87030ddc35b" // same as with wazero's interpreter
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(traces[0], "\n"))))
-	if t.Logf("digest of %d calls: %s", len(traces[0]), digest); digest != want {
+	t.Logf("digest of %d calls: %s", len(traces[0]), digest)
+	if digest != want {
 		t.Errorf("the digest should be %s", want)
 	}
 }

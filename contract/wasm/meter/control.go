@@ -49,7 +49,8 @@ func (w *rewriter) readBlockType() (Signature, int64) {
 // checkBlockResults checks that the innermost block leaves its results, and nothing else.
 func (w *rewriter) checkBlockResults() {
 	b := &w.body
-	if w.apply(b.top().Results); len(b.operands) != b.top().height {
+	w.apply(b.top().Results)
+	if len(b.operands) != b.top().height {
 		w.invalid("a block leaves more than its results")
 	}
 }
@@ -118,7 +119,8 @@ func (w *rewriter) readBranch(op byte) int {
 	if op == opBrIf {
 		w.pop(I32)
 	}
-	if w.apply(carried, carried...); op == opBr {
+	w.apply(carried, carried...)
+	if op == opBr {
 		b.markUnreachable()
 	}
 	return 1 + len(carried)

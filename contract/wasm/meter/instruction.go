@@ -21,7 +21,8 @@ func (w *rewriter) readInstruction(op byte) {
 			b.run = b.run[:before]
 			return
 		}
-		if b.price += price; op == opBrIf {
+		b.price += price
+		if op == opBrIf {
 			w.endRun()
 		}
 	}
@@ -72,7 +73,8 @@ func (w *rewriter) readPlain(op byte) int {
 func (w *rewriter) readNumeric(op byte) int {
 	b, n := &w.body, numericOf(op)
 	w.apply([]Type{n.from, n.from}[:n.operands], n.to)
-	if b.run = b.run.op(op); !n.computesNaN {
+	b.run = b.run.op(op)
+	if !n.computesNaN {
 		return 1
 	}
 

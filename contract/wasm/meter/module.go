@@ -220,7 +220,8 @@ func (w *rewriter) readTable() {
 
 func (w *rewriter) readMemory() {
 	const addressable = 1 << 16
-	if w.Memory = w.readLimits(); w.Memory.Max > addressable {
+	w.Memory = w.readLimits()
+	if w.Memory.Max > addressable {
 		w.invalid("a memory may become larger than 4 GiB")
 	}
 	w.checkLimit(uint64(w.Memory.Min), MaxPages, "pages of memory")
@@ -291,7 +292,8 @@ func (w *rewriter) readSegmentOffset(of *Limits, what string) (offset uint32, ha
 	if form != 0 && form != formWithIndex {
 		w.unsupported("a segment is passive, or holds expressions")
 	}
-	if hasIndex = form == formWithIndex; hasIndex && w.u32() != 0 || of == nil {
+	hasIndex = form == formWithIndex
+	if hasIndex && w.u32() != 0 || of == nil {
 		w.invalid("a segment is for a %s that is not there", what)
 	}
 

@@ -70,7 +70,8 @@ func (r *reader) bytes(n uint32) []byte {
 func (r *reader) sized(read func()) {
 	size, outer := len(r.bytes(r.u32())), r.end
 	r.at, r.end = r.at-size, r.at
-	if read(); r.at != r.end {
+	read()
+	if r.at != r.end {
 		r.invalid("a section or a function is longer than its content")
 	}
 	r.end = outer
@@ -83,7 +84,8 @@ func (r *reader) u32() (n uint32) {
 			r.invalid("a number has more than 32 bits")
 			return 0
 		}
-		if n |= uint32(b&0x7f) << shift; b < 0x80 {
+		n |= uint32(b&0x7f) << shift
+		if b < 0x80 {
 			return n
 		}
 	}

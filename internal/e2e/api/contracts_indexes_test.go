@@ -230,7 +230,8 @@ func TestIndexesFollowRenamedTables(t *testing.T) {
 		email := (&columnar.Field{Type: value.TypeText}).AppendTextKey(nil, []byte(name+"7"))
 		lookup := finder.In(reader, &index.Of("current", reader.Schema)[0])
 		found, _, err := lookup.Find(t.Context(), index.Search{Equal: [][][]byte{{email}}}, 10)
-		if finder.Close(); err != nil || len(found) != 1 {
+		finder.Close()
+		if err != nil || len(found) != 1 {
 			t.Errorf("the index of %s finds %d rows: %v", name, len(found), err)
 		}
 		change(repo.SchemaChange{Table: "current", RenameTo: "former_" + name})

@@ -98,7 +98,8 @@ func TestEncryptingAndRotatingSurviveACrashAtEveryWrite(t *testing.T) {
 			fs := start.Clone()
 			fs.SetPlan(faultfs.CrashAt(n))
 			_, err := repo.Encrypt(t.Context(), fs, opts, repo.EncryptionChange{Rotate: rotates})
-			if isDone = err == nil; !isDone && !errors.Is(err, faultfs.ErrCrashed) {
+			isDone = err == nil
+			if !isDone && !errors.Is(err, faultfs.ErrCrashed) {
 				t.Fatalf("crash at write %d: %v", n, err)
 			}
 
@@ -108,7 +109,8 @@ func TestEncryptingAndRotatingSurviveACrashAtEveryWrite(t *testing.T) {
 			}
 			status, err := repo.Encrypt(t.Context(), fs, opts, repo.EncryptionChange{})
 			must.Do(t, err)
-			if fs = fs.SyncedClone(); checkSecrets(t, fs, opts, head).KeyID() != status.Key {
+			fs = fs.SyncedClone()
+			if checkSecrets(t, fs, opts, head).KeyID() != status.Key {
 				t.Fatalf("crash at write %d: the new key is lost", n)
 			}
 			wantNoLeaks(t, fs)

@@ -197,7 +197,8 @@ type gcReader struct {
 // Read implements io.Reader.
 func (c *gcReader) Read(p []byte) (int, error) {
 	n, err := c.in.Read(p)
-	if c.after -= n; c.after < 0 && !c.done {
+	c.after -= n
+	if c.after < 0 && !c.done {
 		c.done = true
 		_, gcErr := c.repo.GC(c.t.Context())
 		must.Do(c.t, gcErr)

@@ -42,7 +42,8 @@ func bitcoinSource(s *shop, weights ...int64) linkedSource {
 	node := s.linkChain(link.Policy{Depth: 1}, weights...)
 	return linkedSource{"btc", "outputs", "txid", "satoshis", func(amount byte) string {
 		payment := miner.Pay(amount, uint64(amount), []byte{0x51})
-		if node.Mine(2, payment); len(weights) > 0 {
+		node.Mine(2, payment)
+		if len(weights) > 0 {
 			s.witness("ada", "btc")
 		}
 		s.Quote("btc", "outputs", miner.ID(payment))

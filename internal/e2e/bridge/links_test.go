@@ -221,7 +221,8 @@ func TestNoOrphanIsFollowed(t *testing.T) {
 	eager.Depth = 0
 	acme.SQL("UPDATE orders SET state = 'new'")
 	proof, _, err := shop.Client.Prove(t.Context(), &eager, "")
-	if must.Do(t, err); !errors.Is(submitProof(t, shop, "follow", proof), repo.ErrRefused) {
+	must.Do(t, err)
+	if !errors.Is(submitProof(t, shop, "follow", proof), repo.ErrRefused) {
 		t.Error("the contract takes a block that is not deep enough")
 	}
 }
@@ -232,7 +233,8 @@ func TestALinkWaitsForItsDelay(t *testing.T) {
 		eager := *shop.Link(acme, link.Policy{DelayMillis: 600_000})
 		eager.DelayMillis = 0
 		proof, _, err := shop.Client.Prove(t.Context(), &eager, "")
-		if must.Do(t, err); !errors.Is(submitProof(t, shop, "follow", proof), repo.ErrRefused) {
+		must.Do(t, err)
+		if !errors.Is(submitProof(t, shop, "follow", proof), repo.ErrRefused) {
 			t.Error("the contract takes a block that is too young")
 		}
 
@@ -271,7 +273,8 @@ func TestNoChangedProofIsTaken(t *testing.T) {
 		side := &link.Link{Name: "acme", Address: acme.Address, Branch: "side"}
 		must.Do(t, shop.Client.Discover(t.Context(), side, link.Trust{}))
 		planned, _, err := shop.Client.Prove(t.Context(), side, "")
-		if must.Do(t, err); !errors.Is(submitProof(t, shop, "follow", planned), repo.ErrRefused) {
+		must.Do(t, err)
+		if !errors.Is(submitProof(t, shop, "follow", planned), repo.ErrRefused) {
 			t.Error("a block of another branch is followed")
 		}
 		must.Do(t, submitProof(t, shop, "quote", proof))

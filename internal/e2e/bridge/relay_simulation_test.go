@@ -363,7 +363,8 @@ func (s *simulation) checkOutcomes() {
 	for _, c := range s.chains[:3] {
 		for _, m := range c.final.all(message.Sent) {
 			state, n := m.Text("state"), 0
-			if s.seen[state]++; strings.Contains(m.Text("words"), lang.TooManySteps) {
+			s.seen[state]++
+			if strings.Contains(m.Text("words"), lang.TooManySteps) {
 				s.t.Fatal("a relay has had a message refused")
 			}
 			if _, err := fmt.Sscanf(m["arguments"].Plain(), "[%d]", &n); err != nil {

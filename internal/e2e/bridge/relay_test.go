@@ -50,7 +50,8 @@ func ledgerChain(w *linktest.World, names ...string) (all []*ledger) {
 	for i, name := range names {
 		l := w.Ledger(name)
 		l.Set("post", post)
-		if all = append(all, l); i > 0 {
+		all = append(all, l)
+		if i > 0 {
 			connect(all[i-1], l)
 		}
 	}
@@ -192,7 +193,8 @@ func TestTheLastBlockOfAMessage(t *testing.T) {
 		}
 		must.Do(t, submit(t, acme, late))
 		want(t, carry(t, shop), "")
-		if want(t, log(shop), outcome); blocks == 3 {
+		want(t, log(shop), outcome)
+		if blocks == 3 {
 			want(t, log(acme)+acme.Cells(message.Inbox, "state"), "timed out")
 		}
 	}

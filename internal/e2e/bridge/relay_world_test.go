@@ -134,7 +134,8 @@ func (b *mockBlock) run(call *table.Call) error {
 		if err != nil {
 			return err
 		}
-		if b.rows.Set(string(e.Key), row); !exists {
+		b.rows.Set(string(e.Key), row)
+		if !exists {
 			b.rows.Delete(string(e.Key))
 		}
 	}

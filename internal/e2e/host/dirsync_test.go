@@ -58,13 +58,15 @@ func TestADirectoryFollowsAPersonFromHiringToReturn(t *testing.T) {
 	}
 
 	h.Do(people.Request{Verb: people.Revoke, Person: "ben"})
-	if d = syncedDirectory(t, h); d.KeyState(machine) != directory.Revoked || d.KeyState(first) != directory.Revoked {
+	d = syncedDirectory(t, h)
+	if d.KeyState(machine) != directory.Revoked || d.KeyState(first) != directory.Revoked {
 		t.Errorf("after leaving the keys are %v", d.Keys("ben"))
 	}
 
 	h.Do(people.Request{Verb: people.Restore, Person: "ben"})
 	h.Do(people.Request{Verb: people.Join, Person: "ben", Teams: []string{"finance"}})
-	if d = syncedDirectory(t, h); d.Identity("ben").Key != hostedKey(t, h, "ben") || d.KeyState(machine) != directory.Revoked {
+	d = syncedDirectory(t, h)
+	if d.Identity("ben").Key != hostedKey(t, h, "ben") || d.KeyState(machine) != directory.Revoked {
 		t.Errorf("after returning the keys are %v", d.Keys("ben"))
 	}
 }

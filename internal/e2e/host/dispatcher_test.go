@@ -53,7 +53,8 @@ func newReceiver(t *testing.T, admin *hosttest.Visitor, events ...string) *recei
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
 		body, _ := io.ReadAll(req.Body)
 		hangs := r.hangs.Load()
-		if r.posts <- (post{req.Header, body}); hangs {
+		r.posts <- (post{req.Header, body})
+		if hangs {
 			<-req.Context().Done()
 		}
 	}))
@@ -90,7 +91,8 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	var events []notify.Event
 	for _, row := range []string{"a", "b", "c"} {
 		head := repotest.Put(t, h.Repository("shop"), row, "n", 1)
-		if events = append(events, live.wantEvent(notify.BranchMoved)); events[len(events)-1].Data.After != head {
+		events = append(events, live.wantEvent(notify.BranchMoved))
+		if events[len(events)-1].Data.After != head {
 			t.Errorf("%s is told as %+v", head, events)
 		}
 	}

@@ -241,7 +241,8 @@ type countdownContext struct {
 }
 
 func (s *countdownContext) Err() error {
-	if s.left--; s.left < 0 {
+	s.left--
+	if s.left < 0 {
 		return context.Canceled
 	}
 	return nil
@@ -273,7 +274,8 @@ func TestAnInterruptedRestoreContinues(t *testing.T) {
 
 	_, err := hostbackup.Restore(t.Context(), backups, root, home)
 	must.Do(t, errors.Join(err, hostbackup.CheckRestored(root)))
-	if headIn(t, root, "team/stock"); headIn(t, root, "shop") != head {
+	headIn(t, root, "team/stock")
+	if headIn(t, root, "shop") != head {
 		t.Error("shop is not that of the newest backup")
 	}
 }

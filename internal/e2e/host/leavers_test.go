@@ -60,7 +60,8 @@ func TestWhatAProviderSaysAndLeavesOut(t *testing.T) {
 
 	signIn(403, claimsOf("ben", "finance"))
 	ben.Wants(401, "", shopStatus, nil)
-	if hosttest.Followed(t, h.People); len(h.Directory("shop").Identity("ben").Roles) > 0 {
+	hosttest.Followed(t, h.People)
+	if len(h.Directory("shop").Identity("ben").Roles) > 0 {
 		t.Error("the Directory keeps the roles of a suspended person")
 	}
 	signIn(200, claimsOf("ben", "staff"))
@@ -214,7 +215,8 @@ func TestWebhooksThatAreDisabledAndRotated(t *testing.T) {
 	kim.Wants(200, "", hosttest.ShopAPI+"hooks/test", outbox.Request{Hook: 1})
 	shows("may no longer read")
 	trail, err := audit.Read(t.Context(), h.People, h, audit.Filter{Who: "lea", Repository: "shop", Verb: "webhook"})
-	if must.Do(t, err); len(trail.Events) != 3 || trail.Events[2].What != "lea added webhook 1, to "+server.URL || requests.Load() != 2 {
+	must.Do(t, err)
+	if len(trail.Events) != 3 || trail.Events[2].What != "lea added webhook 1, to "+server.URL || requests.Load() != 2 {
 		t.Errorf("after %d requests the audit has %+v", requests.Load(), trail.Events)
 	}
 }

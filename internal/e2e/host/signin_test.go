@@ -60,7 +60,8 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 	provider.Say(claimsOf("ben"), nil)
 	begin := func(v *hosttest.Visitor) (back *url.URL) {
 		v.Client.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
-			if back = r.URL; back.Path == "/signin-callback" {
+			back = r.URL
+			if back.Path == "/signin-callback" {
 				return http.ErrUseLastResponse
 			}
 			return nil

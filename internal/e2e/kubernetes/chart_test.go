@@ -120,7 +120,8 @@ settings:
 	request.Header.Set("Authorization", "Bearer "+token)
 	answer, err := http.DefaultClient.Do(request)
 	must.Do(t, err)
-	if answer.Body.Close(); answer.StatusCode != http.StatusOK {
+	answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
 		t.Errorf("the gateway answers %s", answer.Status)
 	}
 

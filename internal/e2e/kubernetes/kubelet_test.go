@@ -75,7 +75,8 @@ var addresses = 1
 func startPods(t *testing.T, release string, count int) []*pod {
 	var list struct{ Items []*pod }
 	await(t, func() error {
-		if get(t, &list, "pods", "-l", "app.kubernetes.io/instance="+release); len(list.Items) != count {
+		get(t, &list, "pods", "-l", "app.kubernetes.io/instance="+release)
+		if len(list.Items) != count {
 			return fmt.Errorf("%d pods; events:\n%s", len(list.Items), run(t, "kubectl", "get", "events"))
 		}
 		return nil
@@ -128,7 +129,8 @@ func (p *pod) servedAt(t *testing.T, service, port string) (hostPort string) {
 	await(t, func() error {
 		found, err := try("kubectl", "get", "endpoints", service, "-o", fmt.Sprintf(
 			`jsonpath={range .subsets[*]}{.addresses[?(@.ip==%q)].ip}:{.ports[?(@.name==%q)].port}{end}`, p.ip, port))
-		if hostPort = found; !regexp.MustCompile(`^[0-9.]+:[0-9]+$`).MatchString(found) {
+		hostPort = found
+		if !regexp.MustCompile(`^[0-9.]+:[0-9]+$`).MatchString(found) {
 			return cmp.Or(err, fmt.Errorf("port %s of %s leads to %q", port, service, found))
 		}
 		return nil

@@ -129,7 +129,8 @@ func (n *node) handleOutput(out consensus.Output) consensus.Input {
 		if n.crashAt > 0 && n.writes > n.crashAt {
 			return nil
 		}
-		if n.disk = append(n.disk, out.Record); n.writes == n.crashAt && n.condense {
+		n.disk = append(n.disk, out.Record)
+		if n.writes == n.crashAt && n.condense {
 			n.disk = n.engine.Records()
 		}
 		if !n.withholdsSync || len(n.own) == 0 {

@@ -121,7 +121,8 @@ func (g *generator) from(maxRelations int, outer []column) fromClause {
 		var right fromClause
 		switch {
 		case maxRelations-len(left.aliases) > 1 && g.chance(20):
-			if right = g.from(2, outer); len(right.aliases) > 1 {
+			right = g.from(2, outer)
+			if len(right.aliases) > 1 {
 				right.source = "(" + right.source + ")"
 			}
 		case kind == "JOIN" || kind == "LEFT JOIN":
@@ -158,7 +159,8 @@ func (g *generator) filtered(outer []column) (clauses string, sc scope, keys []s
 	if g.chance(50) {
 		conditions = append(conditions, g.condition(sc))
 	}
-	if clauses = " FROM " + from.source; conditions != nil {
+	clauses = " FROM " + from.source
+	if conditions != nil {
 		clauses += " WHERE " + strings.Join(conditions, " AND ")
 	}
 	return clauses, sc, from.keys

@@ -154,7 +154,8 @@ func (c *Chain) SendData(from, to string, data []byte) (r Receipt) {
 func (c *Chain) Wait(hash string) (r Receipt) {
 	c.t.Helper()
 	for deadline := time.Now().Add(time.Minute); r.TransactionHash == ""; {
-		if c.Ask(&r, "eth_getTransactionReceipt", hash); time.Now().After(deadline) {
+		c.Ask(&r, "eth_getTransactionReceipt", hash)
+		if time.Now().After(deadline) {
 			c.t.Fatalf("transaction %s is not mined", hash)
 		}
 	}

@@ -109,7 +109,8 @@ func (b actLog) effectiveValue(write, row, field int, in entrySet) int {
 	v := First(field)
 	if write != initialWrite {
 		e := &b[write]
-		if v = e.Value; e.Kind == Choose && b.findOnCell(e.seen&^in, row, field, Add) == nil {
+		v = e.Value
+		if e.Kind == Choose && b.findOnCell(e.seen&^in, row, field, Add) == nil {
 			for _, w := range slices.Backward(append([]int{initialWrite}, b.findOnCell(e.seen, row, field, Put)...)) {
 				if b.effectiveValue(w, row, field, e.seen) == v && in.has(w) {
 					return b.effectiveValue(w, row, field, in)
@@ -219,7 +220,8 @@ func (b actLog) judgeRow(in entrySet, row int) (v expectation) {
 			continue
 		}
 		if !deletes(w) {
-			if v.may = append(v.may, There); w == initialWrite || b.hasEffect(w, in) {
+			v.may = append(v.may, There)
+			if w == initialWrite || b.hasEffect(w, in) {
 				v.must = append(v.must, There)
 			}
 			continue

@@ -385,7 +385,8 @@ func (f *forger) spansOf(at branch.Block, e *object.Entry, open map[object.Hash]
 			}
 			for _, x := range e.Excluded {
 				if x.Index == index && s.Decided {
-					if s.Block = at.ID; x.Reason == object.ReasonInherited {
+					s.Block = at.ID
+					if x.Reason == object.ReasonInherited {
 						s.Block = x.Block
 					}
 				}

@@ -41,7 +41,8 @@ func (f *flood) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if !ok {
 		return f.source.Get(ctx, h)
 	}
-	if f.served++; f.served%16 == 0 {
+	f.served++
+	if f.served%16 == 0 {
 		f.peak = max(f.peak, heap())
 	}
 	return noise(n), nil

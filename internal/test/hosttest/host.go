@@ -101,7 +101,8 @@ func NewShop(t testing.TB, services ...service.Service) *Host {
 func (h *Host) Start(services ...service.Service) {
 	h.t.Helper()
 	h.Stop()
-	if h.people = service.Find[*signin.Service](services); h.people == nil {
+	h.people = service.Find[*signin.Service](services)
+	if h.people == nil {
 		h.people = signin.New()
 		services = slices.Insert(services, 0, service.Service(h.people))
 	}

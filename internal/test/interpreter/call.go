@@ -39,7 +39,8 @@ func (m *machine) callExternal(s *syntax.Call, args []lang.Value) (lang.Value, e
 	}
 
 	answer, steps, err := m.ledger.Call(contract, s.Name, args, m.limit-m.steps)
-	if m.steps += steps; m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
+	m.steps += steps
+	if m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
 		err = m.charge(0) // report this call's limit; the callee knows only the remainder
 	}
 	return answer, err
@@ -97,7 +98,8 @@ func bindArguments(f *syntax.Function, args []lang.Value) ([]lang.Value, error) 
 	variables := make([]lang.Value, len(f.Variables))
 	for i, p := range head.Parameters {
 		var misfit *lang.Refusal
-		if variables[i], misfit = coerce(p.Type, args[i]); misfit != nil {
+		variables[i], misfit = coerce(p.Type, args[i])
+		if misfit != nil {
 			misfit.Words = p.Name + " of " + head.Name + " takes " + misfit.Words
 			return nil, misfit
 		}
@@ -119,7 +121,8 @@ func (m *machine) setResult(s *syntax.Return) (err error) {
 		return err
 	}
 	var misfit *lang.Refusal
-	if m.result, misfit = coerce(head.Returns, m.result); misfit != nil {
+	m.result, misfit = coerce(head.Returns, m.result)
+	if misfit != nil {
 		misfit.Words = head.Name + " answers " + misfit.Words
 		return misfit
 	}

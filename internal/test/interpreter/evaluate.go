@@ -354,7 +354,8 @@ func (m *machine) evalScalar(x *syntax.Scalar) (lang.Value, error) {
 
 	out, rows := lang.Value{}, 0
 	err := m.eachResult(x.Query, 1, func(values []lang.Value) (bool, error) {
-		if rows++; rows > 1 {
+		rows++
+		if rows > 1 {
 			return false, lang.Refuse("a query in an expression has several rows: write LIMIT 1, or an aggregate")
 		}
 		out = values[0]

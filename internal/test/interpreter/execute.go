@@ -226,7 +226,8 @@ func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
 	if returns, err = m.runAll(s.Body); err == nil {
 		var steps int
 		steps, err = m.ledger.Keep(mark)
-		if m.steps += steps; err == nil {
+		m.steps += steps
+		if err == nil {
 			return returns, m.charge(0)
 		}
 	}

@@ -18,7 +18,8 @@ func (m *machine) evalListLiteral(x *syntax.List) (lang.Value, error) {
 	size := 0
 	add := func(v lang.Value) (bool, error) {
 		elements = append(elements, v)
-		if size += 1 + len(v.Text()); size > value.MaxBytes { // refuse before the whole list is in memory
+		size += 1 + len(v.Text())
+		if size > value.MaxBytes { // refuse before the whole list is in memory
 			return false, lang.Refuse("a list has more than %d bytes", value.MaxBytes)
 		}
 		return true, m.charge(stepsElement)

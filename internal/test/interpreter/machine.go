@@ -66,7 +66,8 @@ func (m *machine) queryLevel() int {
 
 // charge adds steps to the count, and returns a refusal if the count exceeds the limit.
 func (m *machine) charge(steps int) error {
-	if m.steps += steps; m.steps > m.limit {
+	m.steps += steps
+	if m.steps > m.limit {
 		return lang.Refuse(lang.TooManySteps+" %d steps", m.limit)
 	}
 	return nil

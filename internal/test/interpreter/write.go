@@ -16,7 +16,8 @@ func (m *machine) runInsert(s *syntax.Insert) error {
 	var rows [][]lang.Value
 	if s.Query != nil {
 		err = m.eachResult(s.Query, len(s.Columns), func(values []lang.Value) (bool, error) {
-			if rows = append(rows, values); len(rows) > maxSorted {
+			rows = append(rows, values)
+			if len(rows) > maxSorted {
 				return false, lang.Refuse("INSERT takes more than %d rows", maxSorted)
 			}
 			return len(rows) < maxSorted || m.isSecondEdition(), nil

@@ -143,7 +143,8 @@ func (g *generator) within(carries byte, code func() string) string {
 // value returns code that pushes a value of type t.
 func (g *generator) value(t byte, depth int) string {
 	place, choice := strings.IndexByte(g.types, t), g.IntN(16)
-	if depth--; depth < 0 {
+	depth--
+	if depth < 0 {
 		choice %= 3
 	}
 	block := func() string { return g.within(t, func() string { return g.statements(depth-1) + g.value(t, depth) }) }

@@ -140,7 +140,8 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 		return
 	}
 	tag := v.tag
-	if s.loads++; s.Torn && s.loads%3 == 0 && v.before != "" {
+	s.loads++
+	if s.Torn && s.loads%3 == 0 && v.before != "" {
 		tag = v.before
 	}
 	w.Header().Set("ETag", `"`+tag+`"`)
@@ -205,7 +206,8 @@ func (s *Server) list(w http.ResponseWriter, prefix, after string) {
 		if !strings.HasPrefix(name, prefix) || name <= after {
 			continue
 		}
-		if out.IsTruncated = len(out.Contents) == listPageSize; out.IsTruncated {
+		out.IsTruncated = len(out.Contents) == listPageSize
+		if out.IsTruncated {
 			break
 		}
 		out.Contents, out.NextContinuationToken = append(out.Contents, entry{name, len(s.objects[name].data)}), name

@@ -42,7 +42,8 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	}
 	after := s.clone()
 	for i := range ops {
-		if d.Failure = applyOp(after, &ops[i], true); d.Failure != nil {
+		d.Failure = applyOp(after, &ops[i], true)
+		if d.Failure != nil {
 			d.Failure.Op = i
 			break
 		}

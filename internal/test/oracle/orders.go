@@ -21,7 +21,8 @@ func Pick(head *Block, producer string, txs []*Tx) (Answer, error) {
 	named := map[*Entry]bool{}
 	for _, tx := range txs {
 		if e := here[tx.ID]; e != nil {
-			if named[e] = true; e.Verdict != Excluded {
+			named[e] = true
+			if e.Verdict != Excluded {
 				a.Already++
 			}
 		}

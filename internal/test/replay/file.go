@@ -45,7 +45,8 @@ func eachLine(read func(line []byte) error) func(data []byte) error {
 		n := 0
 		for line := range bytes.Lines(data) {
 			n++
-			if line = bytes.TrimSpace(line); len(line) == 0 {
+			line = bytes.TrimSpace(line)
+			if len(line) == 0 {
 				continue
 			}
 			if err := read(line); err != nil {

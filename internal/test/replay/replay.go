@@ -126,7 +126,8 @@ func (p *player) commit(ctx context.Context, i int, head object.Hash, byHand boo
 		if err != nil {
 			return head, err
 		}
-		if steps = append(steps, undone...); len(steps) == 0 {
+		steps = append(steps, undone...)
+		if len(steps) == 0 {
 			return head, nil
 		}
 		p.report.Merges[len(p.report.Merges)-1].HandEdits = append(edits, undoings...)

@@ -49,7 +49,8 @@ func (a *actor) saveWorkbook() bool {
 	data, err := os.ReadFile(a.path(a.folder, a.workbookFile()))
 	a.check(err)
 	book, err := spreadsheet.Open(a.workbookFormat(), data)
-	if a.check(err); err != nil {
+	a.check(err)
+	if err != nil {
 		return false
 	}
 

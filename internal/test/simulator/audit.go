@@ -75,7 +75,8 @@ func (e *economy) auditConvictions(w *world, s *governedState) {
 			convicted = append(convicted, e.directory.Candidates[row[0].Text()])
 		}
 	}
-	if slices.SortFunc(convicted, consensus.CompareKeys); !slices.Equal(convicted, s.roll.Convicted) {
+	slices.SortFunc(convicted, consensus.CompareKeys)
+	if !slices.Equal(convicted, s.roll.Convicted) {
 		w.failf("the chain has convicted %v, and the contract stake %v", s.roll.Convicted, convicted)
 	}
 }

@@ -135,7 +135,8 @@ func (h *host) write(out consensus.Write) {
 	}
 	h.cache = append(h.cache, out.Record)
 	if h.crashIn == 0 && w.now < w.healAt {
-		if h.crashPending = h.crashesAfterSend; !h.crashPending {
+		h.crashPending = h.crashesAfterSend
+		if !h.crashPending {
 			h.crash(h.down)
 			return
 		}

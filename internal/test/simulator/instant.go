@@ -334,7 +334,8 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 			},
 		}
 	case 3: // pass off its own vote as a quorum
-		if m = r.forgeProof(w, host, v); m == nil {
+		m = r.forgeProof(w, host, v)
+		if m == nil {
 			return
 		}
 	case 4: // attest a block that does not exist

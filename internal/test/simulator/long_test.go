@@ -31,7 +31,8 @@ func TestHundredDelegates(t *testing.T) {
 			t.Run(engine+"/"+faults, func(t *testing.T) {
 				options := simulator.Options{Engine: engine, Delegates: 100, Faults: 33, StormSlots: 100, AllSilent: faults == "stopped"}
 				r := simulator.Run(random.Seed(t), options)
-				if t.Log(r); len(r.Violations) > 0 {
+				t.Log(r)
+				if len(r.Violations) > 0 {
 					t.Fail()
 				}
 			})

@@ -102,7 +102,8 @@ func (o *oracle) follow(chain []*consensus.Block) {
 				continue
 			}
 			p := o.seats[o.turnOf(slot)]
-			if p.missed++; p.missed == 2 {
+			p.missed++
+			if p.missed == 2 {
 				p.missed = 0
 				p.times++
 				p.outUntil = o.round(slot) + 1 + o.g.Params.WindowRounds*(1<<p.times)

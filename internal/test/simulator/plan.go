@@ -106,10 +106,12 @@ func newPlan(seed uint64, o Options) *plan {
 			p.hosts = append(p.hosts, i)
 		}
 	}
-	if p.work = 1; rng.IntN(2) == 0 {
+	p.work = 1
+	if rng.IntN(2) == 0 {
 		p.work = rng.Float64() * rng.Float64() / 2
 	}
-	if p.joiner = rng.IntN(len(p.hosts)); rng.IntN(2) == 0 {
+	p.joiner = rng.IntN(len(p.hosts))
+	if rng.IntN(2) == 0 {
 		p.joiner = -1
 	}
 	p.stormEnds = uint64(n+1)*(3+rng.Uint64N(9)) + rng.Uint64N(uint64(n+1))

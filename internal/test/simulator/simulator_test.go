@@ -102,7 +102,8 @@ func runSizes(t *testing.T, sizes ...int) {
 	t.Helper()
 	for _, n := range sizes {
 		r := simulator.Run(uint64(1000+n), simulator.Options{Delegates: n, Faults: n})
-		if t.Logf("%s", r); len(r.Violations) > 0 {
+		t.Logf("%s", r)
+		if len(r.Violations) > 0 {
 			t.Fail()
 		}
 	}

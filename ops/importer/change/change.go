@@ -51,11 +51,13 @@ func (all List) Where(fn func(row *format.Change, cell *format.FieldChange) bool
 	for _, c := range all {
 		fields := make([]format.FieldChange, 0, len(c.Fields))
 		for _, f := range c.Fields {
-			if fields = append(fields, f); !fn(&c, &fields[len(fields)-1]) {
+			fields = append(fields, f)
+			if !fn(&c, &fields[len(fields)-1]) {
 				fields = fields[:len(fields)-1]
 			}
 		}
-		if c.Fields = fields; HasEffect(&c) {
+		c.Fields = fields
+		if HasEffect(&c) {
 			out = append(out, c)
 		}
 	}

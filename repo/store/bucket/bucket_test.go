@@ -442,7 +442,8 @@ func TestLongFile(t *testing.T) {
 	other.ReadOn()
 	for at, piece := 0, make([]byte, 300_000); at < len(text); at += len(piece) {
 		n, err := f.Read(piece)
-		if must.Do(t, err); !bytes.Equal(piece[:n], text[at:at+n]) {
+		must.Do(t, err)
+		if !bytes.Equal(piece[:n], text[at:at+n]) {
 			t.Fatalf("other bytes behind %d", at)
 		}
 		piece = piece[:n]

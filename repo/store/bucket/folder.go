@@ -139,7 +139,8 @@ func (f *Folder) Close() error {
 func (f *Folder) Apart(path, lock string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if path = clean(path) + "/"; f.apart != path { // skip repeated calls, which would race with readers
+	path = clean(path) + "/"
+	if f.apart != path { // skip repeated calls, which would race with readers
 		f.apart, f.apartLock = path, lock
 	}
 }
@@ -149,7 +150,8 @@ func (f *Folder) Apart(path, lock string) {
 func (f *Folder) Passing(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if path = "/" + clean(path); f.streaming != path { // skip repeated calls, as in Apart
+	path = "/" + clean(path)
+	if f.streaming != path { // skip repeated calls, as in Apart
 		f.streaming = path
 	}
 }

@@ -167,7 +167,8 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 			return err
 		}
 		if !errors.Is(err, ErrRaced) {
-			if unanswered++; unanswered == attempts {
+			unanswered++
+			if unanswered == attempts {
 				return fmt.Errorf("%w: %w", ErrUnclear, err)
 			}
 		}

@@ -130,7 +130,8 @@ func (r *reader) find(p part, n int64, streaming bool) (got *blockRun, mine bool
 	data := r.cache.load(name)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if got = r.hold(name); got != nil {
+	got = r.hold(name)
+	if got != nil {
 		return got, false
 	}
 	if data != nil {

@@ -17,7 +17,8 @@ func TestPartsSuitTheLine(t *testing.T) {
 		{partMaxBytes, time.Hour, partMinBytes},
 	} {
 		s := newUploader()
-		if s.recordDuration(c.sent, c.took); s.partBytes() != c.want {
+		s.recordDuration(c.sent, c.took)
+		if s.partBytes() != c.want {
 			t.Errorf("after %d bytes in %s a part has %d", c.sent, c.took, s.partBytes())
 		}
 	}

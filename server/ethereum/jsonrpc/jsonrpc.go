@@ -110,7 +110,8 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 	}
 	concurrent.Wait()
 
-	if answers = slices.DeleteFunc(answers, func(a []byte) bool { return a == nil }); len(answers) == 0 {
+	answers = slices.DeleteFunc(answers, func(a []byte) bool { return a == nil })
+	if len(answers) == 0 {
 		return nil
 	}
 	return fmt.Appendf(nil, "[%s]", bytes.Join(answers, []byte(",")))

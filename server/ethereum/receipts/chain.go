@@ -64,7 +64,8 @@ func (c *Chain) linkFor(b branch.Block) (skipLink, error) {
 	own.Lacking = parent.Lacking
 	far, err := c.readLink(parent.Jump.ID)
 
-	if own.Jump = (blockRef{b.Parent, parent.Height}); parent.Height-far.Height == far.Height-far.Jump.Height {
+	own.Jump = (blockRef{b.Parent, parent.Height})
+	if parent.Height-far.Height == far.Height-far.Jump.Height {
 		own.Jump = far.Jump
 	}
 	return own, err
@@ -78,7 +79,8 @@ func (c *Chain) ancestorAt(at blockRef, height uint64) (blockRef, error) {
 		if err != nil {
 			return at, err
 		}
-		if at = l.Jump; at.Height < height {
+		at = l.Jump
+		if at.Height < height {
 			at = blockRef{l.Parent, l.Height - 1}
 		}
 	}

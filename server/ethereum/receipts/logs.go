@@ -68,7 +68,8 @@ func (f Filter) conditions() (all [][][]byte) {
 		all = append(all, topics)
 	}
 
-	if all = slices.DeleteFunc(all, func(terms [][]byte) bool { return terms == nil }); len(all) == 0 {
+	all = slices.DeleteFunc(all, func(terms [][]byte) bool { return terms == nil })
+	if len(all) == 0 {
 		return [][][]byte{{{termAny}}}
 	}
 	return all
@@ -180,7 +181,8 @@ func (c *Chain) Since(f Filter, earlier object.Hash) (removed []Log, firstNew ui
 		}
 		for _, r := range slices.Backward(gone) {
 			for _, log := range slices.Backward(r.Logs) {
-				if log.Removed = true; f.Matches(&log) {
+				log.Removed = true
+				if f.Matches(&log) {
 					removed = append(removed, log)
 				}
 			}

@@ -83,7 +83,8 @@ func lastEvents(
 		if prefixLen > 0 && before+len(events) == prefixLen {
 			return nil
 		}
-		if events = append(events, Event{e, valueNames(c, e)}); len(events) > limit {
+		events = append(events, Event{e, valueNames(c, e)})
+		if len(events) > limit {
 			events, before = events[1:], before+1
 		}
 		return nil

@@ -152,7 +152,8 @@ func WriteLines(w io.Writer, q *Answer) error {
 	seen := map[string]int{}
 	for i, c := range q.Columns {
 		name := c.Name
-		if seen[c.Name]++; seen[c.Name] > 1 {
+		seen[c.Name]++
+		if seen[c.Name] > 1 {
 			name = fmt.Sprintf("%s:%d", c.Name, seen[c.Name])
 		}
 		names[i] = encodeLine(name)
@@ -192,7 +193,8 @@ func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 	}
 	_, err := q.Each(func(row [][]byte) error {
 		for i, enc := range row {
-			if cells[i] = ""; value.KindOf(enc) != value.KindNull {
+			cells[i] = ""
+			if value.KindOf(enc) != value.KindNull {
 				cells[i] = string(escape(value.AppendPlain(nil, enc)))
 			}
 		}

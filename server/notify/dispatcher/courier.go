@@ -61,7 +61,8 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, more 
 	if err != nil || h.Disabled != "" {
 		return 0, false, nil // the webhook was removed or disabled meanwhile
 	}
-	if pause, more = h.Due(time.Now()); pause > 0 || !more {
+	pause, more = h.Due(time.Now())
+	if pause > 0 || !more {
 		return pause, more, nil
 	}
 
@@ -136,13 +137,15 @@ func (s *Service) attempt(
 	if err == nil {
 		isFinal, err = send(e, &a)
 	}
-	if a.Time = time.Now().UTC(); err == nil {
+	a.Time = time.Now().UTC()
+	if err == nil {
 		return a
 	}
 
 	const maxErrorBytes = 300 // the receiver controls part of the text
 	message := err.Error()
-	if a.Outcome, a.Error = outbox.Failed, words.Clean(message[:min(len(message), maxErrorBytes)]); isFinal {
+	a.Outcome, a.Error = outbox.Failed, words.Clean(message[:min(len(message), maxErrorBytes)])
+	if isFinal {
 		a.Outcome = outbox.GivenUp
 	}
 	return a

@@ -136,7 +136,8 @@ func (s *Service) readMailSettings() error {
 	if err != nil {
 		return err
 	}
-	if s.from = *from; s.PasswordFile == "" {
+	s.from = *from
+	if s.PasswordFile == "" {
 		return nil
 	}
 
@@ -178,7 +179,8 @@ func (s *Service) pollSignals(ctx context.Context) {
 // resume starts to deliver the queued events in a repository's outbox.
 func (s *Service) resume(ctx context.Context, repository string) {
 	state, err := s.box.Read(repository)
-	if s.logError(ctx, repository, err); err == nil {
+	s.logError(ctx, repository, err)
+	if err == nil {
 		s.metrics.setQueued(state)
 		s.dispatch(state)
 	}

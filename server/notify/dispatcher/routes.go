@@ -151,7 +151,8 @@ func (s *Service) changeHooksByForm(v gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	h, err := s.applyHookRequest(v, func(req *outbox.Request) (err error) {
 		req.URL, req.Events, req.Branch = strings.TrimSpace(form.Get("url")), form["events"], ref.Name(strings.TrimSpace(form.Get("branch")))
-		if req.Event = form.Get("event"); req.Verb != outbox.Add {
+		req.Event = form.Get("event")
+		if req.Verb != outbox.Add {
 			req.Hook, err = outbox.ParseID(form.Get("id"))
 		}
 		return err

@@ -20,7 +20,8 @@ func TestTemporaryAndPermanentFailures(t *testing.T) {
 		must.Do(t, err)
 		go func() {
 			raw, err := l.Accept()
-			if l.Close(); err != nil {
+			l.Close()
+			if err != nil {
 				return
 			}
 			conn := textproto.NewConn(raw)
@@ -34,7 +35,8 @@ func TestTemporaryAndPermanentFailures(t *testing.T) {
 		session, err := (&Server{URL: "smtp://" + l.Addr().String(), Clear: true}).Dial(t.Context())
 		must.Do(t, err)
 		err = session.Send(&Message{From: mail.Address{Address: "a@example.org"}, To: "b@example.org", ID: "1", Subject: "s", Text: "t"})
-		if session.Close(); err == nil || !strings.Contains(err.Error(), reply[5:]) || errors.Is(err, ErrRejected) != isPermanent {
+		session.Close()
+		if err == nil || !strings.Contains(err.Error(), reply[5:]) || errors.Is(err, ErrRejected) != isPermanent {
 			t.Errorf("%s: error is %v", reply, err)
 		}
 	}

@@ -43,7 +43,8 @@ func TestBounds(t *testing.T) {
 	if _, err := s.Do(Request{Verb: Add, HookConfig: HookConfig{URL: "https://example.org"}}, "ada", now); err == nil {
 		t.Error("there is no end of webhooks")
 	}
-	if s.Follow(object.Sum(nil), notify.Heads{}); s.HasAudience() {
+	s.Follow(object.Sum(nil), notify.Heads{})
+	if s.HasAudience() {
 		t.Error("a new repository has the webhooks of an earlier one")
 	}
 }

@@ -52,7 +52,8 @@ type Queue struct {
 
 // Due returns the time until the first event is due, and whether any event is queued.
 func (q *Queue) Due(now time.Time) (in time.Duration, waits bool) {
-	if in = q.Next.Sub(now); in < 0 || in > webhook.MaxRetryAfter { // overdue, or the clock was set back
+	in = q.Next.Sub(now)
+	if in < 0 || in > webhook.MaxRetryAfter { // overdue, or the clock was set back
 		in = 0
 	}
 	return in, len(q.Waiting) > 0
@@ -61,7 +62,8 @@ func (q *Queue) Due(now time.Time) (in time.Duration, waits bool) {
 // push appends an event to the queue. If the queue is full, it drops the oldest event after the first, which
 // may be in flight, and returns false.
 func (q *Queue) push(number uint64, capacity int) bool {
-	if q.Waiting = append(q.Waiting, number); len(q.Waiting) <= capacity {
+	q.Waiting = append(q.Waiting, number)
+	if len(q.Waiting) <= capacity {
 		return true
 	}
 	q.Waiting = slices.Delete(q.Waiting, 1, 2)
@@ -75,7 +77,8 @@ func (q *Queue) recordAttempt(a Attempt, keep int) Outcome {
 	if len(q.Waiting) == 0 || q.Waiting[0] != a.Event {
 		return a.Outcome // the queue was emptied meanwhile
 	}
-	if a.Tries = q.Failures + 1; a.Outcome == Failed && a.Tries >= MaxAttempts {
+	a.Tries = q.Failures + 1
+	if a.Outcome == Failed && a.Tries >= MaxAttempts {
 		a.Outcome = GivenUp
 	}
 

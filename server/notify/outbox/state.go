@@ -162,7 +162,8 @@ func (s *State) Watch(name string, level Level) error {
 	}
 
 	r := s.reader(name)
-	if r.Level = level; level == None {
+	r.Level = level
+	if level == None {
 		r.Queue = Queue{}
 	}
 	return nil

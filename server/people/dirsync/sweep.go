@@ -87,7 +87,8 @@ func (s *sweeper) sweep(ctx context.Context) error {
 	}
 
 	for _, name := range names {
-		if s.syncRepository(ctx, name); ctx.Err() != nil {
+		s.syncRepository(ctx, name)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}

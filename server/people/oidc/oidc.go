@@ -209,7 +209,8 @@ func (p *Provider) account(subject string, claims map[string]any) (people.Accoun
 
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
 	a.Email, _ = claims["email"].(string)
-	if a.Name, _ = claims[p.config.NameClaim].(string); a.Name == "" {
+	a.Name, _ = claims[p.config.NameClaim].(string)
+	if a.Name == "" {
 		return a, hint.With(
 			fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim),
 			"ask the operator to set oidc_name to a claim that the provider sends")

@@ -120,7 +120,8 @@ func pageOf[T any](
 		if params.FilterValidator != nil && !passes(*params.FilterValidator, of, describe(item)) {
 			continue
 		}
-		if page.TotalResults++; page.TotalResults >= params.StartIndex && len(page.Resources) < params.Count {
+		page.TotalResults++
+		if page.TotalResults >= params.StartIndex && len(page.Resources) < params.Count {
 			all := describe(item)
 			page.Resources = append(page.Resources, resourceOf(r, text(all, "id"), all))
 		}

@@ -49,7 +49,8 @@ func (d *Database) systemRows(name string, add func(row)) {
 		d.descriptionRows(add)
 	case "pg_type":
 		for _, t := range pgtype.Types() {
-			if add(typeRow(t)); t.Array != 0 {
+			add(typeRow(t))
+			if t.Array != 0 {
 				add(typeRow(t.Array.Info()))
 			}
 		}

@@ -41,7 +41,8 @@ func (c *Catalog) systemRelations() []*relation {
 		words := strings.Fields(paragraph)
 		schema, name, _ := strings.Cut(words[0], ".")
 		r := &relation{schema: system, name: name, kind: words[2]}
-		if r.oid, _ = strconv.ParseInt(words[1], 10, 64); schema == information.name {
+		r.oid, _ = strconv.ParseInt(words[1], 10, 64)
+		if schema == information.name {
 			r.schema = information
 		}
 
@@ -120,7 +121,8 @@ func (d *Database) rowsOf(r *relation) [][]any {
 
 	blank, positions := append(make([]any, len(r.columns)), r.oid), map[string]int{}
 	for i, c := range r.columns {
-		if positions[c.name] = i; c.required {
+		positions[c.name] = i
+		if c.required {
 			blank[i] = zero(c.typ)
 		}
 	}

@@ -235,11 +235,13 @@ func (p *parser) set() Command {
 		return p.constraints()
 	}
 
-	if c.Name = p.setting(); c.Name == "" {
+	c.Name = p.setting()
+	if c.Name == "" {
 		p.unexpected()
 	}
 	p.oneOf("to", "=")
-	if c.IsDefault = p.Accept("default") || c.Name == "timezone" && p.Accept("local"); c.IsDefault {
+	c.IsDefault = p.Accept("default") || c.Name == "timezone" && p.Accept("local")
+	if c.IsDefault {
 		return c
 	}
 	if c.Name == "timezone" && p.Accept("interval") {
@@ -423,7 +425,8 @@ func (p *parser) copy() Command {
 		for more := true; more; more = p.Accept(".") {
 			p.name()
 		}
-		if c.Table = p.Since(from); p.Is("(") {
+		c.Table = p.Since(from)
+		if p.Is("(") {
 			c.Columns = p.brackets()
 		}
 	}

@@ -55,7 +55,8 @@ func (r *Reader) readBinary() ([][]byte, error) {
 		return nil, err
 	}
 	count := int(binary.BigEndian.Uint16(head))
-	if r.ended = count == math.MaxUint16; r.ended {
+	r.ended = count == math.MaxUint16
+	if r.ended {
 		return nil, io.EOF
 	}
 

@@ -36,7 +36,8 @@ func (r *Reader) Read() ([][]byte, error) {
 	if r.ended {
 		return nil, io.EOF
 	}
-	if r.Line++; r.format.IsBinary {
+	r.Line++
+	if r.format.IsBinary {
 		return r.readBinary()
 	}
 	written, err := r.split()

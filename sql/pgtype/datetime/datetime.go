@@ -85,7 +85,8 @@ func CheckTimestamp(micros int64) Timestamp {
 
 // floorDiv divides and rounds down, so that the remainder is not negative.
 func floorDiv(a, b int64) (quotient, rest int64) {
-	if quotient, rest = a/b, a%b; rest < 0 {
+	quotient, rest = a/b, a%b
+	if rest < 0 {
 		return quotient - 1, rest + b
 	}
 	return quotient, rest

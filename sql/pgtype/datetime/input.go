@@ -125,7 +125,8 @@ func (r *reader) readDate(text string) {
 	for text != "" {
 		text = text[span(text, func(c byte) bool { return !isDigit(c) && !isLetter(c) }):]
 		n := max(span(text, isDigit), span(text, isLetter))
-		if r.require(n > 0); isDigit(text[0]) {
+		r.require(n > 0)
+		if isDigit(text[0]) {
 			numbers = append(numbers, text[:n])
 		} else {
 			r.month, isMonthNamed = monthNamed(text[:n]), true
@@ -275,7 +276,8 @@ func (r *reader) readOffset(text string) {
 		panic(pgparse.Errorf(codeZone, "time zone displacement out of range: %.80q", r.text))
 	}
 	r.require(rest == "")
-	if seconds += 3600*hours + 60*minutes; text[0] == '-' {
+	seconds += 3600*hours + 60*minutes
+	if text[0] == '-' {
 		seconds = -seconds
 	}
 	r.setZone(time.FixedZone("", seconds))
@@ -363,7 +365,8 @@ func (r *reader) finishDate() {
 func (r *reader) finishClock() {
 	if r.has(hasMeridiem) {
 		r.requireRange(r.hour <= 12)
-		if r.hour %= 12; r.isPM {
+		r.hour %= 12
+		if r.isPM {
 			r.hour += 12
 		}
 	}

@@ -119,7 +119,8 @@ func (r *intervalReader) readTokens(tokens []token, unit string) {
 		case field == "ago":
 			isAgo, unit = true, ""
 		case t.kind == wordToken:
-			if unit = unitNamed(field); unitLength(unit) == (Interval{}) {
+			unit = unitNamed(field)
+			if unitLength(unit) == (Interval{}) {
 				panic(r.invalid())
 			}
 		case isLetter(field[0]):
@@ -249,7 +250,8 @@ func (r *intervalReader) add(number, unit string) {
 		r.days += int64(fraction)
 		fraction = (fraction - math.Trunc(fraction)) * Day
 	}
-	if r.micros += int64(fraction); math.Abs(fraction-math.Trunc(fraction)) > 0.5 {
+	r.micros += int64(fraction)
+	if math.Abs(fraction-math.Trunc(fraction)) > 0.5 {
 		r.micros += int64(math.Copysign(1, fraction))
 	}
 }

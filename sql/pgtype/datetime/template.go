@@ -243,7 +243,8 @@ func (p parts) word(it item) string {
 	case "TZM":
 		word = fmt.Sprintf("%02d", max(offset, -offset)/60%60)
 	case "OF":
-		if word = string(appendOffset(nil, offset/60*60)); it.isFillMode && word[1] == '0' {
+		word = string(appendOffset(nil, offset/60*60))
+		if it.isFillMode && word[1] == '0' {
 			word = word[:1] + word[2:]
 		}
 	default:

@@ -153,7 +153,8 @@ func (r *templateReader) readNumber(it item, width int, isFixed bool) (n, digits
 	if strings.HasPrefix(r.rest, "-") || strings.HasPrefix(r.rest, "+") {
 		panic(pgparse.Unsupported("a sign before %s", it.text))
 	}
-	if digits = span(r.rest, isDigit); digits == 0 || isFixed && digits < width {
+	digits = span(r.rest, isDigit)
+	if digits == 0 || isFixed && digits < width {
 		panic(r.invalid(it))
 	} else if isFixed {
 		digits = width

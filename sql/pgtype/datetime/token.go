@@ -83,7 +83,8 @@ func tokenize(text string) (tokens []token, ok bool) {
 			kind, n = measureWord(rest)
 		case c == '+' || c == '-':
 			sign, rest = rest[:1], rest[1+span(rest[1:], isSpace):]
-			if kind, n = wordToken, span(rest, isLetter); span(rest, isDigit) > 0 {
+			kind, n = wordToken, span(rest, isLetter)
+			if span(rest, isDigit) > 0 {
 				kind, n = signedToken, spanOf(rest, ":.-")
 			} else if n == 0 {
 				return nil, false

@@ -64,7 +64,8 @@ func (a Number) Exp() Number {
 
 // Ln returns the natural logarithm.
 func (a Number) Ln() Number {
-	if a.checkLogarithm(); a.form != finite {
+	a.checkLogarithm()
+	if a.form != finite {
 		return a
 	}
 	scale := chooseScale(a.logarithmDigits(), a, a)

@@ -51,7 +51,8 @@ func (t *template) addKeyword(keyword string) {
 		t.isFillMode = true
 	case "9", "0":
 		isSupported = !t.isSignLast && t.sign != "PR"
-		if t.digits += keyword; !t.hasPoint {
+		t.digits += keyword
+		if !t.hasPoint {
 			t.whole++
 		}
 	case ".", "D":
@@ -145,7 +146,8 @@ func (t *template) render(cells []byte, isNegative bool) string {
 				b.WriteString(before + string(cell))
 				before = ""
 			}
-			if cells = cells[1:]; len(cells) == 0 {
+			cells = cells[1:]
+			if len(cells) == 0 {
 				b.WriteString(after)
 			}
 		case ",", "G":

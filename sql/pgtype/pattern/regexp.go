@@ -108,7 +108,8 @@ func (re *Regexp) checkSize() {
 		}
 		return min(sum, maxProgram+1)
 	}
-	if re.instructions = size(tree); re.instructions > maxProgram {
+	re.instructions = size(tree)
+	if re.instructions > maxProgram {
 		panic(tooComplex())
 	}
 }
@@ -152,7 +153,8 @@ func (t *translation) translate(rest string) {
 func (t *translation) translateQuantifier(rest string) (n int) {
 	n = 1
 	if rest[0] == '{' {
-		if n = strings.IndexByte(rest, '}') + 1; n == 0 || strings.Trim(rest[1:n-1], "0123456789,") != "" {
+		n = strings.IndexByte(rest, '}') + 1
+		if n == 0 || strings.Trim(rest[1:n-1], "0123456789,") != "" {
 			panic(invalid("invalid repetition count(s)"))
 		}
 	}
@@ -285,7 +287,8 @@ func (re *Regexp) All(text string, from int) iter.Seq[[]int] {
 
 func (re *Regexp) matches(text string, from int) iter.Seq[[]int] {
 	// Postgres makes the whole expression greedy or lazy according to its first quantifier.
-	if re.checkText(text); re.hasLazy && (re.hasGreedy || re.hasAlternation) {
+	re.checkText(text)
+	if re.hasLazy && (re.hasGreedy || re.hasAlternation) {
 		panic(pgparse.Unsupported("a regular expression that mixes lazy quantifiers with greedy ones or with |"))
 	}
 	return func(yield func([]int) bool) {
@@ -294,7 +297,8 @@ func (re *Regexp) matches(text string, from int) iter.Seq[[]int] {
 			if match == nil || !yield(match) {
 				return
 			}
-			if from = match[1]; match[0] == match[1] {
+			from = match[1]
+			if match[0] == match[1] {
 				_, size := utf8.DecodeRuneInString(text[from:])
 				from += max(size, 1)
 			}

@@ -84,7 +84,8 @@ func (n *Node) Contains(part *Node) bool {
 }
 
 func (n *Node) contains(part *Node, steps *int) bool {
-	if *steps++; *steps > maxContainSteps {
+	*steps++
+	if *steps > maxContainSteps {
 		panic(pgparse.Errorf(pgparse.CodeLimit, "the JSON values are too large to test for containment"))
 	}
 	if n.Kind != part.Kind || n.IsScalar() {
@@ -126,7 +127,8 @@ func (n *Node) filter(keeps func(i int) bool) *Node {
 		if !keeps(i) {
 			continue
 		}
-		if result.Items = append(result.Items, item); n.Kind == Object {
+		result.Items = append(result.Items, item)
+		if n.Kind == Object {
 			result.Keys = append(result.Keys, n.Keys[i])
 		}
 	}
@@ -204,7 +206,8 @@ func (n *Node) edit(path []string, action Action, value *Node) *Node {
 		if !ok {
 			panic(pgparse.Errorf(pgparse.CodeInvalidText, "path element is not an integer: %.40q", path[0]))
 		}
-		if exists = n.Index(index) != nil; index < 0 {
+		exists = n.Index(index) != nil
+		if index < 0 {
 			index += len(n.Items)
 		}
 		at = min(max(index, 0), len(n.Items))
@@ -225,7 +228,8 @@ func (n *Node) edit(path []string, action Action, value *Node) *Node {
 		if exists && action == InsertAfter {
 			at++
 		}
-		if result.Items = slices.Insert(result.Items, at, value); n.Kind == Object {
+		result.Items = slices.Insert(result.Items, at, value)
+		if n.Kind == Object {
 			result.Keys = slices.Insert(slices.Clone(n.Keys), at, path[0])
 		}
 	}

@@ -47,7 +47,8 @@ func Parse(text string) *Node { return parse(text, normalizing) }
 func parse(text string, m mode) *Node {
 	p := parser{text: text, mode: m}
 	n := p.value(0)
-	if p.skipSpace(); p.at < len(text) {
+	p.skipSpace()
+	if p.at < len(text) {
 		panic(p.invalid())
 	}
 	return n
@@ -148,7 +149,8 @@ func (p *parser) container(kind Kind, closing string, depth int) Node {
 		if item == nil {
 			continue
 		}
-		if n.Items = append(n.Items, item); kind == Object {
+		n.Items = append(n.Items, item)
+		if kind == Object {
 			n.Keys = append(n.Keys, key)
 		}
 	}

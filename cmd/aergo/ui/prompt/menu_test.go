@@ -24,7 +24,8 @@ func quiz(title string) (*menu, *[]string) {
 	}
 	asked := 0
 	m := &menu{styles: newStyles(false), width: 40, next: func() (*Question, error) {
-		if asked++; asked > 3 {
+		asked++
+		if asked > 3 {
 			return nil, nil
 		}
 		return &Question{Progress: "1 of 3", Title: title, Options: []Option{

@@ -46,7 +46,8 @@ func Ask(ctx context.Context, s *ui.Streams, next func() (*Question, error)) err
 			"run the command in a terminal, or give your choice as an option, such as --ours or --theirs")
 	}
 	m := &menu{next: next, styles: newStyles(s.Color), width: s.Width}
-	if m.advance(); m.question == nil {
+	m.advance()
+	if m.question == nil {
 		return m.err
 	}
 	if err := s.Flush(); err != nil {

@@ -135,7 +135,8 @@ func (c *Client) put(ctx context.Context, name string, data []byte, condition ht
 	}
 
 	err = c.do(ctx, r, func(answer *http.Response) error {
-		if tag = tagOf(answer); crc != "" && answer.Header.Get(crcHeader) == crc {
+		tag = tagOf(answer)
+		if crc != "" && answer.Header.Get(crcHeader) == crc {
 			c.comparesCRC.Store(true)
 		}
 		return nil

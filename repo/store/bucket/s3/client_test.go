@@ -119,7 +119,8 @@ func newClientFor(t *testing.T, answer http.HandlerFunc) *Client {
 
 func TestAServerThatKnowsMD5Alone(t *testing.T) {
 	c := newClientFor(t, func(w http.ResponseWriter, r *http.Request) {
-		if _, _ = io.Copy(io.Discard, r.Body); r.Header.Get(crcHeader) != "" || r.Header.Get("Content-Md5") == "" {
+		_, _ = io.Copy(io.Discard, r.Body)
+		if r.Header.Get(crcHeader) != "" || r.Header.Get("Content-Md5") == "" {
 			w.WriteHeader(http.StatusNotImplemented)
 		}
 	})

@@ -125,7 +125,8 @@ func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
 		return accessKeys{}, hint.With(fmt.Errorf("the profile's credential_process failed: %w", err),
 			"run that command from your AWS configuration by hand to see why it fails")
 	}
-	if k = (accessKeys{}); json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
+	k = (accessKeys{})
+	if json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
 		return accessKeys{}, hint.With(errors.New("the profile's credential_process printed no credentials"),
 			"run that command from your AWS configuration by hand to see why it fails")
 	}
