@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -128,7 +129,7 @@ func (d *Daemon) cutRevoked(ctx context.Context) {
 	// admitted just before the change and whose connection was registered just after the first check.
 	var seen [2]uint64
 	ticks := 0
-	jobs.Every(ctx, recheckInterval, func() {
+	jobs.Every(ctx, cmp.Or(d.opts.recheckEvery, recheckInterval), func() {
 		ticks++
 		if last, _ := d.people.Registry().Last(); last != seen[0] {
 			d.conns.cutInvalid()
@@ -164,7 +165,7 @@ func (d *Daemon) watchRight(ctx context.Context, req Request) {
 // cutDenied cuts the connections that have lost a right to read, until ctx ends. It runs separately from
 // cutRevoked, because it may have to wait for a Directory.
 func (d *Daemon) cutDenied(ctx context.Context) {
-	jobs.Every(ctx, 2*recheckInterval, func() {
+	jobs.Every(ctx, 2*cmp.Or(d.opts.recheckEvery, recheckInterval), func() {
 		readers := map[Request][]*trackedConn{}
 		d.conns.mu.Lock()
 		for s, rights := range d.conns.reads {

@@ -51,6 +51,8 @@ type Options struct {
 	NotifySocket string
 	// Log receives the daemon's log; nil discards it.
 	Log io.Writer
+
+	recheckEvery time.Duration // replaces recheckInterval in tests; zero otherwise
 }
 
 const (

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -105,7 +106,10 @@ func TestPostgresRights(t *testing.T) {
 	w := newWorld(t)
 	w.init("team/shop")
 	w.init("open")
-	d := w.startWithPostgres()
+	d := w.start(func(o *Options) {
+		o.Settings.Postgres, o.Settings.Readable = "127.0.0.1:0", []string{"open"}
+		o.recheckEvery = time.Hour // each statement must be refused, even before its connection is cut
+	})
 	const create = "CREATE TABLE notes (id INT PRIMARY KEY, x TEXT)"
 	w.connectSQL(d, "ada", "team/shop/master").check(t, create, "CREATE TABLE")
 

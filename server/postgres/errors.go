@@ -75,7 +75,7 @@ func protocolViolation(err error) error {
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
 	switch {
 	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping),
-		errors.Is(err, ErrPassword):
+		errors.Is(err, ErrPassword), errors.Is(err, repo.ErrNoRepository):
 		return err
 	case errors.As(err, &tooLong):
 		return errorf(codeLimit, "send less at a time", "a message has more than %d bytes", tooLong.MaxExpectedBodyLen)
