@@ -93,7 +93,7 @@ func (m *Ledger) Table(name string) (*lang.Table, error) {
 }
 
 func (m *Ledger) recordTouch(mode string, t *lang.Table, key []lang.Value) {
-	m.Touched = append(m.Touched, Touch{mode, t.Name, key})
+	m.Touched = append(m.Touched, Touch{mode, t.Name, slices.Clone(key)})
 }
 
 // Row implements lang.Ledger.
