@@ -71,8 +71,7 @@ const contract = %q
 // Client works with the contract in a repository.
 type Client struct{ Repo repo.API }
 
-// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed
-// together.
+// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
 type Submitter struct{ To *gather.Client }
 
 `
@@ -175,8 +174,8 @@ func goEvent(b *strings.Builder, e lang.Event, name, each string) {
 
 	fmt.Fprintf(b, `}
 
-// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be
-// empty. An event of the same name with another count of values is not one of them.
+// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be empty.
+// An event of the same name with another count of values is not one of them.
 func (c Client) %[1]s(ctx context.Context, at, after string, fn func(%[2]s) error) error {
 	return c.Repo.Events(ctx, repo.EventsRequest{At: at, After: after, Contract: contract, Event: %[3]q}, func(e repo.TracedEvent) error {
 		if len(e.Values) != %[4]d {
