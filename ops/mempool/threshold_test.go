@@ -81,7 +81,7 @@ func TestInvalidThresholdSubmitsNothing(t *testing.T) {
 	r := newBank(t)
 	head := repotest.Head(t, r)
 	for _, threshold := range []repo.Threshold{
-		{Table: "accounts", Column: "balanse", Amount: "1"},
+		{Table: "accounts", Column: "missing", Amount: "1"},
 		{Table: "acounts", Column: "balance", Amount: "1"},
 		{Table: "t", Column: "m", Amount: "1"},
 		{Table: "accounts", Column: "balance", Amount: "-1"},

@@ -102,8 +102,10 @@ func TestPeerStopsWhileChaincodeDoesNotRead(t *testing.T) {
 	wantTrace(t, lines, "start", `invoke ID "run"`, `invoke ID "run"`)
 	stop()
 	wantTrace(t, lines, `stop "the peer is stopping"`)
-	if <-failures == nil || <-failures == nil {
-		t.Error("a proposal has succeeded")
+	for range 2 {
+		if <-failures == nil {
+			t.Error("a proposal has succeeded")
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import "aergo/contract/lang"
 // ledgers. A ledger without this contract forwards no messages. The hub has two functions, which may be
 // private:
 //
-//	arrived(id, sender, route, fee, carrier)   is called for each message; refusing the call refuses the message
+//	arrived(id, sender, route, fee, carrier)   is called for each message, which it can refuse
 //	ended(id, state, carrier)                  is called with the outcome, unless the hub rejected the message
 //
 // The hub calls forward or reject, in arrived or at any later time before the deadline.

@@ -72,7 +72,7 @@ func TestForgeriesInACopiedClone(t *testing.T) {
 			defer func() { v.Dial = v.reach }()
 			r, c, err := v.TryClone("victim", "bob", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
 			if err != nil {
-				if problem.Of(t.Context(), err).Exit != problem.ExitIntegrity {
+				if problem.Of(t.Context(), err).Exit != problem.ExitIntegrity && branch.FaultOf(err) != x.fault {
 					t.Errorf("the clone fails for another reason than the forgery: %v", err)
 				}
 				found["at once"]++

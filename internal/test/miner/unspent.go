@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// AddressPrefix, followed by a script in hexadecimal, forms a mock address. Unlike a real address, it has no
-// checksum.
+// AddressPrefix begins a mock address, whose rest is a script in hexadecimal. Unlike a real address, it has
+// no checksum.
 const AddressPrefix = "bcrt1-"
 
 // coin is a Bitcoin output. Each transaction that Pay makes has exactly one.
