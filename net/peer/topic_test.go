@@ -56,3 +56,20 @@ func TestTopicSurvivesTheLossOfOneStream(t *testing.T) {
 		t.Errorf("received %q", got)
 	}
 }
+
+// TestLateCloseSparesTheNextTopic closes a topic's view again after its successor has been joined, as the
+// topic's context does if its goroutine is delayed.
+func TestLateCloseSparesTheNextTopic(t *testing.T) {
+	t.Parallel()
+	a, old := subscribe(t, start(t, Options{})), subscribe(t, startEcho(t, Options{}))
+	old.Close()
+	b := subscribe(t, old.host)
+	old.view.close()
+
+	_, err := a.host.connect(t.Context(), b.host.Addresses()[0])
+	must.Do(t, err)
+	must.Become(t, "both have subscribed", func() bool {
+		there, back := a.sendsTo(b), b.sendsTo(a)
+		return there && back
+	})
+}

@@ -31,6 +31,8 @@ type topicHost struct {
 
 	names sync.Map // libpeer.ID -> ID
 
+	unhandle sync.Once
+
 	mu      sync.Mutex
 	closed  bool
 	streams map[network.Stream]bool
@@ -105,8 +107,10 @@ func (v *topicHost) resetStreams(match func(libpeer.ID) bool) {
 	}
 }
 
+// close may be called again, even late. Only the first call removes the handler, because by the second a
+// new topic of the same name may have registered its own.
 func (v *topicHost) close() {
-	v.host.Unhandle(v.opts.Name)
+	v.unhandle.Do(func() { v.host.Unhandle(v.opts.Name) })
 	v.mu.Lock()
 	v.closed = true
 	v.mu.Unlock()
