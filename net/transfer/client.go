@@ -144,7 +144,8 @@ func (c *Client) connect(ctx context.Context) error {
 	return nil
 }
 
-// openConversation dials a stream and performs the handshake. It does not modify the client.
+// openConversation dials a stream and performs the handshake. It does not modify the client. If the handshake
+// fails, it returns the aborted wire with the error, so that its traffic can be counted.
 func (c *Client) openConversation(ctx context.Context, dial Dialer) (*wire, *welcome, error) {
 	s, err := dial(ctx)
 	if err != nil {
@@ -155,7 +156,7 @@ func (c *Client) openConversation(ctx context.Context, dial Dialer) (*wire, *wel
 	home, err := c.greet(ctx, w)
 	if err != nil {
 		w.abort()
-		return nil, nil, interrupted(ctx, err)
+		return w, nil, interrupted(ctx, err)
 	}
 	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
 		w.abort()

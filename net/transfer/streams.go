@@ -118,11 +118,14 @@ func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *
 			defer q.leave()
 			x := &e.all[i]
 			if x.w == nil {
-				x.w, _ = e.open(opening) // the other streams do its work if it fails
+				w, err := e.open(opening)
+				if err != nil { // the other streams do its work
+					x.past.add(w)
+					return
+				}
+				x.w = w
 			}
-			if x.w != nil {
-				x.drain(ctx, q, main.codec)
-			}
+			x.drain(ctx, q, main.codec)
 		})
 	}
 
