@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// fault is a disagreement between the subject and the act log.
+// fault is a result of the implementation under test that the recorded history of edits does not allow.
 type fault struct{ kind, message string }
 
 func faultAt(kind string, row, field int, format string, args ...any) *fault {
