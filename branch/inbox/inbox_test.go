@@ -216,7 +216,8 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 			t.Fatalf("cut at byte %d it holds %+v", n, torn)
 		}
 	}
-	for n := range last {
+	b.files.NoteDurable(1, c.position.LengthBytes) // so damage to the last frame cannot pass for a torn write
+	for n := range data {
 		bad := bytes.Clone(data)
 		bad[n] ^= 0x21
 		must.Do(t, util.WriteFile(fs, name, bad, 0o644))

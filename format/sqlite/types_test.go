@@ -2,6 +2,7 @@ package sqlite
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"aergo/format"
@@ -46,4 +47,16 @@ func TestExceptionsLeaveNumbersNumbers(t *testing.T) {
 	if got := slices.Concat(done[0].Notes, done[1].Notes); !slices.Equal(got, want) {
 		t.Errorf("the notes are %q", got)
 	}
+}
+
+func TestGeneratedColumnsAreImported(t *testing.T) {
+	p := newProgram(t, `CREATE TABLE t (k INTEGER PRIMARY KEY, side INTEGER,
+		area INTEGER AS (side * side) STORED, edge INTEGER AS (4 * side) VIRTUAL); INSERT INTO t VALUES (1, 7)`)
+	tab, err := Format{}.Read(strings.NewReader(bytesOf(t, p.path)), format.Options{Key: []string{"k"}})
+	must.Do(t, err)
+	must.Do(t, tab.Sort())
+
+	copied := newProgram(t, "CREATE TABLE t (k INTEGER PRIMARY KEY)")
+	must.Do(t, export(t, copied.path, outputOf("t", tab)))
+	copied.want("SELECT side, area, edge FROM t", "7,49,28")
 }

@@ -79,6 +79,11 @@ func output(t *testing.T, name, rows string, key ...string) format.Output {
 	tab, err := format.ReadJSON(strings.NewReader(strings.ReplaceAll(rows, "'", `"`)), format.Options{Key: key})
 	must.Do(t, err)
 	must.Do(t, tab.Sort())
+	return outputOf(name, tab)
+}
+
+// outputOf returns an Output for the table name, with the rows of tab, which must be sorted.
+func outputOf(name string, tab *format.Table) format.Output {
 	return format.Output{
 		Table: name, Columns: func() ([]format.Column, error) { return tab.Columns(), nil },
 		Rows: func(fn func(tuple, row []byte) error) error {

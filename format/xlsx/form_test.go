@@ -151,3 +151,11 @@ func TestFormWithoutKeys(t *testing.T) {
 	writeAll(t, w, err, tab)
 	expect(t, out.Bytes(), 0, "text|n\nrent|2@3\nfee|1")
 }
+
+// A form has no results of formulas, except in the header: they are the names by which it finds its columns.
+func TestFormWithFormulasInItsHeader(t *testing.T) {
+	s := sample{rows: "id|10|=B1*2>20\n1|5|6", other: "in litres"}
+	file := filled(t, formOf(t, s.file(t)), "id,10,20\n1,7,8\n", nil)
+	expect(t, file, 0, "id|10|=B1*2>20\n1|7|8")
+	expect(t, file, 1, "in litres")
+}

@@ -1,6 +1,9 @@
 package daemon
 
 import (
+	"io/fs"
+	"log/slog"
+	"syscall"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -44,5 +47,13 @@ func TestTroublesAreReported(t *testing.T) {
 	}
 	if got := <-reports; got.Kind != service.Refused || got.Who != "ada" || got.Branch != "master" {
 		t.Errorf("%v is reported as %+v", err, got)
+	}
+}
+
+// An operator who logs only warnings must learn of a full disk.
+func TestFullDiskIsLoggedAsAnError(t *testing.T) {
+	full := &fs.PathError{Op: "write", Path: "inboxes/master", Err: syscall.ENOSPC}
+	if level := outcomeLevel(t.Context(), full); level != slog.LevelError {
+		t.Errorf("a submission that finds the disk full is logged as %v", level)
 	}
 }

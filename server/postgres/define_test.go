@@ -140,3 +140,14 @@ func TestFirstNamesStayReserved(t *testing.T) {
 	c.check("ALTER TABLE next RENAME TO accounts", "0A000", "CREATE TABLE accounts (id int)", "0A000")
 	c.run("ALTER TABLE old RENAME TO accounts")
 }
+
+// pg_dump creates tables without keys, copies their rows, and adds the constraints last.
+func TestReferencesCanBeAddedAfterTheRows(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("CREATE TABLE public.ports (code int NOT NULL)", "CREATE TABLE public.ships (name text NOT NULL, home int)",
+		"INSERT INTO ports VALUES (40)", "INSERT INTO ships VALUES ('Fram', 40)",
+		"ALTER TABLE ONLY public.ports ADD CONSTRAINT ports_pkey PRIMARY KEY (code)",
+		"ALTER TABLE ONLY public.ships ADD CONSTRAINT ships_pkey PRIMARY KEY (name)",
+		"ALTER TABLE ONLY public.ships ADD CONSTRAINT ships_home_fkey FOREIGN KEY (home) REFERENCES public.ports(code)")
+	c.check("INSERT INTO ships VALUES ('Maud', 41)", "23503", "SELECT * FROM ships", "Fram|40")
+}

@@ -126,3 +126,25 @@ func TestAdditionsStayAdditions(t *testing.T) {
 		"SELECT * FROM tally", "1|5|1.50",
 	)
 }
+
+func TestLiteralsAreReadAsTheTypesOfTheirColumns(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("CREATE TABLE loans (id int PRIMARY KEY, due date NOT NULL, is_back boolean, title text)",
+		"INSERT INTO loans VALUES (1, '2027-04-09', true, 'Émile'), (2, '2027-04-30', false, 'Kim')")
+	c.check(
+		"INSERT INTO loans VALUES (3, '2027-04-31')", "22008",
+		"SELECT id FROM loans WHERE due = '20270409'", "1",
+		"WITH l AS (TABLE loans) SELECT id FROM l WHERE is_back <> 't'", "2",
+		"SELECT upper(title), lower(title) FROM loans WHERE upper(title) = upper('émile')", "ÉMILE|émile",
+		"SELECT count(*) FROM loans", "2",
+	)
+}
+
+// Django unnests two vectors of an index together, and Rails finds array types by their input function.
+func TestCatalogQueriesOfFrameworks(t *testing.T) {
+	newWorld(t).connect("shop").check(
+		"SELECT u.* FROM pg_index, unnest(indkey, indoption) WITH ORDINALITY u WHERE indrelid = 'accounts'::regclass AND indisprimary",
+		"1|0|1",
+		"SELECT typname FROM pg_type WHERE typinput = 'array_in(cstring,oid,integer)'::regprocedure AND typelem = 25", "_text",
+	)
+}

@@ -1,6 +1,12 @@
 package postgres
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"aergo/internal/test/must"
+)
 
 func TestSettingsShapeValues(t *testing.T) {
 	const evening = "SELECT timestamptz '2026-02-01 02:30+00'"
@@ -28,4 +34,10 @@ func TestSearchPathNeverHidesASchema(t *testing.T) {
 		count, "0A000",
 		"SET search_path = public, tenant; "+count, "SET; 2",
 	)
+}
+
+func TestTimeZoneCanBeSetWhenConnecting(t *testing.T) {
+	c, err := newWorld(t).dial(func(c *pgx.ConnConfig) { c.RuntimeParams["TimeZone"] = "Asia/Tokyo" })
+	must.Do(t, err)
+	c.check("SELECT (timestamptz '2026-06-30 20:00+00')::date", "2026-07-01")
 }
