@@ -1,10 +1,11 @@
-// Keeps the page Network up to date. A page that is left open must not stay green when its daemon is gone.
+// Keeps the Network page up to date. A page that is left open must not keep showing a healthy network after its daemon
+// has stopped.
 "use strict";
 (() => {
   const everyMillis = 2000;
   const patienceMillis = 8000;
 
-  // Only what has changed is replaced, so that focus and selection stay, and screen readers repeat nothing.
+  // Replace only the elements that changed, so that focus and selection are kept, and screen readers repeat nothing.
   function show(page) {
     for (const id of ["verdict", "findings", "changes", "nodes", "economy", "branches", "work"]) {
       const old = document.getElementById(id);

@@ -1,5 +1,5 @@
-// Conveniences for every page: times in the reader's zone, hashes that a click copies, lists that submit
-// their form, "/" for the search and Ctrl+Enter for a query. Pages work without this script.
+// Conveniences for every page: times in the reader's time zone, hashes that are copied by a click, menus that submit
+// their form, "/" to search and Ctrl+Enter to run a query. Pages work without this script.
 "use strict";
 
 const zoned = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
@@ -16,7 +16,7 @@ for (const code of document.querySelectorAll("code.copy")) {
   code.setAttribute("role", "button");
   code.title = "Copy";
   const copy = async () => {
-    if (!navigator.clipboard) return; // only secure pages have one
+    if (!navigator.clipboard) return; // the clipboard API exists only in secure contexts
     await navigator.clipboard.writeText(code.textContent);
     code.classList.add("copied");
     setTimeout(() => code.classList.remove("copied"), 900);
@@ -49,7 +49,7 @@ document.querySelector("form.query")?.addEventListener("keydown", (event) => {
 // A keyboard can scroll only the boxes that it can focus.
 for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabIndex = 0;
 
-// In a line of links that is wider than the screen, the current one must be in sight.
+// If a row of links is wider than the screen, scroll the current link into view.
 for (const link of document.querySelectorAll("nav > [aria-current], .tabs > div > [aria-current]")) {
   const line = link.parentElement;
   new ResizeObserver(() => (line.scrollLeft += link.getBoundingClientRect().right - line.getBoundingClientRect().right)).observe(line);

@@ -1,8 +1,8 @@
-// Draws the result of a query with Chart.js. The page's address keeps the choice of chart, so that a link shows
-// the same picture. Labels are drawn on a canvas, where they cannot be anything but text.
+// Draws the result of a query with Chart.js. The chart's settings are kept in the page's URL, so that a link shows the
+// same picture. Labels are drawn on a canvas, so they can never be interpreted as markup.
 "use strict";
 (() => {
-  const MAX_SLICES = 8; // of a pie, and of colours in app.css
+  const MAX_SLICES = 8; // the most slices in a pie, and the number of colours in app.css
   const MAX_LABEL = 28; // characters, on an axis or in a legend
 
   const section = document.getElementById("chart");
@@ -18,7 +18,8 @@
   const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   const labelOf = (value) => (result.history ? dates.format(new Date(value)) : String(value ?? "null"));
 
-  // offerChoices fills the lists, and chooses from the address or else by the shape of the result.
+  // offerChoices fills the chart's menus. It preselects the values in the URL, or else values that suit the shape of
+  // the result.
   function offerChoices() {
     const x = positions.find((i) => !numeric.includes(i)) ?? (positions.length > 1 ? 0 : "row");
     const ys = numeric.filter((i) => i !== x);
@@ -52,7 +53,7 @@
     return { xs, series: columns.map((i) => ({ label: result.columns[i], data: valuesOf(i).map((v) => (isNumber(v) ? v : null)) })) };
   }
 
-  // pieData returns the positive numbers of a series, with the smallest ones in one slice.
+  // pieData returns the positive numbers of a series, with the smallest ones combined into one slice.
   function pieData(xs, { label, data }, colours) {
     const slices = data.map((n, i) => [labelOf(xs[i]), n]).filter(([, n]) => n > 0);
     slices.sort((a, b) => b[1] - a[1]);
@@ -63,7 +64,8 @@
     return { labels: slices.map(([name]) => shorten(name)), datasets: [{ label, data: slices.map(([, n]) => n), backgroundColor: colours }] };
   }
 
-  // axisChart returns the data and the scales of a chart with axes. Lines and points over numbers are to scale.
+  // axisChart returns the data and the scales of a chart with axes. Line and point charts get a linear x axis if the x
+  // values are numbers.
   function axisChart(xs, series, colours) {
     const isToScale = kind.value !== "bar" && xs.every(isNumber);
     const datasets = series.map(({ label, data }, i) => ({
@@ -80,7 +82,7 @@
     }));
 
     const x = isToScale
-      ? { type: "linear", ticks: { format: { useGrouping: false } } } // they may be years
+      ? { type: "linear", ticks: { format: { useGrouping: false } } } // no thousands separators, since the numbers may be years
       : { type: "category", grid: { display: false }, ticks: { callback: (i) => shorten(labelOf(xs[i])), ...(result.history && { maxRotation: 0, autoSkipPadding: 24 }) } };
     const areWhole = series.every(({ data }) => data.every((n) => Number.isInteger(n ?? 0)));
     return { data: { labels: isToScale ? [] : xs.map(labelOf), datasets }, scales: { x, y: { ticks: areWhole ? { precision: 0 } : {} } } };

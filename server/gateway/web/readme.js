@@ -12,7 +12,7 @@
   const isExternal = (address) => /^(https?:\/\/|mailto:)/i.test(address);
   const hasScheme = (address) => /^([a-z][a-z0-9+.-]*:|\/\/)/i.test(address);
 
-  // storedFile returns the address of a page for a path that is relative to the README.
+  // storedFile returns the URL of the gateway's page for a file, given its path relative to the README.
   function storedFile(page, address) {
     const path = markdown.normalizeLinkText(address.replace(/[?#].*/, "")).replace(/^\.?\//, "");
     return `${repository}/-/${page}?${new URLSearchParams(at ? { path, at } : { path })}`;
@@ -30,7 +30,7 @@
     } else if (token.type === "image") {
       token.attrSet("src", storedFile("file", token.attrGet("src")));
     } else if (token.attrGet("style")) {
-      token.attrs = [["class", token.attrGet("style").replace("text-align:", "")]]; // the page's policy forbids styles
+      token.attrs = [["class", token.attrGet("style").replace("text-align:", "")]]; // the Content Security Policy forbids inline styles
     } else if (token.type === "fence") {
       token.info = "";
     }

@@ -1,11 +1,11 @@
-// What people do to the cells that they have selected.
+// Actions on the selected cells: typing, clearing, filling, copying, pasting and undoing.
 
 import { Refusal } from "./sheet-api.js";
 import * as clipboard from "./sheet-clipboard.js";
 import { counted } from "./sheet-dom.js";
 
-const MOST_CELLS = 20_000; // that a draft takes
-const MOST_COPIED = 20_000; // rows
+const MAX_CELLS = 20_000; // the most cells that a draft accepts in one edit
+const MAX_COPIED_ROWS = 20_000;
 
 const count = (first, last) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
@@ -24,7 +24,7 @@ export class Actions {
     this.#status = status;
   }
 
-  // obstacle says why a cell cannot be typed into, and nothing if it can.
+  // obstacle returns the reason why a cell cannot be edited, or undefined if it can.
   obstacle(row, column) {
     if (this.#rows.readOnly) return `This table is read-only: ${this.#rows.readOnly}.`;
     if (row.kind === "deleted" || row.hidden) return "This row is deleted.";
@@ -32,20 +32,21 @@ export class Actions {
     if (this.#rows.columns[column].key && row.kind !== "added") return "A key cannot be edited. Add a row with the new key, and delete this one.";
   }
 
-  // type stores a text. In a cell that a merge has left open it decides at once.
+  // type stores a text in a cell. If the cell has a merge conflict, the text resolves it immediately instead.
   type(row, column, text) {
     if (row.marks?.[column]?.open) return this.decide({ row: row.id, at: row.block, column: this.#rows.columns[column].name, text, formatted: true });
     return this.#rows.edit([{ do: "set", row, column, text, formatted: true }]);
   }
 
-  // toggle ticks the selected check boxes, or clears them if the cursor's is ticked. It returns false if the cursor is on none.
+  // toggle ticks the selected check boxes, or clears them if the one at the cursor is ticked. It returns false if the
+  // cursor is not on a check box.
   toggle() {
     const { columns } = this.#rows;
     const [row, { column }] = [this.#rows.at(this.#grid.cursor.row), this.#grid.cursor];
     if (!row || !columns[column].checkbox || row.marks?.[column]?.open || row.marks?.[column]?.clash) return false;
 
     const state = this.#rows.checked(row, column) ? 0 : 1;
-    this.#fill(this.#grid.selection, (row, column) => (this.#isFixed(row, column) ? undefined : columns[column].checkbox?.[state]));
+    this.#fill(this.#grid.selection, (row, column) => (this.#isSkipped(row, column) ? undefined : columns[column].checkbox?.[state]));
     return true;
   }
 
@@ -56,19 +57,19 @@ export class Actions {
     return succeeded;
   }
 
-  // clear empties the selected cells, or deletes the rows if those are selected.
+  // clear empties the selected cells, or deletes the rows if whole rows are selected.
   clear() {
     if (this.#grid.wholeRows) return this.deleteRows();
-    return this.#fill(this.#grid.selection, (row, column) => (this.#isFixed(row, column) ? undefined : ""));
+    return this.#fill(this.#grid.selection, (row, column) => (this.#isSkipped(row, column) ? undefined : ""));
   }
 
   fillDown() {
     return this.#fill(this.#grid.selection, (row, column, rows) =>
-      this.#isFixed(row, column) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.exact(rows[0], column),
+      this.#isSkipped(row, column) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.exact(rows[0], column),
     );
   }
 
-  // deleteRows deletes the selected rows, or brings them back if they all are deleted.
+  // deleteRows deletes the selected rows, or restores them if all of them are deleted already.
   deleteRows() {
     const { top, bottom } = this.#grid.selection;
     return this.#edit(bottom - top + 1, async () => {
@@ -78,8 +79,9 @@ export class Actions {
     });
   }
 
-  // paste puts cells at the cursor, and adds rows where the table ends. A single cell fills the selection.
-  // Unless the texts are exact, a cell that already shows its text stays as it is: the text may be rounded.
+  // paste puts cells at the cursor, and adds rows past the end of the table. A single pasted cell fills the selection.
+  // Unless isExact is set, a cell that already displays the pasted text is left unchanged, since that text may be
+  // rounded.
   async paste(text, isExact = false) {
     const cells = clipboard.parse(text);
     const width = cells.reduce((widest, row) => Math.max(widest, row.length), 0);
@@ -99,11 +101,12 @@ export class Actions {
     this.#grid.moveTo(area.bottom, area.right, { extend: true, reveal: false });
   }
 
-  // copy fills the clipboard of an event, and returns whether it could at once.
+  // copy puts the selected cells into the clipboard data of an event, and returns true if it did. If some rows are not
+  // loaded, it loads them and copies again.
   copy(data) {
     const { top, bottom: selected, left, right } = this.#grid.selection;
     const bottom = Math.min(selected, this.#rows.total - 1);
-    if (bottom - top >= MOST_COPIED) return this.#alert.show(`You can copy at most ${counted(MOST_COPIED, "row")}. Download the table to get them all.`);
+    if (bottom - top >= MAX_COPIED_ROWS) return this.#alert.show(`You can copy at most ${counted(MAX_COPIED_ROWS, "row")}. Download the table to get them all.`);
 
     const rows = count(top, bottom).map((index) => this.#rows.at(index));
     if (rows.includes(undefined)) return void this.#copyLater(top, bottom);
@@ -127,7 +130,8 @@ export class Actions {
     if (index >= 0) this.#grid.moveTo(index, column < 0 ? this.#grid.cursor.column : column);
   }
 
-  // A browser lets a page copy only shortly after a key was pressed.
+  // #copyLater loads the rows and repeats the copy. That may fail, since browsers allow copying only shortly after a
+  // key press.
   async #copyLater(top, bottom) {
     try {
       await this.#rows.range(top, bottom);
@@ -137,12 +141,13 @@ export class Actions {
     }
   }
 
-  // #isFixed says whether a cell is passed over when many are emptied or filled.
-  #isFixed(row, column) {
+  // #isSkipped reports whether clearing or filling a range skips the cell.
+  #isSkipped(row, column) {
     return !!this.obstacle(row, column) || this.#rows.isBlank(row);
   }
 
-  // #fill types into the cells of an area what a function says of each; it leaves those alone of which that says nothing.
+  // #fill sets each cell of an area to the text that textOf returns for it. It skips cells for which textOf returns
+  // undefined.
   #fill({ top, bottom, left, right }, textOf) {
     return this.#edit((bottom - top + 1) * (right - left + 1), async () => {
       const rows = await this.#rows.range(top, bottom);
@@ -157,7 +162,7 @@ export class Actions {
 
   async #edit(size, makeEdits) {
     if (this.#rows.readOnly) return this.#alert.show(this.obstacle());
-    if (size > MOST_CELLS) return this.#alert.show(`You can change at most ${counted(MOST_CELLS, "cell")} at once. For more, use aergo sql or aergo import.`);
+    if (size > MAX_CELLS) return this.#alert.show(`You can change at most ${counted(MAX_CELLS, "cell")} at once. For more, use aergo sql or aergo import.`);
 
     this.#alert.hide();
     try {

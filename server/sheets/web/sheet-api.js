@@ -1,6 +1,7 @@
-// The gateway's routes for one table of one branch. server/gateway/API.md documents them.
+// A client of the gateway's routes for one table of one branch. server/gateway/API.md documents them.
 
-// Refusal is an answer that says no. Any other error means that no answer has come.
+// Refusal is an error with which the server has rejected a request. Any other error means that the server was busy or
+// unreachable, so the request can be retried.
 export class Refusal extends Error {
   constructor({ message, hint }) {
     super(message[0].toUpperCase() + message.slice(1) + (hint ? ` (${hint})` : "") + ".");
@@ -13,40 +14,40 @@ export class Api {
   }
 
   rows(view, from, limit, signal) {
-    return this.#ask("sheet", { ...view, formatted: true, table: this.table, from, limit }, undefined, signal);
+    return this.#request("sheet", { ...view, formatted: true, table: this.table, from, limit }, undefined, signal);
   }
 
   sum(view, area, signal) {
-    return this.#ask("sheet-sum", { ...view, formatted: true, table: this.table, ...area }, undefined, signal);
+    return this.#request("sheet-sum", { ...view, formatted: true, table: this.table, ...area }, undefined, signal);
   }
 
   history(row, column, signal) {
-    return this.#ask("sheet-history", { table: this.table, row, column }, undefined, signal);
+    return this.#request("sheet-history", { table: this.table, row, column }, undefined, signal);
   }
 
   async stamp() {
-    return (await this.#ask("sheet-stamp")).stamp;
+    return (await this.#request("sheet-stamp")).stamp;
   }
 
   async drafts() {
-    return (await this.#ask("drafts")).items;
+    return (await this.#request("drafts")).items;
   }
 
-  // edit returns the edits that take these back.
+  // edit applies edits to the user's draft, and returns the edits that undo them.
   async edit(edits) {
-    return (await this.#ask("draft", { table: this.table }, { edits })).undo;
+    return (await this.#request("draft", { table: this.table }, { edits })).undo;
   }
 
   decide(decision) {
-    return this.#ask("decide", { table: this.table }, decision);
+    return this.#request("decide", { table: this.table }, decision);
   }
 
   commit(message) {
-    return this.#ask("draft-commit", {}, { message });
+    return this.#request("draft-commit", {}, { message });
   }
 
   drop() {
-    return this.#ask("draft-drop", {}, {});
+    return this.#request("draft-drop", {}, {});
   }
 
   // page returns the address of another page of the repository.
@@ -54,11 +55,11 @@ export class Api {
     return `/r/${this.repository}/-/${name}` + (parameters ? `?${new URLSearchParams(parameters)}` : "");
   }
 
-  async #ask(route, parameters = {}, body, signal) {
+  async #request(route, parameters = {}, body, signal) {
     const query = new URLSearchParams({ ...parameters, branch: this.branch });
     const post = body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
 
-    // The page's own address may have a name and a password in it, which fetch refuses.
+    // The page's own URL may contain a user name and a password, which fetch refuses. So the URL must be absolute.
     const answer = await fetch(`${location.origin}/api/v1/repositories/${this.repository}/-/${route}?${query}`, { ...post, signal });
     if (answer.ok) return answer.json();
 

@@ -1,11 +1,11 @@
-// Asks, at the cell of the cursor, what has to be decided there.
+// The pop-up that offers ways to resolve a conflict in the cell or row at the cursor.
 
 import { make } from "./sheet-dom.js";
 
 export class Choices {
   #box;
   #parts;
-  #shown; // the question, so that its buttons stay while it does
+  #shown; // identifies the displayed question, so that its buttons are not rebuilt while it is unchanged
 
   constructor(box, parts) {
     this.#box = box;
@@ -20,7 +20,7 @@ export class Choices {
     });
   }
 
-  // focus goes to the first answer, and returns whether there is one.
+  // focus moves the keyboard focus to the first answer, and reports whether there is one.
   focus() {
     const first = !this.#box.hidden && this.#box.querySelector("button");
     if (first) first.focus();
@@ -55,7 +55,7 @@ export class Choices {
         return button;
       }),
     );
-    if (hadFocus) this.#parts.grid.focus(); // not on an answer that nobody has read
+    if (hadFocus) this.#parts.grid.focus(); // so that Enter cannot choose an answer that the user has not read
   }
 
   #question(row, column) {

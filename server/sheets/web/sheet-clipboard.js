@@ -1,9 +1,10 @@
-// Cells as spreadsheets put them on the clipboard, and take them from there.
+// Converts cells to and from the clipboard formats of spreadsheets.
 
-// EXACT is the type under which a sheet gives another sheet the cells with all their digits.
+// EXACT is the clipboard type in which sheets exchange cells with all their digits, rather than rounded for display.
 export const EXACT = "text/x-aergo-exact";
 
-// parse returns the rows of a text with tabs. A cell is quoted only if its closing quote ends it: 5" is five inches.
+// parse returns the rows of tab-separated text. A cell counts as quoted only if it begins and ends with a quote, so 5"
+// is read as five inches.
 export function parse(text) {
   const cell = /"((?:[^"]|"")*)"(?=[\t\r\n]|$)|[^\t\r\n]*/y;
   const rows = [[]];
@@ -21,22 +22,23 @@ export function parse(text) {
   }
 }
 
-// plain is the text that parse reads as these rows.
+// plain returns the rows as tab-separated text. It is the inverse of parse.
 export function plain(rows) {
   const cell = (text) => (/^"|[\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
   const text = rows.map((cells) => cells.map(cell).join("\t")).join("\n");
-  return text.endsWith("\n") ? text + "\n" : text; // an empty last row is one, too
+  return text.endsWith("\n") ? text + "\n" : text; // keeps an empty last row
 }
 
-// A column of numbers or dates can have texts, too, and one without a type has anything.
+// isText reports whether spreadsheets should treat a cell as text. The column's type is not enough: a column of numbers
+// or dates can contain texts, and an untyped column can contain anything.
 function isText(text, { type }) {
   if (type === "any") return !/^-?(0|[1-9]\d*)(\.\d+)?$/.test(text);
   return !/^(integer|decimal|bool|date|time)/.test(type) || /^[=@]|^[-+].*[(|!]/.test(text);
 }
 
-// html is a table that spreadsheets prefer to plain text. It tells Excel, LibreOffice and Google Sheets which cells are
-// texts, so that 007 keeps its zeros and =1+1 becomes no formula. It also gives them the values behind formatted
-// numbers, so that 31.1% keeps all its digits.
+// html returns the rows as an HTML table, which spreadsheets prefer to plain text. It tells Excel, LibreOffice and
+// Google Sheets which cells are texts, so that 007 keeps its zeros and =1+1 does not become a formula. It also gives
+// them the values behind formatted numbers, so that 31.1% keeps all its digits.
 export function html(rows, values, columns) {
   const escape = (text) => text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
   const cell = (text, value, i) => {
@@ -45,7 +47,7 @@ export function html(rows, values, columns) {
     }
     const marks = ` style="mso-number-format:'\\@';white-space:pre-wrap" sdnum="1033;0;@" data-sheets-value="${escape(JSON.stringify({ 1: 2, 2: text }))}"`;
     const lines = escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">');
-    const hasSpaces = /^ | $|  |\t/m.test(text); // that LibreOffice would drop outside pre
+    const hasSpaces = /^ | $|  |\t/m.test(text); // LibreOffice drops such white space outside a pre element
     return `<td${isText(text, columns[i]) ? marks : ""}>${hasSpaces ? `<pre>${lines}</pre>` : lines}</td>`;
   };
   return `<meta charset="utf-8"><table>${rows.map((cells, row) => `<tr>${cells.map((text, i) => cell(text, values[row][i], i)).join("")}</tr>`).join("")}</table>`;

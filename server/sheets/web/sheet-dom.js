@@ -1,4 +1,4 @@
-// Elements and words. Whatever users have written goes into the page as text, and never as markup.
+// Helpers for building elements and formatting text. User input always enters the page as text, never as markup.
 
 export const byId = (id) => document.getElementById(id);
 
@@ -18,9 +18,9 @@ export function valueChange({ was, now, was_shown = was, now_shown = now }) {
   return was ? [value("del", was_shown, was), " ", value("ins", now_shown, now)] : [value("ins", now_shown, now)];
 }
 
-// Alert says what has gone wrong, until somebody has dealt with it.
+// Alert displays an error message until it is dismissed.
 export class Alert {
-  shown = 0; // counts the messages
+  shown = 0; // the number of messages shown so far, which identifies the latest
   #box;
 
   constructor(box) {
@@ -34,7 +34,7 @@ export class Alert {
     this.#box.firstChild.textContent = text;
   }
 
-  // hide leaves a message that is newer than the one named.
+  // hide dismisses the message with the given number. It leaves a newer message visible.
   hide(shown = this.shown) {
     if (shown === this.shown) this.#box.hidden = true;
   }

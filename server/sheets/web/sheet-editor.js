@@ -1,4 +1,4 @@
-// The field in which a cell is typed.
+// The text field in which the user edits a cell.
 
 import { EXACT, parse } from "./sheet-clipboard.js";
 
@@ -7,8 +7,8 @@ const ARROWS = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowR
 export class Editor {
   #field;
   #parts;
-  #open; // the row as its author has seen it, the column, and the text that it began with
-  #tabbedFrom; // the column to which Enter returns
+  #open; // while editing: the row as the user saw it, the column, and the initial text
+  #tabbedFrom; // where a run of Tab presses began; Enter returns to that column
 
   constructor(field, parts) {
     this.#field = field;
@@ -25,7 +25,8 @@ export class Editor {
     return !!this.#open;
   }
 
-  // open edits the cell of the cursor. With a text, that replaces the cell's, and arrows leave it as they do in spreadsheets.
+  // open starts editing the cell at the cursor. If text is given, it replaces the cell's content, and the arrow keys
+  // leave the cell, as in a spreadsheet.
   open(text) {
     const { rows, grid, actions, alert } = this.#parts;
     const [row, column] = [rows.at(grid.cursor.row), grid.cursor.column];
@@ -45,7 +46,7 @@ export class Editor {
     field.setSelectionRange(field.value.length, field.value.length);
   }
 
-  // close stores what is typed, unless keep is false.
+  // close ends editing, and stores the typed text unless keep is false.
   async close(keep = true) {
     if (!this.#open) return;
     const { rows, grid, actions, alert } = this.#parts;
@@ -59,7 +60,7 @@ export class Editor {
     if (!keep || text === began) return;
     if (await actions.type(row, column, text)) return alert.hide(shown);
 
-    // What was refused comes back for another try, unless its author is at other work by now.
+    // The text was refused. Reopen the editor with it, unless the user has moved on to something else.
     if (this.#open || rows.isSaving || document.activeElement !== grid.element) return;
     const index = rows.indexOf(row.id);
     if (index < 0 && row.kind !== "added") return;
@@ -68,7 +69,8 @@ export class Editor {
     this.#field.select();
   }
 
-  // tab moves to the next cell or the one before, over the ends of rows. It returns false at the ends of the sheet.
+  // tab moves to the next or the previous cell, wrapping at the ends of rows. It returns false at either end of the
+  // sheet.
   tab(back) {
     const { rows, grid } = this.#parts;
     const width = rows.columns.length;
@@ -110,13 +112,14 @@ export class Editor {
     event.preventDefault();
   }
 
-  // #runStart is the column from which Tab has led to the cursor, if it has.
+  // #runStart returns the column in which the current run of Tab presses began, or undefined if the cursor did not get
+  // to its cell by Tab.
   #runStart() {
     const [run, { cursor }] = [this.#tabbedFrom, this.#parts.grid];
     return run?.row === cursor.row && run.to === cursor.column ? run.column : undefined;
   }
 
-  // A phone pastes into fields alone, so cells with tabs between them go to the sheet from here.
+  // #paste passes tab-separated cells on to the sheet, since a phone can paste only into a text field.
   #paste(event) {
     const exact = event.clipboardData.getData(EXACT);
     const text = exact || event.clipboardData.getData("text/plain");
@@ -127,7 +130,7 @@ export class Editor {
     this.#parts.actions.paste(text, !!exact);
   }
 
-  // Spreadsheets end even a single cell with a line break, which is no part of it.
+  // #pasteCell pastes a single cell without the line break that spreadsheets append to it.
   #pasteCell(event, text, isExact) {
     const rows = parse(text);
     if (rows.length > 1 || !(isExact || text.endsWith("\n"))) return;

@@ -1,10 +1,12 @@
-// Draws the part of a sheet that can be seen, and has the cursor and the selection. It tells of each "draw".
+// The grid draws the visible part of a sheet, and holds the cursor and the selection. It dispatches a "draw" event
+// after each redraw.
 
-// Browsers cut what is taller than this many pixels, Chromium by those of the device. So a longer table scrolls faster.
-const tallest = () => Math.min(8_000_000, Math.floor(30_000_000 / devicePixelRatio));
+// maxHeight returns the greatest height in pixels that browsers allow for an element; Chromium's limit is in device
+// pixels. A taller table is mapped onto this height, and so scrolls faster.
+const maxHeight = () => Math.min(8_000_000, Math.floor(30_000_000 / devicePixelRatio));
 
-const BEYOND = 6; // rows that are drawn outside the window
-const NARROW = 600; // pixels, below which only the numbers of rows stay in place
+const OVERSCAN_ROWS = 6; // rows that are drawn above and below the visible ones
+const NARROW = 600; // in a window of fewer pixels, the first column is not frozen
 
 const clamp = (n, low, high) => Math.max(low, Math.min(n, high));
 const isNumber = (column) => column.type === "integer" || column.type === "decimal";
@@ -21,17 +23,17 @@ function setText(e, text) {
 
 export class Grid extends EventTarget {
   cursor = { row: 0, column: 0 };
-  corner = { row: 0, column: 0 }; // the other one of the selection
+  corner = { row: 0, column: 0 }; // the corner of the selection opposite the cursor
   wholeRows = false;
 
   #rows;
   #scroller;
-  #height; // of a row
+  #height; // of one row, in pixels
   #gutter = 0;
-  #widths = new Map(); // by the names of columns
+  #widths = new Map(); // in pixels, by column name
   #lefts = [];
-  #frozen = 0; // columns that stay in place
-  #lines = new Map(); // elements by the index of their row; the head's is -1
+  #frozen = 0; // the number of columns that do not scroll horizontally
+  #lines = new Map(); // row elements by row index; the header has index -1
   #cursorId;
 
   constructor(scroller, rows) {
@@ -51,7 +53,7 @@ export class Grid extends EventTarget {
     return { top: Math.min(a.row, b.row), bottom: Math.max(a.row, b.row), left, right };
   }
 
-  // rowsPerPage is how far Page Down moves.
+  // rowsPerPage is the number of rows by which Page Down moves the cursor.
   get rowsPerPage() {
     return Math.max(1, Math.floor(this.#scroller.clientHeight / this.#height) - 2);
   }
@@ -60,16 +62,17 @@ export class Grid extends EventTarget {
     this.element.focus({ preventScroll: true });
   }
 
-  // moveTo puts the cursor on a cell, or with extend the other corner of the selection.
+  // moveTo puts the cursor on a cell. With extend, it moves the opposite corner of the selection instead.
   moveTo(row, column, { extend = false, wholeRows = false, reveal = true } = {}) {
-    this.corner = this.#within({ row, column });
+    this.corner = this.#clampCell({ row, column });
     this.wholeRows = wholeRows;
     if (!extend) this.cursor = this.corner;
     if (reveal) this.reveal(this.corner);
     this.draw();
   }
 
-  // cellAt returns the place of a point of the window. The head is row -1, and the numbers of rows are column -1.
+  // cellAt returns the row and column at a point in the window. The header is row -1, and the row numbers are column
+  // -1.
   cellAt({ clientX, clientY }) {
     const box = this.#scroller.getBoundingClientRect();
     const [x, y] = [clientX - box.left, clientY - box.top];
@@ -80,7 +83,7 @@ export class Grid extends EventTarget {
     };
   }
 
-  // place lays an element of the canvas over a cell or below it, within the window.
+  // place positions the element e over a cell, or below it, and keeps it inside the window.
   place(e, { row, column }, below = false) {
     const s = this.#scroller;
     const left = this.#lefts[column] + (column < this.#frozen ? s.scrollLeft : 0);
@@ -106,8 +109,8 @@ export class Grid extends EventTarget {
     this.#measure();
     const s = this.#scroller;
     const [highest, lowest] = [(row + 2) * this.#height - s.clientHeight, row * this.#height];
-    if (this.#top > lowest) s.scrollTop = Math.floor(lowest / this.#speed);
-    else if (this.#top < highest) s.scrollTop = Math.ceil(highest / this.#speed);
+    if (this.#top > lowest) s.scrollTop = Math.floor(lowest / this.#scrollScale);
+    else if (this.#top < highest) s.scrollTop = Math.ceil(highest / this.#scrollScale);
 
     if (column < this.#frozen) return;
     s.scrollLeft = Math.min(Math.max(s.scrollLeft, this.#lefts[column + 1] - s.clientWidth), this.#lefts[column] - this.#frozenWidth);
@@ -118,10 +121,11 @@ export class Grid extends EventTarget {
     if (rows.columns.length === 0) return;
     this.#measure();
 
-    // All sizes are read before any row changes: each reading in between would have the browser lay the page out.
+    // Read all sizes before changing any row: a read between two changes would force the browser to recompute the
+    // layout.
     const [columns, origin] = [this.#visibleColumns(), this.#y(0)];
-    const first = Math.max(0, Math.floor(this.#top / this.#height) - BEYOND);
-    const last = Math.min(rows.length - 1, first + this.rowsPerPage + 2 + 2 * BEYOND);
+    const first = Math.max(0, Math.floor(this.#top / this.#height) - OVERSCAN_ROWS);
+    const last = Math.min(rows.length - 1, first + this.rowsPerPage + 2 + 2 * OVERSCAN_ROWS);
     for (const [index, line] of this.#lines) {
       if (index < 0 || (index >= first && index <= last)) continue;
       line.remove();
@@ -137,18 +141,18 @@ export class Grid extends EventTarget {
     this.dispatchEvent(new Event("draw"));
   }
 
-  // #follow keeps the cursor on its row when rows come or go above it.
+  // #follow keeps the cursor on the same row when rows are inserted or removed above it.
   #follow(isNewView) {
     const index = this.#rows.at(this.cursor.row)?.id === this.#cursorId ? -1 : this.#rows.indexOf(this.#cursorId);
     const by = isNewView ? -this.cursor.row : index < 0 ? 0 : index - this.cursor.row;
-    this.cursor = this.#within({ ...this.cursor, row: this.cursor.row + by });
-    this.corner = isNewView ? this.cursor : this.#within({ ...this.corner, row: this.corner.row + by });
+    this.cursor = this.#clampCell({ ...this.cursor, row: this.cursor.row + by });
+    this.corner = isNewView ? this.cursor : this.#clampCell({ ...this.corner, row: this.corner.row + by });
 
     if (isNewView) this.#scroller.scrollTop = 0;
     this.draw();
   }
 
-  #within({ row, column }) {
+  #clampCell({ row, column }) {
     return { row: clamp(row, 0, this.#rows.length - 1), column: clamp(column, 0, this.#rows.columns.length - 1) };
   }
 
@@ -156,14 +160,14 @@ export class Grid extends EventTarget {
     return (this.#rows.length + 1) * this.#height;
   }
 
-  // #speed is how many pixels of the table one of the scroll bar stands for.
-  get #speed() {
+  // #scrollScale is the number of pixels by which the table moves for each scrolled pixel.
+  get #scrollScale() {
     const window = this.#scroller.clientHeight;
-    return this.#fullHeight > tallest() ? (this.#fullHeight - window) / (tallest() - window) : 1;
+    return this.#fullHeight > maxHeight() ? (this.#fullHeight - window) / (maxHeight() - window) : 1;
   }
 
   get #top() {
-    return Math.round(this.#scroller.scrollTop * this.#speed);
+    return Math.round(this.#scroller.scrollTop * this.#scrollScale);
   }
 
   #y(row) {
@@ -174,7 +178,7 @@ export class Grid extends EventTarget {
     return this.#lefts[this.#frozen];
   }
 
-  // #width is at first what the column's first texts need.
+  // #width returns the width of a column. The initial width is estimated from the column's first 50 cells.
   #width(column) {
     const { name } = this.#rows.columns[column];
     if (!this.#widths.has(name)) {
@@ -195,7 +199,7 @@ export class Grid extends EventTarget {
 
     const canvas = this.element.parentElement.style;
     canvas.width = `${this.#lefts.at(-1)}px`;
-    canvas.height = `${Math.min(this.#fullHeight, tallest())}px`;
+    canvas.height = `${Math.min(this.#fullHeight, maxHeight())}px`;
   }
 
   #visibleColumns() {
@@ -204,13 +208,14 @@ export class Grid extends EventTarget {
     return [...this.#rows.columns.keys()].filter((i) => i < this.#frozen || isNear(i));
   }
 
-  // #line returns the element of a row with a cell for its number and each column. Elements stay, so that clicks find them.
+  // #line returns the element of a row, with one cell for the row number and one for each column. Elements are reused,
+  // so that a redraw between pressing and releasing the mouse button does not lose the click.
   #line(index, columns, role) {
     let line = this.#lines.get(index);
     if (!line) {
       line = element(this.element, "row");
       line.setAttribute("aria-rowindex", index + 2);
-      this.element.insertBefore(line, this.#lines.get(index + 1) ?? null); // readers go by the order
+      this.element.insertBefore(line, this.#lines.get(index + 1) ?? null); // screen readers follow the document order
       this.#lines.set(index, line);
     }
     while (line.children.length > columns.length + 1) line.lastChild.remove();

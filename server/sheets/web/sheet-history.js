@@ -2,13 +2,13 @@
 
 import { byId, make, valueChange } from "./sheet-dom.js";
 
-const MOVING_MS = 150; // that a request waits for the cursor to stop
+const DEBOUNCE_MS = 150; // how long the cursor must rest before its history is requested
 const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
 export class History {
   #panel;
   #parts;
-  #asked; // the cell and the state of the table
+  #requestKey; // identifies the cell and the block of the last request
   #timer;
   #request = new AbortController();
 
@@ -34,11 +34,11 @@ export class History {
     const { api, rows, grid } = this.#parts;
     const row = rows.at(grid.cursor.row);
     const column = rows.columns[grid.cursor.column];
-    const ofCell = byId("of-cell").checked && !column?.key; // a key never changes
+    const ofCell = byId("of-cell").checked && !column?.key; // a key cell never changes, so show its row's history
     const asked = !this.#panel.hidden && row && JSON.stringify([row.id, ofCell && column.name, row.block]);
-    if (asked === this.#asked) return;
+    if (asked === this.#requestKey) return;
 
-    this.#asked = asked;
+    this.#requestKey = asked;
     clearTimeout(this.#timer);
     this.#request.abort();
     this.#request = new AbortController();
@@ -47,7 +47,7 @@ export class History {
     byId("row-page").href = api.page("row", { table: api.table, key: row.key ?? "", at: api.branch });
     if (row.kind === "added") return this.#show("New row", "This row is not committed yet.");
     this.#panel.setAttribute("aria-busy", true);
-    this.#timer = setTimeout(() => this.#load(row, ofCell ? column.name : ""), MOVING_MS);
+    this.#timer = setTimeout(() => this.#load(row, ofCell ? column.name : ""), DEBOUNCE_MS);
   }
 
   async #load(row, column) {

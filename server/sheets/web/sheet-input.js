@@ -1,8 +1,8 @@
-// The keyboard, the mouse, fingers and the clipboard, on the grid.
+// Handles keyboard, mouse, touch and clipboard events on the grid.
 
 import { EXACT } from "./sheet-clipboard.js";
 
-const BOX_PIXELS = 12; // from the middle of a check box, within which a click ticks it
+const CHECKBOX_RADIUS = 12; // a click within this many pixels of a check box's centre toggles it
 
 export function listen(parts) {
   listenToKeys(parts);
@@ -12,8 +12,8 @@ export function listen(parts) {
 
 function listenToKeys(parts) {
   const { rows, grid, editor, actions, choices, alert } = parts;
-  let tabLeaves = false; // after Escape, so that the keyboard is not trapped
-  let tooEarly = false; // the start of a word has gone nowhere, so its end must not go into the cell
+  let tabLeaves = false; // after Escape, Tab leaves the grid, so that the keyboard is not trapped
+  let tooEarly = false; // typing began before the row had loaded, so the rest of the word must be dropped too
   grid.element.addEventListener("pointerdown", () => (tooEarly = false));
 
   const plain = {
@@ -31,7 +31,7 @@ function listenToKeys(parts) {
   };
 
   grid.element.addEventListener("keydown", (event) => {
-    const control = (event.ctrlKey || event.metaKey) && !event.altKey; // both together are AltGr, which types
+    const control = (event.ctrlKey || event.metaKey) && !event.altKey; // Ctrl with Alt is AltGr, which types a character
     const [leaves, isEarly] = [tabLeaves, tooEarly];
     if (event.key !== "Shift") [tabLeaves, tooEarly] = [event.key === "Escape", false];
 
@@ -44,11 +44,11 @@ function listenToKeys(parts) {
     } else if (event.key === " " && event.shiftKey) {
       grid.moveTo(grid.corner.row, grid.corner.column, { extend: true, wholeRows: true });
     } else if (event.key === " " && !control && actions.toggle()) {
-      // The space has ticked a check box.
+      // The space bar has toggled a check box.
     } else if (action) {
       action(event);
     } else {
-      // The key goes on into the editor, so that accents and input methods work.
+      // Open the editor and let the key event reach it, so that accents and input methods work.
       const types = [...event.key].length === 1 || event.key === "Dead" || event.key === "Process";
       if (!types || control) return;
       event.stopPropagation();
@@ -79,7 +79,7 @@ function targetOf(key, far, { row, column }, { rows, grid }) {
 
 function listenToPointer({ grid, editor, view, actions }) {
   const e = grid.element;
-  let drag; // what a move of the pointer does while its button is down
+  let drag; // handles pointer moves while the button is down
   let isTouch = false;
   let isGrip = false;
 
@@ -99,7 +99,7 @@ function listenToPointer({ grid, editor, view, actions }) {
       select(at, event.shiftKey);
       drag = (move) => {
         const to = grid.cellAt(move);
-        if (to.row < 0) to.row = grid.corner.row - 1; // over the head, which scrolls up
+        if (to.row < 0) to.row = grid.corner.row - 1; // dragging over the header scrolls up
         if (to.row !== grid.corner.row || Math.max(to.column, 0) !== grid.corner.column) select(to, true, at.column < 0);
       };
     }
@@ -108,7 +108,7 @@ function listenToPointer({ grid, editor, view, actions }) {
   addEventListener("pointerup", () => (drag = undefined));
   addEventListener("pointercancel", () => (drag = undefined));
 
-  // A finger scrolls, so it selects when it is lifted. A second tap edits.
+  // Dragging a finger scrolls, so a touch selects a cell only when the finger is lifted. A second tap edits the cell.
   e.addEventListener("click", (event) => {
     const at = grid.cellAt(event);
     if (event.target.closest(".head")) return at.column >= 0 && !isGrip && view.sortBy(at.column);
@@ -122,7 +122,7 @@ function listenToPointer({ grid, editor, view, actions }) {
 
 function isOnCheckbox({ target, clientX }) {
   const { left, right } = target.getBoundingClientRect();
-  return target.matches(".checkbox") && Math.abs(clientX - (left + right) / 2) <= BOX_PIXELS;
+  return target.matches(".checkbox") && Math.abs(clientX - (left + right) / 2) <= CHECKBOX_RADIUS;
 }
 
 function listenToClipboard({ grid, actions }) {

@@ -1,8 +1,8 @@
-// The dialog that lists what everybody has pending, and commits or discards one's own.
+// The dialog that lists everybody's uncommitted edits, and commits or discards the user's own.
 
 import { counted, make, short, valueChange } from "./sheet-dom.js";
 
-const LISTED = 200; // rows of one person
+const MAX_LISTED_ROWS = 200; // for each person
 
 export class Pending {
   #dialog;
@@ -25,12 +25,12 @@ export class Pending {
     if (rows.readOnly || this.#dialog.open) return;
     editor.close();
 
-    this.#say("");
-    this.#form.elements.commit.disabled = false; // for who types faster than the list comes
+    this.#showError("");
+    this.#form.elements.commit.disabled = false; // the user may submit before the list has loaded
     this.#form.elements.commit.textContent = rows.proposes ? "Propose" : "Commit";
     this.#form.elements.drop.textContent = "Discard my changes";
     this.#dialog.lastElementChild.replaceChildren();
-    grid.focus(); // a dialog gives the keyboard back as it closes; its event "close" comes too late for that
+    grid.focus(); // a closing dialog restores the earlier focus; its "close" event comes too late to set the focus
     this.#dialog.showModal();
     await this.#step(async () => this.#list(await api.drafts()));
   }
@@ -61,7 +61,7 @@ export class Pending {
     if (rows.view.only) this.#parts.view.only("");
   }
 
-  // #drop asks twice, since no undo brings a draft back.
+  // #drop discards the draft. It needs a second click, since this cannot be undone.
   async #drop() {
     const [button, sure] = [this.#form.elements.drop, "Really discard?"];
     if (button.textContent !== sure) return void (button.textContent = sure);
@@ -75,17 +75,17 @@ export class Pending {
   }
 
   #step(work) {
-    return this.#parts.rows.step(work, (error) => this.#say(error.message));
+    return this.#parts.rows.step(work, (error) => this.#showError(error.message));
   }
 
-  #say(text) {
+  #showError(text) {
     this.#form.querySelector("[role=alert]").textContent = text;
   }
 }
 
 function section({ name, mine, changes }) {
-  const list = make("ul", ...changes.slice(0, LISTED).map(line));
-  if (changes.length > LISTED) list.append(make("li", `and ${counted(changes.length - LISTED, "more row")}`));
+  const list = make("ul", ...changes.slice(0, MAX_LISTED_ROWS).map(line));
+  if (changes.length > MAX_LISTED_ROWS) list.append(make("li", `and ${counted(changes.length - MAX_LISTED_ROWS, "more row")}`));
   return [make("h3", `${mine ? "You" : name} · ${counted(changes.length, "row")}`), list];
 }
 

@@ -1,43 +1,43 @@
-// The rows of a sheet: those that the server has sent, with what is typed here and not stored yet.
-// It tells of each "change", and of "trouble" that somebody has to read.
+// The data of a sheet: the rows that the server has sent, overlaid with local edits that are not stored yet. Rows
+// dispatches a "change" event after each change, and a "trouble" event with each error that the user must see.
 
 import { Refusal } from "./sheet-api.js";
 
-const PAGE = 100; // rows that are asked for at once while somebody scrolls
-const MOST = 1000; // that the server sends at once
-const KEPT = 30_000;
+const PAGE_ROWS = 100; // rows are requested in pages of this size while the user scrolls
+const MAX_REQUEST_ROWS = 1000; // the server's limit
+const MAX_CACHED_ROWS = 30_000;
 const POLL_MS = 2000;
 
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 export class Rows extends EventTarget {
   columns = [];
-  pending = []; // how many rows each person has
+  pending = []; // for each person, the number of rows in their draft
   conflicts = 0;
   readOnly = "the table is still loading";
-  proposes = false; // a commit becomes a proposal
-  view = {}; // as the route takes it
-  busy = false; // another view is on its way
+  proposes = false; // whether a commit opens a proposal
+  view = {}; // search, filter and order, as parameters of the route "sheet"
+  busy = false; // whether another view is loading
   offline = false;
   undone = [];
-  done = []; // for each step, the edits that take it back
+  done = []; // for each step, the edits that undo it
 
   #api;
   #stamp;
-  #block; // that the rows are of
-  #sight = 0; // counts how often they were forgotten
-  #shown = {}; // the view that the rows are of
+  #block; // the block from which the cached rows were read
+  #cacheGeneration = 0; // rises whenever the cached rows are dropped
+  #loadedView = {}; // the view to which the cached rows belong
   #search = new AbortController();
   #total = 0;
-  #rows = new Map(); // by index
+  #rows = new Map(); // the cached rows, by index
   #added = []; // new rows that the server's total does not count yet
-  #blank; // the row behind the last, which becomes one when somebody types into it
-  #unsaved = new Map(); // texts by the ID of their row and the name of their column
+  #blank; // the empty row after the last one; typing into it adds a row
+  #unsaved = new Map(); // texts that are not stored yet, by row ID and column name
   #wanted = [0, 0];
   #loading = false;
   #queue = Promise.resolve();
-  #waiting = 0; // steps in the queue
-  #epoch = 0; // what was asked for in an earlier one is outdated
+  #waiting = 0; // the number of steps in the queue
+  #epoch = 0; // responses to requests from an earlier epoch are outdated, and are dropped
   #lastId = 0;
 
   constructor(api) {
@@ -50,12 +50,12 @@ export class Rows extends EventTarget {
     return this.#total + this.#added.length;
   }
 
-  // length counts the blank row, too.
+  // length is the number of rows to draw, including the blank row.
   get length() {
     return this.total + (this.readOnly || this.view.only ? 0 : 1);
   }
 
-  // stamp changes with the branch and with every draft.
+  // stamp is a token that changes whenever the branch or any draft changes.
   get stamp() {
     return this.#stamp;
   }
@@ -64,13 +64,13 @@ export class Rows extends EventTarget {
     return this.#waiting > 0;
   }
 
-  // at returns the row of an index, and nothing if that is not here yet.
+  // at returns the row at an index, or undefined if it is not loaded.
   at(index) {
     if (index < this.#total) return this.#rows.get(index);
     return index < this.length ? (this.#added[index - this.#total] ?? this.#blank) : undefined;
   }
 
-  // indexOf returns the place of a row that is here, or -1.
+  // indexOf returns the index of the loaded row with the given ID, or -1.
   indexOf(id) {
     for (const [index, row] of this.#rows) if (row.id === id) return index;
     const at = [...this.#added, this.#blank].findIndex((row) => row.id === id);
@@ -91,7 +91,7 @@ export class Rows extends EventTarget {
     return this.unsaved(row, column) ?? row.exact?.[column] ?? this.text(row, column);
   }
 
-  // checked returns whether the check box of a cell is ticked, and nothing if the cell has none.
+  // checked reports whether the check box of a cell is ticked. It returns undefined if the cell has no check box.
   checked(row, column) {
     const state = this.columns[column].checkbox?.indexOf(this.text(row, column));
     return state >= 0 ? state === 1 : undefined;
@@ -101,41 +101,42 @@ export class Rows extends EventTarget {
     return this.#unsaved.get(`${row.id} ${this.columns[column].name}`);
   }
 
-  // show asks for another view, from its first row on.
+  // show switches to another view, and loads its first rows.
   async show(view) {
-    this.#search.abort(); // which spares the server the rest of the table
+    this.#search.abort(); // the server can stop scanning for the previous view
     this.#search = new AbortController();
     this.view = view;
     this.busy = true;
     this.#wanted = [0, 0];
     this.#epoch++;
-    this.#tell("change");
+    this.#emit("change");
     await this.#queue;
     await this.refresh();
   }
 
-  // want says which rows somebody looks at.
+  // want records which rows are visible, and loads the missing ones.
   want(first, last) {
     if (!this.busy) this.#wanted = [first, last];
     this.#loadWanted();
   }
 
-  // range returns the rows from first to last, and new ones where the table ends before.
+  // range returns the rows from first to last, loading them if necessary. Past the end of the table it returns new
+  // rows.
   async range(first, last) {
-    const sight = this.#sight;
+    const sight = this.#cacheGeneration;
     for (let index = first; index <= last && index < this.#total; index++) {
       if (this.#rows.has(index)) continue;
-      const part = await this.#api.rows(this.#shown, index, Math.min(MOST, last - index + 1));
+      const part = await this.#api.rows(this.#loadedView, index, Math.min(MAX_REQUEST_ROWS, last - index + 1));
 
-      // Places from two moments must not be mixed: a paste would go into other rows, or add some.
-      const isSame = sight === this.#sight && part.block === this.#block && part.total === this.#total;
+      // Indexes from two versions of the table must not be mixed: a paste would go into the wrong rows, or add rows.
+      const isSame = sight === this.#cacheGeneration && part.block === this.#block && part.total === this.#total;
       if (!isSame) throw new Refusal({ message: "the table has just changed", hint: "try again" });
-      this.#keep(part, index);
+      this.#cacheRows(part, index);
     }
     return Array.from({ length: last - first + 1 }, (_, i) => this.at(first + i) ?? this.fresh());
   }
 
-  // watch follows what others do, for as long as the page is open.
+  // watch polls for other people's changes for as long as the page is open.
   async watch() {
     for (;;) {
       await pause(POLL_MS);
@@ -150,27 +151,28 @@ export class Rows extends EventTarget {
     }
   }
 
-  // refresh asks again for the rows that somebody looks at, and forgets the others.
+  // refresh reloads the visible rows, and drops all other cached rows.
   async refresh() {
     const epoch = ++this.#epoch;
-    const from = Math.max(0, this.#wanted[0] - PAGE / 2);
+    const from = Math.max(0, this.#wanted[0] - PAGE_ROWS / 2);
     let part;
     try {
-      part = await this.#api.rows(this.view, from, Math.min(MOST, this.#wanted[1] - from + PAGE), this.#search.signal);
+      part = await this.#api.rows(this.view, from, Math.min(MAX_REQUEST_ROWS, this.#wanted[1] - from + PAGE_ROWS), this.#search.signal);
     } catch (error) {
-      if (epoch === this.#epoch) this.#failed(error);
+      if (epoch === this.#epoch) this.#reportError(error);
     }
-    if (epoch !== this.#epoch || this.isSaving) return; // the last step asks again
+    if (epoch !== this.#epoch || this.isSaving) return; // a newer request, or the last queued step, refreshes again
 
     const isNewView = this.busy && !!part;
     this.busy = false;
     if (part) this.#replace(part, from);
-    else this.view = this.#shown;
-    this.#tell("change", { isNewView });
+    else this.view = this.#loadedView;
+    this.#emit("change", { isNewView });
   }
 
-  // edit shows edits at once, and stores them behind those before. Each is { do, row, column, text }, with a row of
-  // this sheet and the index of a column, and has formatted if a person wrote the text. It returns whether they were taken.
+  // edit displays edits immediately, and queues them for storing. Each edit is { do, row, column, text }, with a row of
+  // this sheet and a column index, and has formatted set if a person typed the text. The result reports whether the
+  // server accepted the edits.
   edit(edits) {
     const sent = edits.map(({ row, column, ...rest }) => ({ ...rest, row: row.id, at: row.block, column: this.columns[column]?.name }));
     for (const { row } of edits) this.#adopt(row);
@@ -184,7 +186,8 @@ export class Rows extends EventTarget {
     });
   }
 
-  // undo takes the last step back, or with again the last undo. It returns the first edit that it has made.
+  // undo reverts the last step, or redoes the last undone step if again is set. It returns the first edit that it
+  // applied.
   async undo(again = false) {
     let edits;
     await this.step(async () => {
@@ -199,11 +202,11 @@ export class Rows extends EventTarget {
     this.undone = [];
   }
 
-  // step runs work when all before it is done, and returns whether it has succeeded.
-  async step(work, failed = (error) => this.#tell("trouble", error)) {
+  // step runs work after all earlier steps have finished, and reports whether it succeeded.
+  async step(work, failed = (error) => this.#emit("trouble", error)) {
     this.#waiting++;
     this.#epoch++;
-    this.#tell("change");
+    this.#emit("change");
 
     this.#queue = this.#queue.then(work).then(() => true, (error) => (failed(error), false));
     const succeeded = await this.#queue;
@@ -211,7 +214,8 @@ export class Rows extends EventTarget {
     return succeeded;
   }
 
-  // #store tries until the server answers: nothing that was typed is lost, and the same edits twice do no harm.
+  // #store sends edits, and retries until the server answers, so that no typed text is lost. Applying the same edits
+  // twice is harmless.
   async #store(edits) {
     for (;;) {
       try {
@@ -226,7 +230,8 @@ export class Rows extends EventTarget {
     }
   }
 
-  // fresh returns a row that an edit can add. IDs ascend, and the server orders new rows by them.
+  // fresh returns a new, empty row that an edit can add to the table. IDs ascend, and the server orders new rows by
+  // them.
   fresh() {
     this.#lastId = Math.max(this.#lastId + 1, Date.now() * 1000 + Math.floor(Math.random() * 1000));
     return { id: `new-${this.#lastId}`, cells: [], kind: "added", isLocal: true };
@@ -242,61 +247,63 @@ export class Rows extends EventTarget {
   #replace(part, from) {
     Object.assign(this, { columns: part.columns ?? [], pending: part.pending, conflicts: part.conflicts, readOnly: part.read_only });
     this.proposes = !!part.proposes;
-    this.#shown = this.view;
+    this.#loadedView = this.view;
     this.#stamp = part.stamp;
     this.#total = part.total;
     this.#added = [];
     this.#unsaved.clear();
     this.#block = part.block;
-    this.#forget();
-    this.#keep(part, from);
+    this.#clearCache();
+    this.#cacheRows(part, from);
   }
 
-  #forget() {
+  #clearCache() {
     this.#rows.clear();
-    this.#sight++;
+    this.#cacheGeneration++;
   }
 
-  // Each row remembers its block, so that an edit says what its author has seen.
-  #keep(part, from) {
+  // #cacheRows caches the rows of a response. Each row records its block, so that an edit can tell the server which version
+  // the user saw.
+  #cacheRows(part, from) {
     part.rows.forEach((row, i) => this.#rows.set(from + i, { ...row, block: part.block }));
   }
 
-  // #loadWanted has one request on its way at a time, so that dragging the scroll bar asks only for where it stops.
+  // #loadWanted loads the visible rows that are missing. Only one request is in flight at a time, so that dragging the
+  // scroll bar does not request every page that it passes.
   async #loadWanted() {
     if (this.#loading || this.busy || this.offline) return;
-    const last = Math.min(this.#wanted[1] + PAGE / 4, this.#total - 1);
-    let from = Math.max(0, this.#wanted[0] - PAGE / 4);
+    const last = Math.min(this.#wanted[1] + PAGE_ROWS / 4, this.#total - 1);
+    let from = Math.max(0, this.#wanted[0] - PAGE_ROWS / 4);
     while (from <= last && this.#rows.has(from)) from++;
     if (from > last) return;
 
-    from -= from % PAGE;
+    from -= from % PAGE_ROWS;
     const epoch = this.#epoch;
     this.#loading = true;
-    const part = await this.#api.rows(this.view, from, 2 * PAGE).catch(() => this.#setOffline(true));
+    const part = await this.#api.rows(this.view, from, 2 * PAGE_ROWS).catch(() => this.#setOffline(true));
     const isCurrent = part && epoch === this.#epoch;
     if (isCurrent && part.stamp !== this.#stamp && !this.isSaving) {
       await this.refresh(); // rows may have moved
     } else if (isCurrent) {
-      if (this.#rows.size > KEPT) this.#forget();
-      this.#keep(part, from);
+      if (this.#rows.size > MAX_CACHED_ROWS) this.#clearCache();
+      this.#cacheRows(part, from);
     }
     this.#loading = false;
-    if (!this.isSaving) this.#tell("change");
+    if (!this.isSaving) this.#emit("change");
   }
 
-  #failed(error) {
-    if (error instanceof Refusal) this.#tell("trouble", error);
+  #reportError(error) {
+    if (error instanceof Refusal) this.#emit("trouble", error);
     else this.#setOffline(true);
   }
 
   #setOffline(offline) {
     if (this.offline === offline) return;
     this.offline = offline;
-    this.#tell("change");
+    this.#emit("change");
   }
 
-  #tell(type, detail = {}) {
+  #emit(type, detail = {}) {
     this.dispatchEvent(new CustomEvent(type, { detail }));
   }
 }

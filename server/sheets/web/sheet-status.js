@@ -1,10 +1,11 @@
-// What stands around the grid: counts, the buttons that depend on them, and a line about the cell of the cursor.
+// The status around the grid: counts, the buttons that depend on them, and a line that describes the cell at the
+// cursor.
 
 import { byId, counted, make } from "./sheet-dom.js";
 
 export class Status {
   #parts;
-  #news; // stands in place of the line about the cell until the cursor moves
+  #announcedAt; // the cursor at the last announcement, which replaces the cell's description until the cursor moves
 
   constructor(parts) {
     this.#parts = parts;
@@ -15,7 +16,7 @@ export class Status {
     const link = make("a", "View");
     link.href = address;
     byId("about").replaceChildren(text, link);
-    this.#news = JSON.stringify(this.#parts.grid.cursor);
+    this.#announcedAt = JSON.stringify(this.#parts.grid.cursor);
   }
 
   #draw() {
@@ -35,10 +36,10 @@ export class Status {
     this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
     this.#chip("pending", rows.pending.length > 0, "Drafts: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
 
-    if (this.#news !== JSON.stringify(grid.cursor) || rows.offline) {
+    if (this.#announcedAt !== JSON.stringify(grid.cursor) || rows.offline) {
       const text = this.#about(row, grid.cursor.column);
       if (byId("about").textContent !== text) byId("about").textContent = text;
-      this.#news = undefined;
+      this.#announcedAt = undefined;
     }
   }
 

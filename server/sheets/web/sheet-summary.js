@@ -1,12 +1,13 @@
-// The sum and the count of the selected cells. The server adds them up, exactly and over rows that are not loaded.
+// The sum and the count of the selected cells. The server computes them, so they are exact and include rows that are
+// not loaded.
 
 import { byId, make } from "./sheet-dom.js";
 
-const SELECTING_MS = 120; // that a request waits for the selection to stop growing
+const DEBOUNCE_MS = 120; // how long the selection must be unchanged before its sum is requested
 
 export class Summary {
   #parts;
-  #asked; // the selection and the state of the table
+  #requestKey; // identifies the selection and the table's version in the last request
   #timer;
   #request = new AbortController();
 
@@ -21,14 +22,14 @@ export class Summary {
     const isRange = (top < bottom || left < right) && !rows.busy && !rows.isSaving;
     const area = { from: top, limit: bottom - top + 1, left, right };
     const asked = isRange && JSON.stringify([area, rows.view, rows.stamp]);
-    if (asked === this.#asked) return;
+    if (asked === this.#requestKey) return;
 
-    this.#asked = asked;
+    this.#requestKey = asked;
     clearTimeout(this.#timer);
     this.#request.abort();
     this.#request = new AbortController();
     byId("summary").replaceChildren();
-    if (isRange) this.#timer = setTimeout(() => this.#load(area), SELECTING_MS);
+    if (isRange) this.#timer = setTimeout(() => this.#load(area), DEBOUNCE_MS);
   }
 
   async #load(area) {

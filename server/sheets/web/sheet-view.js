@@ -1,15 +1,16 @@
-// Search, filters and order. They stand in the page's address, so that a view can be kept and passed on.
+// The view of a sheet: its search, filters and order. The view is kept in the page's URL, so that it can be bookmarked
+// and shared.
 
 import { byId } from "./sheet-dom.js";
 
-const TYPING_MS = 200; // that a search waits for the next letter
+const DEBOUNCE_MS = 200; // how long typing must pause before a search starts
 const PARAMETERS = ["search", "filter", "sort", "order", "only"];
 
 export class View {
   #rows;
   #alert;
   #timer;
-  #columns; // that the lists offer
+  #columns; // the column names that the sort menu currently offers, as JSON
 
   constructor({ rows, grid, alert }) {
     this.#rows = rows;
@@ -21,10 +22,10 @@ export class View {
       event.target.setAttribute("aria-expanded", !form.hidden);
     });
     byId("add-filter").addEventListener("click", () => this.#addFilter({ column: rows.columns[grid.cursor.column].name }).focus());
-    form.addEventListener("input", () => this.#soon());
+    form.addEventListener("input", () => this.#applySoon());
     form.addEventListener("submit", (event) => event.preventDefault());
 
-    byId("find").addEventListener("input", () => this.#soon());
+    byId("find").addEventListener("input", () => this.#applySoon());
     byId("find").addEventListener("keydown", (event) => {
       if (event.key !== "Enter" && event.key !== "ArrowDown") return;
       event.preventDefault();
@@ -37,7 +38,7 @@ export class View {
     rows.addEventListener("change", () => this.#draw());
   }
 
-  // begin shows the view of the page's address, or all rows if the table has no such view.
+  // begin shows the view that the page's URL specifies, or all rows if that view is invalid for the table.
   async begin() {
     const asked = [...new URLSearchParams(location.search)].filter(([name]) => PARAMETERS.includes(name));
     await this.#rows.show(Object.fromEntries(asked));
@@ -50,7 +51,7 @@ export class View {
     for (const each of JSON.parse(filter) ?? []) this.#addFilter(each);
   }
 
-  // sortBy sorts by a column: up, then down, then not at all.
+  // sortBy sorts by a column. Repeated calls cycle through ascending, descending and unsorted.
   sortBy(column) {
     const [sort, order, { name }] = [byId("sort"), byId("order"), this.#rows.columns[column]];
     const step = sort.value !== name ? [name, "ascending"] : order.value === "ascending" ? [name, "descending"] : ["", "ascending"];
@@ -58,14 +59,15 @@ export class View {
     this.#apply();
   }
 
-  // only shows the rows that are "pending" or have "conflicts" in place of the view, and with nothing the view again.
+  // only replaces the view by the rows that are "pending" or have "conflicts". With an empty argument it restores the
+  // view.
   only(only) {
     return only ? this.#show({ only }) : this.#apply();
   }
 
-  #soon() {
+  #applySoon() {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#apply(), TYPING_MS);
+    this.#timer = setTimeout(() => this.#apply(), DEBOUNCE_MS);
   }
 
   #apply() {
@@ -89,7 +91,7 @@ export class View {
     return this.#rows.show(view);
   }
 
-  // #addFilter returns the field of the filter's value.
+  // #addFilter adds a filter to the form, and returns the input field for its value.
   #addFilter({ column, is = "contains", text = "" }) {
     const line = byId("filter").content.firstElementChild.cloneNode(true);
     const fields = line.children;

@@ -39,7 +39,7 @@ async function addRow() {
   editor.open("");
 }
 
-// A button gives the keyboard back to the grid.
+// Each button returns the keyboard focus to the grid.
 const buttons = { add: addRow, delete: () => actions.deleteRows(), undo: () => actions.undo(false), redo: () => actions.undo(true), review: () => pending.open() };
 for (const [id, press] of Object.entries(buttons)) {
   byId(id).addEventListener("click", () => (grid.focus(), press()));
@@ -47,7 +47,7 @@ for (const [id, press] of Object.entries(buttons)) {
 
 byId("show-history").addEventListener("click", () => parts.history.toggle());
 
-// The browser's own search would find only the rows that are drawn.
+// Ctrl+F and Ctrl+S go to the sheet. The browser's own search would find only the rows that are drawn.
 addEventListener("keydown", (event) => {
   const press = (event.ctrlKey || event.metaKey) && !event.altKey && { f: () => byId("find").select(), s: () => pending.open() }[event.key];
   if (!press) return;

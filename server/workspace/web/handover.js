@@ -1,4 +1,4 @@
-// Carries a file that was dropped on one page to the upload page. Only IndexedDB can hold a File that long.
+// Passes a file that was dropped on one page to the upload page. Only IndexedDB can keep a File across a navigation.
 
 function withStore(use) {
   return new Promise((resolve, reject) => {

@@ -8,10 +8,10 @@ const { repository, branch } = form.dataset;
 const fields = form.elements;
 
 let file;
-let key = []; // the columns that the user has chosen; none to have the key detected
+let key = []; // the key columns that the user has chosen; if empty, the server detects the key
 let types = new Map();
-let head; // of the preview that is shown
-let latest = 0; // numbers the requests, so that a late answer is dropped
+let head; // the branch's head at the time of the displayed preview
+let latest = 0; // numbers the requests, so that the answer to an older one is dropped
 
 function make(tag, ...children) {
   const element = document.createElement(tag);

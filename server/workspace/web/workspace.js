@@ -8,7 +8,7 @@ function closeMenus(except) {
 document.addEventListener("click", (event) => closeMenus(event.target));
 document.addEventListener("keydown", (event) => event.key === "Escape" && closeMenus(null));
 
-// A slow form shows that it is at work, and is sent only once.
+// A slow form shows that it is busy, and is submitted only once.
 document.addEventListener("submit", (event) => {
   const form = event.target;
   if (!form.dataset.busy) return;
@@ -18,7 +18,7 @@ document.addEventListener("submit", (event) => {
 });
 addEventListener("pageshow", (event) => event.persisted && document.querySelector("form[aria-busy]") && location.reload());
 
-// A sheet commits without loading a page, which outdates the counts in the header.
+// A sheet commits without reloading the page, so the counts in the header must be refreshed.
 document.addEventListener("committed", async () => {
   const answer = await fetch(location.href);
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -45,7 +45,7 @@ if (uploadPage) {
       input.dispatchEvent(new Event("change"));
       return;
     }
-    await leaveFile(event.dataTransfer.files[0]).catch(() => {}); // then the page asks for the file
+    await leaveFile(event.dataTransfer.files[0]).catch(() => {}); // if this fails, the upload page asks for the file again
     location.assign(uploadPage + "#dropped");
   });
 }
