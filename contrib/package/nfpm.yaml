@@ -1,5 +1,5 @@
-# The .deb and the .rpm. contrib/package/build sets the variables, and puts the files into the folder that it calls
-# this from.
+# Describes the .deb and the .rpm. contrib/package/build sets the variables, and puts the files into the folder in which
+# it runs nfpm.
 name: aergo
 arch: ${ARCH}
 version: ${VERSION}

@@ -1,4 +1,4 @@
-# Each alert is silent at first, and fires when its trouble has come: promtool test rules alerts_test.yml
+# Checks that each alert is silent at first, and fires once its condition holds: promtool test rules alerts_test.yml
 rule_files: [alerts.yml]
 evaluation_interval: 30s
 tests:

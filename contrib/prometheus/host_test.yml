@@ -1,4 +1,4 @@
-# Each alert is silent at first, and fires when its trouble has come: promtool test rules host_test.yml
+# Checks that each alert is silent at first, and fires once its condition holds: promtool test rules host_test.yml
 rule_files: [host.yml]
 evaluation_interval: 1m
 tests:
