@@ -20,7 +20,7 @@ type Overlay struct {
 	runtime Runtime
 	tree    state.Tree
 	rows    map[string]dirtyrows.Row
-	sorted  *dirtyrows.Rows // the changes in rows, and perhaps others of them; nil until the first scan
+	sorted  *dirtyrows.Rows // the changed rows in key order, and perhaps unchanged ones; nil until the first scan
 	out     execution.Outcome
 	after   []dirtyrows.Row  // rows after each effect of the last transaction
 	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
@@ -229,7 +229,7 @@ func (d *Overlay) commitEffects(out *execution.Outcome) {
 	}
 }
 
-// store changes a row of the overlay alone.
+// store writes a row to the overlay, without passing it to d.changed.
 func (d *Overlay) store(k string, r dirtyrows.Row) {
 	d.rows[k] = r
 	if d.sorted != nil {

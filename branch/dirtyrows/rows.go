@@ -82,12 +82,12 @@ type walk struct {
 	prefix []byte
 	isBack bool
 
-	isNarrowed bool // only the rows of keys are wanted
+	isNarrowed bool // visit only the rows that keys names
 	keys       [][]byte
 }
 
-// start moves to the first row from a key onwards or, if w.isBack, before it. It reports whether there is
-// one, and returns the function that moves to the following row.
+// start moves to the first row whose key is at least at or, if w.isBack, to the last row before at. It
+// reports whether there is such a row, and returns the function that moves to the following row.
 func (w walk) start(at []byte) (ok bool, step func() bool) {
 	switch {
 	case w.isNarrowed:

@@ -51,9 +51,10 @@ func (c *certifier) attestationToRepeat(slot uint64) *consensus.Attestation {
 	return c.own[slot%uint64(len(c.own))]
 }
 
-// victim returns the index of the entry to remove from a full list whose first entry has the given height.
+// victim returns the index of the entry to evict from a full list whose first entry has the given height.
 // That is the first entry, unless it belongs to the newest block with content. A stalled chain can finalize
-// any number of idle blocks together with that block, and only its certificate proves the repository.
+// any number of idle blocks together with that block, and proofs of the repository's rows need its
+// certificate.
 func (c *certifier) victim(firstHeight uint64) int {
 	if firstHeight == c.newestWork {
 		return 1

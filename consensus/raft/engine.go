@@ -136,8 +136,9 @@ func (e *engine) queueMessage(l message) {
 	if l.isElectionMessage() {
 		e.extendForElection()
 	}
-	// Two delegates that grant each other a pre-vote would both stand and split the vote, so the higher
-	// number withdraws. That is safe: to the library it looks as if the answers to its request were lost.
+	// Two delegates that grant each other a pre-vote would both become candidates and split the vote, so the
+	// one with the higher number withdraws. That is safe: to the Raft library it looks as if the answers to
+	// its request were lost.
 	if l.kind == msgPreVoteResp && !l.reject && l.to < e.group.self {
 		e.withdrawn = true
 	}

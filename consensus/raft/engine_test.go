@@ -271,7 +271,8 @@ func TestSplitVoteCostsOneMoreTimeout(t *testing.T) {
 	}
 	b.nodes[0].down, b.loses = true, nil
 
-	// The next in line has stood a quarter of a slot ago, and stands again after a slot and a half.
+	// The next delegate in line campaigned a quarter of a slot ago, and campaigns again after a slot and a
+	// half.
 	b.advanceClock(4)
 	b.wantHeight(1, "before the second timeout")
 	b.advanceClock(1)

@@ -61,7 +61,7 @@ func (m *machine) execute(s span) (returns bool, err error) {
 				f.registers[in.a].SetBool(holds)
 				continue
 			}
-		case opNext: // startRange has put integers into both registers. The last round is left to perform.
+		case opNext: // a fast path for all iterations but the last; startRange has put integers into both registers
 			bounds := (*[2]lang.Value)(f.registers[in.b:])
 			counter, _ := bounds[0].AsNumber()
 			end, _ := bounds[1].AsNumber()

@@ -127,7 +127,7 @@ func (m *machine) placeholderRow(r *tableScan) lang.Row {
 	if m.cautious && r.Left { // the row also represents a missing match, so its key is unknown
 		return lang.PredictedRow{Table: r.table}
 	}
-	return lang.PredictedRow{Table: r.table, Key: slices.Clone(r.search.Key)} // a group keeps it after the scan
+	return lang.PredictedRow{Table: r.table, Key: slices.Clone(r.search.Key)} // a group keeps the key after the scan
 }
 
 // checkComparable refuses a value whose kind differs from the declared type of column c.

@@ -35,9 +35,9 @@ type Mark int
 type Tables interface {
 	// Table returns the columns and the key of a table; nil if there is none.
 	Table(name string) (*Table, error)
-	// Row returns the row of a key, nil if there is none. It must not keep key.
+	// Row returns the row with the given key, or nil if there is none. It must not retain key.
 	Row(t *Table, key []Value) (Row, error)
-	// Rows calls fn for the rows that a search finds, until it returns false. It must not keep s.Key or
+	// Rows calls fn for each row that a search finds, until fn returns false. It must not retain s.Key or
 	// s.Where. fn must not change the table if the search has conditions or an order.
 	Rows(t *Table, s Search, fn func(Row) (more bool, err error)) error
 	// Insert adds a row, whose key must not exist yet. Columns without a value get their default.

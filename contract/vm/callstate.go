@@ -46,18 +46,19 @@ type callState struct {
 	sourceRow     execution.RowReader // reads the source of the merge that has brought the call; may be nil
 }
 
-// openTable is a table as one call, or its prediction, uses it.
+// openTable is a table together with the state that one call, or the prediction of its accesses, keeps for
+// it.
 type openTable struct {
 	*relation.Table
 	set *rule.Set // nil without rules
 
-	// Consecutive statements are often about the same row, so the last one is kept.
-	lastValues []lang.Value // that rowKey has encoded
+	// Consecutive statements often use the same row, so the last key and row are cached.
+	lastValues []lang.Value // the values that rowKey encoded last
 	lastKey    rowKey
-	lastRow    *stagedRow // that stagedRowOf has read from the view
+	lastRow    *stagedRow // the row that stagedRowOf last read from the view
 }
 
-// rowKey is the key of a row in its two encodings.
+// rowKey is a row's key, both as a key of the state tree and as the encoded tuple of its key columns.
 type rowKey struct{ state, tuple []byte }
 
 // rowKey encodes the values of a key, and reports false if no row can have them.
@@ -73,7 +74,8 @@ func (t *openTable) rowKey(values []lang.Value) (rowKey, bool, error) {
 	return t.lastKey, true, nil
 }
 
-// stateKey returns the state key of an encoded key. The caller must not change it.
+// stateKey returns the state tree's key for the encoded tuple of a row's key columns. The caller must not
+// change the result.
 func (t *openTable) stateKey(tuple []byte) []byte {
 	if len(tuple) > 0 && bytes.Equal(tuple, t.lastKey.tuple) {
 		return t.lastKey.state

@@ -26,7 +26,7 @@ type changeSet struct {
 	log   []undoEntry
 
 	tree   btree.Map[string, *stagedRow] // by state key: see sorted
-	inTree int                           // how many of order it has
+	inTree int                           // the number of rows of order that are in tree
 }
 
 // fewRows is the number of changed rows up to which a list is faster to search than a tree.
@@ -112,7 +112,7 @@ func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
 	return rows
 }
 
-// within returns the changed rows in a range, in its direction.
+// within returns the changed rows in a range of keys, in descending order if the range is descending.
 func (c *changeSet) within(s keyRange) (rows []*stagedRow) {
 	c.sorted().Ascend(string(s.from), func(_ string, r *stagedRow) bool {
 		if !s.has(r.key) {

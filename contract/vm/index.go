@@ -21,14 +21,15 @@ type index struct {
 	equal    int  // number of leading columns with equality conditions
 	hasRange bool // the last column is for a range condition, not for an order
 
-	scans    int // that searches of this form have cost so far
-	wasted   int // rows that they have read in vain since the last of these
+	scans    int // table scans that searches of this form have cost so far
+	wasted   int // rows read without a match that do not yet add up to a scan
 	isFilled bool
 	entries  []indexEntry
 }
 
-// addWaste records rows that a search has read in vain despite an index of the table. They count as a scan
-// once they are as many as a scan would read, which bounds the time of a call that repeats the search.
+// addWaste records rows that a search read without finding a match, although it used a stored index of the
+// table. Once they add up to the rows of a whole scan, they count as a scan. So a call that repeats the
+// search eventually builds its index in memory, which bounds the call's time.
 func (x *index) addWaste(rows, scanRows int) {
 	x.wasted += rows
 	if x.wasted >= scanRows {

@@ -52,7 +52,7 @@ func (w *callState) isInKeyOrder(t *openTable, prefix []byte, column int) (bool,
 	return isSorted, err
 }
 
-// searchKeys passes on the rows that the search finds in a range of keys.
+// searchKeys runs the search on a range of keys, and passes the rows that it finds to the search's callback.
 func (q *searcher) searchKeys() error {
 	from, to := q.t.Bounds(q.prefix, q.Search)
 	if bytes.Compare(from, to) >= 0 {

@@ -140,7 +140,7 @@ func (s keyRange) isBefore(a, b []byte) bool {
 	return bytes.Compare(a, b) < 0
 }
 
-// remainder returns the part of the range that a walk has before it when it comes to k, including k.
+// remainder returns the part of the range that a scan has yet to visit when it reaches k, including k.
 func (s keyRange) remainder(k []byte) keyRange {
 	if s.isDescending {
 		s.to = append(bytes.Clone(k), 0)

@@ -21,7 +21,7 @@ const (
 	wastedRows       = 64
 )
 
-// searcher runs one search on the rows of the view, with the call's own on top.
+// searcher runs one search over the rows of the view, overlaid with the rows that the call has changed.
 type searcher struct {
 	lang.Search
 	w      *callState
@@ -30,12 +30,12 @@ type searcher struct {
 	below  []byte // the prefix of the rows' state keys
 	fn     rowFunc
 
-	read, matched, passed int // rows that it has tested, that met the conditions, and that fn has got
+	read, matched, passed int // counts of rows: tested, meeting the conditions, and passed to fn
 
 	lookup      IndexLookup // nil if no index of the table helps
 	isPlanned   bool        // lookup is set
-	entries     int         // that lookup has returned
-	indexedRows int         // that a scan would have read instead; 0 if no index was used
+	entries     int         // the number of keys that lookup returned
+	indexedRows int         // the rows that a scan would have read instead; 0 if no index was used
 }
 
 // Rows implements lang.Ledger.
@@ -91,7 +91,7 @@ func (q *searcher) run(x *index) (err error) {
 	return err
 }
 
-// pass gives a row to the search's caller.
+// pass calls the search's callback with a row, and counts the row.
 func (q *searcher) pass(r *relation.Row) (more bool, err error) {
 	q.passed++
 	return q.fn(r)
@@ -110,7 +110,8 @@ func (q *searcher) eachMatch(span keyRange, fn func(*relation.Row) (bool, error)
 	})
 }
 
-// sortMatches finds all rows of the search in a range, and passes them on in its order.
+// sortMatches finds all matching rows in a range of keys, and passes them to the callback in the search's
+// order.
 func (q *searcher) sortMatches(span keyRange) error {
 	order := &index{columns: q.Order}
 	var found []indexEntry
@@ -125,7 +126,7 @@ func (q *searcher) sortMatches(span keyRange) error {
 	return err
 }
 
-// passSorted sorts rows, and passes them on.
+// passSorted sorts rows, and passes them to the search's callback.
 func (q *searcher) passSorted(order *index, rows []indexEntry) (more bool, err error) {
 	slices.SortFunc(rows, order.compare)
 	for _, e := range rows {
@@ -221,7 +222,7 @@ func (w *callState) scan(t *openTable, prefix []byte, fn func(*relation.Row) (bo
 	return t.mergeRows(w.changes.withPrefix(prefix), keyRange{}.isBefore, stored, w.decodeRows(t, fn))
 }
 
-// visitFunc takes a row by its key, which is valid only until it returns.
+// visitFunc receives a row's key and its encoded data. The key is valid only until the function returns.
 type visitFunc = func(k, data []byte) (more bool, err error)
 
 // decodeRows returns a function that passes each row of a table, given by its encoded key, to fn.
@@ -229,8 +230,8 @@ func (w *callState) decodeRows(t *openTable, fn func(*relation.Row) (bool, error
 	return func(tuple, data []byte) (bool, error) { return fn(w.row(t, bytes.Clone(tuple), data)) }
 }
 
-// mergeRows calls fn for the rows that stored visits, with the call's own on top. Both are sorted by
-// isBefore. stored gives state keys, and fn gets encoded keys.
+// mergeRows calls fn for the rows that stored visits, overlaid with own, the rows that the call has changed.
+// Both are sorted by isBefore. stored yields keys of the state tree, and fn receives encoded tuples.
 func (t *openTable) mergeRows(own []*stagedRow, isBefore func(a, b []byte) bool, stored func(visitFunc) error, fn visitFunc) error {
 	// ownUntil passes to fn the changed rows that come before the key k, or all of them if k is nil.
 	ownUntil := func(k []byte) (bool, error) {

@@ -29,22 +29,24 @@ type Indexes interface {
 	Plan(t *relation.Table, prefix []byte, where []lang.Condition) IndexLookup
 }
 
-// An IndexLookup returns ascending encoded keys, among which are those of all rows in a tree that a search
-// finds. ok is false if there are more than most, or if the index cannot be used for any reason.
+// An IndexLookup returns encoded keys in ascending order. They include the key of every row in tree that the
+// search matches, and may include others. ok is false if there are more than most keys, or if the index
+// cannot be used for any reason.
 type IndexLookup func(ctx context.Context, tree state.Tree, most int) (tuples [][]byte, ok bool)
 
-// SetIndexes makes searches use x, unless that is nil. It must be called before the runtime is used.
+// SetIndexes makes searches use the indexes x; nil means none. It must be called before the runtime is used.
 func (rt *Runtime) SetIndexes(x Indexes) { rt.indexes = x }
 
 const (
-	// minIndexedRows is the least number of rows that are worth skipping.
+	// minIndexedRows is the number of rows that a range must have before an index is used for it.
 	minIndexedRows = 512
-	// indexShare bounds the rows that are read by an index to one in so many. Beyond that a scan is as fast.
+	// An index is used only if it selects at most one in indexShare rows. Beyond that a scan is as fast.
 	indexShare = 16
 )
 
-// hasLookup reports whether an index of the table serves the search. None serves the table of contracts:
-// an upgrade function sees its own row there without a key, whose place depends on how the rows are sorted.
+// hasLookup reports whether an index of the table can serve the search. The table of contracts never uses an
+// index: an upgrade function sees its own row there without a key, and that row's position depends on how the
+// rows are sorted.
 func (q *searcher) hasLookup() bool {
 	if !q.isPlanned && q.w.rt.indexes != nil && q.t.Name != ContractTable {
 		q.lookup = q.w.rt.indexes.Plan(q.t.Table, q.prefix, q.Where)
@@ -72,7 +74,8 @@ func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
 }
 
 // findKeys returns the state keys of the rows in a range of a tree that may meet the conditions, or false if
-// the range should be scanned. The scan reports a tree that cannot be read.
+// the range should be scanned instead. If the tree cannot be read, it returns false, and the scan reports the
+// error.
 func (q *searcher) findKeys(ctx context.Context, tree state.Tree, span keyRange) (keys [][]byte, ok bool) {
 	rows, err := tree.CountRange(ctx, span.from, span.to)
 	if err != nil || rows < minIndexedRows {

@@ -20,7 +20,8 @@ import (
 	"aergo/table/execution"
 )
 
-// layeredWorld is a view as a block has it: a tree, and on top of it the rows that have changed since.
+// layeredWorld is a view like the one in a running block: a stored tree, overlaid with the rows that have
+// changed since.
 type layeredWorld struct {
 	*world
 	tree    state.Tree
@@ -66,7 +67,7 @@ func (l *layeredWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error))
 	})
 }
 
-// try runs a call on the layers with some indexes, which may be nil, and keeps nothing.
+// try runs a call on the layered view with the given indexes, which may be nil, and discards its effects.
 func (l *layeredWorld) try(indexes Indexes, name string, args ...lang.Value) *execution.Outcome {
 	l.rt.SetIndexes(indexes)
 	l.visited, l.scanned = 0, nil

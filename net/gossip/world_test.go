@@ -206,8 +206,8 @@ func awaitConnected(t testing.TB, nodes []*node) {
 	})
 }
 
-// reconnected is settled for nodes that may not have noticed yet that their old streams have ended. An answer
-// proves that a direct stream is a new one.
+// reconnected waits like settled, but also works for nodes that have not yet noticed that their old streams
+// have ended. An answer to a request proves that a direct stream is a new one.
 func reconnected(t testing.TB, nodes []*node) {
 	t.Helper()
 	for _, n := range nodes {

@@ -17,7 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// foreignMarkTime is how long a foreign mark counts, unless its writer sends another.
+// foreignMarkTime is how long a writer stays in a [markTally] after their last submission with a foreign
+// mark.
 const foreignMarkTime = time.Minute
 
 // markTally holds the writers whose latest submission had a foreign mark: it was signed on a commit that this
@@ -52,8 +53,8 @@ func (t *markTally) isEmpty() bool {
 	return len(t.latest) == 0
 }
 
-// observe adds the sender of a submission to the tally or removes them, depending on its mark. A submission
-// that cannot be judged changes nothing.
+// observe adds the sender of a submission to the tally if the submission was signed on a commit that this
+// node lacks, and otherwise removes them. A submission that cannot be judged changes nothing.
 func (t *markTally) observe(ctx context.Context, r *repo.Repo, sender key.Public, s repo.Submission, now time.Time) {
 	batch, err := object.DecodeBatch(s.Batch)
 	if err != nil || key.Public(batch.Author.Key) != sender {
@@ -120,8 +121,8 @@ func coversHeight(ctx context.Context, r *repo.Repo, l *branch.Ledger, s repo.Su
 	return err == nil
 }
 
-// writerName returns the name of the identity that may write on all branches with a key, or "" if there is
-// none. A grant to everybody gives a stranger's key no name.
+// writerName returns the name of the identity that has the key k, if it may write on all branches, and
+// otherwise "". A key without an identity has no name, even if everybody may write.
 func writerName(d *directory.Directory, k directory.Key, now time.Time) string {
 	at := uint64(now.UnixMilli())
 	if who := d.Member(k, at); who != nil && d.MayWrite(k, at) {

@@ -31,7 +31,7 @@ func newMarkWorld(t *testing.T) *markWorld {
 
 func withForeignMark(b *object.Batch) { b.Mark.Block = object.Hash{1} }
 
-// send has a sender submit a batch by an author, which change has altered.
+// send submits a batch that author has signed, on behalf of sender. change alters the batch first.
 func (w *markWorld) send(sender, author string, change func(*object.Batch)) {
 	s := repotest.Resign(w.t, author, repotest.Draft(w.t, w.r, "master", repotest.PutLine("b", 1)), change)
 	w.tally.observe(w.t.Context(), w.r, repotest.Key(sender).Public(), s, w.now)

@@ -107,8 +107,9 @@ func (v *topicHost) resetStreams(match func(libpeer.ID) bool) {
 	}
 }
 
-// close may be called again, even late. Only the first call removes the handler, because by the second a
-// new topic of the same name may have registered its own.
+// close unregisters the topic's stream handler and ends its streams. It may be called more than once, even
+// much later. Only the first call removes the handler, because by the second a new topic of the same name may
+// have registered its own.
 func (v *topicHost) close() {
 	v.unhandle.Do(func() { v.host.Unhandle(v.opts.Name) })
 	v.mu.Lock()

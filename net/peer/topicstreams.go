@@ -51,7 +51,8 @@ func (v *topicHost) replaceInbound(s *pacedStream) (finish func()) {
 	}
 }
 
-// Write implements io.Writer. The router writes each RPC with one call, so a subscription fits between two.
+// Write implements io.Writer, and remembers the first RPC, which is the subscription. The router writes each
+// RPC with one call, so the lock lets resubscribe insert the subscription between two RPCs.
 func (s *trackedStream) Write(rpc []byte) (int, error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()

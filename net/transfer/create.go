@@ -50,10 +50,10 @@ type Creator interface {
 	Create(ctx context.Context, peer, name string, from repo.Remote) error
 }
 
-// Create asks the other side of a stream to make a repository, as a clone of one that is here, or empty if
-// from is nil. Of the options, Sent, ExtraDial and Timeouts apply. The caller closes the stream.
+// Create asks the server at the other end of s to create a repository, as a clone of from, or empty if from
+// is nil. Of the options, Sent, ExtraDial and Timeouts apply. The caller closes the stream.
 //
-// The error is a *RemoteError if the other side refuses. After ErrCut the repository may be there or not.
+// The error is a *RemoteError if the server refuses. After ErrCut the repository may or may not exist.
 func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts ClientOptions) error {
 	if err := CheckRepository(name); err != nil {
 		return err

@@ -10,24 +10,24 @@ import (
 	"aergo/repo/object"
 )
 
-// In a push the server asks for objects, but only the client can dial. So a server that finds much to fetch
-// sends an invite. A distant client then opens further connections, begins each with a join that has the
-// invite's token, and answers on all of them until the request ends. The server uses them as a client uses
-// its extra streams in a fetch.
+// In a push the server requests objects, but only the client can dial. So a server that has much to fetch
+// sends an invite. A distant client then opens extra connections, begins each with a join message that has
+// the invite's token, and answers requests on all of them until the push ends. The server uses these streams
+// in the same way as a client uses its extra streams in a fetch.
 
 // versionJoin is the first version in which a push can use several streams.
 const versionJoin = 10
 
-// joinToken ties further streams to a request.
+// joinToken is the random token that ties extra streams to the request that invited them.
 type joinToken [16]byte
 
-// invite asks a client for further streams, and is answered by an inviteReply.
+// invite is the message that asks a client to open extra streams. The client answers with an inviteReply.
 type invite struct{ Token joinToken }
 
 // inviteReply says how many streams the client will try to open.
 type inviteReply struct{ Streams uint64 }
 
-// join opens a further stream, in place of a hello.
+// join is the first message on an extra stream, in place of a hello.
 type join struct{ Token joinToken }
 
 func (m *invite) size() int { return 2 }
@@ -55,21 +55,22 @@ func readToken(r *object.Reader) (token joinToken) {
 	return token
 }
 
-// invitationKey finds an invitation. Only the peer that has made the request may join it.
+// invitationKey identifies an invitation. It includes the peer, so that only the peer that has made the
+// request can join it.
 type invitationKey struct {
 	peer  string
 	token joinToken
 }
 
-// invitation is the server's side of the further streams of one request.
+// invitation is the server's state for the extra streams of one request.
 type invitation struct {
 	server *Server
 	key    invitationKey
 	isSent bool
 	extras extraStreams
 
-	version uint64 // of the request's conversation
-	places  int    // for streams that may still join; Server.mu guards it
+	version uint64 // the protocol version of the main stream
+	places  int    // how many more streams may join; guarded by Server.mu
 	joined  chan *wire
 	ended   chan struct{} // closed when the request no longer uses any stream
 }
@@ -91,7 +92,8 @@ func (s *Server) newInvitation(w *wire, peer string) *invitation {
 	return v
 }
 
-// fetchBulk is a bulkFetcher. It fetches nothing if the client opens no further stream.
+// fetchBulk implements bulkFetcher. It sends the invite once enough data is queued, and fetches nothing if
+// the client opens no extra stream.
 func (v *invitation) fetchBulk(ctx context.Context, main *objectRequester, q *bulkQueue) error {
 	if !v.isSent && q.leftBytes >= main.w.limits.streamBytes {
 		if err := v.send(main); err != nil {
@@ -121,7 +123,7 @@ func (v *invitation) send(main *objectRequester) error {
 	return err
 }
 
-// end lets the conversations of the further streams end.
+// end withdraws the invitation, and releases the extra streams that have joined.
 func (v *invitation) end() {
 	v.server.mu.Lock()
 	defer v.server.mu.Unlock()
@@ -129,8 +131,8 @@ func (v *invitation) end() {
 	close(v.ended)
 }
 
-// join lends a stream to the request that has invited it, until that ends. A stream that finds no such
-// request is closed without an error, since the request may simply have been faster.
+// join lends a stream to the request that has invited it, and returns when that request ends. If there is no
+// such request, the stream is closed without an error, since the request may simply have finished first.
 func (s *Server) join(w *wire, peer string, m *join) {
 	s.mu.Lock()
 	v := s.invitations[invitationKey{peer, m.Token}]
@@ -147,18 +149,18 @@ func (s *Server) join(w *wire, peer string, m *join) {
 	}
 }
 
-// upload is the client's side of one request for which the server asks for objects.
+// upload is the client's state for one request, such as a push, during which the server requests objects.
 type upload struct {
 	c *Client
-	// public is the source of further streams. Only the main stream's server has proved who it is, so they
-	// lack private files, for which the server then asks on the main stream.
+	// public supplies the objects for extra streams, and withholds private files, since the server has proved
+	// its identity only on the main stream. The server then requests those files on the main stream.
 	public    repo.Source
 	isInvited bool
 	running   sync.WaitGroup
 
 	mu      sync.Mutex
-	objects uint64  // that were sent
-	traffic Traffic // of further streams that have ended
+	objects uint64  // the number of objects sent on all streams
+	traffic Traffic // of the extra streams that have ended
 }
 
 // countSent reports the progress of all streams together.
@@ -171,7 +173,7 @@ func (u *upload) countSent(objects int) {
 	}
 }
 
-// accept answers an invite. If the server is far away, it opens further streams, which end with ctx.
+// accept answers an invite. If the server is far away, it opens extra streams, which end with ctx.
 func (u *upload) accept(ctx context.Context, main *wire, m *invite) error {
 	if u.isInvited {
 		return fmt.Errorf("%w: a second invitation for further streams", ErrProtocol)
@@ -188,8 +190,8 @@ func (u *upload) accept(ctx context.Context, main *wire, m *invite) error {
 	return main.send(&answer)
 }
 
-// runExtra answers on a further stream until it ends. Its errors do not matter: the server asks again on the
-// main stream.
+// runExtra serves objects on an extra stream until the stream ends. It ignores errors, since the server
+// requests any missing objects again on the main stream.
 func (u *upload) runExtra(ctx context.Context, version uint64, token joinToken) {
 	s, err := u.c.opts.ExtraDial(ctx)
 	if err != nil {

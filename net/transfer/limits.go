@@ -19,7 +19,7 @@ type limits struct {
 	fastBytes   int           // bytes that a fast connection carries in fastTime
 	fastTime    time.Duration
 	farTime     time.Duration // round-trip time from which a client uses several streams
-	streamBytes int64         // of a transfer, for each further stream
+	streamBytes int64         // a transfer gets one extra stream for each streamBytes of its size
 }
 
 func (l limits) withDefaults() limits {

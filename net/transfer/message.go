@@ -144,7 +144,7 @@ func newMessage(number uint64) message {
 	return kinds[number]()
 }
 
-// kinds has a constructor for each number.
+// kinds has a constructor for each type of message, indexed by the message's number.
 var kinds = [...]func() message{
 	numberHello:      func() message { return &hello{} },
 	numberWelcome:    func() message { return &welcome{} },

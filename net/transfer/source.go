@@ -13,7 +13,8 @@ import (
 	"aergo/repo/store"
 )
 
-// source is the objects of the other side of a stream, by way of a spool.
+// source provides the objects of the peer at the other end of a stream. It stores them in a spool as they
+// arrive.
 type source struct {
 	spool         *spool
 	onReceived    func(sizeBytes int)                                              // called for each object gathered
@@ -138,7 +139,7 @@ func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error
 // pushedSource provides the objects of a pushing client to the server.
 type pushedSource struct {
 	source
-	fetchBulk bulkFetcher // nil if the client knows no further streams
+	fetchBulk bulkFetcher // nil if the client does not support extra streams
 
 	mu        sync.Mutex
 	requester objectRequester

@@ -91,11 +91,11 @@ func (c *Client) openExtra(ctx context.Context) (*wire, error) {
 	return w, err
 }
 
-// extraStreams are the further streams over which one side asks for objects. They stay open for the next
-// bulk.
+// extraStreams are the additional streams over which one side requests objects. They stay open between calls
+// of fetchBulk.
 type extraStreams struct {
 	open  func(ctx context.Context) (*wire, error) // safe for concurrent use
-	limit int                                      // of the streams that are used
+	limit int                                      // the maximum number of streams to use
 	all   [maxStreams - 1]extraStream
 }
 
@@ -138,7 +138,7 @@ func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *
 	return err
 }
 
-// drain takes objects from the queue, and gives the stream up if that fails.
+// drain fetches the queue's objects over the stream, and closes the stream if that fails.
 func (x *extraStream) drain(ctx context.Context, q *bulkQueue, codec *codec) {
 	stop := x.w.guard(ctx)
 	err := q.drain(&objectRequester{w: x.w, codec: codec})
@@ -154,7 +154,7 @@ type bulkQueue struct {
 	mu        sync.Mutex
 	objects   []bulkObject // objects that no stream has requested yet
 	leftBytes int64        // the estimated size of objects
-	streams   int          // that work, or are being opened
+	streams   int          // the number of streams that are working or being opened
 	minWindow int64        // the smallest window of a stream, in bytes
 	store     func(object.Hash, reply) error
 }

@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-// plan is the search of one index for the conditions of a contract.
+// plan is a search of one index that serves the conditions of a contract's query.
 type plan struct {
 	definition *Definition
 	search     Search
@@ -27,8 +27,8 @@ func (p plan) rank() int {
 	return rank
 }
 
-// planSearch returns the search of an index for the rows of t that begin with an encoded key and meet some
-// conditions. It reports false if the index serves none of the conditions.
+// planSearch returns the search of the index d for the rows of t whose encoded keys begin with prefix, and
+// that meet the conditions in where. It reports false if the index serves none of the conditions.
 func planSearch(d *Definition, t *relation.Table, prefix []byte, where []lang.Condition) (p plan, ok bool) {
 	p.definition = d
 	fixed := relation.Row{Table: t, Tuple: prefix} // its columns are NULL, except for those of the prefix
@@ -53,8 +53,8 @@ func planSearch(d *Definition, t *relation.Table, prefix []byte, where []lang.Co
 	return p, ok
 }
 
-// boundsOf returns the sort keys by which conditions restrict a column: one that it must equal, and the least
-// and the greatest that it may have. Each is nil if there is none.
+// boundsOf returns the restrictions that the conditions put on a column, as sort keys: the value that it must
+// equal, or its lower and upper bound. Each is nil if there is no such restriction.
 func boundsOf(f *columnar.Field, column int, where []lang.Condition) (equal, from, to []byte) {
 	for _, c := range where {
 		if c.Column != column {
@@ -76,8 +76,8 @@ func boundsOf(f *columnar.Field, column int, where []lang.Condition) (equal, fro
 	return nil, from, to
 }
 
-// sortKey returns the sort key of every regular value of a column that a contract finds equal to v, or nil if
-// such values may have different keys.
+// sortKey returns the sort key that all values of the column's type share if a contract finds them equal to
+// v. It returns nil if such values may have different sort keys.
 func sortKey(f *columnar.Field, v lang.Value) []byte {
 	isAny := f.Type == value.TypeAny
 	switch kind := v.Kind(); {

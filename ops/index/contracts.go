@@ -28,7 +28,7 @@ type contractIndexes struct {
 
 // tableIndexes holds the open indexes of one table.
 type tableIndexes struct {
-	// schema is the version of the table that definitions was derived from. contractIndexes.mu guards both.
+	// schema is the version of the table from which definitions was derived. contractIndexes.mu guards both.
 	schema      *relation.Table
 	definitions []Definition
 
@@ -37,7 +37,7 @@ type tableIndexes struct {
 	failed object.Hash // the last state for which an index could not be opened
 }
 
-// maxOpenIndexes bounds the open indexes of a table, which changes of its schema would let accumulate.
+// maxOpenIndexes bounds the open indexes of a table, which would otherwise accumulate as its schema changes.
 const maxOpenIndexes = 16
 
 // ForContracts returns the indexes by which the contracts of a repository search its tables.
@@ -103,15 +103,16 @@ func (c *contractIndexes) Plan(t *relation.Table, prefix []byte, where []lang.Co
 	}
 }
 
-// followsErasures reports whether a tree has the content that its root stands for under the repository's
-// erasures, by which index files are named. A fetch executes blocks under erasures that it has not stored
-// yet. An erasure replaces only the roots of states, so it is enough to look at the root.
+// followsErasures reports whether a tree is read under the same erasures as the repository has stored. Index
+// files are named by the repository's erasures, so they are valid only for such a tree. The two can differ,
+// since a fetch executes blocks under erasures that it has not stored yet. An erasure replaces only the roots
+// of states, so it is enough to check the root.
 func followsErasures(ctx context.Context, tree state.Tree, erasures *erasure.Set) bool {
 	root, err := tree.Reader().Get(ctx, tree.Root())
 	return err == nil && object.Sum(root) == erasures.Resolve(tree.Root())
 }
 
-// find returns the keys from the first plan that finds at most so many.
+// find tries the plans in order, and returns the keys of the first plan that finds no more than most rows.
 func (open *tableIndexes) find(ctx context.Context, t *query.TableReader, plans []plan, most int) ([][]byte, bool) {
 	open.mu.Lock()
 	defer open.mu.Unlock()
@@ -135,9 +136,10 @@ func (open *tableIndexes) find(ctx context.Context, t *query.TableReader, plans 
 	return nil, false
 }
 
-// findInBlock is Lookup.Find for a tree whose reader belongs to a running block, and ends with it. An open
-// index keeps only the root of its state. It reads that state again through the reader of the next search,
-// which has it if it was stored, or if it is an earlier state of the same block or transfer.
+// findInBlock is Lookup.Find for a tree whose reader belongs to a running block, and is invalid after it. So
+// an index that stays open keeps only the root of its state, without a reader. The next search lends it its
+// own reader, which can read that state if the state was stored, or is an earlier state of the same block or
+// transfer.
 func findInBlock(ctx context.Context, l *Lookup, s Search, most int) ([][]byte, bool, error) {
 	tree, _ := l.table.State()
 	if x := l.finder.open[l.folder.id]; x != nil {

@@ -140,7 +140,7 @@ func TestWhichConditionsAnIndexServes(t *testing.T) {
 	}
 }
 
-// nodes serves objects by any names.
+// nodes is an object store in which an object can have any hash.
 type nodes map[object.Hash][]byte
 
 func (n nodes) Get(_ context.Context, h object.Hash) ([]byte, error) {

@@ -88,8 +88,9 @@ func OfKey(name string, s *table.Schema) Definition {
 // other versions are never opened.
 const version = 1
 
-// id names the entries under the sum of some erasures. Indexes of the same columns share them. It takes the
-// table's ID, since one name can belong to different tables in different states.
+// id returns the hash that names the index's files. erased is the hash of the repository's erasures. Indexes
+// of the same columns get the same id, and so share their entries. It takes the table's ID, since one name
+// can belong to different tables in different states.
 func (d *Definition) id(tableID string, erased object.Hash) object.Hash {
 	b := fmt.Appendf(nil, "%d %s %q", version, erased, tableID)
 	for _, f := range d.fields {

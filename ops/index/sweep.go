@@ -89,7 +89,7 @@ const usualDerivedFolder = "derived"
 // in memory. A query that runs meanwhile may create new ones.
 func DropAll(r *plumbing.Repository) error {
 	columnar.DropCache(r)
-	_ = contractIndexesOf(r).Close() // which never fails
+	_ = contractIndexesOf(r).Close() // it never fails
 
 	if IsSupported(r) {
 		// Keep the folders, since a running query may be about to write to one.

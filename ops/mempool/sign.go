@@ -31,9 +31,10 @@ type SubmitRequest struct {
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
-	// FinalAbove marks a batch that exceeds one of these thresholds as large, and waits until it is final
-	// whatever Wait says. With Each it marks single lines instead, and package gather waits for them. Amounts
-	// are measured on the state on which the lines are signed, so Signed is not measured again.
+	// FinalAbove lists thresholds. A batch that exceeds one of them is marked as large, and the call waits
+	// until it is final, whatever Wait says. With Each, single lines are marked instead, and package gather
+	// waits for them. Amounts are measured when the lines are signed, so a batch in Signed is not measured
+	// again.
 	FinalAbove []Threshold `json:",omitempty"`
 	// Offer has the terms of payment, for a network with fees.
 	Offer object.Offer `json:",omitzero"`

@@ -120,7 +120,8 @@ func (m *amountMeter) addChange(old, now []byte) {
 	}
 }
 
-// amountOf returns an encoded number, zero for an absent value or null, and nil for any other value.
+// amountOf returns the value of an encoded number, zero for an absent value or null, and nil for any other
+// value.
 func amountOf(enc []byte) *big.Rat {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return new(big.Rat)
@@ -132,7 +133,8 @@ func amountOf(enc []byte) *big.Rat {
 	return new(big.Rat).SetFrac(n.Coefficient, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n.Scale)), nil))
 }
 
-// takeIsLarge reports whether the transactions since its last call exceed the threshold together.
+// takeIsLarge reports whether the transactions that were measured since the last call together exceed the
+// threshold, and resets the meter.
 func (m *amountMeter) takeIsLarge() bool {
 	isLarge := m.hasNonNumber || m.increase.Cmp(m.limit) > 0 || m.decrease.Cmp(m.limit) > 0
 	m.increase.SetInt64(0)

@@ -147,7 +147,8 @@ const networkCacheBytes = 64 << 20
 // runtimes holds one runtime per edition, shared by all its blocks.
 type runtimes [editions.Latest + 1]branch.Runtime
 
-// newRuntimes returns runtimes whose contracts search by indexes, unless that is nil.
+// newRuntimes returns the runtimes of all editions. Their contracts search tables by the given indexes, which
+// may be nil.
 func newRuntimes(r *Repository, indexes vm.Indexes) *runtimes {
 	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // edition 0 has no contracts
 	for edition := 1; edition < len(all); edition++ {

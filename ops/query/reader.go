@@ -116,8 +116,9 @@ type TableReader struct {
 	flaws    *quoteFlaws // nil until CheckQuotes has read them
 }
 
-// NewTableReader returns the stored rows of the table with an ID in any state of r, under the given erasures.
-// It checks neither the right to read them, nor quotes.
+// NewTableReader returns a reader of the stored rows of the table with the given ID, in any state of r and
+// under the given erasures. It checks neither the right to read the rows, nor whether a linked ledger's rows
+// are proven.
 func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, erasures *erasure.Set) *TableReader {
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{

@@ -56,9 +56,11 @@ type Outcome struct {
 	Batch *mempool.SubmittedLines
 }
 
-// Wait returns an outcome for each line as soon as their batch has come far enough, which for a large line
-// means that it is final. A refused line is not an error: errors, such as a busy network, concern all lines.
-// If the wait for a block fails, the outcomes of the receipt come with the error.
+// Wait returns an outcome for each line, as soon as their batch has reached the stage that the request waits
+// Wait returns an outcome for each line, as soon as their batch has reached the stage that until names. If a
+// line is large, it waits until the batch is final. A refused line is not an error: errors, such as a busy
+// network, concern all lines. If the wait for a block fails, Wait returns the error together with the
+// outcomes that the receipt promised.
 func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, error) {
 	select {
 	case <-t.done:

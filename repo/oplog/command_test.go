@@ -45,7 +45,8 @@ func TestArgumentsCannotForgeTags(t *testing.T) {
 	}
 }
 
-// TestRepairKeepsCommandsTogether loses each line in turn of a log whose entries 2 to 4 are one sync.
+// TestRepairKeepsCommandsTogether repairs a log in which entries 2 to 4 belong to one sync, after losing each
+// of its lines in turn.
 func TestRepairKeepsCommandsTogether(t *testing.T) {
 	for lost, want := range []string{"[4 1 1 1]", "[4 2 2 1]", "[4 2 2 1]", "[4 2 2 1]", "[2 2 2 1]"} {
 		fs := memfs.New()

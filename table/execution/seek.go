@@ -12,9 +12,9 @@ type Seek struct {
 	Key []byte
 	// Back selects the rows below Key, in descending order. Otherwise the scan ascends from Key.
 	Back bool
-	// Narrow, if not nil, lets a view skip rows. A view that lays changed rows over a tree may call it with
-	// that tree. If ok is set, the callback has no use for any row of the tree but those of keys, which
-	// ascend. The view still passes on all its changed rows, and still counts the whole prefix as read.
+	// Narrow, if not nil, lets a view skip rows. A view that overlays a tree with changed rows may call it
+	// with that tree. If ok is set, the scan needs only the tree's rows whose keys are in keys, which ascend.
+	// The view still passes all its changed rows to the scan, and still counts the whole prefix as read.
 	Narrow func(ctx context.Context, base state.Tree) (keys [][]byte, ok bool)
 }
 

@@ -14,8 +14,9 @@ import (
 	"aergo/repo/object"
 )
 
-// playAllLanguages calls Solidity, WebAssembly and each from the other on two branches, and merges them. It
-// returns the head, whose hash covers all rows, verdicts and receipts. It calls before ahead of each step.
+// playAllLanguages calls contracts in Solidity and WebAssembly, directly and from each other, on two branches
+// that it then merges. It returns the head, whose hash covers all rows, verdicts and receipts. The function
+// before is called ahead of each step.
 func playAllLanguages(t *testing.T, w *repotest.World, before func()) object.Hash {
 	c, ann := newChainIn(t, w), walletOf("ann")
 	c.set("notes", notes)

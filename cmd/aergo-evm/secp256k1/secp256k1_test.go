@@ -149,7 +149,7 @@ func TestDigitsAddUp(t *testing.T) {
 	}
 }
 
-// Values from the group's order on are no r or s, although a point may have such an x. A hash may be larger.
+// An r or s must be below the group's order, although a point's x can be larger. A hash may be larger too.
 func TestRecoverAroundTheOrder(t *testing.T) {
 	c := NewCurve()
 	n, largest := reference.Params().N, new(big.Int).Lsh(big.NewInt(1), 256)

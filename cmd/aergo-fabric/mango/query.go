@@ -51,8 +51,8 @@ type Result struct {
 	sortValues []any
 }
 
-// Parse returns a query for at most pageSize results after a bookmark. A size of 0 is no limit, and an empty
-// bookmark is the beginning.
+// Parse parses a query that returns at most pageSize results after a bookmark. A pageSize of 0 means no
+// limit, and an empty bookmark means the first page.
 func Parse(text string, pageSize int, bookmark string) (*Query, error) {
 	q := &Query{collation: newCollation(), pageSize: pageSize, bookmark: bookmark}
 	if err := q.parse(text); err != nil {
@@ -139,7 +139,8 @@ func (q *Query) Start() string {
 	return q.after.Key
 }
 
-// IsComplete reports whether no further key can be on the page.
+// IsComplete reports whether the page is full, so that the caller can stop adding keys. A sorted query is
+// never complete, since any later key may sort first.
 func (q *Query) IsComplete() bool {
 	return len(q.order) == 0 && q.pageSize > 0 && len(q.results) >= q.pageSize
 }
@@ -159,7 +160,7 @@ func (q *Query) Add(key, version string, value []byte) error {
 	for _, field := range q.order {
 		v, ok := field.find(document)
 		if !ok {
-			return nil // CouchDB sorts by an index, which lacks such a document
+			return nil // CouchDB's sort index omits documents that lack the field
 		}
 		r.sortValues = append(r.sortValues, v)
 	}
@@ -217,7 +218,7 @@ func (q *Query) compareResults(a, b Result) int {
 
 func (r Result) size() int { return len(r.Key) + len(r.Version) + len(r.Value) }
 
-// project returns a document with only some of its fields.
+// project returns the JSON encoding of the given fields of a document.
 func project(document object, fields []path) []byte {
 	out := object{}
 	for _, field := range fields {
@@ -228,7 +229,8 @@ func project(document object, fields []path) []byte {
 	return encode(out)
 }
 
-// decode returns nil for data that is not JSON. Numbers keep their digits.
+// decode parses JSON, and returns nil if data is invalid. Numbers become json.Number, so they keep all their
+// digits.
 func decode(data []byte) (v any) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()

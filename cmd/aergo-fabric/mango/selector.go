@@ -74,7 +74,7 @@ func (c compiler) compileMember(name string, argument any) (predicate, error) {
 	}, err
 }
 
-// combine returns a predicate that needs all parts to match, or else any of them.
+// combine returns the conjunction of parts if needsAll is set, and otherwise their disjunction.
 func combine(parts []predicate, needsAll bool) predicate {
 	return func(v any) bool {
 		for _, matches := range parts {
@@ -86,7 +86,7 @@ func combine(parts []predicate, needsAll bool) predicate {
 	}
 }
 
-// compileCondition returns a predicate of a field's value.
+// compileCondition returns the predicate that an operator such as $lt applies to a field's value.
 func (c compiler) compileCondition(operator string, argument any) (predicate, error) {
 	order := c.of(c.field)
 	switch operator {

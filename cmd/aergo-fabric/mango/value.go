@@ -43,7 +43,7 @@ type collation struct{ collator *collate.Collator }
 
 func newCollation() collation { return collation{collate.New(language.Und)} }
 
-// of returns the collation of a field. Keys are ordered by their bytes, as in ranges.
+// of returns the collation of a field. The field _id is ordered by bytes, as keys are in range queries.
 func (c collation) of(field path) collation {
 	if len(field) == 1 && field[0] == idField {
 		return collation{}
@@ -75,7 +75,7 @@ func (c collation) compare(a, b any) int {
 
 func equal(a, b any) bool { return collation{}.compare(a, b) == 0 }
 
-// compareNumbers is exact for integers of any size.
+// compareNumbers compares two JSON numbers. The result is exact for integers of any size.
 func compareNumbers(a, b json.Number) int {
 	x, _ := a.Float64() // infinite if it is too large
 	y, _ := b.Float64()
@@ -89,14 +89,14 @@ func compareNumbers(a, b json.Number) int {
 	return i.Cmp(j)
 }
 
-// integerOf returns nil unless a value is a number without a fraction or an exponent.
+// integerOf returns the value of a JSON number that has no fraction or exponent, and nil for any other value.
 func integerOf(v any) *big.Int {
 	number, _ := v.(json.Number)
 	n, _ := new(big.Int).SetString(string(number), 10)
 	return n
 }
 
-// flatten returns the names and values of an object in turn, ordered by name.
+// flatten returns an object's members as a list of alternating names and values, ordered by name.
 func flatten(o object) []any {
 	var list []any
 	for _, name := range slices.Sorted(maps.Keys(o)) {

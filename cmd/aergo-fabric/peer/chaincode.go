@@ -75,7 +75,8 @@ func (c *chaincode) start(ctx context.Context) (*session, error) {
 		return c.session, nil
 	}
 
-	// A connection that has failed would wait before its next attempt, and hide that the service is back.
+	// Use a new connection. A failed one would back off before its next attempt, and so miss that the service
+	// is back.
 	conn, err := dial(c.address, c.security)
 	if err != nil {
 		return nil, err

@@ -47,7 +47,8 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 
 	isSkipping := r.AfterTx != "" // skip the first block's events through that transaction
 	return p.followEvents(ctx, c.name, before.ID.String(), func(e wire.Event, height uint64) error {
-		// Only a start in the future hides events: a pull can bring new ones at lower heights.
+		// Filter by height only if the stream starts above the next block. Otherwise send every new event,
+		// since a pull can bring events at lower heights.
 		if start > c.height+1 && height < start {
 			return nil
 		}
@@ -59,8 +60,8 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 	})
 }
 
-// checkCheckpoint refuses a client's last transaction unless it is still in its block. Otherwise the stream
-// would skip the events of the block that has taken its place.
+// checkCheckpoint checks that the last transaction which a client has seen is still in its block. If another
+// block has replaced that block, resuming there would skip the new block's events.
 func (c *contract) checkCheckpoint(ctx context.Context, id string, height uint64) error {
 	if id == "" {
 		return nil

@@ -37,7 +37,8 @@ const (
 	maxSubmissions = 100_000
 	// maxMessageBytes bounds a message from chaincode or an endorser, as Fabric does by default.
 	maxMessageBytes = 100 << 20
-	// minPingInterval is how often a client may ping. Fabric allows a minute, and gRPC by default only five.
+	// minPingInterval is the shortest time that a client must leave between two pings. It is a minute in
+	// Fabric, and five minutes by gRPC's default.
 	minPingInterval = 30 * time.Second
 )
 

@@ -96,7 +96,8 @@ func TestBadRequestsOfChaincode(t *testing.T) {
 	}
 }
 
-// TestLargeResultsComeInParts has more results than fit into the 4 MiB that the chaincode's gRPC accepts.
+// TestLargeResultsComeInParts queries more results than fit into the 4 MiB that chaincode accepts in one gRPC
+// message.
 func TestLargeResultsComeInParts(t *testing.T) {
 	c := newGoLedger(t).start()
 	value := strings.Repeat("v", 120<<10)

@@ -7,8 +7,8 @@ import (
 	"aergo/cmd/aergo-fabric/wire"
 )
 
-// openQuery answers a rich query. As in Fabric, the rows that it returns are preconditions, but a row that
-// comes to match the query later is no conflict.
+// openQuery answers a rich query. As in Fabric, the rows that it returns join the transaction's read set, but
+// a row that starts to match the query before the commit does not cause a conflict.
 func (s *simulation) openQuery(ctx context.Context, r wire.QueryRequest) ([]byte, error) {
 	query, err := mango.Parse(r.Query, max(int(r.Page.Size), 0), r.Page.Bookmark)
 	if err != nil {
@@ -30,7 +30,7 @@ func (s *simulation) openQuery(ctx context.Context, r wire.QueryRequest) ([]byte
 	return s.openRows(ctx, rows, bookmark)
 }
 
-// search offers rows to a query until it is complete, or there are no more.
+// search passes the contract's rows to a query, until the query's page is full or the rows end.
 func (c *contract) search(ctx context.Context, query *mango.Query) error {
 	for start := query.Start(); !query.IsComplete(); {
 		rows, err := c.scan(ctx, start, lastRune, batchRows)

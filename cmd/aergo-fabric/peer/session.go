@@ -59,7 +59,7 @@ func (s *session) trace(format string, args ...any) {
 	}
 }
 
-// stop closes the connection, and fails the running transactions. Only the first cause counts.
+// stop closes the connection, and fails the running transactions. Calls after the first do nothing.
 func (s *session) stop(cause error) {
 	s.tracing.Lock()
 	defer s.tracing.Unlock()
@@ -108,7 +108,7 @@ func (s *session) receive() {
 	}
 }
 
-// deliver reports whether a run has taken a message.
+// deliver passes a message to the run of its transaction, and reports whether the run received it.
 func (s *session) deliver(m wire.Message) bool {
 	find := s.running.Load
 	if isLast(m) {
@@ -137,8 +137,8 @@ func (s *session) reply(request wire.Message, payload []byte, err error) {
 	s.send(m)
 }
 
-// send blocks while chaincode does not read, so a client's request calls it in a goroutine. It stops the
-// session if that takes too long, or if the stream fails.
+// send sends a message to chaincode. It blocks while chaincode does not read, so a client's request calls it
+// in a goroutine. It stops the session if sending takes too long, or if the stream fails.
 func (s *session) send(m wire.Message) {
 	s.sendMu.Lock()
 	defer s.sendMu.Unlock()
@@ -150,7 +150,7 @@ func (s *session) send(m wire.Message) {
 	}
 }
 
-// isLast reports whether chaincode ends a transaction with a message.
+// isLast reports whether m is the message with which chaincode ends a transaction.
 func isLast(m wire.Message) bool { return m.Type == wire.Completed || m.Type == wire.Error }
 
 // outcomeOf describes the last message of a transaction, without its result, which may be confidential.

@@ -146,8 +146,8 @@ func (p *Peer) commitStatus(ctx context.Context, signed wire.SignedMessage) (wir
 	}
 }
 
-// awaitSubmission waits until a submission is decided. It returns the status that holds if the ledger then
-// lacks the transaction: the contract has refused it, or it was lost or taken back.
+// awaitSubmission waits until a submission is decided. It returns the status to report if the transaction is
+// then missing from the ledger, because the contract refused it, or because it was lost or taken back.
 func (p *Peer) awaitSubmission(ctx context.Context, s submission) (wire.CommitStatusResponse, error) {
 	if s.batch.IsZero() {
 		return wire.CommitStatusResponse{Code: s.refusal}, nil

@@ -82,7 +82,7 @@ func testRanges(_ *testing.T, _ *ledger, c *client) {
 	c.want("page 0 k198", "k198=198 k199=199 (2, next )")
 }
 
-// testBatches has more keys than fit into one of the batches that the peer offers.
+// testBatches uses more keys than fit into one batch of reads or writes.
 func testBatches(t *testing.T, _ *ledger, c *client) {
 	commands := []string{"batch", "put a 1", "delete a", "delete b", "put b 2"}
 	for i := range 500 {

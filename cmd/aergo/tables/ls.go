@@ -51,8 +51,9 @@ func (a Commands) Ls() *cobra.Command {
 	return c
 }
 
-// hasVoidQuote reports whether err says that the uncommitted changes no longer apply because their link
-// refuses one of their quotes. The other ledger has caused that, and not an edit in this repository.
+// hasVoidQuote reports whether err says that the uncommitted changes no longer apply, because they rely on a
+// quote (a proven copy of another ledger's row) that its link now refuses. The cause is then in the other
+// ledger, and not in an edit of this repository.
 func hasVoidQuote(err error) bool {
 	if !errors.Is(err, repo.ErrStale) {
 		return false

@@ -15,7 +15,7 @@ type Edition int
 const (
 	First Edition = 1 + iota
 	Second
-	Third // a revision of the second, so blocks know it by that number
+	Third // a revision of Second; blocks store it under Second's number
 )
 
 // parser reads a source by recursive descent: a method for each rule of the grammar.

@@ -31,7 +31,8 @@ import (
 	"aergo/table/value"
 )
 
-// club searches its members by a UNIQUE column, and by one that CREATE INDEX may cover.
+// club is a contract that searches its members by a UNIQUE column, and by a column that CREATE INDEX may
+// cover.
 const club = `CREATE TABLE members (id INTEGER PRIMARY KEY, email TEXT UNIQUE, team INTEGER, points INTEGER);
 CREATE FUNCTION find(address TEXT) AS RETURN (SELECT id FROM members WHERE email = address); END;
 CREATE FUNCTION reward(address TEXT) AS UPDATE members SET points = points + 1 WHERE email = address; END;
@@ -47,7 +48,7 @@ CREATE FUNCTION disband(squad INTEGER) AS DELETE FROM members WHERE team = squad
 
 const teams = 200
 
-// foundClub gives a repository the club with so many members.
+// foundClub adds the contract club to a repository, with the given number of members.
 func foundClub(t testing.TB, r *repo.Repo, members int) {
 	t.Helper()
 	_, err := r.SetContract(t.Context(), "club", []byte(club))
@@ -203,7 +204,7 @@ func TestIndexesFollowTransfersAndErasures(t *testing.T) {
 	}
 }
 
-// Two tables take turns under one name, and neither is searched by the other's entries.
+// Two tables have the same name at different times. Neither may be searched by the other's index.
 func TestIndexesFollowRenamedTables(t *testing.T) {
 	t.Parallel()
 	opts := repotest.Options(t)

@@ -29,8 +29,8 @@ type Options struct {
 	MaxWrites int64
 }
 
-// Group is two workers on the loopback, in this process. A worker dies in place of one of its writes: all its
-// connections close, and a new worker with an empty cache takes its address.
+// Group is two workers that run in this process and listen on the loopback interface. A worker dies during
+// one of its writes: all its connections close, and a new worker with an empty cache takes over its address.
 type Group struct {
 	// Pool sends every call and aggregate to the workers. It uses a new worker only after Pool.Refresh.
 	Pool       *worker.Pool
@@ -99,7 +99,7 @@ func (g *Group) Jobs() map[string]int {
 	return jobs
 }
 
-// drawLife returns the number of the write in place of which a worker dies, or 0 for none.
+// drawLife returns the number of the write during which a worker dies, or 0 if it never dies.
 func drawLife(random *rand.Rand, maxWrites int64) int64 {
 	if maxWrites == 0 {
 		return 0
