@@ -35,7 +35,6 @@ var (
 // Errors about files that come from package importer.
 var (
 	ErrDisputed = change.ErrDisputed
-	ErrMostRows = importer.ErrMostRows
 	ErrZeros    = normalize.ErrZeros
 	ErrKey      = importer.ErrKey
 )

@@ -13,13 +13,13 @@ import (
 	"aergo/internal/test/must"
 	"aergo/server/postgres/database"
 	"aergo/sql/lexer"
-	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
 )
 
 func TestLargeStatementsAreRefused(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	ones := "1" + strings.Repeat(",1", lexer.MaxTokens/2)
-	array := "'{1" + strings.Repeat(",1", pgparse.MaxArrayElements) + "}'"
+	array := "'{1" + strings.Repeat(",1", pgtype.MaxArrayElements) + "}'"
 	pattern := "'" + strings.Repeat("a", 300_000) + "'"
 	chain := strings.Repeat("+1", 800)
 	for _, sql := range []string{

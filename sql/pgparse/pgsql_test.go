@@ -87,19 +87,6 @@ func TestDeepStatementsAreRefused(t *testing.T) {
 	}
 }
 
-func TestArraysAreRead(t *testing.T) {
-	for text, want := range map[string]string{`{}`: "[] true", ` { a b , "c,\"" ,null,"NULL"}`: `[a b c," <nil> NULL] true`} {
-		if got := fmt.Sprint(ParseArray(text)); got != want {
-			t.Errorf("%s: %s", text, got)
-		}
-	}
-	for _, text := range []string{"", "a", "{", "{a", "{a,}", `{"a}`, "{{a}}", "{a}b"} {
-		if _, ok := ParseArray(text); ok {
-			t.Errorf("%s is taken for an array", text)
-		}
-	}
-}
-
 func TestReservedWordsAreInOrder(t *testing.T) {
 	if !slices.IsSorted(Reserved()) {
 		t.Error("a search would miss some")
@@ -111,11 +98,9 @@ func TestReservedWordsAreInOrder(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(`WITH RECURSIVE a(b) AS (VALUES (1)) SELECT E'\u00e4', $1::int[], (x).y[1] FROM a LEFT JOIN f(1) g USING (b) ORDER BY 1 LIMIT 2`)
 	f.Add(`UPDATE public.t SET a = CASE WHEN b THEN $$c$$ END RETURNING *`)
-	f.Add(`{a,"b"}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		Parse(text)
 		ParseType(text)
-		ParseArray(text)
 
 		if names, err := ParseName(Identifier(text)); err != nil || len(names) != 1 || names[0] != text {
 			t.Errorf("the name comes back as %q, %v", names, err)
