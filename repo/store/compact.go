@@ -93,8 +93,8 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbati
 	keep = d.withReplacements(keep)
 	packs := d.allPacks()
 	kept, rewritten := plan(packs, keep, verbatim)
-	// Always rewrite the last pack too. Other processes check only the last pack for changes, and would
-	// otherwise believe that removed objects are still stored.
+	// Always rewrite the last pack too. Processes of earlier releases check only the last pack for changes,
+	// and would otherwise believe that removed objects are still stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
 		kept = slices.DeleteFunc(kept, func(p *pack) bool { return p == packs[last] })
 		rewritten = append(rewritten, packs[last])

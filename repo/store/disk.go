@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -104,15 +105,16 @@ func (d *Disk) listPacks() ([]*pack, error) {
 	if err != nil {
 		return nil, err
 	}
-	numbers := packNumbers(sizes)
+	numbers := packNumbers(maps.Keys(sizes))
+	reusable := d.unreplacedPacks()
 	packs := make([]*pack, 0, len(numbers))
 	for i, n := range numbers {
 		name := packName(n)
-		known := slices.IndexFunc(d.packs, func(p *pack) bool {
+		known := slices.IndexFunc(reusable, func(p *pack) bool {
 			return p.number == n && p.sealed && p.size == sizes[name] && p.damage == nil
 		})
 		if known >= 0 {
-			packs = append(packs, d.packs[known])
+			packs = append(packs, reusable[known])
 			continue
 		}
 		p := &pack{number: n, name: name}
@@ -130,6 +132,18 @@ func (d *Disk) listPacks() ([]*pack, error) {
 	return packs, nil
 }
 
+// unreplacedPacks returns the known packs whose numbers no other process can have given to a new pack. A new
+// pack gets the number after the highest in the folder, so a number is reused only after all packs from that
+// number upwards were removed. The packs up to the newest one that still exists are therefore safe.
+func (d *Disk) unreplacedPacks() []*pack {
+	for i, p := range slices.Backward(d.packs) {
+		if p.exists(&d.dir) {
+			return d.packs[:i+1]
+		}
+	}
+	return nil
+}
+
 // refresh picks up the commits of other processes.
 func (d *Disk) refresh() error {
 	d.mu.Lock()
@@ -145,7 +159,11 @@ func (d *Disk) refresh() error {
 	return d.catchUp()
 }
 
-// catchUp picks up data that was appended to the last pack, and any newer pack. The caller holds the lock.
+// catchUp picks up data that was appended to the last pack, and packs that were added or removed. The caller
+// holds the lock.
+//
+// It is not enough to look for the pack after the last known one. While this process knows packs 1 and 2,
+// another may write pack 3, and then compact packs 1 and 3 into pack 4. So catchUp compares all numbers.
 func (d *Disk) catchUp() error {
 	if len(d.packs) == 0 {
 		sizes, err := d.dir.List()
@@ -163,7 +181,15 @@ func (d *Disk) catchUp() error {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
-	if same && !d.dir.Exists(packName(last.number+1)) {
+	if !same {
+		return d.load()
+	}
+
+	names, err := d.dir.Names()
+	if err != nil {
+		return err
+	}
+	if slices.EqualFunc(d.packs, packNumbers(slices.Values(names)), func(p *pack, n uint32) bool { return p.number == n }) {
 		return nil
 	}
 	return d.load()
@@ -399,10 +425,10 @@ func (d *Disk) fetch(
 	}
 	f, err := read(at, h)
 	if err != nil {
+		d.reload() // first, or the index of a pack that was replaced would count as damaged
 		if _, err := d.checkIndexes(); err != nil {
 			return nil, 0, err
 		}
-		d.reload()
 		again, lost := d.lookup(ctx, h)
 		if lost != nil {
 			return nil, 0, lost

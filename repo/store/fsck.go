@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 
 	"aergo/repo/object"
@@ -46,7 +47,7 @@ func (c *checker) checkPacks(done map[uint32]bool) (finished bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("fsck: %w", err)
 	}
-	numbers := packNumbers(sizes)
+	numbers := packNumbers(maps.Keys(sizes))
 	c.progress.total = 0
 	for _, n := range numbers {
 		c.progress.total += sizes[packName(n)]

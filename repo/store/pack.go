@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"slices"
 	"strconv"
@@ -61,9 +62,9 @@ func packNumber(name string) (uint32, bool) {
 }
 
 // packNumbers returns the numbers of the packs among file names, in order.
-func packNumbers(sizes map[string]int64) []uint32 {
+func packNumbers(names iter.Seq[string]) []uint32 {
 	var numbers []uint32
-	for name := range sizes {
+	for name := range names {
 		if n, ok := packNumber(name); ok {
 			numbers = append(numbers, n)
 		}
@@ -101,6 +102,22 @@ func (p *pack) open(dir *packDir) (billy.File, error) {
 		p.checked = true
 	}
 	return p.file, nil
+}
+
+// exists reports whether the folder still holds this pack, and not another pack of the same number.
+func (p *pack) exists(dir *packDir) bool {
+	f, err := dir.Open(p.name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	head := make([]byte, packfile.PackHeaderBytes)
+	if dir.ReadAt(f, head, 0) != nil {
+		return false
+	}
+	h, err := packfile.DecodePackHeader(head, p.number)
+	return err == nil && h.Salt == p.salt
 }
 
 // close closes the files of the pack. The caller holds the lock of the Disk, or has the only reference to the

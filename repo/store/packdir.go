@@ -43,6 +43,17 @@ func (d *packDir) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
+// Names returns the names of the files. It is much cheaper than List.
+func (d *packDir) Names() ([]string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	names, err := durable.Names(d.FS, ".")
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("list packs: %w", err)
+	}
+	return names, nil
+}
+
 // Exists reports whether there is a file of this name.
 func (d *packDir) Exists(name string) bool {
 	d.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -217,14 +219,9 @@ func TestWriterMissesWhatIsGone(t *testing.T) {
 			writer, other := mustOpen(t, fs, opt), mustOpen(t, fs, opt)
 			var packs [3][]sampleObject // each group fills two packs, which are sealed
 			for i := range packs {
+				packs[i] = incompressibleObjects(rng, 16)
 				w := begin(t, writer)
-				for range 16 {
-					data := make([]byte, 500)
-					for at := range data {
-						data[at] = byte(rng.Uint32())
-					}
-					o := sampleObject{kind: object.KindBlob, data: data}
-					packs[i] = append(packs[i], o)
+				for _, o := range packs[i] {
 					put(t, w, o)
 				}
 				must.Do(t, w.Commit(bg))
@@ -245,4 +242,67 @@ func TestWriterMissesWhatIsGone(t *testing.T) {
 			must.Do(t, errors.Join(writer.Close(), other.Close(), fresh.Close()))
 		})
 	}
+}
+
+// TestProcessesTakeTurns lets three processes write and compact in a random order, so that each is idle while
+// the others add and remove packs. The objects have one size and do not compress. Whole packs therefore
+// become garbage together, and a pack that reuses the number of a removed pack often has its size too.
+func TestProcessesTakeTurns(t *testing.T) {
+	rng := random.New(t)
+	opt := Options{SealPackBytes: 2 << 10, FrameBytes: 512}
+	for range tier.Rounds(t, 700) {
+		fs := faultfs.New()
+		processes := []*Disk{mustOpen(t, fs, opt), mustOpen(t, fs, opt), mustOpen(t, fs, opt)}
+		live := sample{}
+		var commits [][]sampleObject // the commits whose objects are live, oldest first
+		var dead []sampleObject
+
+		for range 12 {
+			d := processes[rng.IntN(len(processes))]
+			if len(commits) > 0 && rng.IntN(3) == 0 {
+				from := rng.IntN(len(commits))
+				to := from + 1 + rng.IntN(len(commits)-from)
+				for _, o := range slices.Concat(commits[from:to]...) {
+					delete(live, o.hash())
+					dead = append(dead, o)
+				}
+				commits = slices.Delete(commits, from, to)
+				must.Do(t, d.Compact(bg, func(h object.Hash) bool { _, ok := live[h]; return ok }))
+			} else {
+				objects := incompressibleObjects(rng, []int{1, 4, 4, 8}[rng.IntN(4)])
+				if len(dead) > 0 && rng.IntN(2) == 0 { // a process must not believe that it is still stored
+					objects[0] = dead[len(dead)-1]
+					dead = dead[:len(dead)-1]
+				}
+				w := begin(t, d)
+				for _, o := range objects {
+					put(t, w, o)
+					live[o.hash()] = o
+				}
+				must.Do(t, w.Commit(bg))
+				commits = append(commits, objects)
+			}
+
+			fresh := mustOpen(t, fs, opt)
+			live.checkReader(t, fresh)
+			must.Do(t, fresh.Close())
+		}
+		for _, d := range processes {
+			live.checkReader(t, d)
+			must.Do(t, d.Close())
+		}
+	}
+}
+
+// incompressibleObjects makes n objects of 500 random bytes.
+func incompressibleObjects(rng *rand.Rand, n int) []sampleObject {
+	objects := make([]sampleObject, n)
+	for i := range objects {
+		data := make([]byte, 500)
+		for at := range data {
+			data[at] = byte(rng.Uint32())
+		}
+		objects[i] = sampleObject{kind: object.KindBlob, data: data}
+	}
+	return objects
 }

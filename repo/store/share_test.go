@@ -49,6 +49,13 @@ func takeShared(t *testing.T, from *Disk, w SharedWriter) bool {
 	t.Helper()
 	s, err := from.Share()
 	must.Do(t, err)
+	return takeSnapshot(t, s, w)
+}
+
+// takeSnapshot is takeShared for a snapshot that was made earlier.
+func takeSnapshot(t *testing.T, s *SharedPacks, w SharedWriter) bool {
+	t.Helper()
+	from := s.from
 	linked := w.Link(s)
 	_, own := largeChunk(1)
 	must.Do(t, w.Put(object.KindChunk, object.Sum(own), own)) // may be written to a pack before the shared ones arrive
@@ -157,14 +164,14 @@ func TestPacksThatAreNotShared(t *testing.T) {
 			from, all, folder := newSharingSource(t)
 			fs := faultfs.New()
 			to := mustOpen(t, fs, smallOptions())
+			snapshot, err := from.Share()
+			must.Do(t, err)
 			if damage != nil {
 				to = mustOpen(t, durable.Disk(t.TempDir()), smallOptions())
-				_, err := from.Share() // load the indexes before the damage
-				must.Do(t, err)
 				damage(t, folder)
 			}
 			w := begin(t, to).(SharedWriter)
-			if takeShared(t, from, w) {
+			if takeSnapshot(t, snapshot, w) {
 				t.Fatal("its packs are shared")
 			}
 			must.Do(t, w.Commit(bg))

@@ -202,7 +202,7 @@ func (d *Disk) checkIndexes() (bool, error) {
 			continue
 		}
 		err := p.scan(&d.dir)
-		if errors.Is(err, os.ErrNotExist) { // another process has compacted the store
+		if errors.Is(err, os.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) { // another process has compacted the store
 			return true, d.load()
 		}
 		if err != nil {
