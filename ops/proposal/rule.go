@@ -26,17 +26,36 @@ type RuleRequest struct {
 	From      []string // names, and teams as @finance or role:finance
 }
 
-// Rules returns the protections of this repository, or of a remote as of the last fetch.
-func (v Service) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
+// Rules returns the protections of this repository, or of a remote. It asks the remote, because a fetch
+// brings a remote's Directory only into a clone of it, and not into the repository from which it was created.
+// If the remote does not answer, the protections are those of the last fetch.
+func (v Service) Rules(ctx context.Context, remote string) ([]directory.Protection, error) {
+	if remote != "" {
+		if theirs, err := v.openRemoteDirectory(ctx, remote); err == nil {
+			return listProtections(theirs.Newest), theirs.Close()
+		}
+	}
+
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return nil, err
 	}
+	return listProtections(at.directory), nil
+}
 
-	for _, p := range at.directory.Protections() {
+func listProtections(d *directory.Directory) (out []directory.Protection) {
+	for _, p := range d.Protections() {
 		out = append(out, *p)
 	}
-	return out, nil
+	return out
+}
+
+func (v Service) openRemoteDirectory(ctx context.Context, name string) (*remote.Directory, error) {
+	config, err := v.in.FreshConfig()
+	if err != nil {
+		return nil, err
+	}
+	return remote.OpenDirectory(ctx, memfs.New(), v.in.Opts, config.Remotes[ref.Name(name)])
 }
 
 // SetRule protects a branch from its current head on, or removes its protection, and returns the resulting
@@ -62,7 +81,7 @@ func (v Service) changeRemote(ctx context.Context, name string, change admin.Dir
 	if err != nil {
 		return err
 	}
-	theirs, err := remote.OpenDirectory(ctx, memfs.New(), v.in.Opts, config.Remotes[ref.Name(name)])
+	theirs, err := v.openRemoteDirectory(ctx, name)
 	if err != nil {
 		return err
 	}

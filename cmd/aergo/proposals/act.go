@@ -94,6 +94,9 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 		if err != nil {
 			return err
 		}
+		if req.Title != "" && req.Title != p.Title {
+			a.UI.Note("proposal %d is open already, and keeps its title; to add to it, run aergo proposals comment %d -m TEXT", p.Number, p.Number)
+		}
 		return a.UI.Result(shape.OfProposal(p), "%s\n", ui.Clean(describeOutcome(req, &p)))
 	})
 }
