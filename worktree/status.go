@@ -163,7 +163,45 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 			return err
 		}
 	}
-	return e.readErr
+	if e.readErr != nil {
+		return &ReadError{name, t.record.Files[name].Table, e.readErr}
+	}
+	return nil
+}
+
+// UnwrittenFile is a file that the branch tracks, and that aergo has not written in this folder. That happens
+// after a backup is restored, or if another file of that name was there first.
+type UnwrittenFile struct {
+	Path  string `json:"file"`
+	Table string `json:"table"`
+	// IsInTheWay is set if a file of that name exists. Nothing says which of its rows are edits.
+	IsInTheWay bool `json:"-"`
+}
+
+// Unwritten returns the unwritten files, sorted by path. Status does not list them.
+func (t *Tree) Unwritten(ctx context.Context) (out []UnwrittenFile, err error) {
+	if t.record.None {
+		return nil, nil
+	}
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range sortedPaths(tracked) {
+		if t.record.Files[name] != nil || t.record.Claims[name].Untracked || isOtherTable(name) || t.checkPath(name) != nil {
+			continue
+		}
+		schema, err := t.api.Schema(ctx, tracked[name], "")
+		if err != nil && !errors.Is(err, repo.ErrNoTable) {
+			return nil, err
+		}
+		if importer.HasKey(schema) {
+			_, missing := t.stat(name)
+			out = append(out, UnwrittenFile{name, tracked[name], missing == nil})
+		}
+	}
+	return out, nil
 }
 
 // StaleFile is a file that does not show the changes that others have made to its table yet.

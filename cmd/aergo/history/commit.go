@@ -122,12 +122,12 @@ func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(con
 // have edits but -a was not given, it fails even with --skip-empty, since a script would otherwise never
 // commit these edits.
 func (a Commands) nothingToCommit(ctx context.Context, r repo.API, all, skipEmpty bool, err error) error {
-	if !all {
-		report, fault := tables.New(a.App).ReportFiles(ctx, r)
-		files := report.Edited
-		if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
-			return cli.WithHint("to commit your edits to "+ui.Clean(files[0].Path)+", run aergo commit -a -m MESSAGE", err)
-		}
+	report, fault := tables.New(a.App).ReportFiles(ctx, r)
+	if files := report.Edited; !all && fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
+		return cli.WithHint("to commit your edits to "+ui.Clean(files[0].Path)+", run aergo commit -a -m MESSAGE", err)
+	}
+	if !skipEmpty && len(report.InTheWay) > 0 {
+		return cli.WithHint(tables.InTheWayAdvice(report.InTheWay[0].Path), err)
 	}
 	if !skipEmpty {
 		return err

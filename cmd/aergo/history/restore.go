@@ -8,6 +8,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -101,6 +102,8 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 	case (edits.Anew || wasRenamed) && errors.Is(err, repo.ErrNothing):
 		st, err := r.Status(ctx)
 		return repo.RestoreResult{Branch: st.Branch, Pending: st.Pending}, err
+	case edits.InTheWay != "" && errors.Is(err, repo.ErrNothing):
+		err = cli.WithHint(tables.InTheWayAdvice(edits.InTheWay), err)
 	}
 	return done, err
 }
@@ -143,9 +146,19 @@ branch has.`,
 }
 
 func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) error {
+	var files tables.FileReport
+	if req.Hard {
+		files, _ = tables.New(a.App).ReportFiles(ctx, r) // only for a note; reset is a way out of many errors
+	}
 	done, err := r.Reset(ctx, req)
 	if err != nil {
 		return cli.SuggestName(ctx, r, req.To, cli.RevisionNames, err)
+	}
+
+	for i := range files.Edited { // git would discard these edits
+		if e := &files.Edited[i]; e.IsUsable() && e.IsEdited() {
+			a.UI.Note("%s keeps the edits that you have not added; aergo restore discards them", ui.Clean(e.Path))
+		}
 	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
 		"Reset %s to %s, commit #%s: %s removed (%s)\n", done.Branch, done.Block.Short(), cli.Number(done.Height),

@@ -46,6 +46,8 @@ type StatusJSON struct {
 	Missing bool                  `json:"missing,omitempty"`      // the head block is absent; only its hash is known
 	// files in which a spreadsheet has damaged values
 	Damaged []worktree.DamagedFile `json:"files_damaged,omitempty"`
+	// files that have the name of a working file, but that aergo did not write and does not use
+	InTheWay []worktree.UnwrittenFile `json:"files_in_the_way,omitempty"`
 	// new files, and the copies of working files that file sync clients create on a conflict
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 	// where file contents are stored, if not in the repository's own folder alone
@@ -75,6 +77,7 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	}
 	out := StatusJSON{Status: shape.OfStatus(st), Volumes: st.Volumes, Away: st.Away, Values: st.Values}
 	out.Files, out.Behind, out.Damaged = files.Edited, files.Behind, files.Damaged
+	out.InTheWay = files.InTheWay
 	out.Network = netStatus
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
@@ -99,6 +102,7 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	a.printNetworkStatus(st, netStatus)
 	tables.New(a.App).PrintFiles(files.Edited)
 	tables.New(a.App).PrintBehind(files.Behind, string(st.Branch))
+	tables.New(a.App).PrintInTheWay(files.InTheWay)
 	tables.New(a.App).NoteDamage(files.Damaged)
 	if err := drafts.Mention(ctx, a.App); err != nil {
 		return err

@@ -58,3 +58,10 @@ func dropAdvice(conflict *worktree.DroppedError) string {
 	}
 	return "to undo the drop and keep the edits: aergo add " + file + "; to accept it, delete the column in the file"
 }
+
+// InTheWayAdvice returns the hint for a file that keeps aergo from writing the working file of the same name.
+func InTheWayAdvice(path string) string {
+	file := ui.Clean(cli.ShellWord(path))
+	return "to give the table the file's rows, run aergo add --as-is " + file +
+		"; to get the table's rows, move the file away and run aergo restore " + file
+}

@@ -42,6 +42,8 @@ func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name s
 type Edits struct {
 	Taken bool // some edits became pending transactions
 	Anew  bool // a file must be rewritten: it is missing, or edits were discarded unstaged
+	// InTheWay is the path of a file that aergo did not write, and so leaves alone, or else empty.
+	InTheWay string
 }
 
 // StageToDrop turns the edits in a table's working files into pending transactions, for the caller to drop.
@@ -50,6 +52,9 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {
+			return err
+		}
+		if err := found.addUnwritten(ctx, t, tableName); err != nil {
 			return err
 		}
 		var names []string
@@ -78,9 +83,24 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 	})
 	var unread *worktree.ReadError
 	if errors.As(err, &unread) {
-		err = cli.WithHint("to write the file again, delete it and run aergo restore "+ui.Clean(unread.Path), err)
+		err = cli.WithHint("to write the file again, delete it and run aergo restore "+ui.Clean(cli.ShellWord(unread.Path)), err)
 	}
 	return found, err
+}
+
+// addUnwritten records the files of a table, or of all tables, that aergo has not written yet.
+func (e *Edits) addUnwritten(ctx context.Context, t *worktree.Tree, tableName string) error {
+	files, err := t.Unwritten(ctx)
+	for _, f := range files {
+		switch {
+		case tableName != "" && f.Table != tableName:
+		case f.IsInTheWay:
+			e.InTheWay = f.Path
+		default:
+			e.Anew = true
+		}
+	}
+	return err
 }
 
 // LeaveOut drops the pending changes to one row. Edits to that row in a working file stay in the file.

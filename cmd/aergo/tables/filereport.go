@@ -14,6 +14,8 @@ type FileReport struct {
 	Edited  []worktree.FileStatus
 	Behind  []worktree.StaleFile
 	Damaged []worktree.DamagedFile
+	// InTheWay are files with the name of a working file that aergo neither reads nor updates.
+	InTheWay []worktree.UnwrittenFile
 }
 
 // ReportFiles reads the working files. After an error the report has the parts that were found before it.
@@ -24,7 +26,11 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 		}
 		report.Edited = slices.DeleteFunc(report.Edited, func(e worktree.FileStatus) bool { return e.Respelled })
 		report.Damaged = t.DamagedFiles()
-		report.Behind, err = t.StaleFiles(ctx)
+		if report.Behind, err = t.StaleFiles(ctx); err != nil {
+			return err
+		}
+		unwritten, err := t.Unwritten(ctx)
+		report.InTheWay = slices.DeleteFunc(unwritten, func(f worktree.UnwrittenFile) bool { return !f.IsInTheWay })
 		return err
 	})
 	return report, err
@@ -36,5 +42,12 @@ func (a Commands) NoteDamage(damaged []worktree.DamagedFile) {
 		for _, note := range file.Notes {
 			a.UI.Note("%s: %s", ui.Clean(file.Path), note)
 		}
+	}
+}
+
+// PrintInTheWay lists the files that keep aergo from writing working files of the same names.
+func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
+	for _, f := range files {
+		a.UI.Advise(ui.Yellow, ui.Clean(f.Path+" is not in use, because it was not written from table "+f.Table), InTheWayAdvice(f.Path))
 	}
 }

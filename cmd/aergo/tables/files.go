@@ -231,6 +231,8 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 	switch {
 	case errors.Is(f.Left, worktree.ErrOpen):
 		a.UI.Note("%s was not updated: %v; close it, and the next commit, pull or sync updates it", f.Path, f.Left)
+	case errors.Is(f.Left, worktree.ErrUntracked):
+		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, InTheWayAdvice(f.Path))
 	case fileAdvice(f.Left) != "":
 		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
 	case f.Left != nil:
@@ -299,7 +301,7 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	item := ui.Item{Name: e.Path, Text: rowsChanged(e.Added, e.Changed, e.Removed)}
 	switch {
 	case e.Missing:
-		item.Text = "is missing; to write it again, run aergo restore " + e.Path
+		item.Text = "is missing; to write it again, run aergo restore " + cli.ShellWord(e.Path)
 	case e.NotOwned != "":
 		item.Text, item.Details = "not used: "+e.NotOwned, []string{takeOverAdvice(e.Path)}
 	case e.TableDropped:
