@@ -26,6 +26,7 @@ type Definition struct {
 	Ruled string
 
 	ruledAt       int          // offset of Ruled in the source
+	comparisons   []int        // offsets in Ruled at which comparisonWithTrue was inserted, in ascending order
 	notNull       []columnName // columns that are declared NOT NULL
 	hasPrecision  bool         // a column has a precision, which is a rule
 	dateTypeSpans [][2]int     // start and end offsets of date types in the source
@@ -43,6 +44,12 @@ func (s *Statement) Definition() *Definition { return s.definition }
 
 // ErrorInRules returns an error at a line and column of Definition.Ruled.
 func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
+	for _, at := range slices.Backward(s.definition.comparisons) {
+		if inserted := ErrorAt(s.definition.Ruled, at, "", ""); inserted.Line == line && inserted.Column < column {
+			column = max(column-len(comparisonWithTrue), inserted.Column)
+		}
+	}
+
 	e := ErrorAt(s.source, s.definition.ruledAt, help, "%s", detail)
 	if line > 1 {
 		e.Line, e.Column = e.Line+line-1, 1
@@ -95,6 +102,11 @@ func (p *parser) parseCreateTable() *Definition {
 		for _, at := range d.dateTypeSpans { // AERGOSQL treats dates as texts, and lacks some of their type names
 			copy(text[at[0]-begin:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
 		}
+		for i, end := range findCastChecks(p.Tokens[from:p.Pos]) {
+			at := end - begin + i*len(comparisonWithTrue)
+			text = slices.Insert(text, at, []byte(comparisonWithTrue)...)
+			d.comparisons = append(d.comparisons, at)
+		}
 		d.Ruled, d.ruledAt = string(text), begin
 	}
 
@@ -106,6 +118,40 @@ func (p *parser) parseCreateTable() *Definition {
 	}
 	p.checkDefinition(d)
 	return d
+}
+
+// comparisonWithTrue completes a check that is only a cast to a boolean. AERGOSQL refuses any cast as a whole
+// condition, and the editions have frozen that.
+const comparisonWithTrue = " = TRUE"
+
+// findCastChecks returns the offset in the source after each cast of the form CHECK (CAST(... AS BOOL)).
+func findCastChecks(tokens []token) (ends []int) {
+	var open []int // the indexes of the brackets that are not closed yet
+	for i, t := range tokens {
+		if t.Word == "(" {
+			open = append(open, i)
+		}
+		if t.Word != ")" || len(open) == 0 {
+			continue
+		}
+
+		first := open[len(open)-1]
+		open = open[:len(open)-1]
+		isBoolCast := first > 0 && tokens[first-1].Word == "cast" && slices.Contains(typeWords[Bool], tokens[i-1].Word)
+		if isBoolCast && isWholeCheck(tokens, first-1, i) {
+			ends = append(ends, t.After())
+		}
+	}
+	return ends
+}
+
+// isWholeCheck reports whether the tokens from first to last are all of a CHECK, apart from brackets.
+func isWholeCheck(tokens []token, first, last int) bool {
+	for first > 0 && last+1 < len(tokens) && tokens[first-1].Word == "(" && tokens[last+1].Word == ")" {
+		first--
+		last++
+	}
+	return first > 0 && tokens[first].Word == "(" && tokens[first-1].Word == "check"
 }
 
 // parseTableElement reads a column, the primary key or a constraint of a new table, and reports whether it

@@ -60,3 +60,20 @@ func TestErrorsPointAtTheirCause(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyWholeChecksAreComparedWithTrue(t *testing.T) {
+	for check, want := range map[string]string{
+		"CAST(a AS BOOL)":                "CAST(a AS BOOL) = TRUE",
+		"(cast((a + 1) AS boolean))":     "(cast((a + 1) AS boolean) = TRUE)",
+		"NOT (CAST(a AS BOOL))":          "NOT (CAST(a AS BOOL))",
+		"(CAST(a AS BOOL)) OR a IS NULL": "(CAST(a AS BOOL)) OR a IS NULL",
+		"CAST(a AS TEXT)":                "CAST(a AS TEXT)",
+	} {
+		const table = "t (a INT PRIMARY KEY CHECK ("
+		script, _, err := Parse("CREATE TABLE " + table + check + "))")
+		must.Do(t, err)
+		if got := script[0].Definition().Ruled; got != table+want+"))" {
+			t.Errorf("%s: got %s", check, got)
+		}
+	}
+}
