@@ -145,7 +145,8 @@ func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.
 
 	opened, err := openRemote(ctx, r.Opts, url)
 	if string(name) != remote && errors.Is(err, ErrNoRemote) {
-		err = fmt.Errorf("%w: no remote has this name, and no repository is at this path", err)
+		// %.0w keeps the cause for errors.Is, and leaves out its text, which speaks only of a path.
+		err = fmt.Errorf("%q: %w: no remote has this name, and no repository is at this path%.0w", remote, ErrNoRemote, err)
 	}
 	return opened, name, err
 }

@@ -32,9 +32,13 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 	if err != nil {
 		return commit{}, err
 	}
+	if !b.Absorbed.IsZero() {
+		return commit{}, hint.With(fmt.Errorf("commit %s: %w: it is a merge, made by aergo merge, pull or push", b.ID.Short(), ErrShared),
+			hintKeepCommit)
+	}
 	notCommit := hint.With(fmt.Errorf("commit %s: %w: it was not made by aergo commit", b.ID.Short(), ErrShared),
 		hintKeepCommit)
-	if !b.Absorbed.IsZero() || len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
+	if len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
 		return commit{}, notCommit
 	}
 

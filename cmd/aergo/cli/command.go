@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -136,8 +137,10 @@ func CheckFlags(c *cobra.Command) error {
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Changed && len(f.Annotations[cobra.BashCompOneRequiredFlag]) > 0 {
 			missing = append(missing, "--"+f.Name)
-			value, _ := pflag.UnquoteUsage(f)
-			hint += " --" + f.Name + " " + value
+			if words := strings.Fields(c.Use); !slices.Contains(words, "--"+f.Name) && !slices.Contains(words, "-"+f.Shorthand) {
+				value, _ := pflag.UnquoteUsage(f)
+				hint += " --" + f.Name + " " + value
+			}
 		}
 		if f.Changed && len(f.Annotations[exclusiveFlags]) > 0 {
 			clash = append(clash, "--"+f.Name)

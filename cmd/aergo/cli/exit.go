@@ -4,13 +4,17 @@ import (
 	"context"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"aergo/branch"
 	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
 	"aergo/internal/problem"
 	"aergo/ops/mempool"
+	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/local"
 )
 
 // errorClass describes how an error is presented to the user.
@@ -40,6 +44,25 @@ func WithDefaultHint(hint string, err error) error {
 
 // LacksKey reports whether an error is about a missing signing key.
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
+
+// hintNewIdentity adds a hint to an error about a missing key if the user has taken a name that the
+// repository does not know, and has no key of that name. The usual hint is for a key that was lost.
+func hintNewIdentity(ctx context.Context, r repo.API, user local.User, err error) error {
+	if !LacksKey(err) {
+		return err
+	}
+	if _, missing := user.Keys().Load(ctx, user.Identity); !LacksKey(missing) {
+		return err
+	}
+
+	d, failed := r.Directory(ctx)
+	isKnown := slices.ContainsFunc(d.Identities, func(i directory.Identity) bool { return i.Name == user.Identity })
+	if failed != nil || isKnown || d.Owner.Name == user.Identity {
+		return err
+	}
+	return WithDefaultHint("you have no key for the name "+user.Identity+" yet; run aergo directory key to create one, "+
+		"or set AERGO_IDENTITY to an identity whose key you have", err)
+}
 
 // Classify maps an error to an exit code, an error code for scripts and a hint, using the table in
 // internal/problem.

@@ -94,13 +94,22 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 			}
 		}
 		if shown, fault := tables.New(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
-			return cli.WithHint("to discard your edits to the file, run aergo restore "+ui.Clean(name), err)
+			return cli.WithHint("to discard your edits to the file, run aergo restore "+ui.Clean(cli.ShellWord(name)), err)
 		}
 		if name == "." {
 			return cli.WithHint("to discard all uncommitted changes, run aergo restore", err)
 		}
-		return cli.SuggestName(ctx, r, name, cli.RevisionNames, err)
+		return hintFetch(ctx, r, cli.SuggestName(ctx, r, name, cli.RevisionNames, err))
 	})
+}
+
+// hintFetch adds a hint to an error about an unknown branch if a remote may have it, because pull fetches
+// only the current branch.
+func hintFetch(ctx context.Context, r repo.API, err error) error {
+	if remotes, _ := r.Remotes(ctx); len(remotes) > 0 && errors.Is(err, repo.ErrNoRevision) {
+		return cli.WithDefaultHint("aergo branch -a lists the known branches; to get the new ones of a remote, run aergo fetch", err)
+	}
+	return err
 }
 
 // checkoutFromRemote creates a local branch from a remote's branch of the same name, and checks it out. It

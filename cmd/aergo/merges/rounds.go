@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,6 +42,8 @@ type syncer struct {
 	busy     bool       // this round has done something
 	problems []error    // the non-fatal errors of this round
 	reported []string   // the problems of the previous round
+
+	checkRemotes sync.Once
 }
 
 // Sync returns the command aergo sync.
@@ -161,9 +164,12 @@ func (s *syncer) runRound(ctx context.Context) error {
 		if s.problems, err = round.Run(ctx); err != nil {
 			return err
 		}
+		if s.UI.ErrIsTerminal && len(s.args) == 0 {
+			s.noteNoRemote(ctx, r)
+		}
 		s.done.Untracked, _ = tables.New(s.App).UntrackedFiles(ctx, r) // the round has reported the error
 		for i, trouble := range s.problems {
-			s.problems[i] = cli.WithCompleted(ctx, r, hintOrigin(round.Remote, tables.ExplainFile(trouble)))
+			s.problems[i] = cli.WithCompleted(ctx, r, hintFunds(hintOrigin(round.Remote, tables.ExplainFile(trouble))))
 		}
 
 		st, err := r.Status(ctx)
@@ -171,6 +177,15 @@ func (s *syncer) runRound(ctx context.Context) error {
 			s.done.Open = st.Open
 		}
 		return err
+	})
+}
+
+// noteNoRemote says once that the repository has no remote, so that nobody takes their edits for shared.
+func (s *syncer) noteNoRemote(ctx context.Context, r repo.API) {
+	s.checkRemotes.Do(func() {
+		if remotes, err := r.Remotes(ctx); err == nil && len(remotes) == 0 {
+			s.UI.Note("this repository has no remote, so nothing was pulled or pushed; aergo share FOLDER makes one")
+		}
 	})
 }
 

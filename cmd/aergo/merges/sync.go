@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/fees"
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -186,7 +187,17 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 // exist.
 func hintOrigin(remote string, err error) error {
 	if (remote == "" || remote == "origin") && errors.Is(err, repo.ErrNoRepository) {
-		return cli.WithDefaultHint("aergo remote lists the remotes; to add one, run aergo remote add origin REPOSITORY", err)
+		return cli.WithDefaultHint("aergo remote lists the remotes; to add one, run aergo remote add origin REPOSITORY; "+
+			"to publish this repository, run aergo share FOLDER or aergo create ADDRESS", err)
+	}
+	return err
+}
+
+// hintFunds adds a hint to the error of a push whose fee cannot be paid. The usual hint names --price, which
+// is only for uncommitted changes.
+func hintFunds(err error) error {
+	if errors.Is(err, fees.ErrFunds) {
+		return cli.WithHint("your commits are still here; get tokens for the key that aergo directory key prints, and push again", err)
 	}
 	return err
 }
@@ -272,7 +283,7 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 		return cli.WithDefaultHint("only clones of one repository can push to each other; to publish this one, run aergo share NEW-FOLDER", err)
 	}
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
-		return hintOrigin(req.Remote, err)
+		return hintFunds(hintOrigin(req.Remote, err))
 	}
 	if errors.Is(p.Behind, branch.ErrUpgrade) {
 		defer a.UI.Note("%s uses a later edition of the merge rules; before you can pull from it, this repository's owner must run aergo upgrade", formatTarget(args))

@@ -245,6 +245,10 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 	if err := hostbackup.CheckRestored(settings.Root); err != nil {
 		return err
 	}
+	if _, err := os.Stat(settings.Root); errors.Is(err, fs.ErrNotExist) && len(settings.Stores) == 0 {
+		return cli.WithHint("create the folder, or name another with aergo daemon --root DIR",
+			fmt.Errorf("root %s: %w", settings.Root, fs.ErrNotExist))
+	}
 	if err := a.unlockKeys(); err != nil {
 		return err
 	}

@@ -336,6 +336,9 @@ func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req rep
 	if err != nil {
 		return err
 	}
+	if own, ok := r.(repo.API); ok && a.UI.ErrIsTerminal {
+		a.noteOwnDirectory(ctx, own)
+	}
 	return a.UI.Result(DirectoryChangedShape(out),
 		"%s (Directory commit %s, #%s)\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
 }

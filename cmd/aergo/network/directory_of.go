@@ -78,6 +78,16 @@ func withCloneHint(ctx context.Context, r repo.API, err error) error {
 	return err
 }
 
+// noteOwnDirectory warns that a change to the Directory of a clone gives nobody access to its remote.
+func (a Commands) noteOwnDirectory(ctx context.Context, r repo.API) {
+	if _, err := r.Network(ctx); !errors.Is(err, directory.ErrNoNetwork) { // all nodes share one Directory
+		return
+	}
+	if all, err := r.Remotes(ctx); err == nil && len(all) > 0 {
+		a.UI.Note("this changed only your own copy; to change the Directory of %s, add --of %s", all[0].Name, all[0].Name)
+	}
+}
+
 // remoteAddress resolves typed to the location of a repository. typed may be the name of a remote, the name
 // of a known network, an address or a path.
 func (a Commands) remoteAddress(ctx context.Context, typed string) (string, error) {

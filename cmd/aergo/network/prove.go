@@ -3,6 +3,7 @@ package network
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -17,6 +18,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/lightclient"
 	"aergo/format"
+	"aergo/internal/backoff"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
@@ -124,18 +126,56 @@ func (a Commands) makeProof(ctx context.Context, r repo.API, o proveOptions, arg
 		req.Tx = args[1]
 	}
 
-	switch { // older daemons support only the first two calls
-	case req == repo.ProofRequest{Rev: req.Rev, Tx: args[1]}:
-		proof, err = r.ProveCall(ctx, req.Rev, req.Tx)
-	case req == repo.ProofRequest{Rev: req.Rev, Table: req.Table, Key: req.Key}:
-		proof, err = r.Prove(ctx, req.Rev, req.Table, req.Key)
-	default:
-		proof, err = r.MakeProof(ctx, req)
-	}
-	if err != nil {
+	if proof, err = a.proveOnceCertified(ctx, r, req); err != nil {
 		return nil, "", cli.SuggestName(ctx, r, req.Rev, cli.RevisionNames, err)
 	}
 	return proof, strings.Join(args[1:], "/"), nil
+}
+
+// certificateWait is how long prove waits for the delegates' certificate, unless --wait gives a limit.
+const certificateWait = 30 * time.Second
+
+// proveOnceCertified makes a proof. The delegates certify a block a moment after it is final, so at a running
+// node it waits for their certificate.
+func (a Commands) proveOnceCertified(ctx context.Context, r repo.API, req repo.ProofRequest) ([]byte, error) {
+	proof, err := requestProof(ctx, r, req)
+	if !errors.Is(err, repo.ErrNoFinality) {
+		return proof, err
+	}
+	if n, failed := r.Network(ctx); failed != nil || !n.Running {
+		return nil, err
+	}
+
+	// Keep to one block: the head of a busy branch is always ahead of the certificates.
+	b, failed := r.Resolve(ctx, req.Rev)
+	if failed != nil {
+		return nil, failed
+	}
+	req.Rev = b.ID.String()
+
+	limit := certificateWait
+	if a.Wait >= 0 {
+		limit = a.Wait
+	}
+	defer a.UI.Waiting("waiting for the delegates' certificate")()
+	for end := time.Now().Add(limit); errors.Is(err, repo.ErrNoFinality) && time.Now().Before(end); {
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
+			return nil, err
+		}
+		proof, err = requestProof(ctx, r, req)
+	}
+	return proof, err
+}
+
+// requestProof uses the oldest call of the API that can make the proof, since older daemons lack MakeProof.
+func requestProof(ctx context.Context, r repo.API, req repo.ProofRequest) ([]byte, error) {
+	switch {
+	case req == repo.ProofRequest{Rev: req.Rev, Tx: req.Tx}:
+		return r.ProveCall(ctx, req.Rev, req.Tx)
+	case req == repo.ProofRequest{Rev: req.Rev, Table: req.Table, Key: req.Key}:
+		return r.Prove(ctx, req.Rev, req.Table, req.Key)
+	}
+	return r.MakeProof(ctx, req)
 }
 
 // writeProof writes a proof, with notes on the neighbouring rows that it reveals and on missing signatures.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"path/filepath"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -123,6 +125,15 @@ func filteredTables(filter string) ([]string, error) {
 	return strings.Split(names, ","), nil
 }
 
+// sourceHint returns the hint for a source of a clone at which there is no repository.
+func sourceHint(typed string) string {
+	first, _, _ := strings.Cut(typed, "/")
+	if _, port, err := net.SplitHostPort(first); err == nil && port != "" && strings.Trim(port, "0123456789") == "" {
+		return "for a repository that a daemon serves, run aergo clone " + ui.Clean(cli.ShellWord("aergo://"+typed))
+	}
+	return "give the repository's folder or address; aergo init DIR creates a new repository"
+}
+
 func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneRequest, noFiles bool) error {
 	for _, name := range []ref.Name{req.Branch, req.Remote} {
 		if name == "" {
@@ -145,7 +156,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {
-			return cli.WithDefaultHint("give the repository's folder or address; aergo init DIR creates a new repository", err)
+			return cli.WithDefaultHint(sourceHint(from), err)
 		}
 		if err != nil {
 			return err

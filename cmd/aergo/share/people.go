@@ -50,7 +50,11 @@ can merge.`,
 
 			done := "Gave " + args[0] + " " + may.String() + " access"
 			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
-				return p.Add(c.Context(), args[0], k, may)
+				out, err := p.Add(c.Context(), args[0], k, may)
+				if k.IsZero() && errors.Is(err, directory.ErrBadChange) {
+					err = cli.WithHint("ask them for the output of aergo directory key, and run aergo share add NAME KEY", err)
+				}
+				return out, err
 			})
 		},
 	}

@@ -60,5 +60,6 @@ const (
 	decide   = "aergo resolve TABLE KEY --ours or --theirs resolves a row; aergo conflicts lists the conflicts"
 	noRebase = "a merge replays changes, so no rebase is needed: "
 	partly   = "aergo diff shows the changes; aergo restore TABLE KEY leaves a row out before you commit"
+	protect  = "aergo proposals rule BRANCH --approvals 1 protects a branch"
 	squash   = "aergo commit --amend adds your changes to the last commit; aergo reset HEAD~2, then aergo commit, squashes two"
 )

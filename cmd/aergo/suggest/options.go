@@ -74,6 +74,7 @@ func branchOptions() []Habit {
 		{"branch --show-current", "aergo status names the branch; aergo status --json is for programs"},
 		{"branch --merged, branch --no-merged, branch --contains", "aergo log HEAD..BRANCH lists what a branch has and this one does not"},
 		{"branch --copy, branch -c", "aergo branch NEW OLD creates a branch at the same commit"},
+		{"branch --protect", protect},
 		{"branch -M", "aergo branch -m OLD NEW gives a branch another name"},
 		{
 			"branch --force, branch -f, checkout -B",
