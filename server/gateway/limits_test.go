@@ -240,3 +240,38 @@ func TestConnectionsHaveLimits(t *testing.T) {
 		})
 	}
 }
+
+// statusCounter is a host with one repository, and counts the calls of its Status.
+type statusCounter struct {
+	Repositories
+	Repository
+	calls int
+}
+
+func (c *statusCounter) Open(context.Context, string) (Repository, func(), error) {
+	return c, func() {}, nil
+}
+
+func (c *statusCounter) Status(ctx context.Context) (repo.Status, error) {
+	c.calls++
+	return c.Repository.Status(ctx)
+}
+
+// Status reads the operation log and all uncommitted changes, which is too slow to repeat for each branch or
+// tab of a page.
+func TestHomeBranchIsFoundWithoutStatus(t *testing.T) {
+	w := newWorld(t)
+	repotest.Checkout(t, w.repos["codecs"], "json")
+	host := &statusCounter{Repositories: w, Repository: w.repos["codecs"]}
+	g := w.gateway(func(o *Options) { o.Repositories = host })
+
+	get(t, g, "ada", "/r/codecs/-/history")
+	list := get(t, g, "ada", "/api/v1/repositories/codecs/-/branches").Body.String()
+	current := regexp.MustCompile(`"name":"(\w+)"[^{]*"current":true`).FindAllStringSubmatch(list, -1)
+	if len(current) != 1 || current[0][1] != "json" {
+		t.Errorf("want json as the only current branch: %s", list)
+	}
+	if host.calls != 0 {
+		t.Errorf("Status is called %d times", host.calls)
+	}
+}

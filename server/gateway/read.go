@@ -85,7 +85,7 @@ func (v *visit) showStatus() (answer, error) {
 		return answer{}, err
 	}
 	if !v.readsAll {
-		b, _ := v.branchNamed(ref.Name(v.home))
+		b, _ := v.branchNamed(v.homeName)
 		head, err := v.resolveBlock(b.Head.String())
 		if err != nil {
 			return answer{}, err
@@ -113,15 +113,6 @@ func (v *visit) listBranches() (answer, error) {
 		l.items = append(l.items, encodeLine(item))
 	}
 	return v.answerList(a, l, nil)
-}
-
-// isHome reports whether b is the branch that is used when no revision is named.
-func (v *visit) isHome(b ref.Branch) bool {
-	if v.home != "HEAD" {
-		return string(b.Name) == v.home
-	}
-	st, err := v.repo.Status(v.ctx)
-	return err == nil && st.Branch == b.Name
 }
 
 func (v *visit) listTags() (answer, error) {

@@ -22,9 +22,13 @@ type scope struct {
 	readsAll   bool // the caller may read every branch, and so everything
 	branches   []ref.Branch
 	tags       []ref.Tag
-	home       string // the default revision
-	refsDigest string // changes whenever a branch or tag does
+	home       string   // the default revision
+	homeName   ref.Name // the branch that home refers to; empty if a tag or a commit is checked out
+	refsDigest string   // changes whenever a branch or tag does
 }
+
+// isHome reports whether b is the branch that is used when no revision is named.
+func (s *scope) isHome(b ref.Branch) bool { return b.Name == s.homeName }
 
 // scopeOf returns the part of a repository that who may read, or an error that wraps ErrDenied if they may
 // read nothing. r is nil if there is no such repository.
@@ -41,9 +45,9 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 	if err != nil {
 		return scope{}, err
 	}
-	s := scope{readsAll: denied == nil, branches: branches, tags: tags, home: "HEAD"}
+	s := scope{readsAll: denied == nil, branches: branches, tags: tags, home: "HEAD", homeName: current}
 	if !s.readsAll {
-		if err := g.narrowScope(ctx, who, name, r, &s, current); err != nil {
+		if err := g.narrowScope(ctx, who, name, r, &s); err != nil {
 			return scope{}, err
 		}
 		if len(s.branches) == 0 {
@@ -62,7 +66,7 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 }
 
 // narrowScope reduces s to the branches that who may read, and the tags in their history.
-func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name string, r Repository, s *scope, current ref.Name) error {
+func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name string, r Repository, s *scope) error {
 	var readable []ref.Branch
 	for _, b := range s.branches {
 		switch err := g.opts.Access.Allow(ctx, who, name, Read, b.Name); {
@@ -76,10 +80,10 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 	if len(readable) == 0 {
 		return nil
 	}
-	s.home = string(readable[0].Name)
-	if slices.ContainsFunc(readable, func(b ref.Branch) bool { return b.Name == current }) {
-		s.home = string(current)
+	if !slices.ContainsFunc(readable, s.isHome) {
+		s.homeName = readable[0].Name
 	}
+	s.home = string(s.homeName)
 	blocks, err := g.reach.reachable(ctx, r, readable)
 	if err != nil {
 		return err
