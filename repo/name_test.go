@@ -21,7 +21,7 @@ func newRegistry(w *repotest.World, names ...directory.Name) *repo.Repo {
 	w.T.Helper()
 	r := w.Init("registry", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: n, Tokens: 100}}, repotest.Added("bob")}
+	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: n, Anchor: object.Hash{1}, Tokens: 100}}, repotest.Added("bob")}
 	for _, n := range names {
 		changes = append(changes, directory.Change{Name: &n})
 	}

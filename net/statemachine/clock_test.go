@@ -24,9 +24,7 @@ func TestDelegatesWaitForTheTime(t *testing.T) {
 	_, err := r.SetContract(ctx, "log", []byte(repotest.LogContract))
 	must.Do(t, err)
 	repotest.Commit(t, r, "log")
-	w.Change(r, directory.Change{Found: &directory.NetworkSpec{
-		Network: directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, Tokens: 1,
-	}})
+	w.Change(r, founding(directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, 1))
 	other, _, err := repo.Replicate(ctx, w.Folder(), w.Options("bob", "other"), "origin", 0)
 	must.Do(t, err)
 	defer other.Close()

@@ -25,15 +25,20 @@ import (
 )
 
 // setTreasury installs the contract templates that charge fees, and mints a million tokens for each holder.
+// Each change executes all uncommitted changes again, so it keeps them few.
 func setTreasury(t testing.TB, r *repo.Repo, holders ...string) {
 	for _, name := range []string{"treasury", "stake", "governor"} {
 		source, _ := templates.Source(name, name)
 		_, err := r.SetContract(t.Context(), name, []byte(source))
 		must.Do(t, err)
+		repotest.Commit(t, r, "Set "+name)
 	}
+
+	var mints []string
 	for _, name := range holders {
-		repotest.Apply(t, r, fmt.Sprintf(`{"call":"treasury.mint","args":[%q,1000000]}`, name))
+		mints = append(mints, fmt.Sprintf(`{"call":"treasury.mint","args":[%q,1000000]}`, name))
 	}
+	repotest.Apply(t, r, mints...)
 }
 
 // newPaidNetwork returns a test network that charges fees by the templates. In it ada and bob have a million

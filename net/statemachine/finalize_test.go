@@ -46,7 +46,7 @@ func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branc
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Found: &directory.NetworkSpec{Network: n, Tokens: 1}}}})
+	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{founding(n, 1)}})
 	must.Do(t, err)
 	at, err := machine(r).Tree(ctx)
 	must.Do(t, err)

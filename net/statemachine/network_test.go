@@ -12,6 +12,12 @@ import (
 	"aergo/repo/object"
 )
 
+// founding returns the change that founds a network. Its anchor is made up: the default anchor costs a
+// million hashes, and only a consensus engine would notice the difference.
+func founding(n directory.Network, tokens uint64) directory.Change {
+	return directory.Change{Found: &directory.NetworkSpec{Network: n, Anchor: object.Hash{0xa}, Tokens: tokens}}
+}
+
 // foundNetwork founds a network from a new repository of ada's, with bob as a server and mallory as a client.
 // It returns the repository in a sandbox.
 func foundNetwork(w *repotest.World) *repo.Repo {
@@ -108,7 +114,7 @@ func TestHistoryFromBeforeTheNetwork(t *testing.T) {
 	}
 	n := directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	w.Change(r, repotest.Added("ada")) // as a client
-	w.Change(r, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 1}})
+	w.Change(r, founding(n, 1))
 	r = sandboxRepo(w, r)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"c","fields":{"n":1}}`)
 	repotest.Commit(t, r, "in the network")

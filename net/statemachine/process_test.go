@@ -43,7 +43,7 @@ func newTestNetworkWithLimits(t *testing.T, l repo.Limits) *testNetwork {
 	x := &testNetwork{t: t, w: w, ada: w.Init("ada", "ada")}
 	repotest.Put(t, x.ada, "a", "n", 1)
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	w.Change(x.ada, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 100}})
+	w.Change(x.ada, founding(n, 100))
 	first, err := machine(x.ada).Tree(t.Context())
 	must.Do(t, err)
 	x.earlier = x.turn(first, func(r *repo.Repo) {
@@ -51,8 +51,8 @@ func newTestNetworkWithLimits(t *testing.T, l repo.Limits) *testNetwork {
 		bob.Add.Kind = directory.Server
 		w.Change(r, bob, repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Read),
 			repotest.Granted("mallory", "*", directory.Read), directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 50}})
-		_, err := r.ChangeDirectory(t.Context(),
-			repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}, As: "bob"})
+		candidacy := directory.Change{Candidate: &directory.Candidate{Anchor: object.Hash{2}}}
+		_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{candidacy}, As: "bob"})
 		must.Do(t, err)
 		repotest.Put(t, r, "a", "n", 2)
 		_, err = r.CreateTag(t.Context(), "v1", "", "one")

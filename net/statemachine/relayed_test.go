@@ -36,9 +36,7 @@ func newSoleDelegate(w *repotest.World, path string) (*repo.Repo, *statemachine.
 	r := w.Init(path, "ada")
 	repotest.Apply(w.T, r, repotest.PutLine("first", 1))
 	repotest.Commit(w.T, r, "first")
-	w.Change(r, directory.Change{Found: &directory.NetworkSpec{
-		Network: directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, Tokens: 1,
-	}})
+	w.Change(r, founding(directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, 1))
 	at, err := machine(r).Tree(w.T.Context())
 	must.Do(w.T, err)
 	sandbox, err := machine(r).Sandbox(w.T.Context(), at)

@@ -34,9 +34,7 @@ func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
 		must.Do(t, err)
 	}
 	w.Change(r, directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 2 * one.Steps}},
-		directory.Change{Found: &directory.NetworkSpec{
-			Network: directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, Tokens: 1,
-		}})
+		founding(directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, 1))
 
 	at, err := machine(r).Tree(ctx)
 	must.Do(t, err)

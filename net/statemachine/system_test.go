@@ -43,7 +43,7 @@ func newNetworkWithContracts(t *testing.T, setContracts func(r *repo.Repo)) *tes
 	w.Change(x.ada, repotest.Added("bob"), repotest.Added("mallory"),
 		repotest.Granted("bob", "*", directory.Write), repotest.Granted("mallory", "*", directory.Write))
 	n := directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
-	w.Change(x.ada, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 1}})
+	w.Change(x.ada, founding(n, 1))
 
 	first, err := machine(x.ada).Tree(t.Context())
 	must.Do(t, err)
