@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -94,7 +95,7 @@ func TestEncryptingAndRotatingSurviveACrashAtEveryWrite(t *testing.T) {
 		rng, opts := random.New(t), repotest.Options(t)
 		opts.Encrypt = rotates
 		start, head := newFolderWithSecrets(t, opts)
-		for n, isDone := 0, false; !isDone; n++ {
+		for n, isDone := 0, false; !isDone; n += tier.Stride(t) {
 			fs := start.Clone()
 			fs.SetPlan(faultfs.CrashAt(n))
 			_, err := repo.Encrypt(t.Context(), fs, opts, repo.EncryptionChange{Rotate: rotates})
