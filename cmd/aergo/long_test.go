@@ -71,16 +71,18 @@ func TestLongNetworkGuide(t *testing.T) {
 }
 
 func TestLongNetworkChanges(t *testing.T) {
-	runTour(t, "docs/operating/governance.md", 25)
+	runTour(t, "docs/operating/governance.md#Settings..Governing by contract", 25)
 }
 
 func TestLongFoundingExamples(t *testing.T) {
-	runTour(t, "docs/operating/founding.md", 7)
+	runTour(t, "docs/operating/governance.md#Founding from a file", 7)
 }
 
 // Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked.
 func TestLongEconomyGuide(t *testing.T) {
-	runTour(t, "docs/operating/economy.md", 20, func(r *tour) { r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`) })
+	runTour(t, "docs/operating/governance.md#Stakes and fees", 20, func(r *tour) {
+		r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`)
+	})
 }
 
 // TestLongDemoStakes checks that the demo shows a backer's first reward, and the move of the backer's tokens
@@ -95,7 +97,7 @@ func TestLongDemoStakes(t *testing.T) {
 }
 
 func TestLongSplittingExamples(t *testing.T) {
-	runTour(t, "docs/operating/splitting.md", 25)
+	runTour(t, "docs/operating/linked-ledgers.md#Splitting a table..The index", 25)
 }
 
 func TestLongMessageExamples(t *testing.T) {
@@ -123,7 +125,7 @@ func TestLongResolverExamples(t *testing.T) {
 }
 
 func TestLongAgentExamples(t *testing.T) {
-	runTour(t, "docs/operating/agents.md", 11)
+	runTour(t, "docs/operating/outside-data.md#Agents", 11)
 }
 
 func TestLongProposalsGuide(t *testing.T) {

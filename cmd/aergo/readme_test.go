@@ -40,7 +40,7 @@ func TestTutorial(t *testing.T) {
 }
 
 func TestChaincodeExamples(t *testing.T) {
-	runTour(t, "docs/reference/chaincode.md", 3)
+	runTour(t, "docs/reference/languages.md#Fabric chaincode", 3)
 }
 
 func TestUndoingExamples(t *testing.T) {
@@ -48,6 +48,7 @@ func TestUndoingExamples(t *testing.T) {
 }
 
 // readSection returns the text of a page, or of the section under a second-level heading if one is named.
+// FIRST..LAST names a run of such sections.
 func readSection(t *testing.T, page, heading string) string {
 	t.Helper()
 	text, err := os.ReadFile(page)
@@ -56,12 +57,17 @@ func readSection(t *testing.T, page, heading string) string {
 		return string(text)
 	}
 
-	_, rest, ok := strings.Cut(string(text), "\n## "+heading+"\n")
-	if !ok {
+	first, last, isRun := strings.Cut(heading, "..")
+	if !isRun {
+		last = first
+	}
+	start := strings.Index(string(text), "\n## "+first+"\n")
+	lastStart := strings.Index(string(text), "\n## "+last+"\n")
+	if start < 0 || lastStart < start {
 		t.Fatalf("%s has no section %q", page, heading)
 	}
-	section, _, _ := strings.Cut(rest, "\n## ")
-	return section
+	lastSection, _, _ := strings.Cut(string(text[lastStart+1:]), "\n## ")
+	return string(text[start:lastStart+1]) + lastSection
 }
 
 // pageLock orders the writes of tests that update different sections of one page.

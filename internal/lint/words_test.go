@@ -13,7 +13,10 @@ import (
 	"testing"
 )
 
-const glossaryPage = "docs/reference/glossary.md"
+const stylePage = "CONTRIBUTING.md"
+
+// glossaries has the heading of each section that defines terms, by page.
+var glossaries = map[string]string{"docs/start/concepts.md": "Glossary", "docs/architecture.md": "Terms in the code"}
 
 // otherWords are the paths whose texts need not follow the glossary.
 var otherWords = []string{
@@ -27,6 +30,7 @@ var (
 	indentedCode = regexp.MustCompile(`\n(\n {4}.*)+`)
 	inlineCode   = regexp.MustCompile("`[^`]*`|\\]\\([^)]*\\)") // also matches link targets
 	markup       = regexp.MustCompile(`(?s)\{\{.*?\}\}|<[^>]*>`)
+	tableRow     = regexp.MustCompile(`(?m)^\| (.+?) \| (.+) \|$(\n\|-)?`)
 )
 
 // pages returns the text of every file outside testdata that has the given extension, by path.
@@ -55,7 +59,6 @@ func userTexts(t *testing.T) map[string]string {
 		text = indentedCode.ReplaceAllString(fencedCode.ReplaceAllString(text, ""), "")
 		texts[name] = inlineCode.ReplaceAllString(text, "]")
 	}
-	delete(texts, glossaryPage)
 
 	for name, text := range pages(t, ".html") {
 		texts[name] = markup.ReplaceAllString(text, " ")
@@ -76,34 +79,38 @@ func userTexts(t *testing.T) map[string]string {
 	return texts
 }
 
-// glossary returns the terms that the glossary defines, and a map from each word to avoid to its replacement.
-func glossary(t *testing.T) (terms []string, instead map[string]string) {
+// cutSection returns the text below a heading up to the next second-level heading, and the rest of the page.
+func cutSection(page, heading string) (section, rest string) {
+	before, after, _ := strings.Cut(page, "## "+heading+"\n")
+	section, after, _ = strings.Cut(after, "\n## ")
+	return section, before + after
+}
+
+// tableRows returns the cells of the two-column tables in a text, without the tables' headings.
+func tableRows(text string) (rows [][2]string) {
+	for _, m := range tableRow.FindAllStringSubmatch(text, -1) {
+		if isHeading := m[3] != ""; !isHeading {
+			rows = append(rows, [2]string{m[1], m[2]})
+		}
+	}
+	return rows
+}
+
+// wordsToAvoid returns a map from each word that the style guide rules out to its replacement.
+func wordsToAvoid(t *testing.T) map[string]string {
 	t.Helper()
-	text, err := os.ReadFile(glossaryPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	row := regexp.MustCompile(`(?m)^\| (.+?) \| (.+) \|$`)
-	defined, avoided, _ := strings.Cut(string(text), "## Words to avoid")
-	for _, m := range row.FindAllStringSubmatch(defined, -1) {
-		if m[1] != "word" {
-			terms = append(terms, strings.Split(m[1], ", ")...)
+	section, _ := cutSection(pages(t, ".md")[stylePage], "Words to avoid")
+	instead := map[string]string{}
+	for _, row := range tableRows(section) {
+		for word := range strings.SplitSeq(row[1], ", ") {
+			instead[strings.Trim(word, "`")] = row[0]
 		}
 	}
 
-	instead = map[string]string{}
-	for _, m := range row.FindAllStringSubmatch(avoided, -1) {
-		for word := range strings.SplitSeq(m[2], ", ") {
-			instead[word] = m[1]
-		}
+	if len(instead) < 10 {
+		t.Fatalf("found %d words to avoid only", len(instead))
 	}
-	delete(instead, "and not") // the table's heading
-
-	if len(terms) < 50 || len(instead) < 10 {
-		t.Fatalf("found %d terms and %d words to avoid only", len(terms), len(instead))
-	}
-	return terms, instead
+	return instead
 }
 
 // normalizeWords returns the words of a text in lower case, each between single spaces. Names such as
@@ -119,11 +126,20 @@ func normalizeWords(text string) string {
 }
 
 func TestTermsAreDefinedOnceAndUsed(t *testing.T) {
+	var terms []string
 	var used strings.Builder
 	for name, text := range pages(t, ".md") {
-		if name != glossaryPage {
-			used.WriteString(normalizeWords(text))
+		if heading, ok := glossaries[name]; ok {
+			var definitions string
+			definitions, text = cutSection(text, heading)
+			if definitions == "" {
+				t.Errorf("%s has no section %q", name, heading)
+			}
+			for _, row := range tableRows(definitions) {
+				terms = append(terms, strings.Split(row[0], ", ")...)
+			}
 		}
+		used.WriteString(normalizeWords(text))
 	}
 	for _, s := range sources(t) {
 		for _, comment := range s.file.Comments {
@@ -131,25 +147,27 @@ func TestTermsAreDefinedOnceAndUsed(t *testing.T) {
 		}
 	}
 
-	terms, _ := glossary(t)
+	if len(terms) < 50 {
+		t.Fatalf("found %d terms only", len(terms))
+	}
 	for i, term := range terms {
 		if slices.Contains(terms[:i], term) {
-			t.Errorf("%s defines %q twice", glossaryPage, term)
+			t.Errorf("the glossaries define %q twice", term)
 		}
 		word := strings.TrimSuffix(normalizeWords(strings.TrimPrefix(term, "to ")), " ")
 		if !strings.Contains(used.String(), word+" ") && !strings.Contains(used.String(), word+"s ") {
-			t.Errorf("%s defines %q, which no page or comment uses", glossaryPage, term)
+			t.Errorf("the glossaries define %q, which no page or comment uses", term)
 		}
 	}
 }
 
 func TestTextsFollowTheGlossary(t *testing.T) {
-	_, instead := glossary(t)
+	instead := wordsToAvoid(t)
 	for at, text := range userTexts(t) {
 		words := normalizeWords(text)
 		for word, better := range instead {
 			if strings.Contains(words, " "+word+" ") || strings.Contains(words, " "+word+"s ") {
-				t.Errorf("%s: has %q; %s says to write %q", at, word, glossaryPage, better)
+				t.Errorf("%s: has %q; %s says to write %q", at, word, stylePage, better)
 			}
 		}
 	}

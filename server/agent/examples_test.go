@@ -28,15 +28,15 @@ import (
 	"aergo/table"
 )
 
-// These tests run the example settings of docs/operating/agents.md against servers in this process.
+// These tests run the example settings of docs/operating/outside-data.md against servers in this process.
 // real_test.go runs them against real servers.
 
-// loadExample configures the agent with the TOML block of docs/operating/agents.md that defines job. It
+// loadExample configures the agent with the TOML block of docs/operating/outside-data.md that defines job. It
 // prepends the settings in above, and applies the replacements in oldNew, which are pairs of old and new
 // strings.
 func (w *world) loadExample(job, above string, oldNew ...string) {
 	w.t.Helper()
-	page, err := os.ReadFile("../../docs/operating/agents.md")
+	page, err := os.ReadFile("../../docs/operating/outside-data.md")
 	must.Do(w.t, err)
 	block := regexp.MustCompile("```toml\n([^`]*\\[job\\." + job + "\\][^`]*)```").FindSubmatch(page)[1]
 

@@ -12,10 +12,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestTheCallsOfTheManual makes the calls in docs/reference/ethereum.md, and compares their results with the
+// TestTheCallsOfTheManual makes the calls in docs/reference/languages.md, and compares their results with the
 // page.
 func TestTheCallsOfTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/ethereum.md")
+	page, err := os.ReadFile("../../../docs/reference/languages.md")
 	must.Do(t, err)
 	code, err := os.ReadFile("testdata/Probe.hex")
 	must.Do(t, err)

@@ -46,7 +46,7 @@ a secret as "{file:PATH}" or "{env:NAME}".
 
 After a crash, the agent repeats at most one action of each job, with the same
 Message-Id or Idempotency-Key, and never writes an answer twice. See
-docs/operating/agents.md.
+docs/operating/outside-data.md.
 
 With --once, the exit code is 1 if a job must be retried or a contract refused
 an answer.`

@@ -25,7 +25,7 @@ another worker, or itself.
 
 Workers see the rows that they work on, and daemons trust their results. So
 both must have the same secret, and be the same version of aergo. Connections
-are encrypted. See docs/operating/workers.md.`
+are encrypted. See docs/operating/clusters.md.`
 
 // ReadyJSON is the JSON output of a worker once it is listening.
 type ReadyJSON struct {

@@ -1,4 +1,4 @@
-# The chart's values, with their defaults. docs/operating/kubernetes.md explains them.
+# The chart's values, with their defaults. docs/operating/clusters.md explains them.
 
 # host:      one daemon with a disk.
 # stateless: several daemons without disks, which serve repositories in an object store.

@@ -153,7 +153,7 @@ func testStateless(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
 	t.Setenv("AWS_ENDPOINT_URL", endpoint)
 
-	// These are the steps of docs/operating/kubernetes.md.
+	// These are the steps of docs/operating/clusters.md.
 	run(t, "env", "AERGO_HOME=seed/home", "AERGO_IDENTITY=aergo", "sh", "-ec", `
 		export AERGO_HOME=$PWD/seed/home
 		aergo daemon init --root seed/root

@@ -37,7 +37,7 @@ const (
 func runInNamespaces(t *testing.T) {
 	for _, program := range []string{"aergo", "etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm", "ip", "chroot"} {
 		if _, err := exec.LookPath(program); err != nil || os.Geteuid() != 0 {
-			t.Fatalf("this test needs root, and the programs that docs/operating/kubernetes.md names (user %d; %v)", os.Geteuid(), err)
+			t.Fatalf("this test needs root, and the programs that contrib/helm/README.md names (user %d; %v)", os.Geteuid(), err)
 		}
 	}
 	self, err := os.Executable()
