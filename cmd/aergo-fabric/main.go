@@ -1,5 +1,5 @@
 // Command aergo-fabric serves a branch as a Hyperledger Fabric peer: it runs chaincode as an endorser, and is
-// a gateway for Fabric's applications. See docs/reference/chaincode.md.
+// a gateway for Fabric's applications. See docs/reference/languages.md.
 package main
 
 import (

@@ -1,6 +1,6 @@
 // Package evm implements the built-in contract aergo.evm, which stores Ethereum accounts as rows of closed
 // tables and runs Ethereum transactions as calls. SPEC.md specifies its functions, and
-// docs/reference/ethereum.md shows how to use them.
+// docs/reference/languages.md shows how to use them.
 //
 // EVM bytecode runs in a separate program, which package ipc starts. If that program is missing, a call fails
 // to execute and gets no verdict.

@@ -89,7 +89,7 @@ func cutSection(page, heading string) (section, rest string) {
 // tableRows returns the cells of the two-column tables in a text, without the tables' headings.
 func tableRows(text string) (rows [][2]string) {
 	for _, m := range tableRow.FindAllStringSubmatch(text, -1) {
-		if isHeading := m[3] != ""; !isHeading {
+		if m[3] == "" { // a rule of dashes follows a heading
 			rows = append(rows, [2]string{m[1], m[2]})
 		}
 	}

@@ -1,6 +1,6 @@
 // Package founding creates a ledger, and later its network, from a founding file: one file of TOML with the
 // network's settings, the contracts and their first calls, the governor, limits, members, grants and volumes.
-// docs/operating/founding.md specifies the file.
+// docs/operating/governance.md specifies the file.
 //
 // A founding is all or nothing. It runs the ordinary operations on refs in memory, and writes the result as
 // one change.

@@ -26,7 +26,7 @@ const (
 	minSecretBytes = 8
 )
 
-// Settings holds the contents of an agent's configuration file. docs/operating/agents.md describes each
+// Settings holds the contents of an agent's configuration file. docs/operating/outside-data.md describes each
 // setting.
 type Settings struct {
 	Identity      string

@@ -75,7 +75,7 @@ func (v *visit) findMethod(name string) (method, error) {
 		return m, nil
 	}
 
-	why := "docs/reference/ethereum.md lists the supported methods"
+	why := "docs/reference/languages.md lists the supported methods"
 	switch {
 	case name == "eth_getProof":
 		why = "the state is not an Ethereum trie; use aergo prove on rows of evm_accounts and evm_storage"
