@@ -83,7 +83,7 @@ func dependenciesOf(c *repo.Contract) (needs []string, err error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown contract language %d", c.Language)
 	}
-	p, err := language.Compile(string(c.Source))
+	p, err := language.CompileStored(c.Name, string(c.Source))
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,8 @@ type Language struct {
 	Number  uint64
 	Name    string
 	Edition uint64 // the first edition of blocks that supports the language
+
+	unrevised lang.Language // the language before its grammar was revised, or nil
 }
 
 // CompileAs compiles source as the contract with the given name. The error is a *lang.Error.
@@ -37,18 +39,35 @@ func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	return p, err
 }
 
+// CompileStored is like CompileAs, for the source in a contract's row. The revised grammar refuses some
+// sources that an earlier edition has stored. Those compile as they did then, so that an upgrade of the
+// repository does not stop their contracts.
+func (l Language) CompileStored(name, source string) (lang.Program, error) {
+	p, err := l.CompileAs(name, source)
+	if err == nil || l.unrevised == nil {
+		return p, err
+	}
+
+	earlier, earlierErr := Language{Language: l.unrevised}.CompileAs(name, source)
+	if earlierErr != nil {
+		return nil, err
+	}
+	return earlier, nil
+}
+
 // Registry is a list of languages, by ascending number.
 type Registry []Language
 
 // Of returns the languages that blocks of the given edition support.
 func Of(edition uint64) Registry {
-	second := aergosql.Edition(syntax.Second)
+	second := Language{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: aergosql.Edition(syntax.Second)}
 	if editions.Of(edition).RevisedGrammar {
-		second = aergosql.Edition(syntax.Third)
+		second.unrevised = second.Language
+		second.Language = aergosql.Edition(syntax.Third)
 	}
 	all := Registry{
 		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: aergosql.Edition(1)},
-		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: second},
+		second,
 		{Number: WebAssembly, Name: "WebAssembly", Edition: 2, Language: &wasm.Language{}},
 	}
 	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })

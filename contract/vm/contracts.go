@@ -95,7 +95,7 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	if !ok {
 		return c
 	}
-	program, err := language.CompileAs(name, source)
+	program, err := language.CompileStored(name, source)
 	if err != nil {
 		return c
 	}

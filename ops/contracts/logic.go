@@ -77,7 +77,7 @@ func (c *Contract) Describe() (*lang.Interface, error) {
 		return b.New(b.Name).Describe(), nil
 	}
 	if language, ok := languages.Of(branch.Edition).ByNumber(c.Language); ok && c.IsProgram() {
-		if p, err := language.CompileAs(c.Name, string(c.Source)); err == nil {
+		if p, err := language.CompileStored(c.Name, string(c.Source)); err == nil {
 			return p.Describe(), nil
 		}
 	}

@@ -146,6 +146,9 @@ func (p *parser) parseUnary() (Expr, error) {
 	}
 	if p.accept("-") {
 		x, err := p.parseUnary()
+		if err != nil && p.edition >= Third { // earlier editions are frozen with a fault: they accept -(1
+			return nil, err
+		}
 		if l, ok := x.(*Literal); ok && l.Value.Kind() == lang.Number {
 			return &Literal{lang.OfExact(l.Value.Number().Neg())}, nil
 		}

@@ -74,12 +74,12 @@ func (p *parser) parseSelect() (*Query, error) {
 	}
 	if p.accept("GROUP", "BY") {
 		for {
-			from := p.current().from
+			first := p.at
 			x, err := p.parseExpr()
 			if err != nil {
 				return nil, err
 			}
-			q.Group = append(q.Group, Item{X: x, Text: p.sourceSince(from)})
+			q.Group = append(q.Group, Item{X: x, Text: p.itemText(first)})
 			if !p.accept(",") {
 				break
 			}
@@ -96,6 +96,15 @@ func (p *parser) parseSelect() (*Query, error) {
 
 // sourceSince returns the source from the offset from to the end of the last consumed token, on one line.
 func (p *parser) sourceSince(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
+
+// itemText returns the text by which a select item is matched with GROUP BY. The item begins at the token
+// with index first.
+func (p *parser) itemText(first int) string {
+	if p.edition < Third { // frozen with a fault: strings that differ only in repeated spaces match
+		return p.sourceSince(p.tokens[first].from)
+	}
+	return p.joinTokens(first)
+}
 
 // checkGroups rejects a grouped query whose select list or HAVING uses a column that may differ within a
 // group.
@@ -212,12 +221,12 @@ func (p *parser) parseItem() (Item, error) {
 		p.at += 3
 		return Item{Star: t.text}, nil
 	}
-	from := p.current().from
+	first, from := p.at, p.current().from
 	x, err := p.parseExpr()
 	if err != nil {
 		return Item{}, err
 	}
-	it := Item{X: x, Text: p.sourceSince(from), Name: p.sourceSince(from)}
+	it := Item{X: x, Text: p.itemText(first), Name: p.sourceSince(from)}
 	if c, ok := x.(*Column); ok {
 		it.Name = c.Name
 	}
