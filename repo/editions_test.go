@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	_ "unsafe" // for go:linkname
 
 	"aergo/branch"
 	"aergo/internal/test/must"
@@ -13,6 +14,7 @@ import (
 	"aergo/internal/test/stored"
 	"aergo/internal/test/tier"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/table"
 )
 
@@ -22,12 +24,9 @@ var corpora = tier.Flag("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.String("write-edition", "", "file for a random history of the newest edition: see testdata/editions")
 
-// storedEdition is the newest edition in testdata/editions, which holds only blocks made by a release.
-const storedEdition = 2
-
-// kindsSince lists the features that the stored blocks must cover, indexed by the edition that introduced
-// them. See stored.Census.
-var kindsSince = [storedEdition + 1][]string{
+// kindsSince lists the features that the stored blocks of editions 0 to 2 must cover, indexed by the edition
+// that introduced them. See stored.Census.
+var kindsSince = [editions.Edition2 + 1][]string{
 	{
 		"verdict applied", "verdict no-op", "verdict resolved", "verdict excluded", "verdict dropped",
 		"mode exclude", "mode ours", "mode theirs", "mode resolve",
@@ -78,7 +77,7 @@ func TestEditions(t *testing.T) {
 		packCorpus(t, makeCorpus(w, *editionSeed), *writeEdition)
 	}
 
-	for edition := range storedEdition + 1 {
+	for edition := range kindsSince {
 		t.Run(fmt.Sprint(edition), func(t *testing.T) {
 			all := stored.Open(t, fmt.Sprintf("../testdata/editions/%d.tar.gz", edition))
 			census := stored.Execute(t, all)
@@ -105,6 +104,57 @@ func requireSchemas(t *testing.T, r *repo.Repo) {
 	if len(schema.Indexes) == 0 || !has(func(c table.Column) bool { return c.Counter }) ||
 		!has(func(c table.Column) bool { return c.Type.IsDate() }) {
 		t.Errorf("the stored table lacks an index, a counter or a date: %+v", schema)
+	}
+}
+
+// TestEdition2People executes blocks of edition 2 that concern people and their keys, which 2.tar.gz lacks.
+func TestEdition2People(t *testing.T) {
+	all := stored.Open(t, "../testdata/editions/2-people.tar.gz")
+	census := stored.Execute(t, all)
+
+	census.Require(t, "edition 2", "governor", "additional key", "kept key", "call aergo.links.handover")
+	census.Require(t, stored.Calls("aergo.evm", "claim release")...)
+	stored.RequireRows(t, all["claims"], `evm_people WHERE name = 'ada' AND claims = 2 AND address IS NOT NULL`)
+	stored.RequireRows(t, all["keys"], `visits WHERE who = 'ben'`)
+	stored.RequireRows(t, all["linked"],
+		`"aergo.links" WHERE name = 'network' AND trust LIKE '%"changed":%'`, // has followed new delegates
+		`"aergo.links" WHERE name = 'solo' AND trust NOT LIKE '%"key":%'`,    // no longer trusts the owner
+		`"network.accounts" WHERE balance = 12`,
+	)
+}
+
+// rulesWithoutBlocks lists the rules of edition 3 that the archives of this package cannot show.
+var rulesWithoutBlocks = []string{
+	"PrivateFiles",          // changes no block
+	"KeepsEthereumFailures", // needs the EVM: see TestEdition3 in cmd/aergo-evm/machine
+	"CountsHolders",         // only refuses approvals, which no command would put into a block
+}
+
+// TestEdition3 is like TestEditions. The random history covers the verdicts, modes and orders.
+func TestEdition3(t *testing.T) {
+	all := stored.Open(t, "../testdata/editions/3.tar.gz")
+	census := stored.Execute(t, all)
+
+	census.Require(t, "edition 3", "horizon", "opaque", "open cells", "waiting transaction", "governor")
+	census.Require(t, slices.Concat(kindsSince[:editions.Edition2]...)...)
+	census.Require(t, stored.Calls("aergo.links", "add quote freeze accept_split deliver settle")...)
+}
+
+// rulesByEdition is the private table of package editions, which offers no way to change the rules.
+//
+//go:linkname rulesByEdition aergo/repo/editions.table
+var rulesByEdition [editions.Latest + 1]editions.Rules
+
+// TestEdition3BlocksUseEveryRule switches off one rule at a time, and expects stored blocks to notice it.
+func TestEdition3BlocksUseEveryRule(t *testing.T) {
+	shown := slices.Concat(
+		stored.RequireInvalidWithout(t, "../testdata/editions/3.tar.gz", &rulesByEdition[editions.Edition3]),
+		stored.RequireInvalidWith(t, "../testdata/editions/3-invalid.tar.gz", &rulesByEdition[editions.Edition3]),
+	)
+	for _, rule := range stored.NewRules(editions.Edition3) {
+		if got, want := slices.Contains(shown, rule), !slices.Contains(rulesWithoutBlocks, rule); got != want {
+			t.Errorf("stored blocks show %s: %t, want %t", rule, got, want)
+		}
 	}
 }
 

@@ -15,7 +15,7 @@ const (
 	Edition0 = iota // the rules of aergo 0.1
 	Edition1
 	Edition2
-	Edition3 // not released yet, so it may still change
+	Edition3
 
 	Latest = Edition3
 )
@@ -167,7 +167,7 @@ type Rules struct {
 	// and for the supply are answered.
 	BankQueries bool
 	// RevisedGrammar lets a function of AERGOSQL 2 list in a USES clause all that it may reach. It also keeps
-	// comments out of the text of a CHECK.
+	// comments out of the text of a CHECK, and corrects two faults of the parser.
 	RevisedGrammar bool
 	// CallsByName adds the built-in contract through which a contract calls a function that it names at run
 	// time.

@@ -2,8 +2,10 @@ package editions
 
 import (
 	"math"
+	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -46,6 +48,18 @@ func TestEachEditionHasItsBehaviours(t *testing.T) {
 	}
 	if fields := reflect.TypeFor[Rules]().NumField(); fields != len(enabled) {
 		t.Errorf("Rules has %d fields, but the editions introduce %d", fields, len(enabled))
+	}
+}
+
+func TestEdition3IsSpecified(t *testing.T) {
+	page, err := os.ReadFile("../../docs/spec/edition3.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range introduced[Edition3] {
+		if !strings.Contains(string(page), "`"+name+"`") {
+			t.Errorf("the specification does not name %s", name)
+		}
 	}
 }
 

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,30 +67,56 @@ func TestGoldenVectors(t *testing.T) {
 	goods, bads := goodCases(), badCases()
 	for _, c := range codecs() {
 		t.Run(c.name, func(t *testing.T) {
-			made := vectorFile{Kind: c.kind}
-			for _, g := range goods[c.name] {
-				data := g.record.Encode()
-				readable, err := json.Marshal(toJSON(g.record))
-				must.Do(t, err)
-				made.Good = append(made.Good, goodVector{g.name, readable, hex.EncodeToString(data), object.Sum(data)})
-			}
-			for _, b := range bads[c.name] {
-				made.Bad = append(made.Bad, badVector{b.reason, hex.EncodeToString(b.data)})
-			}
-			var file vectorFile
-			must.Do(t, json.Unmarshal(golden(t, c.name, made), &file))
-			if file.Kind != c.kind || len(file.Good) < 2 || len(file.Bad) < 2 {
-				t.Errorf("kind %d, %d good, %d bad vectors", file.Kind, len(file.Good), len(file.Bad))
-			}
-			for _, v := range file.Good {
-				checkGood(t, c, v)
-			}
-			for _, v := range file.Bad {
-				if rec, err := c.decode(unhex(t, v.Bytes)); !errors.Is(err, object.ErrMalformed) {
-					t.Errorf("%s: read as %+v, %v", v.Reason, rec, err)
-				}
-			}
+			checkVectors(t, c, c.name, goods[c.name], bads[c.name])
 		})
+	}
+}
+
+// TestWrittenBytesVectors checks the sixth element of a receipt, which edition 3 added. It has a file of its
+// own, because a released file of vectors never changes.
+func TestWrittenBytesVectors(t *testing.T) {
+	runsOf := func(written ...uint64) *object.Receipts {
+		r := &object.Receipts{}
+		for _, n := range written {
+			r.Runs = append(r.Runs, object.ReceiptRun{Count: 1, Receipt: object.Receipt{Cost: 12, Written: n}})
+		}
+		return r
+	}
+	goods := []goodCase{{"runs that differ only in written bytes", runsOf(0, 1, 300)}, {"the most bytes", runsOf(math.MaxUint64)}}
+	bads := []badCase{
+		{reason: "zero written bytes", data: unhex(t, "83010a818601000c404000")},
+		{reason: "a seventh element", data: unhex(t, "83010a818701000c40400101")},
+		{reason: "two runs alike", data: runsOf(9, 9).Encode()},
+	}
+	all := codecs()
+	receipts := all[slices.IndexFunc(all, func(c codec) bool { return c.name == "receipts" })]
+	checkVectors(t, receipts, "receipts-written", goods, bads)
+}
+
+// checkVectors checks that the named file has the given cases, and that c reads them as the file says.
+func checkVectors(t *testing.T, c codec, name string, goods []goodCase, bads []badCase) {
+	made := vectorFile{Kind: c.kind}
+	for _, g := range goods {
+		data := g.record.Encode()
+		readable, err := json.Marshal(toJSON(g.record))
+		must.Do(t, err)
+		made.Good = append(made.Good, goodVector{g.name, readable, hex.EncodeToString(data), object.Sum(data)})
+	}
+	for _, b := range bads {
+		made.Bad = append(made.Bad, badVector{b.reason, hex.EncodeToString(b.data)})
+	}
+	var file vectorFile
+	must.Do(t, json.Unmarshal(golden(t, name, made), &file))
+	if file.Kind != c.kind || len(file.Good) < 2 || len(file.Bad) < 2 {
+		t.Errorf("kind %d, %d good, %d bad vectors", file.Kind, len(file.Good), len(file.Bad))
+	}
+	for _, v := range file.Good {
+		checkGood(t, c, v)
+	}
+	for _, v := range file.Bad {
+		if rec, err := c.decode(unhex(t, v.Bytes)); !errors.Is(err, object.ErrMalformed) {
+			t.Errorf("%s: read as %+v, %v", v.Reason, rec, err)
+		}
 	}
 }
 

@@ -2,8 +2,10 @@ package machine_test
 
 import (
 	"testing"
+	_ "unsafe" // for go:linkname
 
 	"aergo/internal/test/stored"
+	"aergo/repo/editions"
 )
 
 // TestEdition2 executes the stored blocks that need the EVM. A change that makes it fail, such as another
@@ -20,4 +22,19 @@ func TestEdition2(t *testing.T) {
 		`evm_transactions WHERE nonce = 9 AND status = 1`,
 		`refusals WHERE words LIKE '%is not a valid address%'`,
 	)
+}
+
+// rulesByEdition is the private table of package editions, which offers no way to change the rules.
+//
+//go:linkname rulesByEdition aergo/repo/editions.table
+var rulesByEdition [editions.Latest + 1]editions.Rules
+
+// TestEdition3 is like TestEdition2, for a failed transaction that a merge does not run again.
+func TestEdition3(t *testing.T) {
+	const archive = "../../../testdata/editions/3-evm.tar.gz"
+	all := stored.Open(t, archive)
+	stored.Execute(t, all).Require(t, "edition 3", "order merge")
+	stored.RequireRows(t, all["KeepsEthereumFailures"], `evm_transactions WHERE status = 0`, `evm_transactions WHERE status = 1`)
+
+	stored.RequireInvalidWithout(t, archive, &rulesByEdition[editions.Edition3])
 }

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/consensus/directory"
 	"aergo/contract/vm"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -93,6 +94,12 @@ func (c Census) addHeader(t testing.TB, l *branch.Ledger, b branch.Block) {
 	must.Do(t, err)
 	c.addIf("sealed by a writer", cited.ByWriter(b.Header))
 	c.addIf("network", cited.Network() != nil)
+	c.addIf("governor", cited.Network() != nil && cited.Network().Governor != "")
+	for _, k := range cited.KeyRecords() {
+		holder := cited.Holder(k.Key, b.TimeMillis)
+		c.addIf("additional key", k.State == directory.Current && holder != nil && holder.Key != k.Key)
+		c.addIf("kept key", k.Kept)
+	}
 
 	tree := state.New(l.Objects, b.Header.State)
 	isOpen, err := conflicts.AnyOpen(t.Context(), tree)
