@@ -176,7 +176,7 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	if err := admitDepth(ctx, f.repo, c, rc, f.depth, f.heads...); err != nil {
 		return err
 	}
-	if f.depth != 0 && f.repo.Config().Files == "" { // prefetchFiles has not seen the files of older blocks
+	if keepsAllFiles(f.repo) {
 		if err := rc.DeferFiles(f.repo); err != nil {
 			return err
 		}

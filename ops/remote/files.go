@@ -26,6 +26,10 @@ import (
 // File contents are stored apart from the blocks, which hold only their hashes. Contents are normally fetched
 // before the refs move, so that every visible row has its files. A new clone, a partial clone and a clone of
 // only some files fetch them afterwards.
+//
+// Contents are fetched without the lock, and nothing refers to them until the refs move. A garbage collection
+// in between removes them, and so does the cleanup after an interrupted transfer. So every transfer looks for
+// them again while it holds the lock, with Receiver.CheckFiles or Receiver.DeferFiles.
 
 // ErrNetworkFiles means that too many delegates run versions that do not support files.
 var ErrNetworkFiles = problem.New("remote.network-files", "the network does not support files yet")
@@ -271,6 +275,9 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 
 // CheckFiles fails with an *AbsentFilesError if the received blocks refer to file contents that are absent.
 func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
+	for _, ref := range rc.unavailable {
+		delete(rc.files, ref)
+	}
 	absent, err := blobstore.FindAbsent(baseRepository(r), rc.files)
 	if err == nil && len(absent) > 0 {
 		return &AbsentFilesError{absent}
@@ -326,13 +333,17 @@ func (a *AbsentFilesError) Error() string {
 // Unwrap returns blobstore.ErrNotHere.
 func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
+// keepsAllFiles reports whether r stores the files of all tables, rather than a selection.
+func keepsAllFiles(r *plumbing.Repository) bool {
+	return baseRepository(r).Config().Files == "" && !r.IsFiltered()
+}
+
 // fetchNewFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
 // stored. It returns the set of all referenced files, and the files whose contents the source lacks too.
 func fetchNewFiles(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash,
 ) (files blobstore.Set, missing []object.FileRef, err error) {
-	home := baseRepository(r)
-	if c := home.Config(); c.Files != "" || r.IsFiltered() {
+	if !keepsAllFiles(r) {
 		return nil, nil, nil
 	}
 	l, err := r.Ledger(ctx)
@@ -343,7 +354,7 @@ func fetchNewFiles(
 	if err != nil || len(files) == 0 {
 		return nil, nil, err
 	}
-	missing, _, err = fetchContents(ctx, home, from, files)
+	missing, _, err = fetchContents(ctx, baseRepository(r), from, files)
 	return files, missing, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -246,6 +247,11 @@ func fetchPushResult(
 		if err := rc.CheckTimes(ctx, r, theirs.Head); err != nil {
 			return err
 		}
+		if keepsAllFiles(r) {
+			if err := rc.DeferFiles(r); err != nil {
+				return err
+			}
+		}
 		if name != "" {
 			if _, err := track(ctx, c, name, theirs); err != nil {
 				return err
@@ -257,7 +263,13 @@ func fetchPushResult(
 		moved, err = followRemote(ctx, r, c, rc, pushed, answer)
 		return err
 	})
-	return moved && err == nil, err
+	if err != nil {
+		return false, err
+	}
+	if blobstore.IsIncomplete(r) {
+		_ = fetchRemainingFiles(ctx, r, from) // the next fetch tries again
+	}
+	return moved, nil
 }
 
 // followRemote fast-forwards b to the remote's head after a push, and reports whether it did. It leaves b

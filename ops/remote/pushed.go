@@ -54,26 +54,12 @@ func Receive(
 	if err := PrefetchChecked(ctx, r, from, req.Head); err != nil {
 		return out, err
 	}
-	if r.Lower == nil { // for an overlay, FetchPushedFiles has already run
-		if err := requireFiles(ctx, r, from, req.Head); err != nil {
-			return out, err
-		}
-	}
-
-	var received blobstore.Set
-	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
+	err = receiveWithFiles(ctx, r, from, req.Head, func(c *plumbing.Change, rc *Receiver) error {
 		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
 			return err
 		}
-		received = rc.files
 		return recordPushed(ctx, c, rc, req, &out)
 	})
-	if err == nil && r.Lower == nil && r.Boundary() != nil && r.Config().Files == "" {
-		// A push that is based on a pruned block brings old rows, whose files may be missing here.
-		if missing, err := blobstore.Fetch(ctx, r, from, received); err != nil || len(missing) > 0 {
-			_ = blobstore.SetIncomplete(r, true) // the push has succeeded in any case
-		}
-	}
 	out.Refused = append(out.Refused, left...)
 	if err == nil && out.Left == "" {
 		// The pusher learns the new head from the answer. The push has succeeded even if this fails.
@@ -83,6 +69,46 @@ func Receive(
 		})
 	}
 	return out, err
+}
+
+// maxPushAttempts bounds how often a push is received while garbage collections remove its file contents.
+const maxPushAttempts = 3
+
+// receiveWithFiles fetches the file contents of a pushed head, and then calls receiveFrom. If fn fails with
+// an *AbsentFilesError, it fetches those contents and starts again, because a repository that takes pushes may
+// have no remote from which to get them later.
+func receiveWithFiles(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash, fn func(*plumbing.Change, *Receiver) error,
+) error {
+	if r.Lower != nil { // for an overlay, FetchPushedFiles has already run
+		return receiveFrom(ctx, r, from, "push", fn)
+	}
+
+	var unavailable []object.FileRef
+	for attempt := 1; ; attempt++ {
+		if err := requireFiles(ctx, r, from, head); err != nil {
+			return err
+		}
+		err := receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
+			rc.unavailable = unavailable
+			return fn(c, rc)
+		})
+		if err == nil && len(unavailable) > 0 {
+			_ = blobstore.SetIncomplete(r, true) // the push has succeeded in any case
+		}
+		var absent *AbsentFilesError
+		if attempt == maxPushAttempts || !errors.As(err, &absent) {
+			return err
+		}
+
+		// requireFiles insists only on the files of the pushed commits. A push that is based on a pruned
+		// block also brings old rows, whose files the pusher need not have.
+		missing, _, err := fetchContents(ctx, r, from, blobstore.SetOf(absent.Files...))
+		if err != nil {
+			return err
+		}
+		unavailable = append(unavailable, missing...)
+	}
 }
 
 // admitPushed stores and validates the blocks of a push, and makes them readable through c.
@@ -98,8 +124,10 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 	if err := rc.CheckTimes(ctx, r, append(blocksOf(req.Tags), req.Head)...); err != nil {
 		return err
 	}
-	if err := rc.CheckFiles(r); r.Lower != nil && err != nil {
-		return err
+	if r.Lower != nil || keepsAllFiles(r) {
+		if err := rc.CheckFiles(r); err != nil {
+			return err
+		}
 	}
 	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 		return err

@@ -43,6 +43,8 @@ type Receiver struct {
 	exchange.Transfer
 	blocks []object.Hash // received blocks, ancestors first, except each Directory's genesis
 	files  blobstore.Set // the files that the received blocks refer to
+
+	unavailable []object.FileRef // files that CheckFiles ignores, because the source lacks their contents too
 }
 
 // NewReceiver returns a Receiver that copies from a source to w.
