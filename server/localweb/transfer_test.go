@@ -3,11 +3,15 @@ package localweb
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/local"
 )
 
 // teamWithWorkbook returns a team in which Ann has uploaded prices.xlsx, and Ben has pulled it.
@@ -57,6 +61,26 @@ func TestWorkbooksSurviveARoundTrip(t *testing.T) {
 			t.Errorf("after the %s file, Ann has\n%s\nand Ben has\n%s", format, got, want)
 		}
 		ann.page("diff", "", http.StatusOK, "$"+price)
+	}
+}
+
+func TestEncryptionCoversTheListOfDownloads(t *testing.T) {
+	t.Parallel()
+	ann := &member{t: t, user: local.User{Home: t.TempDir(), Identity: "ann", Encrypt: true}, folder: t.TempDir()}
+	r, err := local.Init(t.Context(), ann.folder, ann.user)
+	must.Do(t, err)
+	must.Do(t, r.Close())
+	ann.serve()
+	ann.signIn(ann.server.URL()).mustUpload("name=stock.csv", stockFile)
+	ann.download("table=stock")
+
+	leaks, err := repotest.Leaks(durable.Disk(filepath.Join(ann.folder, ".aergo")), "Ink")
+	if err != nil || len(leaks) > 0 {
+		t.Errorf("the repository leaks %q: %v", leaks, err)
+	}
+	_, preview := ann.send(http.MethodPost, uploadRoute+"name=other.csv&table=stock", stockFile)
+	if !strings.Contains(preview, `"versions":[{`) {
+		t.Errorf("the preview of an upload does not offer the download: %s", preview)
 	}
 }
 

@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/server/gateway"
 )
 
-// versionList is the path of a file that lists the commits at which one person downloaded or uploaded a table
-// as a file, newest first. The path is empty if no list can be stored.
+// versionList is a file that lists the commits at which one person downloaded or uploaded a table as a file,
+// newest first.
 //
 // An upload needs the commit that its file started from. Say Ann downloads a price of 20, Ben changes it to
 // 24, and Ann uploads her file with other edits. Compared with the table, her file would set the price back
@@ -19,33 +20,41 @@ import (
 //
 // The list only proposes that commit, and the preview shows the choice. So it is derived data, and errors are
 // ignored.
-type versionList string
+type versionList struct {
+	path   string        // empty if no list can be stored
+	cipher *crypt.Cipher // nil unless the repository is encrypted
+}
 
 // maxVersions limits the commits in a versionList.
 const maxVersions = 5
 
 func versionsOf(v gateway.Visit, table string) versionList {
-	folder := v.Repository().Inside().Opts.DerivedPath
-	if folder == "" || v.RequireSignIn() != nil {
-		return ""
+	r := v.Repository().Inside()
+	if r.Opts.DerivedPath == "" || v.RequireSignIn() != nil {
+		return versionList{}
 	}
 	key := v.Who().Key
-	return versionList(filepath.Join(folder, "downloads", object.Sum(append(key[:], table...)).String()))
+	name := object.Sum(append(key[:], table...)).String()
+	return versionList{filepath.Join(r.Opts.DerivedPath, "downloads", name), r.Cipher()}
 }
 
 func (l versionList) read() []string {
-	data, _ := os.ReadFile(string(l))
+	stored, _ := os.ReadFile(l.path)
+	data, err := l.cipher.Decrypt(stored)
+	if err != nil {
+		return nil
+	}
 	return strings.Fields(string(data))
 }
 
 func (l versionList) add(commit object.Hash) {
-	if l == "" {
+	if l.path == "" {
 		return
 	}
 	older := slices.DeleteFunc(l.read(), func(old string) bool { return old == commit.String() })
 	all := append([]string{commit.String()}, older[:min(len(older), maxVersions-1)]...)
-	_ = os.MkdirAll(filepath.Dir(string(l)), 0o777)
-	_ = os.WriteFile(string(l), []byte(strings.Join(all, "\n")), 0o666)
+	_ = os.MkdirAll(filepath.Dir(l.path), 0o777)
+	_ = os.WriteFile(l.path, l.cipher.Encrypt([]byte(strings.Join(all, "\n"))), 0o666)
 }
 
-func (l versionList) clear() { _ = os.Remove(string(l)) }
+func (l versionList) clear() { _ = os.Remove(l.path) }
