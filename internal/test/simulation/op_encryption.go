@@ -2,6 +2,8 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"aergo/internal/test/repotest"
 	"aergo/net/rpc"
@@ -29,6 +31,8 @@ func (a *actor) changeEncryption(verb string) bool {
 	}
 
 	leaks, err := repotest.Leaks(rpc.Folder(a.repositoryPath(a.site)), stock)
+	// aergo ignores other programs' files, so one that appears after the encryption stays as it is.
+	leaks = slices.DeleteFunc(leaks, func(leak string) bool { return strings.HasSuffix(leak, strayFile+" is not encrypted") })
 	if err == nil && len(leaks) > 0 {
 		err = fmt.Errorf("after aergo encryption %s: %q", verb, leaks)
 	}

@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// strayFile is the file that Windows' file manager leaves in folders.
+const strayFile = "desktop.ini"
+
 // strayFileFamily changes a folder as file managers and sync clients do.
 func strayFileFamily() family {
 	return family{operations: []operation{
@@ -52,7 +55,7 @@ func (a *actor) dropStrayFiles() bool {
 	a.writeFile("stock.sync-conflict-20260302-093612-ABCDEFG.csv", file.lines()...)
 	for _, folder := range []string{"", "refs/", "refs/branches/", "refs/tags/", "refs/remotes/", "packs/", "pools/", "files/"} {
 		if _, err := os.Stat(a.path(a.folder, ".aergo/"+folder)); err == nil {
-			a.writeFile(".aergo/"+folder+"desktop.ini", "[.ShellClassInfo]")
+			a.writeFile(".aergo/"+folder+strayFile, "[.ShellClassInfo]")
 		}
 	}
 	return a.must("status")
