@@ -1,6 +1,7 @@
 package cellwise
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -150,6 +151,39 @@ func (t *trial) shareOf(tx cellmerge.Tx, cell rowField) ([]byte, bool) {
 func (t *trial) listsValueOf(tx cellmerge.Tx, cell rowField) bool {
 	open := t.merge.Row(cell.row).Open[cell.field]
 	return open != nil && slices.ContainsFunc(open.Listed(), func(a cellmerge.Alternative) bool { return a.By == tx })
+}
+
+// deleteRowsOfCalls adds to the transaction's ruling its deletions of rows that calls of this merge have
+// created. Such a row is in neither side nor in the merged result, so its deletion has no share:
+//
+//	theirs: t1: call add(Bo)     creates customers/1, and does so again in the merge
+//	        t2: del customers 1
+//
+// A call may create another row on the target than it did on the source. So if the row is not the version
+// that the author saw, deleteRowsOfCalls returns an exclusion instead.
+func (t *trial) deleteRowsOfCalls(in *incomingTx) *object.Exclusion {
+	ruling := t.found.Rulings[in.Tx]
+	if ruling == nil || !in.followsCall {
+		return nil
+	}
+	for i, op := range in.ops {
+		if op.Code != operation.Del || !t.contested[string(op.Key)] {
+			continue
+		}
+		merged, row := t.merge.Row(string(op.Key)), t.copyRow(op.Key)
+		hasShare := slices.ContainsFunc(ruling.Effects, func(e execution.Effect) bool { return bytes.Equal(e.Key, op.Key) })
+		if row == nil || hasShare || merged.Ours.Shown() != nil || merged.Shown() != nil {
+			continue
+		}
+
+		isForced := op.Flags&operation.Force != 0 || t.merge.Forced[in.Tx]
+		if version := rowcodec.VersionOf(row); !isForced && !bytes.Equal(op.RowSeen, version) {
+			return &object.Exclusion{Reason: object.ReasonRowChanged, Op: uint64(i), Key: op.Key, Found: version}
+		}
+		ruling.Effects = append(ruling.Effects, execution.Effect{Key: bytes.Clone(op.Key), Kind: execution.EffectDelete, Op: uint64(i)})
+		slices.SortStableFunc(ruling.Effects, func(a, b execution.Effect) int { return bytes.Compare(a.Key, b.Key) })
+	}
+	return nil
 }
 
 // mayRunLate reports whether the transaction may be tried again after all others.

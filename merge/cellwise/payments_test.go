@@ -30,6 +30,9 @@ END;
 CREATE FUNCTION freeze(owner TEXT, unused TEXT, amount INTEGER) AS
   UPDATE accounts SET balance = balance - amount, locked = locked + amount WHERE id = owner;
 END;
+CREATE FUNCTION twin(owner TEXT, model TEXT) AS
+  INSERT INTO accounts (id, balance, locked) VALUES (owner, (SELECT balance FROM accounts WHERE id = model), 0);
+END;
 CREATE FUNCTION shut(owner TEXT) AS DELETE FROM accounts WHERE id = owner; END;`
 
 var (
@@ -300,6 +303,46 @@ func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 				break
 			}
 		}
+	}
+}
+
+// A row that a call creates and a later transaction deletes is in neither side. The call runs again in a
+// merge, so the deletion must too, unless it would delete another row than its author saw.
+func TestDeletionOfRowThatCallHasCreated(t *testing.T) {
+	tests := map[string]struct {
+		onTarget        string
+		isRevert, waits bool
+	}{
+		"a deletion":         {onTarget: "ann move b c 1"},
+		"a revert":           {onTarget: "ann move b c 1", isRevert: true},
+		"the row is another": {onTarget: "ann move a c 1", waits: true},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			b := newBank(t)
+			b.play(test.onTarget)
+			repotest.Checkout(t, b.r, "ben")
+			must.Do(t, b.commit(`{"call":"bank.twin","args":["d","a"]}`))
+			if test.isRevert {
+				b.play("ben revert")
+			} else {
+				must.Do(t, b.commit(`{"op":"del","table":"accounts","key":"d"}`))
+			}
+
+			check := func(step string, waits bool) {
+				b.play(step)
+				rows, waiting := 0, 0
+				must.Do(t, b.r.Rows(t.Context(), "accounts", "", func(repo.Row) error { rows++; return nil }))
+				must.Do(t, b.r.OpenCells(t.Context(), repo.OpenCellsRequest{}, func(repo.OpenCell) error { waiting++; return nil }))
+				if hasRow := rows > len(accounts); hasRow != waits || waiting > 0 != waits {
+					t.Fatalf("after %s there are %d accounts and %d conflicts", b, rows, waiting)
+				}
+			}
+			check("ann merge ben", test.waits)
+			check("ann replay", false)
+			check("ben merge ann", false)
+			repotest.Verify(t, b.r)
+		})
 	}
 }
 

@@ -201,7 +201,9 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 			t.found.Rulings[in.Tx] = ruling
 		}
 	}
-	checks := [...]func(*incomingTx) *object.Exclusion{t.checkColumnDrop, t.checkRowsOfCalls, t.checkCalledPuts, t.checkWholeRevert}
+	checks := [...]func(*incomingTx) *object.Exclusion{
+		t.checkColumnDrop, t.checkRowsOfCalls, t.checkCalledPuts, t.checkWholeRevert, t.deleteRowsOfCalls,
+	}
 	for _, check := range checks {
 		if x := check(in); x != nil {
 			t.refusals[in.Tx] = x
