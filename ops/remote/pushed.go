@@ -75,8 +75,8 @@ func Receive(
 const maxPushAttempts = 3
 
 // receiveWithFiles fetches the file contents of a pushed head, and then calls receiveFrom. If fn fails with
-// an *AbsentFilesError, it fetches those contents and starts again, because a repository that takes pushes may
-// have no remote from which to get them later.
+// an *AbsentFilesError, it fetches those contents and starts again, because a repository that takes pushes
+// may have no remote from which to get them later.
 func receiveWithFiles(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash, fn func(*plumbing.Change, *Receiver) error,
 ) error {

@@ -78,7 +78,7 @@ func TestEncryptionCoversTheListOfDownloads(t *testing.T) {
 	if err != nil || len(leaks) > 0 {
 		t.Errorf("the repository leaks %q: %v", leaks, err)
 	}
-	_, preview := ann.send(http.MethodPost, uploadRoute+"name=other.csv&table=stock", stockFile)
+	_, preview := ann.send(http.MethodPost, uploadRoute+"name=stock.csv", strings.Replace(stockFile, "20", "21", 1))
 	if !strings.Contains(preview, `"versions":[{`) {
 		t.Errorf("the preview of an upload does not offer the download: %s", preview)
 	}
