@@ -25,15 +25,24 @@ var readOnlyMethods = []string{
 
 func TestEveryChangingMethodIsCalled(t *testing.T) {
 	var called sync.Map
+	api := reflect.TypeFor[repo.API]()
+	uncalled := func() (names []string) {
+		for method := range api.Methods() {
+			if _, ok := called.Load(method.Name); !ok && !slices.Contains(readOnlyMethods, method.Name) {
+				names = append(names, method.Name)
+			}
+		}
+		return names
+	}
 	for _, f := range families() {
+		if len(uncalled()) == 0 {
+			break // TestLongScriptOfEveryOperation plays the other tours too
+		}
 		playTour(t, f, Options{Called: func(method string) { called.Store(method, true) }})
 	}
 
-	api := reflect.TypeFor[repo.API]()
-	for method := range api.Methods() {
-		if _, ok := called.Load(method.Name); !ok && !slices.Contains(readOnlyMethods, method.Name) {
-			t.Errorf("no operation calls %s: add one, or add the method to readOnlyMethods if it changes nothing", method.Name)
-		}
+	for _, name := range uncalled() {
+		t.Errorf("no operation calls %s: add one, or add the method to readOnlyMethods if it changes nothing", name)
 	}
 	for _, name := range readOnlyMethods {
 		if _, ok := api.MethodByName(name); !ok {

@@ -41,7 +41,7 @@ func (w *world) converge() {
 	// it has run, and a schema cell is reopened by a conflicting edit that the owner did not have.
 	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
 	for _, a := range team {
-		if a.view.isOpen(cell{table: accounts}) || slices.ContainsFunc(a.view.conflicts, ofSchema) {
+		if a.view.hasWaitingCall() || slices.ContainsFunc(a.view.conflicts, ofSchema) {
 			a.decideForAll(append([]*actor{a}, team...))
 		}
 	}

@@ -13,6 +13,9 @@
 //   - every acknowledged value is shown, is listed as a conflict, or was replaced by a person who saw it, and
 //     no replaced or dropped value is back;
 //   - each addition counts exactly once, and transfers count whole, so that sums are conserved;
+//   - a contract's search by an index agrees with the rows, and no transaction of chaincode is applied after
+//     its read has become stale;
+//   - stored files have their contents, unless the repository knows that it lacks them;
 //   - rules hold, every table can be read, and a new head passes verify, on both paths of the executor;
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.
@@ -71,5 +74,6 @@
 // out. Paid histories have a real clock, and no crashes. The model does not predict which side of a conflict
 // is shown: internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and
 // store.
-// Linked histories have no daemons, and no links to databases or other chains.
+// Linked histories have no daemons, no links to databases or other chains, and never change or remove a link.
+// Nobody who signs changes keys, and no repository is in an object store.
 package simulation

@@ -30,7 +30,7 @@ type audit struct {
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
 		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
-		checkCounters, checkAccounts, checkReferences, checkReplies,
+		checkCounters, checkAccounts, checkReferences, checkReplies, checkChaincode,
 	}
 }
 

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,7 +31,7 @@ func (w *world) observe(s *site) {
 			return err
 		}
 		s.view = v
-		return w.checkAggregate(r, v)
+		return errors.Join(w.checkAggregate(r, v), w.checkSearch(r, v))
 	})
 	if err != nil {
 		probe := fmt.Sprintf("%[1]s conflicts && %[1]s excluded && %[1]s export %[2]s --format csv", s.name, stock)
@@ -63,7 +64,7 @@ func (w *world) verify(s *site) {
 		if _, err := r.Verify(w.ctx, repo.VerifyRequest{}); err != nil {
 			return err
 		}
-		return w.checkPrivateFiles(s, r)
+		return errors.Join(w.checkFileContents(r), w.checkPrivateFiles(s, r))
 	})
 	if err == nil {
 		err = w.comparePaths(s)

@@ -7,9 +7,13 @@ import (
 )
 
 const (
+	contracts      = "aergo.contracts"
 	accounts       = "accounts"
 	openingBalance = 100
 )
+
+// bankContract is the row that holds the contract.
+var bankContract = cell{table: contracts, row: "bank"}
 
 // bankSource is a contract whose rule refuses overdrafts.
 const bankSource = "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0)); " +
@@ -24,6 +28,7 @@ func bankFamily() family {
 		{"transaction", 4, (*actor).payByTransaction},
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
+		{"close-contract", 1, (*actor).closeOrOpenContract},
 	}}
 }
 
@@ -66,7 +71,7 @@ func (a *actor) extendContract(withMessage bool) bool {
 	a.writeFile("../bank.sql", source)
 
 	const line = "contract set bank ../bank.sql"
-	stage := a.stage(edit{kind: remark, cell: cell{table: "aergo.contracts", row: "bank"}})
+	stage := a.stage(edit{kind: remark, cell: bankContract})
 	if !withMessage {
 		return a.run(line, stage)
 	}
@@ -74,4 +79,8 @@ func (a *actor) extendContract(withMessage bool) bool {
 		_, err := r.SetContractWith(a.ctx, "bank", []byte(source), "")
 		return err
 	}, stage)
+}
+
+func (a *actor) closeOrOpenContract() bool {
+	return a.change("contract "+a.oneOf("close", "close", "open")+" bank", edit{kind: remark, cell: bankContract})
 }

@@ -11,14 +11,20 @@ import (
 	"aergo/repo/local"
 )
 
-// encryptionFamily encrypts repositories, and rotates their keys. All other operations then run, and crash,
+// encryptionFamily encrypts repositories, and changes their keys. All other operations then run, and crash,
 // on encrypted files.
 func encryptionFamily() family {
 	return family{operations: []operation{
 		{"encrypt", 4, func(a *actor) bool { return a.changeEncryption("on") }},
 		{"encrypt-hub", 2, func(a *actor) bool { return a.daemon == nil && a.actor(a.hub, 0).changeEncryption("on") }},
 		{"rotate-key", 2, func(a *actor) bool { return a.changeEncryption("on") && a.changeEncryption("rotate") }},
+		{"change-recipients", 1, (*actor).addAndRemoveRecipient},
 	}}
+}
+
+func (a *actor) addAndRemoveRecipient() bool {
+	const recipient = "age1q8f5zqkgsgzmvv4p3tpfxy5w0dupn3pawfj805krkghzw0mddcjq64ansf"
+	return a.changeEncryption("on") && a.changeEncryption("add "+recipient) && a.changeEncryption("remove "+recipient)
 }
 
 func (a *actor) changeEncryption(verb string) bool {

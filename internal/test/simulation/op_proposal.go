@@ -1,8 +1,11 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+
+	"aergo/internal/test/repotest"
 )
 
 // proposal is an open proposal in the hub.
@@ -14,10 +17,12 @@ type proposal struct {
 func proposalFamily() family {
 	return family{operations: []operation{
 		{"propose", 5, (*actor).propose},
+		{"discuss-proposal", 1, (*actor).discussProposal},
 		{"merge-proposal", 5, (*actor).mergeProposal},
 		{"protect", 1, (*actor).toggleProtection},
 		{"grant", 1, func(a *actor) bool { return a.grant("") }},
 		{"grant-in-hub", 1, func(a *actor) bool { return a.grant(" --of origin") }},
+		{"revoke-guest", 1, (*actor).admitAndRevokeGuest},
 	}}
 }
 
@@ -39,6 +44,13 @@ func (a *actor) propose() bool {
 		a.proposals = append(a.proposals, p)
 	}
 	return true
+}
+
+// discussProposal comments on a proposal or requests changes, and then closes and reopens it.
+func (a *actor) discussProposal() bool {
+	p := pick(a.random, a.proposals...)
+	return p.number != "" && a.run(fmt.Sprintf("proposals %s %s -m Why", a.oneOf("comment", "comment", "request-changes"), p.number)) &&
+		a.run("proposals close "+p.number) && a.run("proposals reopen "+p.number)
 }
 
 // mergeProposal tries to approve a proposal, which fails for its author, and then merges it.
@@ -73,4 +85,13 @@ func (a *actor) toggleProtection() bool {
 // grant changes a Directory, so that later blocks cite another version of it than earlier ones.
 func (a *actor) grant(where string) bool {
 	return a.run("directory grant role:" + a.newWord("b") + " read" + where)
+}
+
+// admitAndRevokeGuest adds an identity to a Directory, replaces its key, and revokes it. The guest signs
+// nothing, so the work of everybody else must stay as it is.
+func (a *actor) admitAndRevokeGuest() bool {
+	name, where := a.newWord("guest"), a.oneOf("", " --of origin")
+	return a.run(fmt.Sprintf("directory add %s --key %s --grant write%s", name, repotest.Key(name).Public(), where)) &&
+		a.run(fmt.Sprintf("directory rotate %s --key %s%s", name, repotest.Key(name+" again").Public(), where)) &&
+		a.run("directory revoke "+name+where)
 }

@@ -1,6 +1,12 @@
 package simulation
 
-import "fmt"
+import (
+	"fmt"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/walk"
+	"aergo/repo"
+)
 
 const storedFiles = "files"
 
@@ -78,4 +84,22 @@ func (a *actor) useVolume() bool {
 	a.must("store remove ../" + volume)
 	a.remove(volume)
 	return true
+}
+
+// checkFileContents returns an error if a repository lacks the content of a stored file, unless it was cloned
+// without contents, or has recorded that its next fetch must get some.
+func (w *world) checkFileContents(r *repo.Repo) error {
+	inside := r.Inside()
+	if !w.plan.uses(storedFileFamily()) || inside.Config().Files != "" || blobstore.IsIncomplete(inside) {
+		return nil
+	}
+	files, err := walk.Files(w.ctx, inside)
+	if err != nil {
+		return err
+	}
+	absent, err := blobstore.FindAbsent(inside, files)
+	if err == nil && len(absent) > 0 {
+		err = fmt.Errorf("the contents of %d stored files are missing", len(absent))
+	}
+	return err
 }

@@ -26,7 +26,7 @@ func families() []family {
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
-		encryptionFamily(), pruneFamily(), privateFileFamily(),
+		encryptionFamily(), privateFileFamily(), pruneFamily(), searchFamily(), chaincodeFamily(),
 	}
 }
 

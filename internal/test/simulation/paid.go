@@ -77,6 +77,7 @@ func (w *world) foundNetwork() {
 			owner.prepare("call treasury.transfer " + name + " 1000000")
 		}
 	}
+	owner.prepare("put notes first n=0")
 	owner.prepare("commit -m tokens")
 	owner.prepare("network init --seats 1 --slot 100ms --engine " + owner.oneOf("instant", "dpos"))
 

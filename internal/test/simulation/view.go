@@ -161,17 +161,32 @@ func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error
 			return err
 		}
 		key := rowOf(name, tuple).row
+		if strings.HasPrefix(key, spareLocker) {
+			return nil
+		}
 		cells := map[string]string{}
 		t.rows[key] = cells
 		v.shown[key]++
 		for _, field := range table.FieldList(row.Data) {
+			if dependsOnBranch(cell{table: name, column: field.Name}) {
+				continue
+			}
 			cells[originalName(field.Name)] = plain(field.Enc)
+			if name == contracts { // the source of a template may contain any word, such as v1
+				continue
+			}
 			for _, word := range words(plain(field.Enc)) {
 				v.shown[word]++
 			}
 		}
 		return nil
 	})
+}
+
+// dependsOnBranch reports whether calls compute a column from the branch on which they run. Each merge runs a
+// call again, so two branches with the same calls may keep different values there. Views leave them out.
+func dependsOnBranch(column cell) bool {
+	return column == cell{table: rounds, column: "taken"} || column == cell{table: chaincodeTransactions, column: "height"}
 }
 
 func (v *view) addConflict(c repo.OpenCell) error {
@@ -205,13 +220,17 @@ func (v *view) addExclusion(x repo.Exclusion) error {
 	return nil
 }
 
+// calledTables maps each contract to the table that stands for its calls in the model.
+var calledTables = map[string]string{"bank": accounts, "gym": rounds, chaincode: chaincodeTransactions}
+
 // addOperation records the words and amounts of a waiting operation, and returns its row.
 func (v *view) addOperation(op exchange.Operation) cell {
 	if op.Call != nil {
 		for _, argument := range op.Call.Args {
 			v.addWaiting(argument)
+			v.addListed(argument)
 		}
-		return cell{table: accounts}
+		return cell{table: calledTables[op.Call.Contract]}
 	}
 
 	row := rowOf(op.Table, op.Key)
@@ -275,6 +294,16 @@ func (v *view) exists(c cell) bool {
 // isOpen reports whether a conflict concerns the row of a cell, or the schema of its table.
 func (v *view) isOpen(c cell) bool {
 	return slices.ContainsFunc(v.conflicts, func(open conflict) bool { return slices.ContainsFunc(open.rows, c.overlaps) })
+}
+
+// hasWaitingCall reports whether a conflict concerns a table that contracts write.
+func (v *view) hasWaitingCall() bool {
+	for _, name := range calledTables {
+		if v.isOpen(cell{table: name}) {
+			return true
+		}
+	}
+	return false
 }
 
 // isHidden reports whether the existence of the cell's row or column is in conflict. A value that the branch

@@ -12,6 +12,7 @@ func TestWorkersChangeNoHistory(t *testing.T) {
 	t.Parallel()
 	plan := drawPlan(1, slices.Concat(editFamily().operations, exchangeFamily().operations, slices.Repeat(bankFamily().operations, 3)))
 	plan.Steps = plan.Steps[:16]
+	plan.Steps[0].Operation = "call" // the workers must have a call to run, whatever the seed draws
 	without, err := Play(t.Context(), plan, Options{})
 	must.Do(t, err)
 	plan.HasWorkers = true
