@@ -53,6 +53,11 @@ func (p *planner) mayBeCalled(row string) bool {
 		p.callable = p.findCallable()
 	}
 	kind, name, _, err := key.Split([]byte(row))
+	if kind == key.KindSchema && p.rules.SchemaCells {
+		// No call writes a schema. Merging its cells by their operations, as for a called row, would lose an
+		// open objection to a drop, which no operation has written.
+		return false
+	}
 	return p.callable.isAll || err == nil && kind == key.KindRow && (p.callable.tables[name] || p.revertedTables[name])
 }
 

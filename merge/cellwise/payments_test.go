@@ -15,6 +15,8 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 const bankSource = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0), locked INTEGER CHECK (locked >= 0));
@@ -344,6 +346,40 @@ func TestDeletionOfRowThatCallHasCreated(t *testing.T) {
 			repotest.Verify(t, b.r)
 		})
 	}
+}
+
+// If a merge changes a contract twice, its calls may have written any table, but still no schema.
+func TestConflictOfADropSurvivesTwoVersionsOfAContract(t *testing.T) {
+	b := newBank(t)
+	b.play("ann move a b 1")
+	must.Do(t, b.commit(`{"op":"put","table":"notes","key":"r","fields":{"name":"x","note":"old"}}`))
+	columns := []table.Column{{Name: "name", Type: value.TypeText}, {Name: "note", Type: value.TypeText}}
+	_, err := b.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "notes", Columns: columns})
+	must.Do(t, err)
+	repotest.Commit(t, b.r, "declare")
+	b.play("ben merge ann")
+
+	for _, name := range []string{"first", "second"} {
+		_, err := b.r.SetContract(t.Context(), "bank", []byte(bankSource+" CREATE FUNCTION "+name+"() AS RETURN 1; END;"))
+		must.Do(t, err)
+	}
+	must.Do(t, b.commit(`{"op":"put","table":"notes","key":"r","fields":{"note":"new"}}`))
+	b.play("ben pay a b 5")
+
+	repotest.Checkout(t, b.r, "ann")
+	_, err = b.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "notes", Drop: []string{"note"}})
+	must.Do(t, err)
+	repotest.Commit(t, b.r, "drop")
+	b.play("ben merge ann")
+	b.play("ann move c a 1")
+	b.play("ann merge ben")
+
+	conflicts := 0
+	must.Do(t, b.r.OpenCells(t.Context(), repo.OpenCellsRequest{}, func(repo.OpenCell) error { conflicts++; return nil }))
+	if conflicts != 1 {
+		t.Errorf("there are %d conflicts, want that of the dropped column", conflicts)
+	}
+	repotest.Verify(t, b.r)
 }
 
 // The target attributes the deletion to its last call. After the first merge that is the source's call, which
