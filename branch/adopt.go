@@ -18,9 +18,9 @@ type Adoption struct {
 	HasDeltas    bool // some transaction adds to a number
 }
 
-// Adopt produces the same result as Propose for the spans of a merge, without running them: it grafts the
-// source's rows as whole subtrees. It must be the executor's first step. Validators still run the
-// transactions.
+// Adopt produces the same result as Propose for the transactions of a merge, without running them: it copies
+// whole subtrees of the source's state into the target's. It must be the executor's first step. Validators
+// still run the transactions.
 func (x *Executor) Adopt(ctx context.Context, spans []Span, a *Adoption) (err error) {
 	if err := x.loadConflicts(ctx); err != nil {
 		return err

@@ -13,7 +13,7 @@ var ErrInvalid = chain.ErrInvalid
 type (
 	// Chain reads blocks and the objects that they refer to.
 	Chain = chain.Chain
-	// ChunkReader reads the transactions of successive spans.
+	// ChunkReader reads successive ranges of transactions from the chunks in which their batches store them.
 	ChunkReader = chain.ChunkReader
 	// Block is a header with its ID.
 	Block = chain.Block

@@ -12,8 +12,9 @@ import (
 // From edition 2 on, the Merger determines which transactions a merge or replay contains, their order, and
 // their effects. A validator calls the Merger as the producer did, and compares the block with the answer.
 
-// reconcileAndCheck recomputes the block's merge or replay with the Merger. It checks that the block has the
-// same transactions (m.Spans) and states the same Horizon, and returns the spans to run.
+// reconcileAndCheck recomputes the block's merge or replay with the Merger. It checks that the block's
+// transactions (m.Spans) and its [Horizon] match the recomputed result, and returns the spans of transactions
+// to run.
 func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {
 	order := uint64(0)
 	for i, o := range p.orders {
@@ -61,8 +62,8 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 	return all, nil
 }
 
-// replaySpans returns the transactions that the order o replays. If o is a merge, it lists no transactions,
-// and the result is empty.
+// replaySpans returns the transactions that the order o replays. An order to merge lists no transactions, so
+// for such an order the result is empty.
 func (l *Ledger) replaySpans(ctx context.Context, o *object.Order) ([]Span, error) {
 	spans := make([]Span, len(o.Items))
 	for i, item := range o.Items {
@@ -111,9 +112,9 @@ func checkSameTransactions(wanted, actual []Span) error {
 	return fmt.Errorf("%w: the merge orders its transactions differently from the source", FaultEntryForm)
 }
 
-// Horizon returns the time of the oldest block that validating b's merge or replay reads, apart from the
-// merge bases and the source's own chain, or 0 if there is none. Partial clones use it to decide which blocks
-// to fetch.
+// Horizon returns the time of the oldest block that must be read to validate the merge or replay in b, or 0
+// if no block must be read. The merge bases and the source's own chain do not count. Partial clones use this
+// time to decide which blocks to fetch.
 func Horizon(b Block) (uint64, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionHorizon)
 	if !ok {

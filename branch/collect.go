@@ -9,9 +9,10 @@ import (
 	"aergo/table/execution"
 )
 
-// collector fills an executor's stage, the group of transactions that are scheduled together, from a feed,
-// and runs the stage whenever it is full. It decides which transactions get their accesses declared, and
-// which are simple enough to run without declarations (see plain.go).
+// collector takes a block's transactions from a [feed], which decodes them ahead of time, and gathers them
+// into a stage, a group that is scheduled together. It runs the stage whenever the stage is full. It decides
+// which transactions get their accesses declared, and which are simple enough to run without declarations
+// (see plain.go).
 type collector struct {
 	x        *Executor
 	in       *feed
@@ -19,13 +20,14 @@ type collector struct {
 	stages   int                                // number of stages that have run
 	left     int                                // expected number of transactions that have not been collected
 	portions int                                // number of portions that were completed since the last flush
-	// checksUnseen is set if declarations may depend on rows that a stored PendingResult has changed; see
-	// dependencies.go.
+	// checksUnseen is set if the executor resumes from a stored PendingResult, and so has not seen the
+	// block's earlier transactions. A transaction's access list may then depend on rows that these earlier
+	// transactions have changed; see dependencies.go.
 	checksUnseen bool
 	parts        []portion // reused by declareTail
 }
 
-// collectAll collects and runs all transactions of the feed.
+// collectAll takes all transactions that the [feed] c.in delivers, and runs them.
 func (c *collector) collectAll(ctx context.Context) error {
 	defer c.in.drain()
 	for {
@@ -55,24 +57,26 @@ func (c *collector) collectAll(ctx context.Context) error {
 	}
 }
 
-// canFlushEarly reports whether to run the stage before it is full, while the author is still adding
-// transactions. If the keys ascend, later transactions touch other state nodes, so nothing is gained by
-// waiting for them.
+// canFlushEarly reports whether to run the transactions collected in the [stage] before the stage is full,
+// while the author is still adding transactions. If the row keys ascend, later transactions touch other nodes
+// of the state tree, so nothing is gained by waiting for them.
 func (c *collector) canFlushEarly() bool {
 	s := c.x.stage
 	return c.in.isStream && c.portions >= ingestChunks && (c.x.isSorted || len(s.txs) == 0 && s.tail.isAscending())
 }
 
-// expected returns how many transactions to allocate space for, from p on, in a stage that already holds
-// inStage.
+// expected returns how many more transactions to allocate space for, counting the transactions in p and the
+// transactions that will be read after them. inStage is the number of transactions that are already in the
+// group being collected for execution ([stage]).
 func (c *collector) expected(p *portion, inStage int) int {
 	return max(len(p.txs), min(c.left, c.x.stageTransactions-inStage))
 }
 
-// addPlain appends transactions of p to the stage's tail, where they run without declarations (see plain.go),
-// and returns how many it appended. It stops at the first transaction that repeats a row of the tail, or
-// whose table may have gained rules. More such transactions are then likely, so the feed declares the
-// accesses of all later transactions.
+// addPlain appends transactions of p to the [plainTail], the end of the current group of transactions
+// ([stage]), where they run without declared accesses (see plain.go). It returns how many it appended. It
+// stops at the first transaction that touches a row which the tail already touches, or whose table may have
+// gained rules. More such transactions are then likely to follow, so from then on the accesses of all
+// transactions are declared.
 func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err error) {
 	if !p.isPlain || c.in.plain == nil {
 		return 0, nil
@@ -103,8 +107,9 @@ func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err er
 	return len(p.txs), nil
 }
 
-// addSchema adds the schema with state key k to the tail. It returns nil if the block may have added rules to
-// the table, whose transactions are then not plain.
+// addSchema adds the schema with state key k to the [plainTail], which holds the transactions that need no
+// access lists. It returns nil if the block may have added rules to the table, because the table's
+// transactions then need access lists.
 func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error) {
 	if c.checksUnseen {
 		read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnRules}
@@ -121,7 +126,8 @@ func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error)
 	return schema, nil
 }
 
-// addDeclared adds the transactions of p from index from on to the stage, with their declarations.
+// addDeclared adds the transactions p.txs[from:], each with the accesses that it declares, to the group of
+// transactions that will be executed next ([stage]).
 func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error {
 	s := c.x.stage
 	if p.isPlain {
@@ -153,9 +159,10 @@ func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error
 	return nil
 }
 
-// declareTail computes the declarations of the first n transactions of the stage's tail (see plain.go), and
-// moves them among the declared transactions. Transactions of the tail change no row that declarations depend
-// on, and their own declarations cannot be stale, so trackDependencies is not needed here.
+// declareTail computes the access lists of the first n transactions of the stage's tail, the simple
+// transactions for which that work was put off (see plain.go). It moves them among the transactions that have
+// access lists. Transactions of the tail change no row from which access lists are computed, and their own
+// lists cannot be stale, so trackDependencies is not needed here.
 func (c *collector) declareTail(ctx context.Context, n int) error {
 	s, workers := c.x.stage, c.x.pool.Workers()
 	for txs := range slices.Chunk(s.tail.txs[:n], workers*portionTransactions) {
@@ -186,13 +193,15 @@ func (c *collector) declareTail(ctx context.Context, n int) error {
 	return nil
 }
 
-// isFull reports whether the last transaction that was added ends a stage.
+// isFull reports whether the last transaction that was added completes a [stage], the group of transactions
+// that are scheduled together.
 func (c *collector) isFull() bool {
 	s := c.x.stage
 	return (c.x.count+len(s.txs)+len(s.tail.txs))%c.x.stageTransactions == 0
 }
 
-// flush runs and empties the stage: first the declared transactions, then the tail.
+// flush runs the transactions of the [stage], and empties it. It first runs the transactions that have access
+// lists, and then the transactions in [plainTail], which need none.
 func (c *collector) flush(ctx context.Context) error {
 	s := c.x.stage
 	if len(s.txs)+len(s.tail.txs) == 0 {
@@ -217,10 +226,12 @@ func (c *collector) flush(ctx context.Context) error {
 	return err
 }
 
-// separateTail makes sure that the stage's tail (see plain.go) can run on its own after the declared
-// transactions, by moving some or all of the tail among the declared transactions if necessary. given is the
-// stage's published transaction tree, or nil. The results are the parts of given for the declared
-// transactions and for the tail; they are nil if given is nil.
+// separateTail makes sure that the stage's [plainTail] can run by itself, after the transactions that have
+// access lists. If necessary, it computes the access lists of some or all transactions of the tail, which
+// removes them from the tail.
+//
+// The argument given is the stage's published transaction tree, or nil. The results are the parts of that
+// tree for the transactions with access lists and for the tail; they are nil if given is nil.
 func (c *collector) separateTail(ctx context.Context, given *dtt.Tree) (declared, tail *dtt.Tree, err error) {
 	s := c.x.stage
 	if len(s.tail.txs) == 0 || given != nil && given.Len() != len(s.txs)+len(s.tail.txs) {

@@ -22,7 +22,8 @@ import (
 // transactions run.
 func (x *Executor) SetReconciliation(r *Reconciliation) { x.reconciliation = r }
 
-// loadConflicts applies the edits of a pending reconciliation, and opens the conflict records.
+// loadConflicts applies the state edits of a merge's [Reconciliation], if they have not been applied yet, and
+// opens the conflict records.
 func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 	reconciliation := x.reconciliation
 	x.reconciliation = nil
@@ -102,8 +103,8 @@ func (x *Executor) applyEdits(ctx context.Context, edits []state.Edit) (err erro
 	return err
 }
 
-// watchedEffects returns deep copies of the effects for which set may have to update its conflict records:
-// see conflicts.Set.Watches.
+// watchedEffects returns deep copies of the row changes in effects for which set may have to update its
+// conflict records: see conflicts.Set.Watches.
 func watchedEffects(set *conflicts.Set, effects []execution.Effect) (out []execution.Effect) {
 	if set == nil || !set.IsWatching() {
 		return nil

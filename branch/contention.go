@@ -12,10 +12,11 @@ import (
 	"aergo/table/execution"
 )
 
-// Contention finds the rows at which the transactions of b conflict, from their declarations and access
-// lists. It executes nothing and checks no signature. Only transactions of one stage count as conflicting,
-// since different stages never run in parallel. The result lists up to top rows for each node of tree, and up
-// to contention.RootRows for the whole block.
+// Contention finds the rows at which the transactions of b conflict, from their declared reads and writes and
+// their access lists. It executes nothing and checks no signature. A block runs in stages, groups of
+// consecutive transactions, and different stages never run in parallel, so only transactions of the same
+// stage count as conflicting. The result lists the most contended rows: as many as the parameter top allows
+// for each node of tree, and up to contention.RootRows for the whole block.
 func (l *Ledger) Contention(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Report, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {
@@ -35,7 +36,8 @@ func (l *Ledger) Contention(ctx context.Context, b Block, tree dtt.Tree, top int
 	return countContention(ctx, in, tree, top, StageTransactions)
 }
 
-// countContention implements Contention for the transactions of a feed, in stages of the given size.
+// countContention implements Contention for the transactions that the [feed] reads. It holds at most
+// stageTransactions of them in a [stage] at a time.
 func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Report, error) {
 	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
 	err := in.each(ctx, func(it *stageTx, declared []execution.Access) error {
@@ -59,7 +61,7 @@ func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTra
 	return counter.Result(), nil
 }
 
-// flushTo passes the stage's declarations to counter, and resets the stage.
+// flushTo passes the access lists of the group of transactions in s to counter, and resets s.
 func (s *stage) flushTo(counter *contention.Counter) error {
 	defer s.reset()
 	described := contention.Stage{Transactions: make([]contention.Transaction, len(s.txs))}
@@ -94,8 +96,9 @@ func (s *stage) flushTo(counter *contention.Counter) error {
 	return nil
 }
 
-// spansOf returns the transactions of b in block order, without checking that they may enter it. Inherited
-// and dropped transactions are marked Decided, so they declare nothing.
+// spansOf returns the transactions of b in block order, without checking that they may enter b. Dropped
+// transactions, and transactions that the source of a merge had already excluded, are marked Decided, so they
+// declare no accesses.
 func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
@@ -113,7 +116,8 @@ func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
 	return spans, nil
 }
 
-// entrySpans returns the spans of an entry, with inherited and dropped transactions in spans of their own.
+// entrySpans returns the transactions of the block entry e as spans. Dropped transactions, and transactions
+// that the source of a merge had already excluded, get spans of their own, which are marked Decided.
 func entrySpans(batch Batch, e *object.Entry) []Span {
 	var spans []Span
 	add := func(first, count uint64, decided bool) {

@@ -2,10 +2,10 @@ package branch
 
 import "aergo/table/execution"
 
-// The planner balances a tree by the costs of its transactions. If all transactions cost the same, a hundred
-// long calls would share one leaf, and so one core. Validators accept any tree without conflicts, so costs
-// are not part of an edition. They depend only on the state and the transactions, so that equal inputs give
-// equal blocks.
+// The planner balances a transaction tree by the estimated costs of its transactions. If it gave all
+// transactions the same cost, a hundred long calls would share one leaf, and so run on one core. Validators
+// accept any tree without conflicts, so the estimates are not part of an edition. They depend only on the
+// state and the transactions, so that equal inputs give equal blocks.
 
 // stepsPerCost is the number of contract steps that count as one unit of cost: about the steps of a token
 // transfer.
@@ -21,7 +21,8 @@ func (f *feed) declareTx(it *stageTx, span *Span, take func(execution.Access)) (
 	return f.declarer.Declare(it.tx, it.dict, span.resolver(), take)
 }
 
-// costs returns the costs of the stage's transactions for the planner, or nil if each costs 1.
+// costs returns the cost of each transaction in the [stage], for planning the transaction tree. It returns
+// nil if each transaction costs 1.
 func (s *stage) costs() (costs []uint32) {
 	for i := range s.txs {
 		cost := s.txs[i].steps / stepsPerCost

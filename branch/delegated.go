@@ -14,7 +14,8 @@ import (
 // In a network, the author of a change to the Directory rarely produces its next block. The author only signs
 // a batch, and the delegate whose turn it is seals the batches that have arrived.
 
-// SignDirectory is SignPending for a batch that is scoped to the Directory. c.Head is the Directory's head.
+// SignDirectory is like [Ledger.SignPending], but signs a batch that may enter only the Directory. c.Head
+// must be the Directory's head.
 func (l *Ledger) SignDirectory(w store.Writer, p *PendingBatch, c CommitRequest) (Batch, error) {
 	return l.SignPending(w, p, c, l.Directory.Genesis)
 }
@@ -47,8 +48,9 @@ func (l *Ledger) SignPending(w store.Writer, p *PendingBatch, c CommitRequest, s
 // SealDirectory seals a block on head, the Directory's head, with batches that others have signed. The
 // batches must be in w, with their signatures verified, and are taken in order.
 //
-// A batch that may not enter, or that would make the Directory invalid, is skipped, and refused has an error
-// that wraps ErrInvalid at its index. If all are skipped, the zero Block is returned.
+// A batch that is not allowed in the block, or that would make the Directory invalid, is skipped. The result
+// refused then has an error that wraps ErrInvalid at that batch's index. If all batches are skipped, the zero
+// Block is returned.
 func (l *Ledger) SealDirectory(
 	ctx context.Context, w store.Writer, head Block, batches []Batch, now uint64, producer Signer,
 ) (block Block, refused []error, err error) {
@@ -78,8 +80,8 @@ func (l *Ledger) SealDirectory(
 }
 
 // CheckDirectory returns the error with which SealDirectory would refuse batch on head, or nil. The batch
-// must be in w, which also receives temporary state nodes. A batch that only has to wait for the ledger's
-// interval passes.
+// must be in w, which also receives temporary state nodes. It is not an error if the batch only has to wait
+// until the minimum interval between Directory blocks has passed.
 func (l *Ledger) CheckDirectory(ctx context.Context, w store.Writer, head Block, batch Batch, now uint64) error {
 	return l.newDirectoryBuilder(ctx, w, head).addBatch(ctx, batch, max(now, l.Directory.NextBlockAt()))
 }
@@ -107,7 +109,8 @@ type directoryBuilder struct {
 	taken     map[object.Hash]bool
 }
 
-// addBatch adds batch if the block may contain it.
+// addBatch adds batch to the Directory block that s is building, or returns an error if that block may not
+// contain the batch.
 func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64) error {
 	runs, err := s.rehearsal.Admit(ctx, batch)
 	switch {

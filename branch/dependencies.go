@@ -19,8 +19,9 @@ import (
 // executor reads the earlier transactions again. Comparing the rows would miss a row that was changed and
 // then changed back, so no PendingResult is stored if that may have happened (see findRevertedDependency).
 
-// trackDependencies makes a transaction run alone if its declaration depends on a row that an earlier
-// transaction of the block may have changed, and records the dependencies that it may change itself.
+// trackDependencies makes a transaction run alone if its access list was computed from a row that an earlier
+// transaction of the block may have changed. If the transaction may itself change rows from which access
+// lists are computed, it records these rows in x.dependencies.
 func (x *Executor) trackDependencies(it *stageTx, declared []execution.Access) {
 	for i := range declared {
 		a := &declared[i]
@@ -36,18 +37,21 @@ func (x *Executor) trackDependencies(it *stageTx, declared []execution.Access) {
 	}
 }
 
-// resumeState is the dependency tracking of an executor that resumes from a PendingResult.
+// resumeState is used by an executor that resumes from a PendingResult, the stored result of earlier
+// transactions. It tracks whether these transactions have changed dependencies, the rows from which the
+// access lists of later transactions are computed.
 type resumeState struct {
 	parent, stored state.Tree      // states before the block, and after the transactions of the stored result
 	unseen         Span            // transactions of the stored result; empty once their dependencies are tracked
 	unchanged      map[string]bool // dependencies that are equal in both states
-	// isReverted is set if a dependency that a transaction may have changed has the same value as before the
-	// block.
+	// isReverted is set if a transaction may have changed a row on which access lists depend, but that row
+	// has the same value as before the block.
 	isReverted bool
 }
 
-// checkUnseenDependencies calls trackUnseen if one of the declared accesses depends on a row that the stored
-// result has changed.
+// checkUnseenDependencies is for an executor that has resumed from the stored result of earlier pending
+// transactions, without running them. It calls trackUnseen if one of the declared accesses depends on a row
+// that these transactions have changed.
 func (x *Executor) checkUnseenDependencies(ctx context.Context, declared []execution.Access) error {
 	p := x.resumed
 	for i := 0; i < len(declared) && p.unseen.Count > 0; i++ {
@@ -67,8 +71,9 @@ func (x *Executor) checkUnseenDependencies(ctx context.Context, declared []execu
 	return nil
 }
 
-// trackUnseen reads the transactions of the stored result, and records the dependencies that they may have
-// changed.
+// trackUnseen is used when execution resumes from a stored result. It reads the transactions that this result
+// already covers, and records which parts of the state they may have changed, since the access lists of later
+// transactions may depend on these parts.
 func (x *Executor) trackUnseen(ctx context.Context) error {
 	declarer := NewDeclarer(ctx, x.runtime, x.resumed.parent, x.directory)
 	in := newFeed(x.chain, x.runtime, declarer, []Span{x.resumed.unseen}, x.pool.Workers())
@@ -79,8 +84,9 @@ func (x *Executor) trackUnseen(ctx context.Context) error {
 	})
 }
 
-// findRevertedDependency sets x.resumed.isReverted if a tracked dependency has the same value as before the
-// block.
+// findRevertedDependency checks the rows in x.dependencies: rows from which access lists are computed, and
+// which a transaction may have changed. It sets x.resumed.isReverted if one of these rows has the same value
+// as before the block.
 func (x *Executor) findRevertedDependency(ctx context.Context) (err error) {
 	if x.resumed == nil {
 		return nil

@@ -18,8 +18,9 @@ import (
 // The Directory, which holds identities and permissions, is a chain of blocks like a branch, with these
 // differences:
 //
-//   - Its blocks have a zero branch ID and cite their parent, so the permissions before a block apply to it.
-//   - They contain no orders. Their batches are scoped to the Directory's genesis and signed by
+//   - Its blocks have a zero branch ID. Each names its own parent as its Directory, so a block is subject to
+//     the permissions that held before it.
+//   - Its blocks contain no orders. Their batches are scoped to the Directory's genesis and signed by
 //     administrators or, in a network, by members who change only their own rows.
 //   - The resulting state must pass directory.Check.
 
@@ -68,9 +69,9 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 		FaultDirectoryForm)
 }
 
-// FollowDirectory seals an empty block on head, the Directory's head, that absorbs source, a block of the
-// upstream Directory. The ledger's edition must allow such blocks, and the repository must not be run by a
-// network.
+// FollowDirectory seals an empty block on top of head, the newest block of this repository's Directory. The
+// new block records source, a block of the upstream repository's Directory, as merged. The ledger's edition
+// must allow such blocks, and the repository must not be run by a network.
 func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, source Block, now uint64, owner Signer) (Block, error) {
 	x := l.NewExecutor(w, NextBlock{Parent: &head, Absorbed: &source, Now: now})
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
@@ -117,9 +118,10 @@ func checkNoneExcluded(entries []object.Entry) error {
 	return nil
 }
 
-// nextDelegate checks after, the state of a Directory block of the given edition and time on top of d. It
-// returns the identity that the header must name as the next delegate: the owner in that state, or producer
-// if a network runs the repository, since consensus then picks the next producer.
+// nextDelegate validates the state of a new Directory block on top of d, and returns the identity that the
+// block's header must name as the next delegate. The argument after is that state, and edition and atMillis
+// are the block's edition and time. The result is the owner according to the new state. If a network runs the
+// repository, the result is the argument producer instead, since consensus then picks the next producer.
 func nextDelegate(
 	ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity,
 ) (object.Identity, error) {
@@ -145,8 +147,8 @@ func nextDelegate(
 	return view.Owner(d.Founder), nil
 }
 
-// scope returns the Scope of batches that are restricted to the block's chain: the branch ID, or the genesis
-// of the Directory.
+// scope returns the value that the field Scope has in a batch that may enter only the chain of block p. That
+// value is the ID of p's branch or, for a Directory block, the hash of the Directory's first block.
 func (p *preparedBlock) scope() object.Hash {
 	if p.Branch.IsZero() {
 		return p.cited.Genesis
@@ -156,7 +158,8 @@ func (p *preparedBlock) scope() object.Hash {
 
 // checkDirectoryAuthor checks that the author of batch may change the Directory d at time atMillis. An
 // administrator may change everything; in a network, a member with read permission may change their own rows.
-// Checking the declarations suffices, since execution is confined to them. c holds the batch's chunks.
+// It suffices to check the rows that the transactions declare, since execution can access no other rows. c
+// holds the batch's chunks.
 func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory.Directory, batch Batch, atMillis uint64) error {
 	author := batch.Author.Key
 	if batch.Scope != d.Genesis {
@@ -189,8 +192,8 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 	}))
 }
 
-// readsSchema reports whether a reads a table's schema. Every transaction declares that, although the
-// Directory has no schemas.
+// readsSchema reports whether the access a is a read of a table's schema. Every transaction declares such a
+// read, even in the Directory, which has no schemas.
 func readsSchema(a *execution.Access) bool {
 	kind, _, _, err := rowkey.Split(a.Key)
 	return err == nil && kind == rowkey.KindSchema && a.Mode == execution.Read
@@ -226,7 +229,8 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	return block, batch, err
 }
 
-// lineageOf returns the lineage of b. The first genesis block names none: its ID is the lineage.
+// lineageOf returns the lineage of b. The very first block of a repository stores no lineage, because its own
+// ID is the lineage.
 func lineageOf(b Block) object.Hash {
 	if b.Lineage.IsZero() {
 		return b.ID

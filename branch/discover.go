@@ -18,16 +18,18 @@ import (
 	"aergo/table/execution"
 )
 
-// Access discovery. A call that cannot declare its rows has to run alone. If a stage has many such calls, the
-// producer runs it optimistically instead (package accesslist) and publishes the rows that each call touched.
-// Validators use these lists in place of the declarations, and so can run the calls in parallel.
+// Access discovery. A call that cannot declare its rows has to run alone. If a [stage], a group of
+// transactions that are executed together, has many such calls, the producer runs the stage optimistically
+// instead (package accesslist). It then publishes in the block the rows that each call touched. Validators
+// use these lists in place of the declarations, and so can run the calls in parallel.
 
-// minParallelTransactions is the smallest number of transactions that a tree spreads over several workers:
-// two of the smallest leaves that package dtt makes.
+// minParallelTransactions is the smallest number of transactions that a transaction tree spreads over several
+// workers. It is twice the size of the smallest leaf that package dtt makes.
 const minParallelTransactions = 128
 
-// discoveryCalls is the number of calls in a stage that must run alone for discovery to pay off. They must
-// also be so frequent that the transactions between them are, on average, too few to run in parallel.
+// discoveryCalls is the number of calls in a [stage] that must run alone, because they cannot declare their
+// rows, for [Executor.discover] to pay off. These calls must also be so frequent that the transactions
+// between them are, on average, too few to run in parallel.
 const discoveryCalls = minParallelTransactions
 
 // Access returns the access lists discovered so far, or nil if there are none.
@@ -45,8 +47,9 @@ func CheckAccess(b Block) error {
 	return err
 }
 
-// runAsPublished runs the spans of a block by its published tree and access lists. If an erasure has removed
-// the lists, the tree cannot be checked any more, and the executor plans its own.
+// runAsPublished runs the transactions in spans by the transaction tree and the access lists that are stored
+// in their block. If an erasure has removed the lists, the stored tree cannot be checked any more, and the
+// executor plans a new tree.
 func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) (err error) {
 	switch {
 	case p.lists != nil && l.Erased.Now().Resolve(p.Header.Access) != p.Header.Access:
@@ -63,17 +66,21 @@ func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlo
 	return x.countConflicts(ctx)
 }
 
-// runsCall reports whether the transaction, which belongs to span, is a call that is executed.
+// runsCall reports whether the transaction is a contract call that will be executed. A call is not executed
+// if span, to which it belongs, already has its verdict.
 func (it *stageTx) runsCall(span *Span) bool {
 	return it.tx.Kind == object.TransactionCall && !span.Decided
 }
 
-// hasDisputes reports whether conflicts of edition 1 are open. Which of these conflicts a transaction
-// resolves depends on the accesses that it declares. So a published access list must not replace the
-// declaration: the state would depend on a list to which the producer is free to add rows.
+// hasDisputes reports whether there are unresolved conflicts from edition 1. A transaction resolves such
+// conflicts according to the accesses that it declares. So while any exist, the access list published in the
+// block must not replace the transaction's own declaration: the state would depend on a list to which the
+// block's producer is free to add rows.
 func (x *Executor) hasDisputes() bool { return x.disputes != nil && x.disputes.Count() > 0 }
 
-// isWorthDiscovery reports whether the stage should be run by discover.
+// isWorthDiscovery reports whether the current group of transactions has enough calls that would have to run
+// alone for [Executor.discover] to pay off. That method runs the transactions optimistically, and finds their
+// accesses as it goes.
 func (x *Executor) isWorthDiscovery() bool {
 	s := x.stage
 	if !editions.Of(x.edition).AccessLists || s.alone < x.discoveryCalls || x.hasDisputes() {
@@ -89,8 +96,8 @@ func (x *Executor) isWorthDiscovery() bool {
 	return calls >= x.discoveryCalls && calls*minParallelTransactions >= len(s.txs)
 }
 
-// discover runs the stage optimistically, writes its changes, and builds the tree afterwards from the rows
-// that the transactions touched.
+// discover runs the stage, the current group of transactions, in parallel without knowing their accesses in
+// advance. It writes their changes, and then builds the transaction tree from the rows that they touched.
 func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	s := x.stage
 	execute := func(i int, v *accesslist.View) error {
@@ -111,7 +118,7 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 		return err
 	}
 
-	// The state update does not depend on the tree, so the two are computed concurrently.
+	// Updating the state does not depend on the transaction tree, so the two are computed concurrently.
 	var after state.Tree
 	var update errgroup.Group
 	update.Go(func() (err error) {
@@ -127,10 +134,10 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	return err
 }
 
-// relistStage returns a copy of the stage without transactions, and a function that adds transaction i back
-// once it has run. A call is added with an access list of the rows that it touched; other transactions, and
-// calls that get no list, keep their declarations. The function modifies the slots, which discovery does not
-// read.
+// relistStage returns a copy of x.stage without transactions, and a function that adds transaction i to the
+// copy once it has run. A call is added with an access list of the rows that it touched. Other transactions,
+// and calls that get no list, keep their declared accesses. The function modifies the stage's [slot] values,
+// which [Executor.discover] does not read while it runs transactions.
 func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.Accesses) error) {
 	s, listed := x.stage, *x.stage
 	listed.txs = make([]stageTx, 0, len(s.txs))
@@ -187,11 +194,13 @@ func (s *stage) checkTouched(i int, t *accesslist.Accesses) error {
 	return nil
 }
 
-// buildTree returns a transaction tree for a stage that has already run. The tree has no cuts (see
-// spaces.go), since a cut states intermediate row values, which can only be recorded by running the tree.
+// buildTree returns a transaction tree for x.stage, a group of transactions that has already run. The tree
+// has no cuts, which let dependent transactions run in parallel (see spaces.go). A cut states intermediate
+// row values, and these can only be recorded by running the tree.
 func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 	s := x.stage
-	// The earlier size of a row matters only if transactions could change the row in parallel.
+	// A row's size before the stage matters only if transactions could change the row in parallel, so load
+	// the rows only in that case.
 	if slices.ContainsFunc(s.table.all(), func(sl *slot) bool { return sl.shared && sl.contended() }) {
 		if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {
 			return dtt.Tree{}, err
@@ -204,7 +213,8 @@ func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 	return x.planner.Build(lists, s.costs(), x.options), nil
 }
 
-// discoveryView is the unconfined view that a transaction has during access discovery.
+// discoveryView is the view of the state that a transaction has while it runs to find out which rows it
+// accesses. Unlike the usual view, it is not restricted to declared accesses.
 type discoveryView struct {
 	*accesslist.View
 	runtime Runtime
@@ -220,7 +230,8 @@ func (v *discoveryView) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.runtime.Lookup(row, name)
 }
 
-// applyDiscovered is the counterpart of apply during access discovery.
+// applyDiscovered applies a transaction's effects, as apply does, in a run whose purpose is to discover which
+// rows the transaction accesses.
 func (s *stage) applyDiscovered(h *workerState) error {
 	effects := h.out.Effects
 	h.after = h.after[:0]

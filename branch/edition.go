@@ -109,8 +109,9 @@ func withEdition(extensions []object.Extension, edition uint64) []object.Extensi
 	return all
 }
 
-// CheckEdition checks that the edition of b is not earlier than that of before, its parent or absorbed head.
-// Earlier rules would not understand the records that later rules leave in the state.
+// CheckEdition checks that the edition of b is not earlier than the edition of the block before, which is b's
+// parent or the head that b merges. Earlier rules would not understand the records that later rules leave in
+// the state.
 func CheckEdition(b, before Block) error {
 	edition, err := EditionOf(b)
 	if err != nil {

@@ -28,7 +28,8 @@ type admission struct {
 // TxID identifies a transaction by its batch and its index in the batch.
 type TxID = cellmerge.Tx
 
-// admittedBatch is the admission state of one batch of the block.
+// admittedBatch holds the data that is needed to check whether a block may include the transactions of one
+// batch.
 type admittedBatch struct {
 	Batch
 	decided  []object.Run // verdicts before the block
@@ -147,7 +148,8 @@ func (a *admission) load(ctx context.Context) error {
 	return nil
 }
 
-// admitEntry checks one entry and adds its spans.
+// admitEntry checks one entry of a block's body, and adds the ranges of transactions that the entry lists to
+// the transactions to run.
 func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *object.Entry) error {
 	runs := e.Runs
 	if len(runs) > 1 {
@@ -221,8 +223,8 @@ func checkUndecided(runs, have []object.Run) error {
 	return nil
 }
 
-// checkExcluded fails unless every transaction of runs has the verdict excluded in have. Both lists must be
-// ascending.
+// checkExcluded fails unless all transactions in runs are excluded according to the existing verdicts, which
+// are in the list have. Both lists must be ascending.
 func checkExcluded(runs, have []object.Run) error {
 	left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded))
 	if len(left) > 0 {
@@ -231,8 +233,8 @@ func checkExcluded(runs, have []object.Run) error {
 	return nil
 }
 
-// admitDirect adds the spans of an entry that is authorized by its author's own write permission, and not by
-// an object.Order such as a merge.
+// admitDirect checks and adds the transactions of the block entry e, when the entry is authorized by its
+// author's own write permission and not by an [object.Order] such as a merge.
 func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *object.Entry, runs []object.Run) error {
 	if !batch.direct && !batch.IsSystem() {
 		if err := a.checkDirect(ctx, a.preparedBlock, batch.Batch); err != nil {
@@ -246,8 +248,9 @@ func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *ob
 	return a.admitUnmerged(batch, e, nil)
 }
 
-// admitUnmerged adds the spans of an entry that does not come from a merge. order is nil if the author's own
-// permission authorizes the entry, and is otherwise a signed pick, replay or drop.
+// admitUnmerged adds the transactions of a block's entry that does not come from a merge, as [Span] values.
+// order is nil if the author's own permission authorizes the entry. Otherwise it is the signed instruction to
+// cherry-pick, replay or drop the transactions.
 func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *object.Order) error {
 	span := Span{Batch: batch.Batch, Order: e.Order}
 	drops := order != nil && order.Kind == object.OrderDrop
@@ -281,9 +284,9 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 	return nil
 }
 
-// admitMerged adds the spans of an entry of a merge. Transactions that the source applied run again;
-// transactions that it excluded or dropped inherit that verdict. source holds the source's verdicts,
-// ascending.
+// admitMerged adds a [Span] for each range of transactions in e, a merge block's entry for one batch.
+// Transactions that the source applied run again; transactions that it excluded or dropped inherit that
+// verdict. source holds the source's verdicts, in ascending order of transaction.
 func (a *admission) admitMerged(
 	ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run,
 ) error {
@@ -336,8 +339,9 @@ func (a *admission) admitMerged(
 	return nil
 }
 
-// admitInherited adds the transactions of span as excluded on the source, and checks that the blocks named in
-// reasons did exclude them.
+// admitInherited adds the transactions of span to a merge's block as excluded, because the merge's source had
+// already excluded them. It checks that each block named in the argument reasons really excluded the
+// corresponding transaction.
 func (a *admission) admitInherited(ctx context.Context, span Span, reasons []object.Exclusion) error {
 	for i := range reasons {
 		x := &reasons[i]
@@ -369,7 +373,8 @@ func (a *admission) isRevoked(batch *admittedBatch) bool {
 	return a.cited.KeyState(batch.Actor()) == directory.Revoked
 }
 
-// admitRevoked adds the spans of an entry whose author's key is revoked.
+// admitRevoked adds the ranges of transactions ([Span]) that e lists, where e is a block's entry for a batch
+// whose author's key is revoked.
 func (a *admission) admitRevoked(span Span, e *object.Entry) error {
 	excluded := e.Excluded
 	for _, run := range e.Runs {
@@ -386,8 +391,9 @@ func (a *admission) admitRevoked(span Span, e *object.Entry) error {
 	return nil
 }
 
-// admitRevokedRun checks that the block excludes the transactions of span because of a revoked key, and adds
-// the span. The span begins at offset from in run.
+// admitRevokedRun checks that the block excludes the transactions of span because their author's key is
+// revoked, and adds span to the transactions that a has collected. The argument from is the offset of span in
+// run.
 func (a *admission) admitRevokedRun(span Span, run object.Run, reasons []object.Exclusion, from uint64) error {
 	for i := range span.Count {
 		if run.Verdict != object.VerdictExcluded || reasons[from+i].Reason != object.ReasonRevoked {
@@ -453,7 +459,7 @@ func CountTransactions(spans []Span) int {
 	return int(n)
 }
 
-// ExcludeRevoked marks the spans whose author's key is revoked as excluded.
+// ExcludeRevoked marks each range of transactions in spans as excluded if its author's key is revoked.
 func (l *Ledger) ExcludeRevoked(spans []Span) {
 	for i := range spans {
 		s := &spans[i]

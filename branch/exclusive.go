@@ -6,15 +6,17 @@ import (
 	"slices"
 )
 
-// exclusiveView is the view of a transaction that runs alone, and so may access any row. It loads undeclared
-// rows into the stage on first use, which is safe because no other transaction is running.
+// exclusiveView is the state as seen by a transaction that runs alone, and so may access any row. It loads
+// undeclared rows into the executor's working memory ([stage]) on first use, which is safe because no other
+// transaction is running.
 type exclusiveView struct {
 	ctx   context.Context
 	stage *stage
 	txContext
 }
 
-// slotOf returns the slot of the row with key k, loading the row if it has none.
+// slotOf returns the index of the [slot] that holds the row with key k in memory. If the row has no slot yet,
+// it loads the row into a new slot.
 func (v *exclusiveView) slotOf(k []byte) (uint32, error) {
 	s := v.stage
 	if id, ok := s.table.find(k); ok {

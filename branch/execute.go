@@ -24,32 +24,39 @@ import (
 // StageTransactions.
 const StageTransactions = 1 << 17
 
-// Span is a range of consecutive transactions of one batch that enter a block in the same way.
+// Span is a range of consecutive transactions of one batch that a block treats alike: for example, they are
+// all merged, or all replayed, by the same order.
 type Span struct {
 	Batch Batch
 	Order uint64 // 1 + index of the admitting order; 0 if the author's permission admits the span
 	First uint64
 	Count uint64
 	Mode  object.Mode // how the order handles conflicts
-	// Merged is set if the span enters the block by a merge. The field Reconciled, or in edition 0 Settled,
-	// then applies.
+	// Merged is set if these transactions enter the block by a merge. They are then run according to the
+	// field Reconciled or, in edition 0, the field Settled.
 	Merged bool
 	// Partly is set if the source of the merge did not apply the transactions in full.
 	Partly bool
 	// Again is set if the target excluded the transactions earlier and this merge decides them again.
 	Again bool
 
-	// Replayed is set if the order replays transactions that the branch had excluded.
+	// Replayed is set if the branch had excluded these transactions, and a signed instruction
+	// ([object.Order]) now runs them again.
 	Replayed bool
 
-	// Decided is set if the transactions get Verdict without running. Either the verdict is inherited from
-	// the source of a merge (Block is then the block that excluded them), or an order drops them, or they are
-	// excluded because their author's key is revoked (Block is then zero).
+	// Decided is set if the transactions do not run, but get the verdict in the field Verdict. There are
+	// three cases:
+	//
+	//   - The verdict is inherited from the source of a merge. Block is then the block that excluded the
+	//     transactions.
+	//   - A signed order drops them.
+	//   - They are excluded because their author's key is revoked. Block is then zero.
 	Decided bool
 	Verdict object.Verdict
 	Block   object.Hash
-	// Reconciled is the result of comparing the merge's two sides. Edition 0 uses Settled instead. Resolving
-	// is set if merge logic decides conflicts. Each may be nil.
+	// Reconciled is the result of comparing the two sides of a merge. A merge of edition 0 has Settled
+	// instead, which lists the cells that the merge can leave untouched. Resolving is set if merge logic
+	// decides conflicts. Each of the three fields may be nil.
 	Reconciled *Reconciliation
 	Settled    *execution.Settlement
 	Resolving  *ResolverSession
@@ -99,9 +106,10 @@ type Executor struct {
 	isTimed  bool // a call has read the block's height or time
 }
 
-// executorCacheBytes is the size of the cache for state nodes, which a stage reads once to load its rows and
-// again to update them. The loaded rows keep most of these nodes alive anyway, so a smaller cache would save
-// little, and reading nodes twice would cost more memory than it saves.
+// executorCacheBytes is the size of the cache for the nodes of the state tree. Each group of transactions
+// that run together reads nodes once to load its rows, and again to update them. The loaded rows keep most of
+// these nodes alive anyway, so a smaller cache would save little, and reading nodes twice would cost more
+// memory than it saves.
 const executorCacheBytes = 192 << 20
 
 // NewExecutor returns an executor for the block next, starting from the parent's state. It reads and writes
@@ -176,7 +184,8 @@ func (x *Executor) Nodes(next state.NodeReader) state.NodeReader { return x.node
 // State returns the state so far.
 func (x *Executor) State() state.Tree { return x.tree }
 
-// Entries returns the entries so far, with their verdicts.
+// Entries returns the block's entries so far. Each [object.Entry] lists transactions of one batch with their
+// verdicts.
 func (x *Executor) Entries() []object.Entry { return x.entries }
 
 // Receipts returns the receipts so far.
@@ -188,8 +197,9 @@ func (x *Executor) Tree() dtt.Tree {
 	if t.Len() <= x.stageTransactions || t.Root().Kind() == dtt.Series {
 		return t
 	}
-	// The joined tree had too many nodes. One serial leaf per stage is always valid, and is still cut at
-	// stage boundaries.
+	// The block's transactions run in groups (stages), and joining the transaction trees of all groups gave
+	// too many nodes. Fall back to a tree with one serial leaf per group. That tree is always valid, and
+	// still separates any two groups.
 	var leaves []dtt.Tree
 	for n := t.Len(); n > 0; n -= x.stageTransactions {
 		leaves = append(leaves, dtt.Serial(min(n, x.stageTransactions)))
@@ -200,13 +210,15 @@ func (x *Executor) Tree() dtt.Tree {
 // Count returns the number of transactions so far.
 func (x *Executor) Count() int { return x.count }
 
-// Propose runs spans as the block's producer: it builds the transaction tree itself. It may be called
-// repeatedly; later spans run after earlier spans.
+// Propose runs the ranges of transactions in spans as the block's producer does: it builds the transaction
+// tree itself. It may be called repeatedly; the transactions of a later call run after the transactions of
+// earlier calls.
 func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 	return x.run(ctx, spans, nil, ownTree)
 }
 
-// ownTree is the value for run's treeFor parameter that makes the executor plan every stage itself.
+// ownTree, passed as the parameter treeFor of [Executor.run], makes the executor plan the transaction tree
+// for every group of transactions itself.
 func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 
 // run executes the transactions of spans. It is the loop behind both Propose and Follow.
@@ -279,8 +291,9 @@ func (x *Executor) run(
 	return errors.Join(x.saveConflicts(ctx), x.findRevertedDependency(ctx))
 }
 
-// runStage schedules and runs the declared transactions of the stage, and writes their changes. given is
-// their published tree, or nil to plan a tree.
+// runStage schedules and runs the transactions of the [stage] that have access lists, and writes their
+// changes. The argument given is the transaction tree that the block has published for them. If it is nil,
+// runStage plans a tree.
 func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.stage
 	s.results = slices.Grow(s.results[:0], len(s.txs))[:len(s.txs)]
@@ -309,7 +322,8 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	return x.finishStage(ctx, spans, tree, s.edits())
 }
 
-// finishStage records the results of the transactions that tree has run, and applies their edits.
+// finishStage records the results of the transactions that have run according to the transaction tree in the
+// argument tree, and applies their edits to the state.
 func (x *Executor) finishStage(ctx context.Context, spans []Span, tree dtt.Tree, edits []state.Edit) (err error) {
 	if err := x.recordResults(spans, tree); err != nil {
 		return err
@@ -329,9 +343,10 @@ const cutTransactions = 128
 // split a chain of dependent transactions (see spaces.go). Each such value is a copy of the row in the block.
 const claimedRowBytes = 4 << 10
 
-// planAndRun builds a transaction tree for the stage, runs it, and returns it in its published form. If a
-// long chain of dependent transactions dominates the stage, it splits the chain by recording intermediate row
-// values in the tree (see spaces.go), so that validators can run the parts in parallel.
+// planAndRun builds a transaction tree for the current group of transactions (x.stage), runs the tree, and
+// returns it in the form that the block stores. If a long chain of dependent transactions dominates the
+// group, it splits the chain by recording intermediate row values in the tree (see spaces.go), so that
+// validators can run the parts in parallel.
 func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
 	s := x.stage
 	costs := s.costs()
@@ -363,8 +378,9 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 	return recorded.Rename(func(u dtt.Unit) (dtt.Unit, error) { return s.nameOfUnit(u, offset) })
 }
 
-// runTree runs a transaction tree whose first transaction has index from in the stage. If the tree states
-// intermediate row values (see spaces.go), it must identify them by the stage's unit numbers, not by the
+// runTree runs a transaction tree whose first transaction has index from in the [stage], the group of
+// transactions that is being executed. The tree may state the values that rows have partway through its run
+// (see spaces.go). It must then identify these rows by the numbers that the stage has given them, not by the
 // names that a block publishes: see resolveClaims.
 func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, from int) error {
 	if tree.Cuts() > 0 {
@@ -379,7 +395,9 @@ func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, fro
 	})
 }
 
-// recordResults appends the stage's verdicts to the entries and receipts, and its tree to the earlier stages.
+// recordResults records the outcome of the current stage, the group of transactions that has just run. It
+// appends their verdicts to the block's entries and receipts, and their transaction tree to the trees of the
+// earlier stages.
 func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 	s, isMetered := x.stage, x.isMetered()
 	for i := range s.txs {

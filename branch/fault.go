@@ -8,10 +8,11 @@ import (
 // Fault is a stable error code. It names the rule that a block, or an object that came with it, breaks.
 type Fault = chain.Fault
 
-// FaultOf returns the outermost fault in err, or "" if there is none.
+// FaultOf returns the outermost [Fault] that err wraps, or "" if there is none. A Fault is the code of a
+// validation rule that was broken.
 func FaultOf(err error) Fault { return chain.FaultOf(err) }
 
-// Faults of headers.
+// The faults for which a block is rejected because of its header.
 const (
 	FaultExtension         Fault = "extension"
 	FaultExtensionForm     Fault = "extension-form"
@@ -63,7 +64,8 @@ const (
 	FaultAccessRecord  Fault = chain.FaultAccessRecord
 )
 
-// Faults of a block's entries.
+// The reasons for which a block is invalid because of its entries, the records of its batches and their
+// verdicts.
 const (
 	FaultEntrySplit      Fault = "entry-split"
 	FaultEntryForm       Fault = "entry-form"
@@ -101,7 +103,7 @@ const (
 	FaultOrderSeal      Fault = "order-signature"
 )
 
-// Faults of batches.
+// The faults for which a block is rejected because of one of its batches.
 const (
 	FaultBatchLineage   Fault = "batch-lineage"
 	FaultBatchExtension Fault = "batch-extension"
@@ -151,7 +153,8 @@ const (
 	FaultReceiptSeal Fault = "receipt-signature"
 )
 
-// SignatureFault returns the fault of a bad signature in a domain.
+// SignatureFault returns the [Fault] to report for a bad signature on the kind of object that d stands for,
+// such as a batch or a tag.
 func SignatureFault(d key.Domain) Fault {
 	switch d {
 	case key.DomainBatch:

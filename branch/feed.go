@@ -11,9 +11,9 @@ import (
 	"aergo/table/execution"
 )
 
-// feed reads transactions ahead of an executor. It decodes chunks and computes declarations for several
-// portions concurrently, and hands the portions out in block order. Memory is bounded by the size and number
-// of portions.
+// feed reads transactions ahead of an executor, in groups (see [portion]). For several groups concurrently,
+// it decodes the stored transactions and computes their access lists. It hands the groups out in block order.
+// Memory is bounded by the size and number of the groups.
 type feed struct {
 	chain     Chain
 	runtime   Runtime
@@ -27,12 +27,12 @@ type feed struct {
 	last      *portion   // returned by the last call of next
 	free      []*portion // finished portions, for reuse
 	workers   int
-	// isStream is set if an author is still adding the chunks. Each chunk is then a portion of its own, to
-	// bound memory.
+	// isStream is set if an author is still adding chunks of transactions. To bound memory, each [portion]
+	// then holds only one chunk.
 	isStream bool
 }
 
-// chunkRange is the part of one chunk that one span covers.
+// chunkRange is the run of transactions that lie both in one chunk of a batch and in one [Span].
 type chunkRange struct {
 	span  int
 	batch Batch
@@ -42,7 +42,8 @@ type chunkRange struct {
 	count uint64
 }
 
-// portion is a group of chunk ranges that one goroutine reads.
+// portion is a group of a block's transactions that one goroutine reads, given as ranges within the stored
+// chunks of their batches.
 type portion struct {
 	ranges   []chunkRange
 	first    int // index in the block of the first transaction
@@ -59,11 +60,12 @@ type portion struct {
 	rows    []namedRow
 }
 
-// namedRow holds the state keys of the row of a plain transaction, and of its table's schema.
+// namedRow holds two state keys for a transaction that is a single operation on one row: the key of that row,
+// and the key of its table's schema.
 type namedRow struct{ key, schemaKey []byte }
 
-// portionTransactions is the number of transactions at which a portion is full. A chunk range is never split,
-// so a portion may have more.
+// portionTransactions is the number of transactions at which a [portion], the group that one goroutine reads,
+// is full. A range of transactions within one stored chunk is never split, so a portion may have more.
 const portionTransactions = 512
 
 // usualAccesses is the number of accesses that a transaction of one or two operations declares.
@@ -81,7 +83,8 @@ func newFeed(chain Chain, runtime Runtime, declarer execution.Declarer, spans []
 	}
 }
 
-// chunkRanges returns an iterator over the parts of chunks that the spans cover, in block order.
+// chunkRanges returns an iterator over the transactions of the spans, in block order. It yields them as
+// ranges that each lie within one [object.Chunk] of a batch.
 func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 	span, chunk, start := 0, 0, uint64(0)
 	return func() (chunkRange, bool, error) {
@@ -112,7 +115,8 @@ func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 	}
 }
 
-// next returns the next portion, or nil after the last. The portion is valid until the next call.
+// next returns the next [portion] of the transactions to execute, or nil after the last. The portion is valid
+// until the next call.
 func (f *feed) next(ctx context.Context) (*portion, error) {
 	if f.last != nil {
 		f.free = append(f.free, f.last)
@@ -155,7 +159,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 	return p, nil
 }
 
-// drain waits for the portions that are still being read.
+// drain waits until the background reads of transactions that have been started ahead are done.
 func (f *feed) drain() {
 	for _, p := range f.ahead {
 		if p.done != nil {
@@ -165,7 +169,8 @@ func (f *feed) drain() {
 	f.ahead = nil
 }
 
-// newPortion assigns the next chunk ranges to an unread portion. It returns nil if none are left.
+// newPortion returns the next group of transactions to read, as ranges within the stored chunks of their
+// batches. It does not read them yet. It returns nil if no transactions are left.
 func (f *feed) newPortion() (*portion, error) {
 	p := &portion{}
 	n := len(f.free)
@@ -195,8 +200,9 @@ func (f *feed) newPortion() (*portion, error) {
 	return p, nil
 }
 
-// read decodes the portion's chunks and declares its transactions. It skips the declarations if plain is not
-// nil and finds that all transactions are plain.
+// read decodes the transactions of p from their stored chunks, and determines their access lists. It skips
+// the access lists if the parameter plain is not nil and each transaction is a single operation on a table
+// without rules.
 func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclarer) error {
 	if err := p.readChunks(ctx, f); err != nil {
 		return err
@@ -228,7 +234,8 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 				return err
 			}
 			last = ref.Hash
-			// Small batches mostly have the same dictionary.
+			// Consecutive small batches mostly use the same table and field names, so reuse the prepared
+			// dictionary of names.
 			if dict == nil || !slices.Equal(names, chunk.Names) {
 				names = chunk.Names
 				dict = f.runtime.Prepare(chunk.Names)
@@ -244,8 +251,8 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 }
 
 // findRows reports whether each transaction is a single operation on a table without rules (see plain.go),
-// and if so fills p.rows. The effects that a merge has precomputed for a transaction do not matter here,
-// since they change only rows that the transaction names.
+// and if so fills p.rows. The row changes that a merge has precomputed for a transaction do not matter here,
+// since they affect only rows that the transaction names.
 func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	var k, plainSchema []byte
 	p.rows = slices.Grow(p.rows[:0], len(p.txs))
@@ -266,7 +273,8 @@ func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	return true
 }
 
-// declare computes the accesses of the portion's transactions into p.accesses and p.ends.
+// declare computes the rows that each transaction in p may read and write. It stores these accesses in
+// p.accesses, and the end of each transaction's accesses in p.ends.
 func (p *portion) declare(f *feed) error {
 	p.keys.reset()
 	p.ends = slices.Grow(p.ends[:0], len(p.txs))
@@ -336,7 +344,7 @@ func declareWide(ruling *execution.Ruling, take func(execution.Access)) {
 // wideSlackBytes bounds the encoding overhead of a field, beyond its name and value.
 const wideSlackBytes = 32
 
-// resolver returns the merge logic that decides the span's conflicts, or nil.
+// resolver returns the merge logic that decides the conflicts of the transactions in s, or nil.
 func (s *Span) resolver() execution.Resolver {
 	if s.Resolving == nil {
 		return nil
@@ -353,7 +361,8 @@ func (p *portion) declared(i int) []execution.Access {
 	return p.accesses[from:p.ends[i]]
 }
 
-// each calls fn for every transaction and its accesses, in order, and then drains the feed.
+// each calls fn for every transaction that the [feed] reads, in order, with the transaction's access list. It
+// calls f.drain before it returns.
 func (f *feed) each(ctx context.Context, fn func(*stageTx, []execution.Access) error) error {
 	defer f.drain()
 	for {

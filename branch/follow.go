@@ -14,8 +14,9 @@ import (
 // SetAccessLists sets the block's published access lists, which may be nil. It must be called before Follow.
 func (x *Executor) SetAccessLists(lists *object.Access) { x.published = accesslist.ListsOf(lists) }
 
-// Follow runs spans as a validator: it checks the published tree and runs by it. It must be called once, with
-// all spans of the block.
+// Follow executes a block's transactions as a validator. The argument published is the transaction tree that
+// came with the block: Follow checks it, and runs the transactions as it schedules them. Follow must be
+// called once, and spans must cover all of the block's transactions.
 func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree) error {
 	stages, err := cutStages(published, x.stageTransactions)
 	if err != nil {
@@ -42,7 +43,8 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	return nil
 }
 
-// followStages runs spans by the published trees of their stages.
+// followStages runs the transactions in spans, one [stage] (a group of consecutive transactions) at a time.
+// Each stage is scheduled by the transaction tree that the block publishes for it, given in stages.
 func (x *Executor) followStages(ctx context.Context, spans []Span, stages []dtt.Tree) error {
 	return x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
 		if stage >= len(stages) {
@@ -52,10 +54,11 @@ func (x *Executor) followStages(ctx context.Context, spans []Span, stages []dtt.
 	})
 }
 
-// splitClosing splits the tree of a single-stage block before the system batch (the network's calls to its
-// governor) that ends the block. The producer has also run that batch separately. If the batch shared a stage
-// with the other transactions, they could not run without declarations (see plain.go). The results are nil if
-// there is no such batch, or if the tree does not run the batch strictly after the other transactions.
+// splitClosing splits a block's transaction tree before the system batch (the network's calls to its
+// governor) that ends the block. It applies only to a block whose transactions form one stage, a group that
+// is scheduled together. The producer has also run that batch separately. If the batch shared a stage with
+// the other transactions, they could not run without declared access lists (see plain.go). The results are
+// nil if there is no such batch, or if the tree does not run the batch strictly after the other transactions.
 func splitClosing(spans []Span, stages []dtt.Tree) (before, closing []dtt.Tree) {
 	last := len(spans) - 1
 	if len(stages) != 1 || last < 1 || spans[last].Order != 0 || !spans[last].Batch.IsSystem() {
@@ -93,12 +96,14 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 	return append(stages, dtt.Seq(part...)), nil
 }
 
-// runPublishedTree checks a published transaction tree against the stage's access lists and runs it.
+// runPublishedTree checks the transaction tree that a block has published against the access lists of the
+// stage, the current group of transactions, and runs the tree.
 //
-// Whether parallel changes can make a row too large depends on the row's size when they begin. A producer
-// that ran the stage in several calls of Propose used the row sizes at the start of each call. So if any row
-// may overflow, the consecutive children of the tree's root are checked and run one by one, with the sizes at
-// their start. That matches the producer's checks, since no child spans two calls.
+// Whether parallel changes can make a row too large depends on the row's size when the changes begin. If the
+// block's producer ran the stage in several calls of Propose, it used the row sizes at the start of each
+// call. So if any row may become too large, the consecutive children of the tree's root are checked and run
+// one by one, each with the row sizes at the start of that child. That matches the producer's checks, since
+// no child spans two calls.
 func (x *Executor) runPublishedTree(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
 	tree, err := x.stage.resolveClaims(tree)
 	if err != nil {
@@ -135,8 +140,8 @@ func seriesOf(t dtt.Tree) []dtt.Node {
 	return slices.Collect(t.Root().Children())
 }
 
-// checkTree checks that tree runs no conflicting transactions in parallel. Its first transaction has index
-// from in the stage.
+// checkTree checks that tree runs no conflicting transactions in parallel. The argument from is the index of
+// the tree's first transaction in x.stage, the group of transactions that is being executed.
 func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
 	err := x.checker.Check(lists, tree)
 	conflict := new(dtt.ConflictError)

@@ -51,9 +51,10 @@ func (e *ForkCache) has(id object.Hash) bool {
 	return e.blocks[id]
 }
 
-// CheckForeign validates the fork blocks among a merge's bases (common) and among the blocks that only the
-// source has (alone). Blocks beyond the boundary of a shallow clone cannot be checked. A Merger must call it
-// before it trusts a state of the source.
+// CheckForeign validates the blocks that were made under another repository's Directory (in a fork). It looks
+// for them among a merge's bases (common) and among the blocks that only the source has (alone). Blocks
+// beyond the boundary of a shallow clone cannot be checked. A Merger must call CheckForeign before it trusts
+// a state of the source.
 func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alone map[object.Hash]ancestry.Block) error {
 	foreign := map[object.Hash]bool{}
 	for _, at := range common {
@@ -77,7 +78,8 @@ func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alon
 	return nil
 }
 
-// loadWithForkDirectory returns the block id and, if a fork made it, the Directory that it cites.
+// loadWithForkDirectory returns the block with the given id. If another repository with a forked Directory,
+// such as a clone, made the block, it also returns the Directory that the block refers to.
 func (l *Ledger) loadWithForkDirectory(ctx context.Context, id object.Hash) (Block, *directory.Directory, error) {
 	b, err := l.Block(ctx, id)
 	if err != nil {
@@ -90,8 +92,9 @@ func (l *Ledger) loadWithForkDirectory(ctx context.Context, id object.Hash) (Blo
 	return b, home, nil
 }
 
-// checkFork validates the block id and its ancestors, back to the first block that is native or already
-// validated.
+// checkFork validates the block with the given ID and its ancestors, which were made in a fork of this
+// repository. It stops at the first ancestor that belongs to this repository's own history or has already
+// been validated.
 func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[object.Hash]bool) error {
 	var chain []Block
 	for !id.IsZero() && !l.Executed.has(id) {

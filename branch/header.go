@@ -12,8 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// checkHeader checks everything in a header except its roots. It sets p.cited, and p.parent unless the block
-// is a root.
+// checkHeader checks everything in a header except the root hashes of its trees. It sets p.cited to the
+// Directory that determines the block's permissions, and sets p.parent if the block has a parent.
 func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	b := p.Block
 	if err := CheckExtensions(b); err != nil {
@@ -91,7 +91,8 @@ func CheckFollows(b, parent Block) error {
 	return CheckEdition(b, parent)
 }
 
-// checkProducer sets p.cited, and checks that the producer may seal blocks for this repository.
+// checkProducer sets p.cited to the version of the Directory that the block refers to, and checks that the
+// block's producer may seal blocks for this repository.
 func (l *Ledger) checkProducer(ctx context.Context, p *preparedBlock) error {
 	if p.Branch.IsZero() {
 		return l.checkDirectoryHeader(ctx, p)

@@ -15,8 +15,8 @@ import (
 // ingestChunks is the number of chunks that an Ingest executes together if they come in key order.
 const ingestChunks = 8
 
-// ingestCacheBytes is the size of the node cache for transactions that come in key order. It only has to hold
-// the nodes for the current chunks.
+// ingestCacheBytes is the size of the cache of state tree nodes, for transactions that come in key order. It
+// only has to hold the nodes for the chunks of transactions that are being executed.
 const ingestCacheBytes = 64 << 20
 
 // Ingest adds many transactions to a PendingBatch. Full chunks go to the store, and a goroutine executes them
@@ -55,9 +55,9 @@ func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *PendingBatch,
 	return l.startIngest(ctx, x, w, p, 0), nil
 }
 
-// NewScatteredIngest is like NewIngest, but for transactions in any key order; transactions estimates their
-// number. To avoid rewriting the same nodes, it updates the state only once per stage unless it finds that
-// the keys ascend.
+// NewScatteredIngest is like NewIngest, but for transactions in any key order. The argument transactions
+// estimates their number. To avoid rewriting the same nodes of the state tree, it updates the state only once
+// per stage, a group of transactions that run together, unless it finds that the keys ascend.
 func (l *Ledger) NewScatteredIngest(ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int) (*Ingest, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
@@ -101,13 +101,16 @@ func (l *Ledger) startIngest(ctx context.Context, x *Executor, w store.Writer, p
 	return in
 }
 
-// State returns the state before the new transactions. It shares its node cache with the execution.
+// State returns the state before the new transactions. The returned tree shares its cache of nodes with the
+// code that executes these transactions.
 func (in *Ingest) State() state.Tree { return in.before }
 
-// Names returns the dictionary that the next payload must refer to. It is reset whenever a chunk is closed.
+// Names returns the dictionary of names to which the next transaction's payload must refer. Transactions are
+// stored in chunks, and the dictionary is reset whenever a chunk is closed.
 func (in *Ingest) Names() *object.ChunkBuilder { return in.pending.Open }
 
-// Add appends a transaction and reports whether that closed the chunk, which starts a new dictionary.
+// Add appends a transaction to the open [object.Chunk], and reports whether the chunk was then full and has
+// been closed. The next chunk starts with a new dictionary of table and field names.
 func (in *Ingest) Add(ctx context.Context, tx *object.Transaction) (closed bool, err error) {
 	in.pending.Open.Add(tx)
 	if in.pending.Open.SizeBytes() < object.ChunkTargetBytes {
@@ -116,7 +119,8 @@ func (in *Ingest) Add(ctx context.Context, tx *object.Transaction) (closed bool,
 	return true, in.CloseChunk(ctx)
 }
 
-// CloseChunk closes the open chunk, unless it is empty, and queues it for execution.
+// CloseChunk ends the chunk of transactions that is being filled, unless it is empty, and queues it for
+// execution.
 func (in *Ingest) CloseChunk(ctx context.Context) error {
 	p := in.pending
 	if err := p.CloseChunk(in.fresh, true); err != nil {

@@ -31,8 +31,8 @@ type workerState struct {
 	rows   arena     // backs the rows that the short path produces in this stage
 }
 
-// writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
-// the change.
+// writableSlot returns the index, among the rows loaded for execution, of the row that e changes. It returns
+// an error if the transaction has not declared the change.
 func (h *workerState) writableSlot(e *execution.Effect) (uint32, error) {
 	if h.exclusive != nil {
 		return h.exclusive.slotOf(e.Key)
@@ -111,7 +111,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	return nil
 }
 
-// setResult stores the outcome of transaction i, whose effects have been applied.
+// setResult stores the outcome of transaction i, whose row changes have been applied.
 func (s *stage) setResult(span *Span, i int, out *execution.Outcome) {
 	d := &s.results[i]
 	*d = txResult{
@@ -149,8 +149,8 @@ func reasonUnder(mode object.Mode, reason object.Reason) object.Reason {
 	return reason
 }
 
-// apply applies the effects in h.out, all or none. If an effect does not fit its row, the transaction is
-// excluded.
+// apply applies a transaction's changes to rows, which are in h.out, either all or none. If a change cannot
+// be applied to its row, the transaction is excluded.
 func (s *stage) apply(h *workerState) error {
 	h.ids = h.ids[:0]
 	for i := range h.out.Effects {
@@ -162,8 +162,8 @@ func (s *stage) apply(h *workerState) error {
 	}
 
 	// Parallel transactions may change different fields of one row. The locks make each row update atomic,
-	// and are taken in slot order to avoid deadlock. The tree ensures that the order of updates does not
-	// matter.
+	// and are taken in ascending order of the rows' numbers (h.ids) to avoid deadlock. The transaction tree
+	// ensures that the order of updates does not matter.
 	h.locked = append(h.locked[:0], h.ids...)
 	slices.Sort(h.locked)
 	at := h.view.space
@@ -198,8 +198,8 @@ func (s *stage) apply(h *workerState) error {
 	return nil
 }
 
-// applyEffect returns the row after e. buffer must be empty, and backs the result if it is large enough. The
-// error wraps execution.ErrEffect if the row becomes too large.
+// applyEffect returns the row after the change e. buffer must be empty, and backs the result if it is large
+// enough. The error wraps execution.ErrEffect if the row becomes too large.
 func applyEffect(rt Runtime, buffer, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	after, existsAfter, err := rt.AppendApplied(buffer, row, exists, e)
 	if err == nil && len(after) > state.MaxValueBytes {
@@ -208,7 +208,7 @@ func applyEffect(rt Runtime, buffer, row []byte, exists bool, e *execution.Effec
 	return after, existsAfter, err
 }
 
-// tooLarge returns the exclusion for an effect that does not fit its row.
+// tooLarge returns the exclusion of a transaction whose change e would make a row too large.
 func tooLarge(e *execution.Effect) object.Exclusion {
 	return object.Exclusion{Reason: object.ReasonLimit, Op: e.Op, Key: bytes.Clone(e.Key)}
 }

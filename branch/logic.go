@@ -56,8 +56,9 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 	return &m, nil
 }
 
-// MergeLogicOf is like MergeLogic, but also finds the logic of a branch that is a copy of a branch in another
-// repository. A branch that was split off from a local branch is not a copy, whatever its name.
+// MergeLogicOf is like MergeLogic, but also finds the merge logic of a branch that is a copy of a branch in
+// another repository. A branch that was created from a local branch does not count as such a copy, even if it
+// has the same name.
 func (l *Ledger) MergeLogicOf(ctx context.Context, at Block, b ref.Branch) (*MergeLogic, error) {
 	own, err := l.MergeLogic(ctx, at, b.ID)
 	if err != nil || own != nil || b.Parent != "" {
@@ -88,9 +89,9 @@ func (l *Ledger) findMergeLogic(ctx context.Context, at Block, hash object.Hash)
 	return found, err
 }
 
-// KeepsMergeLogic reports whether a branch still has its merge logic, if any, after moving from one block to
-// another. The logic is stored in the state and merges do not carry it over, so a fast-forward to a branch
-// that has merged this branch would lose it.
+// KeepsMergeLogic reports whether the branch b would still have its merge logic, if it has any, after its
+// head moves from one block to another. The logic is stored in the state, and a merge does not copy it to the
+// target. So if another branch has merged b, fast-forwarding b to that other branch would lose the logic.
 func (l *Ledger) KeepsMergeLogic(ctx context.Context, b ref.Branch, from, to Block) (bool, error) {
 	had, err := l.MergeLogicOf(ctx, from, b)
 	if err != nil || had == nil {

@@ -41,7 +41,7 @@ func (n NextBlock) TimeMillis() uint64 {
 	return at
 }
 
-// Next returns the block that the executor runs.
+// Next returns the description of the new block whose transactions the executor runs.
 func (x *Executor) Next() NextBlock { return x.next }
 
 // runtimeBlock returns the block's properties that transactions can read.
@@ -53,8 +53,9 @@ func (n NextBlock) runtimeBlock() execution.Block {
 	return b
 }
 
-// CheckClock fails with ErrAhead if the parent or the absorbed head pushes the block's time more than
-// MaxAhead past the producer's clock. Calls must not read such a time: it would open time locks early.
+// CheckClock fails with ErrAhead if the block's parent, or the head that the block merges, pushes the block's
+// time more than MaxAhead past the producer's clock. Calls must not read such a time: it would open time
+// locks early.
 func (n NextBlock) CheckClock() error {
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
 		if before == nil {
@@ -98,7 +99,8 @@ func CheckTime(b Block, now uint64) error {
 	return AheadError("commit "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
-// AheadError returns an error that wraps ErrAhead and quotes both clocks. subject names the signed object.
+// AheadError returns an error that wraps ErrAhead, and that states the time on the signer's clock (millis)
+// and on the receiver's clock (now). subject names the signed object.
 func AheadError(subject string, by object.Identity, millis, now uint64) error {
 	return fmt.Errorf("%w: %s is %s ahead: the clock of %q showed %s, but the receiver's shows %s",
 		ErrAhead, subject, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))
@@ -110,7 +112,8 @@ func formatTime(millis uint64) string {
 	return time.UnixMilli(int64(min(millis, last))).UTC().Format(time.RFC3339)
 }
 
-// formatDuration formats a duration of several seconds or more in the largest unit that fits twice.
+// formatDuration formats a duration of several seconds or more in days, hours, minutes or seconds. It chooses
+// the largest unit for which the number is at least 2.
 func formatDuration(millis uint64) string {
 	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
 

@@ -23,8 +23,8 @@ const (
 	maxListedRows         = 256
 )
 
-// opaqueRowsOf returns the extension that lists the rows of a block that x has run, or nil if the block must
-// not have such a list.
+// opaqueRowsOf returns the header extension that lists the rows which an opaque block may have changed. x
+// must have run the block. The result is nil if the block must not have such a list.
 func (x *Executor) opaqueRowsOf(ctx context.Context, c Chain, h *object.Header, orders []object.Hash) (*object.Extension, error) {
 	if !x.isOpaque || !editions.Of(x.edition).ListsOpaqueRows || h.Branch.IsZero() {
 		return nil, nil
@@ -82,7 +82,8 @@ func ownSpans(ctx context.Context, c Chain, orders []object.Hash, entries []obje
 	return spans, nil
 }
 
-// checkOpaqueRows checks that the row list of b, which x has run, equals the list that opaqueRowsOf computes.
+// checkOpaqueRows checks that the list of changed rows in b's header (object.ExtensionOpaqueRows) equals the
+// list that opaqueRowsOf computes. x must have executed b.
 func (x *Executor) checkOpaqueRows(ctx context.Context, c Chain, b Block, orders []object.Hash) error {
 	want, err := x.opaqueRowsOf(ctx, c, b.Header, orders)
 	if err != nil || !editions.Of(x.edition).ListsOpaqueRows {

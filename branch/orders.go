@@ -104,7 +104,8 @@ func (l *Ledger) CheckBatches(ctx context.Context, ids []object.Hash) ([]Batch, 
 	return batches, seals.wait()
 }
 
-// loadBatches loads batches and checks them by the given edition. Their signatures are only added to seals.
+// loadBatches loads batches and checks them by the rules of the given edition. It does not verify their
+// signatures, but adds them to seals, to be verified later.
 func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uint64, seals *signatureBatch) ([]Batch, error) {
 	batches, signatures := make([]Batch, len(ids)), make([]key.Signature, len(ids))
 	err := parallel.Each(ctx, l.Workers.Workers(), len(ids), func(i int) (err error) {

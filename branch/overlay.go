@@ -14,7 +14,8 @@ import (
 
 // Overlay runs transactions one by one in memory, on top of a stored state. Authors use it to try
 // transactions before signing them. It gives the same verdicts as an Executor that runs the same transactions
-// in the same order, but does not confine them to their declarations. It is not safe for concurrent use.
+// in the same order, but does not confine a transaction to the reads and writes that it has declared. It is
+// not safe for concurrent use.
 type Overlay struct {
 	ctx     context.Context
 	runtime Runtime
@@ -162,11 +163,12 @@ func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded 
 	return changed, nil, nil
 }
 
-// Effects returns the effects of the last transaction. They are valid until the next transaction runs.
+// Effects returns the row changes that the last transaction has made. They are valid until the next
+// transaction runs.
 func (d *Overlay) Effects() []execution.Effect { return d.out.Effects }
 
-// Decide runs a transaction and returns its verdict, with the exclusion, if any. The effects of an applied
-// transaction are kept.
+// Decide runs a transaction and returns its verdict, with the exclusion, if any. If the transaction is
+// applied, its changes stay in the overlay.
 func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *object.Exclusion, error) {
 	out := &d.out
 	if err := d.run(tx, dict, nil, out); err != nil {
@@ -185,8 +187,8 @@ func (d *Overlay) Edit(edits []state.Edit) {
 	}
 }
 
-// Run runs a transaction of span as the span's block will, and keeps its effects if keep is set. The outcome
-// is valid until the next call.
+// Run runs tx, a transaction of the [Span] span, in the same way as it will run in a block. If keep is set,
+// the transaction's changes are applied to the overlay. The outcome is valid until the next call.
 func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any, keep bool) (*execution.Outcome, error) {
 	err := d.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), &d.out)
 	if err == nil && keep && len(d.out.Effects) > 0 {

@@ -36,12 +36,13 @@ type PendingBatch struct {
 	// TimeMillis is the block time at which the transactions run until they are committed, usually that of
 	// the last call. It is 0 if SetTime was never called, or the edition has no block times.
 	TimeMillis uint64
-	// IsTimed is set if a call has read the block's height or time, so that Done is valid only for
-	// TimeMillis.
+	// IsTimed is set if a call has read the block's height or time. The results in the field Done are then
+	// valid only for a block with the time TimeMillis.
 	IsTimed bool
 }
 
-// Callers holds the key that must sign the pending contract calls, and the Directory that identified it.
+// Callers holds the key that must sign the pending contract calls, and the version of the Directory in which
+// the caller's identity was looked up by that key.
 type Callers struct {
 	Key       [object.PublicSize]byte
 	Directory object.Hash // ID of the Directory's block
@@ -89,7 +90,8 @@ func (p *PendingBatch) atTime(now uint64) *PendingBatch {
 	return &out
 }
 
-// Next describes the block in which the pending transactions run on head until they are committed.
+// Next describes the provisional block on top of head in which the pending transactions run until they are
+// committed.
 func (p *PendingBatch) Next(head Block) NextBlock { return After(head, p.TimeMillis) }
 
 // Count returns the number of pending transactions.
@@ -101,8 +103,9 @@ func (p *PendingBatch) Count() uint64 {
 	return n
 }
 
-// unsignedBatch returns the pending transactions as a batch without an ID, and the encoding of the open
-// chunk, which is not in the store yet, or nil.
+// unsignedBatch returns the pending transactions as a batch without an ID. It also returns the encoding of
+// the batch's last chunk of transactions, if that chunk is still being filled and so is not in the store yet,
+// and otherwise nil.
 func (p *PendingBatch) unsignedBatch() (Batch, []byte) {
 	chunks := slices.Clone(p.Closed)
 	var open []byte
@@ -113,9 +116,10 @@ func (p *PendingBatch) unsignedBatch() (Batch, []byte) {
 	return Batch{Batch: &object.Batch{Count: p.Count(), Chunks: chunks, Extensions: p.Extensions()}}, open
 }
 
-// runPending executes the pending transactions on head, resuming from p.Done, and returns the executor. It
-// starts over if the head has moved, if the author is not an administrator (as unsigned runs assume), or if
-// there are calls and the Directory has changed.
+// runPending executes the pending transactions on head, and returns the executor. It normally resumes from
+// p.Done, the stored result of an earlier run, which assumed that the author is an administrator. It starts
+// over if the author is not an administrator, if the head has moved, or if there are calls and the Directory
+// has changed.
 func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w store.Writer, author object.Identity) (*Executor, error) {
 	batch, open := p.unsignedBatch()
 	batch.Author = author
@@ -163,8 +167,8 @@ func (l *Ledger) checkRebase(ctx context.Context, x *Executor, base object.Hash,
 	return l.CheckRebase(ctx, state.New(x.nodes, old.Header.State), state.New(x.nodes, head.Header.State), x.State())
 }
 
-// resumePending closes the open chunk, executes the pending transactions on head, and returns the executor
-// for further transactions.
+// resumePending stores the chunk of transactions that p is still filling, executes the pending transactions
+// on head, and returns the executor for further transactions.
 func (l *Ledger) resumePending(ctx context.Context, w store.Writer, p *PendingBatch, head Block) (*Executor, error) {
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
@@ -191,7 +195,7 @@ func (x *Executor) checkAllApplied() error {
 	return &ExcludedError{Exclusions: excluded}
 }
 
-// storeResult stores the result of x, which has executed all pending transactions.
+// storeResult stores in p the result of the executor x, which has executed all pending transactions.
 func (p *PendingBatch) storeResult(x *Executor, l *Ledger) error {
 	p.Done = x.pendingResult()
 	p.IsTimed = x.isTimed
@@ -240,7 +244,8 @@ func (e *ExcludedError) Error() string {
 	return text
 }
 
-// Hint says how to get rid of calls that fail because time has passed. It is empty for other transactions.
+// Hint says how to discard pending contract calls that fail because time has passed since they were made. It
+// is empty if e is about any other transaction.
 func (e *ExcludedError) Hint() string {
 	if e.timeMillis == 0 {
 		return ""
@@ -254,7 +259,8 @@ func (e *ExcludedError) Rows() string { return conflictsv1.DescribeRows(e.Exclus
 // Is makes errors.Is(err, ErrStale) true.
 func (e *ExcludedError) Is(target error) bool { return target == ErrStale }
 
-// resume restores the executor to the stored result d of the first transactions of batch.
+// resume sets up the executor as if it had already run the first d.Count transactions of batch. d is their
+// stored result.
 func (x *Executor) resume(d PendingResult, batch Batch) {
 	x.resumed = &resumeState{parent: x.tree, unseen: Span{Batch: batch, Count: d.Count}, unchanged: map[string]bool{}}
 	if d.Count == 0 {
@@ -270,8 +276,8 @@ func (x *Executor) resume(d PendingResult, batch Batch) {
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }
 
-// setBatchID fills in the batch ID and the order number (see Span.Order) of the entries that ran before their
-// batch was signed.
+// setBatchID fills in the batch ID and the order number (see [Span.Order]) in the block's entries for
+// transactions that ran before their batch was signed.
 func (x *Executor) setBatchID(batch Batch, order uint64) {
 	for i := range x.entries {
 		if x.entries[i].Batch.IsZero() {
@@ -313,7 +319,8 @@ func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatc
 	return p.storeResult(x, l)
 }
 
-// Extensions returns the extensions that a batch of the pending transactions needs.
+// Extensions returns the optional fields ([object.Extension]) that a batch of the pending transactions must
+// carry: ExtensionValues if they refer to long values or files, and otherwise none.
 func (p *PendingBatch) Extensions() []object.Extension {
 	if p.Values || object.NameStored(p.Open.Names()) {
 		return []object.Extension{{ID: object.ExtensionValues, Critical: true}}
@@ -321,7 +328,8 @@ func (p *PendingBatch) Extensions() []object.Extension {
 	return nil
 }
 
-// CloseChunk writes the open chunk to w if it has reached its target size, or if all is set.
+// CloseChunk writes p.Open, the chunk of transactions that is being filled, to w if that chunk has reached
+// its target size, or if the argument all is set.
 func (p *PendingBatch) CloseChunk(w store.Writer, all bool) error {
 	if p.Open.Count() == 0 || !all && p.Open.SizeBytes() < object.ChunkTargetBytes {
 		return nil

@@ -14,27 +14,32 @@ import (
 	"aergo/table/execution"
 )
 
-// The short path. Most transactions of a large block are plain: each is a single operation on a row of a
-// table without rules, so it touches only that row, and reads the table's schema (see
-// execution.PlainDeclarer). Plain transactions on distinct rows cannot conflict. They need no declarations,
-// no slots and no locks: their access lists are empty once the uncontended rows are omitted, and every tree
-// is valid for them.
+// The fast path for plain transactions. Most transactions of a large block are plain: each is a single
+// operation on a row of a table without rules, so it touches only that row, and reads the table's schema (see
+// execution.PlainDeclarer). Plain transactions on distinct rows cannot conflict. They need no locks, and no
+// [slot] for their rows. They need not be declared either, that is, have their access lists computed: these
+// lists are empty once the rows that cannot cause a conflict are omitted, and every transaction tree is valid
+// for them.
 //
-// So an executor does not declare a plain transaction when it arrives, but appends it to the stage's tail.
-// The invariant is that the tail holds the last transactions of the stage, and that these are plain and name
-// distinct rows. A transaction that would break the invariant has the tail declared first. When the stage is
-// complete, the declared transactions run as usual, and then the tail runs on the resulting state. In
+// An executor runs a block's transactions in groups (see [stage]). It does not declare a plain transaction
+// when it arrives, but appends it to the stage's tail ([plainTail]). The invariant is that the tail holds the
+// last transactions of the stage, and that these are plain and name distinct rows. If a new transaction would
+// break the invariant, the transactions in the tail are declared first. When the stage is complete, the
+// declared transactions run as usual, and then the tail runs on the resulting state. In
 //
 //	t0: define items
 //	t1: insert items/1
 //	t2: insert items/2
 //
-// t0 is declared and t1 and t2 are the tail. A further "put items/1" would have all four declared.
+// t0 is declared and t1 and t2 are the tail. After a further "put items/1", all four would be declared.
 //
-// Both paths call Runtime.Run and Executor.recordResults, so verdicts, receipts and conflict records agree.
-// A stage that is all tail also gets the same tree.
+// Both the fast path and the usual path call Runtime.Run and Executor.recordResults, so verdicts, receipts
+// and conflict records agree. A stage that consists only of its tail also gets the same transaction tree on
+// both paths.
 
-// plainTail holds the undeclared transactions at the end of a stage.
+// plainTail holds the last transactions of a [stage], the group that is being executed, if they are single
+// operations on distinct rows of tables without rules. Such transactions are called plain. They cannot
+// conflict with each other, so their accesses have not been declared.
 type plainTail struct {
 	txs     []stageTx
 	rows    []plainRow            // parallel to txs
@@ -52,7 +57,8 @@ type plainTail struct {
 	edits  []state.Edit
 }
 
-// plainRow is the row of a plain transaction.
+// plainRow is the row that a plain transaction touches. A transaction is plain if it is a single operation on
+// a row of a table without rules.
 type plainRow struct {
 	key, data []byte
 	schema    *schemaRow
@@ -88,7 +94,8 @@ func (t *plainTail) drop(n int) {
 // isAscending reports whether the transactions have come in the order of their keys.
 func (t *plainTail) isAscending() bool { return len(t.hashes) == 0 }
 
-// findSchema returns the schema with state key k, or nil if no transaction in the tail uses its table.
+// findSchema returns the schema with state key k, or nil if none of the transactions in t uses the schema's
+// table.
 func (t *plainTail) findSchema(k []byte) *schemaRow {
 	if t.last == nil || !bytes.Equal(t.last.key, k) {
 		t.last = t.schemas[string(k)]
@@ -96,8 +103,8 @@ func (t *plainTail) findSchema(k []byte) *schemaRow {
 	return t.last
 }
 
-// add appends a transaction on the row with key k. It adds nothing and returns false if the tail may have
-// that row already.
+// add appends a transaction whose only operation is on the row with key k. It adds nothing and returns false
+// if t may already have a transaction on that row.
 func (t *plainTail) add(it *stageTx, k []byte, schema *schemaRow) bool {
 	n := len(t.rows)
 	if t.isAscending() && n > 0 && bytes.Compare(t.rows[n-1].key, k) >= 0 {
@@ -156,8 +163,9 @@ func (t *plainTail) changes() []state.Edit {
 	return t.edits
 }
 
-// plainDeclarer returns the declarer that recognizes plain transactions, or nil if all transactions must be
-// declared. The conflict records of edition 1 are derived from declarations.
+// plainDeclarer returns the declarer that recognizes plain transactions: single-row operations whose accesses
+// need not be declared. It returns nil if all accesses must be declared. That includes edition 1, whose
+// conflict records are derived from the declared accesses.
 func (x *Executor) plainDeclarer() execution.PlainDeclarer {
 	if x.declaresAll || !editions.Of(x.edition).CellMerge || x.hasDisputes() {
 		return nil
@@ -166,10 +174,11 @@ func (x *Executor) plainDeclarer() execution.PlainDeclarer {
 	return plain
 }
 
-// splitTree splits a published transaction tree into two trees that run one after the other. The first is as
-// short as possible, but has no fewer transactions than the argument least. If the tree cannot be split, the
-// second is empty. A tree with cuts (see spaces.go) is never split, since a cut identifies its rows by the
-// transactions' declarations.
+// splitTree splits a block's published transaction tree into two trees that run one after the other. The
+// first tree is as short as possible, but has at least the given number of transactions. If t cannot be
+// split, the second tree is empty. A tree with cuts (parts that start early from values stated in advance;
+// see spaces.go) is never split, since a cut identifies its rows through the accesses that the transactions
+// declare.
 func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	if t.Cuts() > 0 {
 		return t, dtt.Tree{}
@@ -189,10 +198,11 @@ func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	return dtt.Seq(before...), dtt.Seq(after...)
 }
 
-// isTailSeparable reports whether the tail should run apart from the stage's declared transactions. It should
-// not if it is too short to be worth a second update of the state. Nor should it if both parts touch the same
-// row: mayOverflow adds up a row's growth over the whole stage, so running them apart could change the result
-// of checking a published tree.
+// isTailSeparable reports whether the last transactions of the group s, whose accesses have not been declared
+// ([plainTail]), should run separately from the earlier transactions. They should not if they are too few to
+// be worth a second update of the state. Nor should they if both parts touch the same row: mayOverflow adds
+// up a row's growth over all transactions of s, so running the parts separately could change the result of
+// checking a block's published transaction tree.
 func (s *stage) isTailSeparable() bool {
 	isDeclared := func(row plainRow) bool {
 		_, ok := s.table.find(row.key)
@@ -201,8 +211,9 @@ func (s *stage) isTailSeparable() bool {
 	return len(s.txs) == 0 || len(s.tail.txs) >= minParallelTransactions && !slices.ContainsFunc(s.tail.rows, isDeclared)
 }
 
-// runTail runs the tail as a stage of its own, and writes its changes. given is its published tree, or nil to
-// plan a tree.
+// runTail runs the transactions in [plainTail], which need no access lists, as a [stage] of their own, and
+// writes their changes. The argument given is the transaction tree that the block has published for them. If
+// it is nil, runTail plans a tree.
 func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.stage
 	s.reset()
@@ -240,7 +251,8 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 	return x.finishStage(ctx, spans, tree, s.tail.changes())
 }
 
-// runPlainLeaf runs the transactions [first, first+count) of the tail.
+// runPlainLeaf runs the transactions [first, first+count) of s by the fast path. They must be among the
+// simple single-row transactions with which s ends.
 func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, first, count int) error {
 	h.plain = plainView{runtime: s.runtime, txContext: txContext{directory: s.directory, block: s.block}}
 	for i := first; i < first+count; i++ {
@@ -254,7 +266,8 @@ func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, 
 	return nil
 }
 
-// runPlain runs transaction i of the tail. It is the short path's counterpart of runOne.
+// runPlain is a faster form of runOne for transaction i of s.tail. Each transaction in s.tail is a single
+// operation on a row of its own, in a table without rules.
 func (s *stage) runPlain(span *Span, i int, h *workerState) error {
 	it, row := &s.txs[i], &s.tail.rows[i]
 	h.plain.row = row
@@ -274,7 +287,8 @@ func (s *stage) runPlain(span *Span, i int, h *workerState) error {
 	return nil
 }
 
-// applyPlain applies the effect in h.out to row. If it does not fit, the transaction is excluded.
+// applyPlain applies the transaction's single row change, which is in h.out, to row. If the resulting row
+// would be too large, the transaction is excluded.
 func (s *stage) applyPlain(row *plainRow, h *workerState) error {
 	for i := range h.out.Effects {
 		if k := h.out.Effects[i].Key; i > 0 || !bytes.Equal(k, row.key) {
@@ -297,7 +311,8 @@ func (s *stage) applyPlain(row *plainRow, h *workerState) error {
 	return nil
 }
 
-// plainView is the execution.View that confines a plain transaction to its row and its table's schema.
+// plainView is the execution.View for a plain transaction: a single operation on a row of a table without
+// rules. It confines the transaction to that row and to the table's schema.
 type plainView struct {
 	runtime Runtime
 	row     *plainRow
@@ -348,5 +363,5 @@ func (a *arena) clone(b []byte) []byte {
 	return a.block[from:len(a.block):len(a.block)]
 }
 
-// reset frees all copies, and keeps the largest allocation for reuse.
+// reset discards all slices that were copied into the arena, and keeps the largest allocation for reuse.
 func (a *arena) reset() { a.block = a.block[:0] }

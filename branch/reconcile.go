@@ -20,13 +20,14 @@ type Merger interface {
 	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciliation, error)
 }
 
-// Sides is the input of a Merger. From edition 2 on, a replay is a merge of the target with itself.
+// Sides is the input of a Merger. From edition 2 on, a Merger also handles replays of excluded transactions,
+// which it treats as merges of the target with itself.
 type Sides struct {
 	Next           NextBlock // the merge block, in which calls run
 	Target, Source Block
 	Mode           object.Mode
-	// Spans are the transactions of a replay or, in edition 1, of a merge, which the Merger annotates in
-	// place. Later editions find the transactions of a merge themselves.
+	// Spans are the transactions of a replay or, in edition 1, of a merge. The Merger annotates them in
+	// place. The Mergers of later editions find the transactions of a merge themselves.
 	Spans     []Span
 	Resolving *ResolverSession     // the target's merge logic, or nil
 	Nodes     state.NodeReader     // reads states
@@ -34,8 +35,9 @@ type Sides struct {
 	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
 	// element. It only informs the block's producer; validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
-	// StaysDeleted lets the block's producer choose the deletion for a row whose existence is in conflict.
-	// The only effect of the choice is to add to Reconciliation.Carried. Validators leave it nil.
+	// StaysDeleted lets the block's producer resolve a conflict about a row's existence in favour of the
+	// deletion. The choice only adds to Reconciliation.Carried, the extra changes to rows that the merge's
+	// author signs. Validators leave StaysDeleted nil.
 	StaysDeleted func(row string, merged *cellmerge.RowResult) bool
 }
 
@@ -45,8 +47,8 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
 	}
 	if editions.Of(edition).CellMerge && edition != l.Edition {
-		// l.Edition is not set yet during a clone, but the Merger must try out contract calls with the
-		// runtime of the block's edition.
+		// During a clone, l.Edition is not set yet. But the Merger makes dry runs of contract calls, which
+		// must use the runtime of the block's edition.
 		later := *l
 		later.Edition = edition
 		later.Runtime = l.RuntimeOf(edition)
@@ -57,26 +59,29 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 
 // Reconciliation is a Merger's result: everything that is determined before the merge's transactions run.
 type Reconciliation struct {
-	// Rulings prescribe the effects of transactions. A transaction without a ruling runs by its
-	// preconditions.
+	// Rulings gives, per transaction, the changes that the merge applies and the changes that it leaves out.
+	// A transaction without an entry runs normally, subject to its preconditions.
 	Rulings map[TxID]*execution.Ruling
-	// Carried are extra effects that the merge's author signs, each as a new transaction. In edition 1 they
-	// bring in the source's values that no transaction of the source produces. In later editions they record
-	// how the author has resolved conflicts.
+	// Carried are extra changes to rows that the merge's author signs, each as a new transaction. In edition
+	// 1 they bring in the source's values that no transaction of the source produces. In later editions they
+	// record how the author has resolved conflicts.
 	Carried []execution.Effect
 
 	// The following fields are used from edition 2 on.
 
-	// Spans are the transactions that the block must begin with.
+	// Spans are the ranges of transactions with which the merge block must begin.
 	Spans []Span
 	// Edits are applied to the state before any transaction runs, and are sorted by key. They hold the
 	// conflict records, and row changes that belong to no transaction of the block.
 	Edits []state.Edit
-	// HorizonMillis is the time that the merge's header must state; see Horizon.
+	// HorizonMillis is the time of the oldest block that is read to validate the merge, as [Horizon] defines
+	// it. The merge's header must state this time.
 	HorizonMillis uint64
-	// Adoption is set if the maker of the block need not run Spans; see Executor.Adopt.
+	// Adoption is set if the maker of the block can take over existing results instead of running the
+	// transactions in Spans; see Executor.Adopt.
 	Adoption *Adoption
-	// SourceRow is passed on to the merged transactions; see execution.MergeContext.
+	// SourceRow reads a row of the merge's source branch. It is made available to the merged transactions;
+	// see [execution.MergeContext].
 	SourceRow execution.RowReader
 
 	// The following fields are used only in edition 1.
@@ -85,8 +90,8 @@ type Reconciliation struct {
 	Decides bool
 	// Kept are transactions that the target had excluded and excludes again.
 	Kept []object.Selection
-	// Again are transactions that the target had excluded and now applies, since the source has resolved
-	// their conflicts.
+	// Again lists the transactions that the target had excluded and now applies, since the source has
+	// resolved their conflicts.
 	Again []Span
 
 	// Source is the head that is merged.
@@ -95,10 +100,11 @@ type Reconciliation struct {
 	Disputes map[TxID][]conflictsv1.Cell
 	// Decided are the conflicts that the merge order resolves by choosing a side.
 	Decided []conflictsv1.CellTx
-	// Over lists the conflicts that are removed from the target's records without a decision, and Passed the
-	// conflicts that are added to them.
+	// Over lists the conflicts that the merge removes from the target's conflict records although nobody has
+	// resolved them. Passed lists the conflicts that it adds to these records.
 	Over, Passed []conflictsv1.CellTx
-	// Said are the source's decisions that the target adopts, by cell.
+	// Said holds, by cell, the resolutions of conflicts that were made on the source and that the target
+	// adopts.
 	Said map[conflictsv1.Cell][]DisputedTx
 }
 
@@ -118,7 +124,8 @@ func (r *Reconciliation) applyDisputes(set *conflictsv1.Set) {
 	}
 }
 
-// ruling returns the ruling for the transaction with the given index in the span's batch, or nil.
+// ruling returns the outcome that a merge has computed in advance for the transaction with the given index in
+// the span's batch, or nil if there is none.
 func (s *Span) ruling(index uint64) *execution.Ruling {
 	if s.Reconciled == nil {
 		return nil
@@ -126,8 +133,8 @@ func (s *Span) ruling(index uint64) *execution.Ruling {
 	return s.Reconciled.Rulings[TxID{Batch: s.Batch.ID, Index: index}]
 }
 
-// Left returns the effects that the merge leaves out of a transaction because they conflict, and whether the
-// transaction has an entry in Rulings. r may be nil.
+// Left returns the row changes of a transaction that the merge leaves out because they conflict, and whether
+// the transaction has an entry in Rulings. r may be nil.
 func (r *Reconciliation) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
 	if r == nil || r.Rulings[TxID{Batch: batch, Index: index}] == nil {
 		return nil, false

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/state"
 )
 
-// Rehearsal runs submitted batches on a head, in memory, before a block holds them. Unless IsTimed, a block
-// on that head with the same batches in the same order gets the same verdicts. A Rehearsal is not safe for
-// concurrent use.
+// Rehearsal runs submitted batches on top of a branch's head, in memory, before a block holds them. A block
+// on that head with the same batches in the same order gets the same verdicts, unless a call has read the
+// block's height or time (see [Rehearsal.IsTimed]). A Rehearsal is not safe for concurrent use.
 type Rehearsal struct {
 	ledger  *Ledger
 	branch  object.Hash
@@ -33,8 +33,8 @@ type Rehearsal struct {
 // maxKnownMarks bounds how many marks (blocks on top of which batches were signed) a rehearsal caches.
 const maxKnownMarks = 1 << 10
 
-// Rehearse starts a rehearsal of the next block of a branch, or of the Directory if branch is zero. ctx
-// applies to all later reads of the state.
+// Rehearse returns a [Rehearsal], which runs transactions in memory as the next block of a branch would, or
+// of the Directory if branch is zero. ctx applies to all later reads of the state.
 func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *Rehearsal {
 	overlay := NewOverlay(ctx, l.Runtime, l.CachedState(head))
 	overlay.changed = &dirtyrows.Rows{}
@@ -56,7 +56,7 @@ func (r *Rehearsal) CheckSteps() error {
 // Total returns the sums of Cost and Written over the receipts of the last batch that has run.
 func (r *Rehearsal) Total() object.Receipt { return r.receipt }
 
-// Base returns the state that the rehearsal began on.
+// Base returns the stored state on top of which r runs its batches.
 func (r *Rehearsal) Base() state.Tree { return r.overlay.tree }
 
 // Changes returns a snapshot of the rows that the batches have changed so far.
@@ -69,10 +69,11 @@ func (r *Rehearsal) IsTimed() bool { return r.isTimed }
 // Branch returns the ID of the branch.
 func (r *Rehearsal) Branch() object.Hash { return r.branch }
 
-// Head returns the block that the rehearsal began on.
+// Head returns the block on top of which the [Rehearsal] began to execute transactions.
 func (r *Rehearsal) Head() Block { return r.head }
 
-// LookUp prefetches the verdicts of batches for Admit, which is much faster than reading them one by one.
+// LookUp reads the existing verdicts of all batches at once, and keeps them for Admit. That is much faster
+// than reading them one by one.
 func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	runs, err := r.ledger.CachedVerdicts(r.head).RunsOf(ctx, batches, r.ledger.Workers.Workers())
 	r.decided = make(map[object.Hash][]object.Run, len(runs))
@@ -82,9 +83,9 @@ func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	return err
 }
 
-// Admit checks that batch may enter the next block, apart from its author's signature and permission. It
-// returns the ascending runs that have no verdict on the branch yet. The error wraps ErrInvalid if the batch
-// may not enter.
+// Admit checks that batch may enter the next block, but checks neither its author's signature nor the
+// author's permission. It returns, in ascending order, the ranges of the batch's transactions that have no
+// verdict on the branch yet. The error wraps ErrInvalid if the batch may not enter.
 func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error) {
 	if batch.IsSystem() {
 		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), errSystemSubmitted)
@@ -134,8 +135,8 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	return open, nil
 }
 
-// MayEnterDirectly reports whether the author's own permission admits batch to a block sealed at now, so that
-// it needs no order.
+// MayEnterDirectly reports whether the author of batch has permission to put it into a block that is made at
+// the time now. If so, the batch needs no signed [object.Order].
 func (r *Rehearsal) MayEnterDirectly(ctx context.Context, batch Batch, now uint64) (bool, error) {
 	err := r.checkAuthor(ctx, batch, now)
 	if errors.Is(err, ErrInvalid) {
@@ -159,7 +160,8 @@ func (l *Ledger) Undecided(ctx context.Context, at Block, batch Batch) ([]object
 	return undecidedRuns(batch, have), err
 }
 
-// undecidedRuns returns the transactions of batch that are missing from the ascending runs in have.
+// undecidedRuns returns the ranges of the transactions of batch that have no verdict yet. The argument have
+// lists the ranges that have a verdict, in ascending order.
 func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	if batch.Count == 0 {
 		return nil
@@ -214,9 +216,10 @@ func (r *Rehearsal) Run(
 	return runset.Join(verdicts), excluded, nil
 }
 
-// Repeat copies the effects of batch from an earlier rehearsal instead of running it, and reports whether it
-// did. That is possible if the earlier rehearsal ran the whole batch and the rows that it read are unchanged.
-// The caller must ensure that both rehearsals have the same edition, identities and limits.
+// Repeat copies the changes that batch made in an earlier [Rehearsal] instead of running the batch again, and
+// reports whether it did. That is possible if the earlier Rehearsal ran the whole batch and the rows that the
+// batch read are unchanged. The caller must ensure that both Rehearsals have the same edition, identities and
+// limits.
 func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, runs []object.Run) (bool, error) {
 	if earlier == nil || runset.Count(runs) != batch.Count {
 		return false, nil

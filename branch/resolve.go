@@ -15,11 +15,13 @@ import (
 
 // Merge logic decides a cell from three values: the base, ours and theirs. A transaction holds only a hash of
 // the value that its author saw, so edition 0 recovers the source's values by first running the transactions
-// on resolver bases. These are blocks of the target's chain whose rows are as they were when the branches
-// parted, or as the last merge of the source left them. If a transaction applies on such a block, the rows
-// before and after it are the base and theirs. If it does not, its conflicts stay open.
+// on resolver bases. A resolver base is a block of the target's chain whose rows are as they were when the
+// branches diverged, or as the last merge of the source left them. If a transaction applies on such a block,
+// the row before the transaction gives the base value, and the row after it gives the source's value.
+// Otherwise the transaction's conflicts stay open.
 
-// maxResolverBases bounds the resolver bases of a merge.
+// maxResolverBases is the maximum number of earlier blocks that a merge may name as the inputs of its merge
+// logic; see [ResolverBases].
 const maxResolverBases = 2
 
 // ResolverSession is compiled merge logic with the data that it needs for one merge.
@@ -38,7 +40,8 @@ type ResolverInput struct {
 	ResolverBases  []Block // blocks on the target's chain; see the function ResolverBases
 }
 
-// EncodeResolverBases returns the header extension that names the given resolver bases.
+// EncodeResolverBases returns the header extension that lists bases: the blocks whose states a merge with a
+// resolver reads to learn which values its source branch had.
 func EncodeResolverBases(bases []Block) object.Extension {
 	ids := make([]object.Hash, len(bases))
 	for i := range bases {
@@ -82,7 +85,8 @@ func ResolverBases(b Block) ([]object.Hash, error) {
 	return ids, nil
 }
 
-// loadResolverBases loads the block's resolver bases, and checks that they are on its parent's chain.
+// loadResolverBases loads the earlier blocks that the block names as inputs of its merge logic (see
+// [ResolverBases]), and checks that they are on its parent's chain.
 func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Block, error) {
 	ids, err := ResolverBases(p.Block)
 	if err != nil {
@@ -105,8 +109,8 @@ func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Blo
 	return bases, nil
 }
 
-// OpenResolver compiles the merge logic and attaches the session to the spans that run as part of the merge.
-// The caller must close the session.
+// OpenResolver compiles the merge logic, and returns a session that runs it. It attaches that session to each
+// [Span] of transactions that runs as part of the merge. The caller must close the session.
 func (l *Ledger) OpenResolver(ctx context.Context, from ResolverInput, spans []Span) (*ResolverSession, error) {
 	logic, err := l.compile(from.Logic)
 	if err != nil {
@@ -132,8 +136,9 @@ func (r *ResolverSession) Close() error {
 	return r.Logic.Close()
 }
 
-// mergeContext fills m with the merge's information about a transaction of the span, and returns it. It
-// returns nil if the span is not part of a merge or replay.
+// mergeContext fills m with the information that a merge supplies for running one of the transactions in s,
+// given by its index in the batch. It returns m, or nil if the transactions in s are not part of a merge or
+// replay.
 func (s *Span) mergeContext(index uint64, m *execution.MergeContext) *execution.MergeContext {
 	isMoved := s.Merged || s.Replayed
 	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
@@ -220,7 +225,8 @@ func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*stageT
 }
 
 // contestedRows returns the rows that the merged transactions write and that differ between the target and
-// one of the resolver bases.
+// one of bases. These are the earlier blocks from which merge logic gets the values to compare; see
+// [ResolverBases].
 func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block, merged []Span) (map[string]bool, error) {
 	written := map[string]bool{}
 	err := l.eachDeclared(ctx, merged, func(_ *stageTx, declared []execution.Access) error {
@@ -260,9 +266,9 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 	return out, nil
 }
 
-// LastChanges finds when the target last changed each field of the contested rows, going by the times of the
-// batches that it has applied and the source has not seen. It stores them in times by row and field; the
-// empty field name stands for the whole row.
+// LastChanges finds when the target last changed each field of the rows in contested. It uses the times of
+// the batches that the target has applied and the source has not seen. It stores the results in the map
+// times, by row and field; the empty field name stands for the whole row.
 func (l *Ledger) LastChanges(
 	ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64,
 ) error {

@@ -16,10 +16,11 @@ import (
 )
 
 // Prefix scans. A transaction may declare that it reads all rows whose keys begin with a prefix. Each such
-// prefix gets a unit. A scan reads the unit, and a change of any row under the prefix is a delta on it. So a
-// scan is ordered with respect to these changes, while the changes still commute with each other.
+// prefix is tracked as a [dtt.Unit] of its own, as a row is. A scan counts as a read of that unit, and a
+// change of any row under the prefix counts as a delta, an update that commutes with other deltas. So a scan
+// is ordered with respect to these changes, while the changes can still run in parallel with each other.
 
-// addPrefix registers a prefix that a transaction of the stage scans.
+// addPrefix records that one of the transactions in s reads all rows whose keys begin with prefix.
 func (s *stage) addPrefix(prefix string) {
 	if s.prefixes == nil {
 		s.prefixes = map[string]bool{}
@@ -30,8 +31,9 @@ func (s *stage) addPrefix(prefix string) {
 	}
 }
 
-// addPrefixAccesses adds reads of the prefixes that transaction i scans, and deltas on the registered
-// prefixes of the rows that it changes.
+// addPrefixAccesses adds the accesses that order transaction i relative to range scans. It adds a read for
+// each key prefix that the transaction scans. For each row that the transaction changes, it adds a commuting
+// change (dtt.Delta) to every prefix in s.prefixes that the row's key begins with.
 func (s *stage) addPrefixAccesses(i int) {
 	if len(s.prefixLengths) == 0 {
 		return
@@ -54,7 +56,8 @@ func (s *stage) addPrefixAccesses(i int) {
 	}
 }
 
-// eachRow calls fn for the rows whose keys begin with prefix, as seen from the given dtt.Space.
+// eachRow calls fn for the rows whose keys begin with prefix, as a transaction that runs in the given
+// [dtt.Space] sees them.
 func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	from, _ := slices.BinarySearchFunc(s.sorted, prefix, func(id uint32, k []byte) int { return bytes.Compare(s.slot(id).key, k) })
 	ids := s.sorted[from:]
@@ -151,7 +154,8 @@ func authorOf(b *Batch) [object.PublicSize]byte {
 	return b.Actor()
 }
 
-// baseView is a read-only view of a stored state, for declarers. It is safe for concurrent use.
+// baseView is a read-only view of a stored state, from which an [execution.Declarer] computes access lists.
+// It is safe for concurrent use.
 type baseView struct {
 	ctx     context.Context
 	runtime Runtime
@@ -182,7 +186,8 @@ func (v *baseView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) err
 	return dirtyrows.Scan(v.ctx, nil, v.tree, prefix, fn)
 }
 
-// statelessDeclarer declares only the accesses that follow from a transaction alone.
+// statelessDeclarer declares only the accesses that can be derived from a transaction itself, without reading
+// the state.
 type statelessDeclarer struct{ Runtime }
 
 // Declare implements execution.Declarer.
@@ -194,7 +199,7 @@ func (d statelessDeclarer) Declare(tx *object.Transaction, dict any, resolver ex
 // DeclareRuled implements execution.Declarer.
 func (d statelessDeclarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
-// DeclarerFor returns the declarer for the transactions of b.
+// DeclarerFor returns the [execution.Declarer] that computes the access lists of the transactions of b.
 func (l *Ledger) DeclarerFor(ctx context.Context, b Block) (execution.Declarer, error) {
 	if b.Parent.IsZero() {
 		return statelessDeclarer{l.Runtime}, nil
@@ -207,7 +212,8 @@ func (l *Ledger) DeclarerFor(ctx context.Context, b Block) (execution.Declarer, 
 	return NewDeclarer(ctx, l.Runtime, l.State(parent), known), err
 }
 
-// NewDeclarer returns the declarer for transactions that run on base. dir identifies their authors.
+// NewDeclarer returns an [execution.Declarer], which computes the access lists of transactions that run on
+// the state base. dir identifies their authors.
 func NewDeclarer(ctx context.Context, runtime Runtime, base state.Tree, dir *directory.Directory) execution.Declarer {
 	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, txContext: txContext{directory: dir}})
 }

@@ -25,7 +25,7 @@ type Ledger struct {
 	Workers *dtt.Pool
 	// Directory is the version of the repository's Directory that new blocks cite.
 	Directory *directory.Directory
-	// Directories loads the versions that existing blocks cite.
+	// Directories loads the versions of the Directory that existing blocks refer to.
 	Directories *directory.Set
 	Keys        *key.Cache
 	// Edition is the edition of new blocks. Existing blocks keep the edition that they name.
@@ -33,8 +33,8 @@ type Ledger struct {
 	// Runtimes returns the runtime of an edition other than Edition. If it is nil, Runtime serves all
 	// editions.
 	Runtimes func(edition uint64) Runtime
-	// Mergers returns the merger of an edition, or nil. Without it the ledger can only make and validate
-	// merges of edition 0.
+	// Mergers returns the [Merger] that implements the merge rules of an edition, or nil if there is none. If
+	// Mergers itself is nil, the ledger can only make and validate merges of edition 0.
 	Mergers func(edition uint64) Merger
 	// CheckRebase returns an *ExcludedError if pending transactions must not move from the state from, on
 	// which they were made, to the state to, even though they execute there. result is the state that they
@@ -48,7 +48,9 @@ type Ledger struct {
 	// an empty cache.
 	Nodes  *state.Cache
 	Erased erasure.Source
-	// DeclaresAll turns off the short path for plain transactions, so that tests can compare the two paths.
+	// DeclaresAll makes the executor compute an access list for every transaction. That turns off the fast
+	// path for single operations on tables without rules (see plain.go), so that tests can compare the two
+	// paths.
 	DeclaresAll bool
 }
 
@@ -77,9 +79,9 @@ type Draft struct {
 	next object.Identity
 }
 
-// Seal writes the block that the draft's executor has run, signed by producer, and returns it. All writes go
-// through w, which the caller commits. The error wraps ErrAhead if a call has read a time that is in the
-// future.
+// Seal writes the block whose transactions d.Run has executed, signed by producer, and returns the block. All
+// writes go through w, which the caller commits. The error wraps ErrAhead if a contract call has read the
+// block's time, and that time is in the future.
 func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Signer) (Block, error) {
 	x, parent, absorbed := d.Run, d.Run.next.Parent, d.Run.next.Absorbed
 	edition, err := l.EditionFor(parent, absorbed)

@@ -42,11 +42,11 @@ func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree,
 	return nil
 }
 
-// RunsMerged reports whether the span is part of a merge and has to be executed.
+// RunsMerged reports whether the transactions of s are brought by a merge and have to be executed.
 func (s *Span) RunsMerged() bool { return s.Merged && !s.Decided }
 
-// EachMerged calls fn, in order, for the transactions of the spans for which RunsMerged is true. dict is the
-// prepared dictionary of the transaction's chunk.
+// EachMerged calls fn, in order, for the transactions of each [Span] in spans for which RunsMerged is true.
+// dict is the dictionary of names from the transaction's chunk, as the runtime has prepared it.
 func EachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
 	fn func(s *Span, index uint64, tx *object.Transaction, dict any)) error {
 	var span *Span

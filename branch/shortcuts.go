@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// shortcutsOf returns the data of b's shortcuts extension, or nil if b must have no shortcuts. The result
-// depends only on headers, which every clone has.
+// shortcutsOf returns the data of the header extension that holds b's shortcuts (direct links to distant
+// ancestors), or nil if b must have no shortcuts. The result depends only on headers, which every clone has.
 func shortcutsOf(ctx context.Context, c Chain, b Block, edition uint64) ([]byte, error) {
 	if !editions.Of(edition).Shortcuts || b.Branch.IsZero() || ancestry.CountShortcuts(b.Height) == 0 {
 		return nil, nil
@@ -42,7 +42,8 @@ func (x *Executor) addSummaries(ctx context.Context, c Chain, h *object.Header, 
 	return err
 }
 
-// checkShortcuts checks that b has exactly the shortcuts that follow from its ancestors.
+// checkShortcuts recomputes b's links to earlier blocks ([ancestry.Shortcut]) from its ancestors, and checks
+// that b's header has exactly these links.
 func (l *Ledger) checkShortcuts(ctx context.Context, b Block) error {
 	edition, err := EditionOf(b)
 	if err != nil || !editions.Of(edition).Shortcuts {

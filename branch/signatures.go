@@ -22,7 +22,7 @@ func (l *Ledger) newSignatureBatch() *signatureBatch {
 	return &signatureBatch{verifier: key.NewVerifier(l.Keys), lineage: l.Directory.Lineage}
 }
 
-// add adds the signature of the record id.
+// add queues sig, signer's signature of the record with the given id, for verification.
 func (s *signatureBatch) add(domain key.Domain, signer object.Identity, id object.Hash, sig key.Signature) {
 	s.verifier.Add(key.Public(signer.Key), domain, s.lineage, id, sig)
 }

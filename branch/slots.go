@@ -8,7 +8,8 @@ import (
 	"aergo/table/execution"
 )
 
-// slot holds one row that a stage touches.
+// slot holds one row that is accessed by the transactions of a [stage], the group of transactions that is
+// being executed.
 type slot struct {
 	cell    // current value
 	key     []byte
@@ -39,9 +40,9 @@ func (c *cell) read() ([]byte, bool) {
 	return c.row, c.exists
 }
 
-// slotTable assigns IDs to the rows of a stage in order of first use. It is an open-addressing hash table
-// whose memory is reused from stage to stage. It does not change while transactions run in parallel, so
-// lookups need no lock.
+// slotTable assigns IDs, in order of first use, to the rows that a group of transactions ([stage]) accesses.
+// It is an open-addressing hash table whose memory is reused for the next group. It does not change while
+// transactions run in parallel, so lookups need no lock.
 type slotTable struct {
 	seed    maphash.Seed
 	buckets []bucket // length is a power of two; less than two thirds are used
@@ -66,7 +67,7 @@ func (t *slotTable) reset() {
 
 func (t *slotTable) all() []*slot { return t.slots[:t.count] }
 
-// find returns the ID of the slot for key k.
+// find returns the ID of the [slot] that holds the row with the key k, and whether there is such a slot.
 func (t *slotTable) find(k []byte) (id uint32, ok bool) {
 	if len(t.buckets) == 0 {
 		return 0, false
@@ -75,7 +76,8 @@ func (t *slotTable) find(k []byte) (id uint32, ok bool) {
 	return id - 1, id > 0
 }
 
-// probe returns the slot ID for k plus one, or 0 and the index of the empty bucket where k belongs.
+// probe looks up the row with the key k in the hash table. It returns one plus the index of the row's [slot]
+// in t.slots or, if the row is absent, 0 and the index of the empty bucket where k belongs.
 func (t *slotTable) probe(k []byte, hash uint64) (id uint32, at int) {
 	mask := len(t.buckets) - 1
 	for at = int(hash) & mask; ; at = (at + 1) & mask {
@@ -86,7 +88,8 @@ func (t *slotTable) probe(k []byte, hash uint64) (id uint32, at int) {
 	}
 }
 
-// intern returns the ID of the slot for k, adding a slot with a copy of k if there is none.
+// intern returns the ID of the [slot] that holds the row with the key k. If there is no such slot, it adds a
+// slot with a copy of k.
 func (t *slotTable) intern(k []byte) uint32 {
 	if 3*(t.count+1) > 2*len(t.buckets) {
 		t.grow()

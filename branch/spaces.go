@@ -13,13 +13,14 @@ import (
 )
 
 // Cuts let validators run a chain of dependent transactions in parallel. A cut splits the chain in two, and
-// claims the values that the shared rows have between the halves. The right half starts at once, in a space
-// of its own with copies of the shared rows. When both halves are done, the claims are compared with the left
-// half's results, and the copies replace the rows. The producer has to run the chain serially anyway, and
-// records the claims as it does.
+// states in advance (claims) the values that the rows used by both halves have after the first half. The
+// second half starts at once, on its own copies of these rows, which are called its space. When both halves
+// are done, the claimed values are compared with the first half's results, and the copies replace the rows.
+// The block's producer has to run the chain serially anyway, and records the values to claim while doing so.
 
-// space holds private copies of rows for the right half of a cut, which runs ahead from claimed values. See
-// dtt.Space.
+// space holds private copies of rows for the second half of a chain of transactions that was split at a
+// [dtt.Cut]. That half runs in parallel with the first, starting from row values that the transaction tree
+// states in advance. See [dtt.Space].
 type space struct {
 	outer  dtt.Space
 	copies []rowCopy
@@ -30,7 +31,7 @@ type rowCopy struct {
 	cell
 }
 
-// find returns the space's copy of the row in slot id, or nil.
+// find returns the private copy that this [space] holds of the row in slot id, or nil.
 func (in *space) find(id uint32) *cell {
 	for i := range in.copies {
 		if in.copies[i].slot == id {
@@ -40,7 +41,8 @@ func (in *space) find(id uint32) *cell {
 	return nil
 }
 
-// cell returns the cell of slot id as seen from the given space: the innermost copy, or else the slot's own.
+// cell returns the [cell] of the row in slot id, as seen from the given [dtt.Space]: the private copy in the
+// innermost space that has a copy, or else the slot's own cell.
 func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	sl := s.slot(id)
 	if sl.claimed {
@@ -56,10 +58,12 @@ func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	return &sl.cell
 }
 
-// In a published tree, a claim (a row value stated at a cut) identifies its unit by the first access that
-// declares the unit. The name is the transaction's index in the stage, shifted left by claimBits, plus the
-// index of the access among the transaction's accesses in key order. Unlike the executor's unit numbers, this
-// name does not depend on how the producer split the stage over calls of Propose.
+// A block's transaction tree can contain claims: the values that rows have at a point where a chain of
+// dependent transactions is cut in two. A claim identifies its row, or part of a row, by the first access to
+// it that a transaction declares. The identifier is that transaction's index in its group ([stage]), shifted
+// left by claimBits, plus the index of the access among the transaction's accesses in key order. Unlike the
+// [dtt.Unit] numbers that the executor assigns, this identifier does not depend on how the producer split the
+// group over calls of Propose.
 const (
 	claimBits    = 9
 	maxClaimedAt = 1<<claimBits - 1
@@ -74,8 +78,9 @@ func (s *stage) accessesOf(tx int) []slotAccess {
 	return list
 }
 
-// nameOfUnit returns the published name of u. offset is the number of the stage's transactions that earlier
-// calls of Propose have run.
+// nameOfUnit returns the number by which the block's transaction tree refers to u, a row or a part of a row.
+// The number is made of the position of a transaction that accesses u, and of the index of that access.
+// offset is the number of transactions of the current group ([stage]) that earlier calls of Propose have run.
 func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 	tx := int(s.unitInfo[u].tx)
 	for i, r := range s.accessesOf(tx) {
@@ -87,7 +92,9 @@ func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 		"a transaction touches more rows than aergo allows", "split it into several transactions")
 }
 
-// unitOfName is the inverse of nameOfUnit for a whole stage. It fails if the unit may not be claimed.
+// unitOfName converts the name by which a published transaction tree identifies a row, or a part of a row, to
+// the number that s uses for it. It is the inverse of nameOfUnit for a stage that is not split over several
+// calls of Propose. It fails if a tree is not allowed to state a value for that row.
 func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
 	r, ok := s.accessNamed(name)
 	if !ok {
@@ -100,7 +107,9 @@ func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
 	return u, nil
 }
 
-// accessNamed returns the access that a published name refers to, and whether it exists.
+// accessNamed returns the access that name identifies, and whether that access exists. name is the number by
+// which a block refers to the access: it combines the index of a transaction with a position among that
+// transaction's accesses.
 func (s *stage) accessNamed(name dtt.Unit) (slotAccess, bool) {
 	tx, i := int(name>>claimBits), int(name&maxClaimedAt)
 	if tx >= len(s.txs) || i >= int(s.starts[tx+1]-s.starts[tx]) {
@@ -109,7 +118,9 @@ func (s *stage) accessNamed(name dtt.Unit) (slotAccess, bool) {
 	return s.accessesOf(tx)[i], true
 }
 
-// claimable reports whether cuts may claim u. classifyChanges must have been called.
+// claimable reports whether a cut of the transaction tree may state the value of u in advance, so that the
+// second half of the cut can start before the first half is done (see package dtt). classifyChanges must have
+// been called.
 func (s *stage) claimable(u dtt.Unit) bool {
 	slot := s.unitInfo[u].slot
 	return slot != noSlot && !s.changes[slot].shared
@@ -121,9 +132,10 @@ type rowChanges struct {
 	shared bool // two transactions may change the row in parallel
 }
 
-// classifyChanges finds the rows that a cut within the transactions [first, first+count) may not claim. A
-// claim covers a whole row, so the row's changes must be totally ordered: only one field is written, and
-// neither a field nor the row's existence changes by deltas.
+// classifyChanges finds the rows that a cut may not claim within the transactions [first, first+count). A cut
+// runs two ordered halves concurrently, by stating in advance (claiming) the value that a row has between
+// them. A claim covers a whole row, so the row's changes must be totally ordered: only one field is written,
+// and neither a field nor the row's existence changes by deltas.
 func (s *stage) classifyChanges(first, count int) {
 	s.changes = append(s.changes[:0], make([]rowChanges, s.table.count)...)
 	for _, r := range s.accesses[s.starts[first]:s.starts[first+count]] {
@@ -139,9 +151,11 @@ func (s *stage) classifyChanges(first, count int) {
 	}
 }
 
-// resolveClaims replaces the names in a published tree's claims by unit numbers. It rejects claims whose
-// value could depend on scheduling. The children of the root series run one after another, so each is judged
-// separately.
+// resolveClaims prepares a transaction tree that was stored in a block. Such a tree may state intermediate
+// values in advance ([dtt.Claim]), so that later transactions can start early. resolveClaims replaces the
+// stored name of each claimed piece of state by the number ([dtt.Unit]) that s uses for it. It rejects claims
+// whose value could depend on scheduling. If the root is a series, its children run one after another, so
+// each child is checked separately.
 func (s *stage) resolveClaims(published dtt.Tree) (dtt.Tree, error) {
 	if published.Cuts() == 0 {
 		return published, nil
@@ -164,14 +178,17 @@ func (s *stage) resolveClaims(published dtt.Tree) (dtt.Tree, error) {
 	return dtt.Seq(parts...), nil
 }
 
-// checkpointer implements dtt.Checkpointer for a tree whose first transaction has index from in the stage.
+// checkpointer implements [dtt.Checkpointer] for one transaction tree. The field from is the index in the
+// stage of the tree's first transaction.
 type checkpointer struct {
 	*stage
 	spans []Span
 	from  int
 }
 
-// newCheckpointer prepares the stage for running t, whose claims refer to units by number.
+// newCheckpointer prepares s for running the transaction tree t. It marks the rows whose intermediate values
+// t states in advance (see [dtt.Tree.Claims]). t identifies such a row, or a part of it, by its [dtt.Unit]
+// number.
 func (s *stage) newCheckpointer(spans []Span, t dtt.Tree, from int) checkpointer {
 	s.spaces = append(s.spaces[:0], make([]space, t.Cuts()+1)...)
 	for _, sl := range s.table.all() {
@@ -210,7 +227,8 @@ func (c checkpointer) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 	return nil
 }
 
-// Snapshot implements dtt.Checkpointer. It appends the row that contains u, or nothing if the row is absent.
+// Snapshot implements dtt.Checkpointer. It appends the whole row that u is a part of, or nothing if the row
+// is absent.
 func (c checkpointer) Snapshot(b []byte, at dtt.Space, u dtt.Unit) ([]byte, error) {
 	row, exists := c.cell(at, c.unitInfo[u].slot).read()
 	if !exists {

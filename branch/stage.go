@@ -15,7 +15,7 @@ import (
 	"aergo/table/execution"
 )
 
-// stageTx is a transaction in a stage.
+// stageTx is one of the transactions that a [stage] holds in memory for execution.
 type stageTx struct {
 	tx       *object.Transaction
 	dict     any
@@ -24,13 +24,15 @@ type stageTx struct {
 	steps    uint32   // steps of a call: predicted, or counted once it has run; see costs.go
 	alone    bool     // must not run in parallel with any other transaction
 	prefixes []string // key prefixes that the transaction may scan
-	// changesDependency is set if the transaction may change a row that declarations depend on.
+	// changesDependency is set if the transaction may change a row from which the declared accesses of
+	// transactions are derived, such as a table's rules or a contract's source.
 	changesDependency bool
-	// list is the published access list that replaces a call's declaration, or nil.
+	// list is the published access list, which is used in place of the reads and writes that the call
+	// declares. It is nil if there is no such list.
 	list *object.AccessList
 }
 
-// txResult is the outcome of a stageTx.
+// txResult is the outcome of executing one transaction (a [stageTx]).
 type txResult struct {
 	verdict    object.Verdict
 	exclusion  *object.Exclusion
@@ -39,11 +41,12 @@ type txResult struct {
 	cost       uint64
 	written    uint64       // see writtenBytes
 	resultHash *object.Hash // hash of a call's result and events; nil if it has none
-	// watched holds the transaction's effects on rows with open conflicts.
+	// watched holds the changes that the transaction makes to rows with open conflicts.
 	watched []execution.Effect
 }
 
-// slotAccess is a declared access whose row key has been resolved to a slot.
+// slotAccess is a read or write that a transaction has declared. It identifies the row by the index of the
+// row's [slot] instead of by its key.
 type slotAccess struct {
 	field string
 	slot  uint32
@@ -122,8 +125,9 @@ func (s *stage) reset() {
 
 func (s *stage) slot(id uint32) *slot { return s.table.slots[id] }
 
-// reserve preallocates for the given number of further transactions, estimating their accesses from the
-// portion p. Growing the slices by append would take three times the memory.
+// reserve preallocates room for the given number of further transactions. It estimates how many accesses they
+// have from the transactions already read into p. Growing the slices by append would take three times the
+// memory.
 func (s *stage) reserve(transactions int, p *portion) {
 	if len(s.txs)+transactions <= cap(s.txs) {
 		return
@@ -183,7 +187,8 @@ func sortAccesses(run []slotAccess) {
 	}
 }
 
-// load reads the rows of all slots from tree.
+// load reads from tree every row that the transactions in s touch, and stores each row in its in-memory entry
+// ([slot]).
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	s.base = tree
 	keys := s.sortSlots(workers)
@@ -196,7 +201,8 @@ func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	})
 }
 
-// sortSlots fills s.sorted and returns the keys of the slots in ascending order.
+// sortSlots sorts the rows that the stage touches by key. It stores their slot numbers in that order in
+// s.sorted, and returns the sorted keys.
 func (s *stage) sortSlots(workers int) [][]byte {
 	keys := make([][]byte, s.table.count)
 	s.sorted = s.sorted[:0]
@@ -216,8 +222,8 @@ func (s *stage) sortSlots(workers int) [][]byte {
 	return ascending
 }
 
-// accessLists returns the stage's accesses in the form that package dtt takes. Rows that only one transaction
-// touches, or that none writes, cannot cause a conflict and are omitted.
+// accessLists returns the accesses of the transactions in s, in the form that package dtt takes. Rows that
+// only one transaction touches, or that none writes, cannot cause a conflict and are omitted.
 //
 // If a row might outgrow the size limit, the order of its changes decides which of them fit (see
 // execution.Access.GrowBytes). If orderOverflows is set, changes of such a row are listed as writes, so that
@@ -244,8 +250,9 @@ func (s *stage) accessLists(orderOverflows bool) (*dtt.Lists, error) {
 	return s.builder.Lists()
 }
 
-// addGlobalAccess adds an access of transaction i to the unit that stands for the whole state. Transactions
-// that run alone write this unit and all others read it. The unit is omitted if none runs alone.
+// addGlobalAccess records that transaction i accesses a [dtt.Unit] that stands for the whole state. A
+// transaction that must run alone writes this unit, and all other transactions read it. If no transaction in
+// s must run alone, nothing is recorded.
 func (s *stage) addGlobalAccess(i int) {
 	if s.alone == 0 {
 		return
@@ -257,10 +264,12 @@ func (s *stage) addGlobalAccess(i int) {
 	s.builder.Add(s.unitOf(slotAccess{slot: noSlot, part: execution.PartAll}, i), mode)
 }
 
-// noSlot is the slot ID of units that are not part of a row: the whole state, and key prefixes.
+// noSlot takes the place of the ID of a row's [slot] in an access that is not to a single row, but to the
+// whole state or to a key prefix.
 const noSlot = 1<<32 - 1
 
-// anyMayOverflow reports whether mayOverflow holds for any row of the stage.
+// anyMayOverflow reports whether parallel changes might make any row that s holds exceed the size limit; see
+// mayOverflow.
 func (s *stage) anyMayOverflow() bool { return slices.ContainsFunc(s.table.all(), s.mayOverflow) }
 
 // mayOverflow reports whether transactions that change a row in parallel might make it exceed the size limit.
@@ -322,7 +331,7 @@ func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 	return s.builder.Lists()
 }
 
-// unit locates a dtt.Unit in the stage.
+// unit records where a [dtt.Unit] is found in the [stage].
 type unit struct {
 	slot uint32
 	tx   uint32 // first transaction that declares the unit
@@ -330,7 +339,8 @@ type unit struct {
 
 func (r slotAccess) unit() unitKey { return unitKey{slot: r.slot, part: r.part, field: r.field} }
 
-// unitOf returns the number of the unit that r accesses, allocating a number for transaction i if it is new.
+// unitOf returns the [dtt.Unit] number of the state that r accesses. If that state has no number yet, unitOf
+// allocates a number and records that transaction i accessed it first.
 func (s *stage) unitOf(r slotAccess, i int) dtt.Unit {
 	k := r.unit()
 	u, ok := s.units[k]
@@ -352,7 +362,7 @@ func dttMode(m execution.Mode) dtt.Mode {
 	return dtt.Write
 }
 
-// edits returns the rows that the stage has changed, in key order.
+// edits returns the rows that the transactions in s have changed, in key order.
 func (s *stage) edits() []state.Edit {
 	edits := make([]state.Edit, 0, len(s.sorted))
 	for _, id := range s.sorted {

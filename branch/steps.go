@@ -97,8 +97,9 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 		return nil
 	}
 
-	// Receipts also include the costs of table operations. If even that total is within the limit, there is
-	// no need to read the transactions again to tell calls apart.
+	// The limit applies only to contract calls, but the costs in receipts also include table operations. If
+	// even that total is within the limit, there is no need to read the transactions again to find out which
+	// of them are calls.
 	limit, cost := x.directory.Limits().BlockSteps, uint64(0)
 	for _, run := range x.receipts.Runs {
 		cost += run.Count * run.Receipt.Cost
@@ -122,7 +123,8 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 	return err
 }
 
-// validateSteps is checkSteps for a validator: exceeding the limit is a fault of the block.
+// validateSteps is like checkSteps, for use when validating a block. If the block's calls exceed the step
+// limit, it returns FaultSteps, which marks the block as invalid.
 func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
 	stepsErr := new(StepsError)

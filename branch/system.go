@@ -18,8 +18,8 @@ import (
 var errSystemSubmitted = hint.With(fmt.Errorf("%w: only the network makes system calls", FaultSystem),
 	"nothing was submitted; call one of the contract's other functions with aergo call")
 
-// PutSystemBatch signs and writes a system batch with the closed chunks of p, for the block after parent.
-// data is stored in the batch's object.ExtensionSystem.
+// PutSystemBatch signs and writes the batch of system calls for the block after parent. The batch consists of
+// the completed chunks of transactions in p.Closed. data is stored in the batch's object.ExtensionSystem.
 func (l *Ledger) PutSystemBatch(w store.Writer, p *PendingBatch, parent Block, data []byte, producer Signer) (Batch, error) {
 	return PutBatch(w, &object.Batch{
 		Lineage: l.Directory.Lineage, Message: "System calls", TimeMillis: parent.TimeMillis, Mark: parent.Mark(),
@@ -28,7 +28,8 @@ func (l *Ledger) PutSystemBatch(w store.Writer, p *PendingBatch, parent Block, d
 	}, producer)
 }
 
-// checkSystemEntry checks that an entry may hold a system batch.
+// checkSystemEntry checks that the block's entry e may hold a system batch, that is, contract calls that the
+// network itself makes.
 func (p *preparedBlock) checkSystemEntry(e *object.Entry) error {
 	switch {
 	case e.Order > 0 && p.orders[e.Order-1].Kind != object.OrderMerge:

@@ -23,8 +23,8 @@ type TxTrace struct {
 	IsOfContract bool
 }
 
-// Trace executes the transactions of b again, serially, and calls fn for each that has effects, events or a
-// result. fn may retain its argument.
+// Trace executes the transactions of b again, serially, and calls fn for each transaction that changes rows,
+// emits events or returns a result. fn may retain its argument.
 func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) error {
 	p, err := l.prepare(ctx, b)
 	if err != nil {

@@ -24,7 +24,8 @@ import (
 // order. A mark is the head on which the record was signed.
 const markWindow = 4096
 
-// MarkTooOld reports whether a mark at height mark is outside the window of a block at the given height.
+// MarkTooOld reports whether a batch is too old to enter a block of the given height. mark is the height of
+// the block on which the batch was signed, and may be at most markWindow blocks earlier.
 func MarkTooOld(mark, height uint64) bool { return height > mark+markWindow }
 
 // Validate checks b by executing it again on its parent's state. It checks every signature and permission,
@@ -174,8 +175,8 @@ func (p *preparedBlock) ancestors(c Chain) *chain.HeightIndex {
 	return p.heights
 }
 
-// prepare calls loadParts, and starts to verify the signatures in the background: they are half of the work
-// of validation, and independent of the rest.
+// prepare loads and checks the parts of the block b, and starts to verify their signatures in the background.
+// The signatures are half of the work of validation, and independent of the rest.
 func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	p, err := l.loadParts(ctx, b, l.newSignatureBatch())
 	if err == nil {
@@ -184,8 +185,8 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	return p, err
 }
 
-// loadParts loads and checks the parts of b, and adds their signatures to a batch. The parent must be stored,
-// but need not have been executed.
+// loadParts loads and checks the objects that belong to the block b, such as its body, orders and batches,
+// and queues their signatures for verification. The parent must be stored, but need not have been executed.
 func (l *Ledger) loadParts(ctx context.Context, b Block, signatures *signatureBatch) (*preparedBlock, error) {
 	p := &preparedBlock{Block: b, signatures: signatures}
 	var err error
@@ -236,8 +237,8 @@ func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executo
 }
 
 // prepareMerge repeats the analysis that the producer made before running the block's merge or replay, if
-// any. It returns the spans to run and the resolver session, which may be nil. base is the state before the
-// block, and nodes reads other states.
+// any. It returns the ranges of transactions to run, and the running merge logic ([ResolverSession]), which
+// may be nil. base is the state before the block, and nodes reads other states.
 func (l *Ledger) prepareMerge(
 	ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span,
 ) ([]Span, *ResolverSession, error) {
@@ -301,8 +302,9 @@ func checkRetried(want, spans []Span) error {
 	return nil
 }
 
-// prepareResolver calls SettleSpans if the block is of edition 0. If the block is a merge whose conflicts are
-// decided by merge logic, it then opens a session of that logic.
+// prepareResolver opens and returns a session of the branch's merge logic, if the block is a merge whose
+// conflicts that logic decides. Otherwise it returns nil. In either case it first calls SettleSpans if the
+// block is of edition 0.
 func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base state.Tree, spans []Span) (*ResolverSession, error) {
 	if !editions.Of(p.edition).ComparesStates {
 		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
@@ -359,11 +361,12 @@ func (l *Ledger) mergeSource(ctx context.Context, p *preparedBlock) (Block, erro
 	return Block{}, fmt.Errorf("%w: it uses merge logic, but has no merge order", FaultResolver)
 }
 
-// next describes the block as its producer began it. The absorbed head is not needed, since the block's time
-// has already been checked against it.
+// next returns the [NextBlock] from which the block's producer started: its parent and its time. It omits the
+// head of the merge's source, since the block's time has already been checked against that head.
 func (p *preparedBlock) next() NextBlock { return NextBlock{Parent: p.parent, Now: p.TimeMillis} }
 
-// execute runs the spans of a block and compares the results with its header and body.
+// execute runs a block's transactions, which spans lists, and compares the results with the block's header
+// and body.
 func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
 	x.useEdition(l, p.edition)
 	x.directory = p.cited
@@ -473,7 +476,8 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	})
 }
 
-// compareBodies returns an error for the first difference between a published and an executed body.
+// compareBodies returns an error for the first difference between want, the body that a block has, and got,
+// the body that results from executing the block again.
 func compareBodies(want, got *object.Body) error {
 	for i := range want.Entries {
 		if i >= len(got.Entries) {

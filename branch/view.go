@@ -12,8 +12,8 @@ import (
 	"aergo/table/execution"
 )
 
-// view is the execution.View that confines a transaction to its declared accesses. It shows the stage's rows
-// as the preceding transactions of the tree have left them.
+// view is the execution.View that confines a transaction to its access list. It shows the rows that the
+// [stage] holds in memory, with the changes of the transactions that come earlier in the transaction tree.
 type view struct {
 	stage    *stage
 	space    dtt.Space
@@ -23,8 +23,9 @@ type view struct {
 	txContext
 }
 
-// slotOf returns the slot of the row with key k. It may fail to find a row that the transaction has not
-// declared: short declarations, the usual case, are scanned instead of using the hash table.
+// slotOf returns the ID of the [slot] that holds the row with key k. It may fail to find a row that the
+// transaction has not declared. If the transaction declares few accesses, as is usual, slotOf searches only
+// these accesses instead of the hash table of all loaded rows.
 func (v *view) slotOf(k []byte) (uint32, bool) {
 	if len(v.declared) > 16 {
 		return v.stage.table.find(k)
@@ -41,8 +42,8 @@ func (v *view) slotOf(k []byte) (uint32, bool) {
 	return 0, false
 }
 
-// Exists implements execution.View. Delta access to existence allows creating the row, but not reading
-// whether it exists.
+// Exists implements execution.View. A transaction that has declared only delta access to a row's existence,
+// as for an increment, may create the row but may not read whether it exists.
 func (v *view) Exists(k []byte) (bool, error) {
 	id, ok := v.slotOf(k)
 	if !ok || !v.mayRead(slotAccess{slot: id, part: execution.PartExistence}) {
@@ -70,8 +71,8 @@ func (v *view) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.stage.runtime.Lookup(row, name)
 }
 
-// Row implements execution.View. Delta access to a row allows changing declared fields, but not reading the
-// others.
+// Row implements execution.View. A transaction that has declared only delta access to a row, as for an
+// increment, may change the declared fields but may not read the row's other fields.
 func (v *view) Row(k []byte) ([]byte, bool, error) {
 	id, ok := v.slotOf(k)
 	if !ok || !v.mayRead(slotAccess{slot: id, part: execution.PartRow}) {
@@ -98,15 +99,16 @@ func (v *view) mayScan(k []byte) bool {
 	return slices.ContainsFunc(v.prefixes, func(p string) bool { return strings.HasPrefix(string(k), p) })
 }
 
-// declares reports whether the transaction has declared a unit in mode atLeast or a stronger mode.
+// declares reports whether the transaction has declared an access to the given part or field of the row id,
+// in mode atLeast or a stronger mode.
 func (v *view) declares(id uint32, part execution.Part, field string, atLeast execution.Mode) bool {
 	want := slotAccess{slot: id, part: part, field: field, mode: atLeast}
 	at := v.find(want)
 	return at < len(v.declared) && sameUnit(v.declared[at], want)
 }
 
-// mayRead reports whether the transaction has declared the unit of want in a mode other than Delta. want must
-// have mode Read, which sorts first among the accesses of a unit.
+// mayRead reports whether the transaction's access list has the part of a row that want names, in a mode
+// other than Delta. want must have mode Read, which sorts first among the accesses to the same part.
 func (v *view) mayRead(want slotAccess) bool {
 	for at := v.find(want); at < len(v.declared) && sameUnit(v.declared[at], want); at++ {
 		if v.declared[at].mode != execution.Delta {
@@ -155,8 +157,8 @@ func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return v.stage.eachRow(v.ctx, v.space, prefix, fn)
 }
 
-// writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
-// every part that e changes.
+// writableSlot returns the ID of the [slot] that holds the row which e changes. It returns an error if the
+// transaction's access list lacks any part of the row that e changes.
 func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 	id, ok := v.slotOf(e.Key)
 	if !ok {

@@ -20,15 +20,15 @@ type Engine interface {
 	// engine may still build on. For other blocks it returns false. All nodes compute the same state, and the
 	// validity of the next block depends on nothing else.
 	State(block object.Hash) ([]byte, bool)
-	// Body returns the body that a block on parent must have. Some operations, such as convictions for double
-	// signing, can be verified only by the engine. Body keeps the valid operations of that kind from body,
-	// and adds the operations that follow from c. A producer puts the result into its block; a validator
-	// passes the block's body and compares the result with it. parent must be a block for which State returns
-	// true.
+	// Body returns the body that a block on top of parent must have. Some operations, such as convictions for
+	// double signing, can be verified only by the engine. The result keeps the valid operations of that kind
+	// from the given body, and adds the operations that follow from c, the block's change to the electorate.
+	// A producer puts the result into its block. A validator passes in the body of the block that it checks,
+	// and compares the result with that body. parent must be a block for which State returns true.
 	Body(parent object.Hash, body []byte, c Change) []byte
-	// Turn returns the delegates and the missed turns at the block with the valid header h. The block need
-	// not have been built yet. Turn returns false if the engine can no longer build on the block's parent.
-	// All nodes get the same result.
+	// Turn returns the delegates at the block with the valid header h, and the turns to make a block that
+	// delegates have missed before that block. The block need not have been built yet. Turn returns false if
+	// the engine can no longer build on the block's parent. All nodes get the same result.
 	Turn(h *Header) (Turn, bool)
 	// Producers returns the producers of n slots starting at fromSlot, as far as the head determines them. If
 	// the head is in that slot or later, the list starts after the head.
@@ -97,16 +97,16 @@ type SyncResult struct{ Write uint64 }
 // Operations is the hash of Body. The engine retains both slices.
 type BuildResult struct{ Raw, Body []byte }
 
-// Work tells an engine with Genesis.Prompt whether this node has work for a block. The engine forgets the
-// work when it asks for a block and when a block becomes final, so the driver must then report any remaining
-// work again.
+// Work tells an engine whether this node has work for a block. It applies to engines that make a block as
+// soon as there is work (Genesis.Prompt). The engine forgets the work when it asks for a block and when a
+// block becomes final, so the code that drives the engine must then report any remaining work again.
 type Work struct {
 	NowMillis uint64
 	Waits     bool // some work may need a block; unless Own is set, the other delegates have it too
 	Own       bool // some of the work can only go into a block that this node produces
 }
 
-// ExecuteResult answers an Execute.
+// ExecuteResult is the answer to an [Execute] request. It says whether the content of the block is valid.
 type ExecuteResult struct {
 	ID    object.Hash
 	Valid bool
@@ -192,7 +192,7 @@ func (Renew) output()            {}
 // Message is a message between engines. An engine wraps messages in formats of its own in a Note.
 type Message interface{ message() }
 
-// Announce carries blocks, parents before children.
+// Announce is a message that sends blocks to another engine. Each block in it comes before its children.
 type Announce struct{ Blocks []*Block }
 
 // Want requests a block and the ancestors that the sender lacks. The answer is an Announce with as many of

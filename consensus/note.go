@@ -5,14 +5,14 @@ import (
 	"aergo/repo/object"
 )
 
-// DomainNote is the signature domain of notes.
+// DomainNote is the signature domain of a [Note], a message in a consensus engine's own format.
 const DomainNote key.Domain = "aergo/note/v1"
 
 // MaxNoteBytes bounds Note.Data. It is large enough for the signatures of all delegates on MaxRun blocks.
 const MaxNoteBytes = 1 << 20
 
-// Note is a message in an engine's own format. Drivers read only its Blocks, in order to send their contents
-// along.
+// Note is a message in a consensus engine's own format. The code that drives the engine reads only the field
+// Blocks, in order to send the blocks' contents along.
 //
 // The signature covers only Data, so Data must identify the chain and the blocks that it refers to. A note
 // that authenticates itself, for example with the signatures of a quorum, needs no signer.

@@ -59,7 +59,7 @@ type Electorate struct {
 	Accounts   []Account           // ascending by key
 }
 
-// EligibleCandidate is a candidate in an Electorate.
+// EligibleCandidate holds the data that an [Electorate] has about one candidate for a delegate's seat.
 type EligibleCandidate struct {
 	Key      key.Public
 	Anchor   object.Hash // anchor of the candidate's hash chain: see package hashchain
@@ -73,12 +73,14 @@ type Account struct {
 	For   key.Public // zero if the account votes for no candidate
 }
 
-// Change is the electorate before and after a block. It is zero if the block does not change the Directory.
+// Change holds the [Electorate] before a block and after it. It is zero if the block does not change the
+// Directory.
 type Change struct {
 	Before, After Electorate
-	// Seated lists the next delegates by ascending key, if the driver rather than the engine holds the
-	// elections (see package term). The engine then hands over to these delegates immediately and ignores
-	// stake votes. From After it reads only the candidates' hash chain anchors.
+	// Seated lists the next delegates by ascending key, if the elections are held by the program that drives
+	// the engine rather than by the engine itself (see package term). The engine then hands over to these
+	// delegates immediately and ignores stake votes. From the field After it then reads only the first value
+	// (the anchor) of each candidate's hash chain.
 	Seated []key.Public
 }
 

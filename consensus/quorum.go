@@ -56,7 +56,9 @@ func ReadKeys(r *object.Reader, limit int) []key.Public {
 	return keys
 }
 
-// QuorumOf returns the quorum size that a set's hash commits to, or false if the hash is not of these keys.
+// QuorumOf takes set, a hash of the keys of some delegates together with their quorum size, and returns that
+// quorum size. The argument ascending must hold these keys in ascending order; if set is not a hash of them,
+// QuorumOf returns false.
 func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 	for quorum := Quorum(len(ascending)); quorum >= Majority(len(ascending)); quorum-- {
 		if HashSet(ascending, quorum) == set {

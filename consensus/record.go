@@ -68,8 +68,8 @@ func StateOf(data []byte) (id object.Hash, height uint64, err error) {
 	return id, height, nil
 }
 
-// BeginState starts the encoding of a state with the given number of elements. It writes the common elements
-// that StateOf describes.
+// BeginState starts the encoding of a consensus engine's saved state, an array whose length is the argument
+// items. It writes the leading elements that all engines share; see StateOf.
 func (g Genesis) BeginState(items int, id object.Hash, height uint64) []byte {
 	b := object.AppendUint(object.AppendArray(nil, items), Version)
 	b = object.AppendHash(b, g.Lineage)

@@ -2,13 +2,16 @@ package consensus
 
 import "aergo/repo/object"
 
-// A rider is data of the driver that travels in the body of a block, ahead of the engine's operations.
-// Engines skip it, and light clients never see it. Package term defines its contents.
+// A rider is extra data at the start of a block's body, ahead of the consensus engine's operations. It
+// belongs to the driver, the code that runs the engine. Engines skip a rider, and light clients never see it.
+// Package term defines its contents.
 
-// MaxRiderBytes bounds a rider.
+// MaxRiderBytes is the maximum size of a rider: the extra data that a block's body carries ahead of the
+// consensus engine's operations.
 const MaxRiderBytes = 24 << 10
 
-// JoinBody returns the body with a rider and an engine's operations. Either may be empty.
+// JoinBody returns a block body that consists of rider, a prefix of extra data that the engine does not
+// interpret, followed by the engine's encoded operations. Either part may be empty.
 func JoinBody(rider, operations []byte) []byte {
 	if len(rider) == 0 {
 		return operations
@@ -16,8 +19,10 @@ func JoinBody(rider, operations []byte) []byte {
 	return append(object.AppendBytes(nil, rider), operations...)
 }
 
-// SplitBody is the inverse of JoinBody. A rider is a byte string and operations are an array, so the two
-// cannot be confused. A malformed rider is returned among the operations, where it makes the block invalid.
+// SplitBody is the inverse of JoinBody: it splits a block's body into the rider, an optional prefix of extra
+// data, and the engine's operations. A rider is encoded as a byte string and the operations as an array, so
+// the two cannot be confused. A malformed rider is returned as part of the operations, where it makes the
+// block invalid.
 func SplitBody(body []byte) (rider, operations []byte) {
 	const majorType, byteString = 0xe0, 0x40
 	if len(body) == 0 || body[0]&majorType != byteString {
@@ -30,7 +35,7 @@ func SplitBody(body []byte) (rider, operations []byte) {
 	return rider, body[len(object.AppendBytes(nil, rider)):]
 }
 
-// EngineBody returns the engine's part of the body.
+// EngineBody returns the part of the block's body that the consensus engine interprets; see [SplitBody].
 func (b *Block) EngineBody() []byte {
 	_, operations := SplitBody(b.Body)
 	return operations

@@ -10,8 +10,8 @@ import (
 // should be numbered densely from 0, because memory use grows with the largest unit.
 type Unit uint32
 
-// Mode is the way a transaction accesses a unit. Modes are bit sets: two accesses of a unit combine by OR,
-// and conflict exactly if the result is Write.
+// Mode is the way a transaction accesses a [Unit], such as a row or a field. Modes are bit sets: two accesses
+// of a unit combine by OR, and conflict if and only if the result is Write.
 type Mode uint8
 
 // The access modes. A delta is a change, such as an increment, that can be applied in any order with other
@@ -25,7 +25,8 @@ const (
 // Valid reports whether m is Read, Delta or Write.
 func (m Mode) Valid() bool { return m >= Read && m <= Write }
 
-// Conflicts reports whether two accesses of a unit in modes m and o must keep their order.
+// Conflicts reports whether two accesses to the same piece of state ([Unit]), in the modes m and o, must keep
+// their order.
 func (m Mode) Conflicts(o Mode) bool { return m|o == Write }
 
 func (m Mode) String() string {
@@ -50,21 +51,22 @@ const (
 // ErrAccess is wrapped by errors about invalid access lists and invalid permutations.
 var ErrAccess = errors.New("bad access list")
 
-// Access is one access of one transaction: a unit and a mode.
+// Access names a [Unit] of state that a transaction uses, and the [Mode] in which it does so.
 type Access uint32
 
 func access(u Unit, m Mode) Access { return Access(u)<<2 | Access(m) }
 
-// Unit returns the unit accessed.
+// Unit returns the number of the piece of state that is accessed.
 func (a Access) Unit() Unit { return Unit(a >> 2) }
 
-// Mode returns the mode.
+// Mode returns the way in which a accesses its [Unit] of data, such as by reading or writing it.
 func (a Access) Mode() Mode { return Mode(a & 3) }
 
 func (a Access) String() string { return fmt.Sprintf("%v of %d", a.Mode(), a.Unit()) }
 
-// Lists holds the access lists of a block's transactions, indexed by position. Each list is sorted by unit
-// and names a unit at most once. Lists are immutable and safe for concurrent use.
+// Lists holds the access lists of a block's transactions, indexed by position. Each list is sorted by [Unit],
+// the piece of state that is accessed, and names a Unit at most once. Lists are immutable and safe for
+// concurrent use.
 type Lists struct {
 	starts   []uint32 // the accesses of transaction i are accesses[starts[i]:starts[i+1]]
 	accesses []Access
@@ -82,7 +84,7 @@ func (l *Lists) Len() int {
 // Accesses returns the number of accesses of all transactions together.
 func (l *Lists) Accesses() int { return len(l.accesses) }
 
-// Units returns one more than the largest unit, or 0.
+// Units returns one more than the largest [Unit] number in the lists, or 0 if they hold no access.
 func (l *Lists) Units() int { return l.units }
 
 // At returns the accesses of transaction i. The caller must not modify the result.
@@ -219,7 +221,8 @@ func isSortedByUnit(run []Access) bool {
 	return true
 }
 
-// mergeDuplicates merges adjacent accesses of the same unit in place, by ORing their modes.
+// mergeDuplicates merges adjacent accesses of the same piece of state ([Unit]) in place, by ORing their
+// modes.
 func mergeDuplicates(run []Access) []Access {
 	out := run[:1]
 	for _, a := range run[1:] {

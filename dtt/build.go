@@ -20,11 +20,11 @@ type Options struct {
 	//
 	// Deprecated: it has no effect.
 	FreeOrder bool
-	// MaxClaims is the maximum number of units whose values one cut (see [Halves]) may state in advance; 0
-	// means 64.
+	// MaxClaims is the maximum number of [Claim] values in one [Cut] node (see [Halves]); 0 means 64.
 	MaxClaims int
-	// Claimable reports whether a cut (see [Halves]) may state the value of a unit in advance; nil allows all
-	// units. A unit that stands for a key range has no single value, so most executors cannot allow it.
+	// Claimable reports whether a Cut node (see [Halves]) may state in advance the value of a piece of state,
+	// a [Unit]. A nil function allows all units. A unit that stands for a key range has no single value, so
+	// most executors cannot allow it.
 	Claimable func(Unit) bool
 }
 
@@ -35,7 +35,8 @@ func (o *Options) minLeaf() uint64 {
 	return min(o.MinLeaf, maxMinLeaf)
 }
 
-// tooSmall reports whether a block of n transactions costs less than two leaves of the minimum cost.
+// tooSmall reports whether a block of n transactions is too cheap to run in parallel: its total cost is less
+// than twice the minimum cost of a leaf of the transaction tree.
 func (o *Options) tooSmall(costs []uint32, n int) bool {
 	least := 2 * o.minLeaf()
 	sum := uint64(max(n-len(costs), 0))
@@ -102,7 +103,7 @@ type Planner struct {
 	leaves []node // storage for leaves
 }
 
-// unitScan is the state of a unit during a scan.
+// unitScan records how one piece of state ([Unit]) has been accessed so far in a scan of transactions.
 type unitScan struct {
 	tag   uint32 // stamp<<2 | OR of the modes so far; stale if the stamp is old
 	first uint32 // the position of the first access
@@ -111,21 +112,21 @@ type unitScan struct {
 const maxStamp = 1<<30 - 1
 
 // Build returns a tree for the transactions in their given order. The tree always passes Check with the same
-// lists. Costs are indexed by position; a missing cost counts as 1.
+// access lists. Costs are indexed by position; a missing cost counts as 1.
 //
 // Build works top-down. A scan splits the block into the shortest contiguous ranges such that no conflict
-// crosses a range boundary; these ranges can be the children of a P. A range that is too large for a leaf
-// becomes an S of segments. Each segment is chosen to be as long as possible while it still splits into
-// ranges profitably, and is then treated like the block, to a small depth. Every P is thus conflict-free by
-// construction, and an S is always correct.
+// crosses a range boundary; these ranges can be the children of a parallel node (P). A range that is too
+// large for a leaf becomes a series node (S) of shorter ranges, called segments. Each segment is chosen to be
+// as long as possible while it still splits into ranges profitably, and is then treated like the block, to a
+// small depth. Every P is thus conflict-free by construction, and an S is always correct.
 //
-// For example, let six expensive transactions write the units
+// For example, let six expensive transactions write the pieces of state a, b and c:
 //
 //	position   0   1   2   3     4   5
 //	writes     a   b   c   abc   a   b
 //
 // Transaction 3 ties the whole block into one range. But the segments 0-2 and 4-5 split into independent
-// transactions, which gives S(P(1,1,1),1,P(1,1)).
+// transactions, which gives S(P(1,1,1),1,P(1,1)), where each number is the count of transactions in a leaf.
 //
 // The running time is linear in the number of accesses: once the scans have spent their budget, the remaining
 // transactions become serial leaves.
@@ -199,7 +200,8 @@ func (p *Planner) buildParallel(a, b, levels int) Tree {
 	return Par(branches...)
 }
 
-// leaf is like Serial for a valid count, but allocates leaves in bulk.
+// leaf returns a tree with a single leaf of count transactions. Unlike Serial, it assumes that count is
+// valid, and allocates leaves in bulk.
 func (p *Planner) leaf(count int) Tree {
 	if len(p.leaves) == cap(p.leaves) {
 		p.leaves = make([]node, 0, leafBlock)
@@ -244,13 +246,13 @@ func (s *series) add(part Tree) {
 
 func (s *series) tree() Tree { return Seq(append(s.parts, Serial(s.serial))...) }
 
-// findSegments yields, in order, the segments of [a, b) that are worth running in parallel, and the gaps
-// between them.
+// findSegments divides the transactions [a, b) into segments that are worth running in parallel, and the gaps
+// between the segments. It yields both in order.
 //
-// The search budget, the cost of the transactions that one search may examine, doubles until a segment is
-// found. So the time spent is proportional to the segment's length. After maxFailedSearches searches have
-// reached b in vain, the budget doubles only as the start advances, so the time is proportional to the
-// transactions skipped.
+// Each search for a segment has a budget: the total cost of the transactions that it may examine. The budget
+// doubles until a segment is found, so the time spent is proportional to the segment's length. After
+// maxFailedSearches searches have reached b without finding a segment, the budget doubles only when the
+// search moves on to a later start. The time is then proportional to the number of transactions skipped.
 func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func(start, end int, pays bool)) {
 	first := firstBudget * p.minLeaf
 	budget, failures := first, 0
@@ -277,8 +279,9 @@ func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func
 	yield(a, b, false)
 }
 
-// search looks for a segment that starts at a or at a+1. The transaction at a ended the previous segment, and
-// may conflict with everything.
+// search looks for a run of transactions that is worth running in parallel, and that starts at position a or
+// a+1. It also tries a+1 because the transaction at a ended the previous run, and may conflict with all
+// others.
 func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int, pays bool) {
 	for start = a; start < min(a+2, b) && !pays; start++ {
 		end, pays = scan(start, b, budget)
@@ -286,23 +289,26 @@ func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int,
 	return start - 1, end, pays
 }
 
-// scanner finds the best end, at most b, for a segment that starts at a, and reports whether that segment is
-// worth running in parallel. It gives up once it has examined transactions with a total cost of budget
-// without finding such an end.
+// scanner looks for a run of consecutive transactions that starts at index a and ends at index b at the
+// latest. It returns the best end, and reports whether that run is worth executing in parallel. It gives up
+// once it has examined transactions with a total cost of budget without finding such an end.
 type scanner func(a, b int, budget uint64) (end int, pays bool)
 
 // unbounded is the budget that makes a scan run to the end.
 const unbounded = math.MaxUint64
 
-// maxBudget is the largest budget that can still be doubled.
+// maxBudget caps the total cost of the transactions that one scan may cover. It is the largest such budget
+// that can be doubled without overflow.
 const maxBudget = 1 << 62
 
-// scan is a scanner that also leaves in p.ranges the starts of the independent ranges it has seen.
+// scan implements [scanner]. It also divides the transactions that it has seen into ranges that do not
+// conflict with each other, and leaves the starts of these ranges in p.ranges.
 //
-// When a transaction conflicts with an earlier transaction, all ranges from there on merge. It suffices to
-// track each unit's first access and the OR of its modes. When the OR becomes Write, the current access
-// conflicts with every earlier access of the unit, including the first, so all fall into one range. Any later
-// access conflicts with at least one of them, and joins that range.
+// When a transaction conflicts with an earlier transaction, all ranges from the earlier transaction on merge.
+// It suffices to track, for each unit of data, its first access and the bitwise OR of its access modes. When
+// the OR becomes Write, the current access conflicts with every earlier access of the unit, including the
+// first, so all fall into one range. Any later access conflicts with at least one of these accesses, and
+// joins that range.
 func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	if p.stamp == maxStamp {
 		clear(p.units)
@@ -335,7 +341,8 @@ func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	return best.end, best.total > 0
 }
 
-// recordAccesses records the accesses of tx, and returns the earliest position that must share its range.
+// recordAccesses records the accesses of transaction tx. It returns the position of the earliest transaction
+// that conflicts force into the same range as tx (see [Planner.scan]), or tx if there is none.
 func (p *Planner) recordAccesses(tx int) int {
 	start := uint32(tx)
 	for _, a := range p.lists.At(tx) {
@@ -352,8 +359,9 @@ func (p *Planner) recordAccesses(tx int) int {
 	return int(start)
 }
 
-// endChooser picks the end of a segment. For each candidate end it computes the fraction of time that
-// parallel execution saves, and it picks the last candidate whose fraction is close to the best.
+// endChooser picks the end of a segment, a run of consecutive transactions that becomes one child of a series
+// node. For each candidate end it computes the fraction of time that parallel execution saves, and it picks
+// the last candidate whose fraction is close to the best.
 type endChooser struct {
 	minLeaf, workers uint64
 	end              int    // the best end so far; initially the end of the range
@@ -366,7 +374,9 @@ const (
 	minShare  = shareUnit / 8 // the least saving that counts as profitable
 )
 
-// consider evaluates a candidate end, given the total cost up to it and the cost of its largest range.
+// consider evaluates end as the end of the segment, and records it if it is the best choice so far. total is
+// the cost of the transactions up to end, and largest is the cost of their most expensive range (see
+// [Planner.scan]).
 func (e *endChooser) consider(end int, total, largest uint64) {
 	time := max(largest, total/e.workers, e.minLeaf)
 	if total < time+e.minLeaf {
@@ -380,8 +390,8 @@ func (e *endChooser) consider(end int, total, largest uint64) {
 	e.end, e.total, e.share = end, total, max(share, e.share)
 }
 
-// shouldStop reports whether the scan is far past the best end, or has spent its budget without finding an
-// end.
+// shouldStop reports whether to stop searching for the end of a segment of transactions. It is true if the
+// scan is far past the best end found so far, or has spent its budget without finding any end.
 func (e *endChooser) shouldStop(total, budget uint64) bool {
 	if e.total == 0 {
 		return total > budget

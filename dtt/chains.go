@@ -1,14 +1,16 @@
 package dtt
 
-// chains computes the longest chain of conflicts among transactions that are added in order. Its cost is a
-// lower bound on the running time of any tree without cuts, on any number of workers.
+// chains computes the longest chain of conflicts among transactions that are added in order. The total cost
+// of that chain is a lower bound on the running time of any transaction tree on any number of workers, unless
+// the tree has cuts, which let dependent transactions run in parallel.
 type chains struct {
 	units []chain
 	pass  uint32
 }
 
-// chain tracks when the accesses of one unit end. The accesses are grouped into epochs: a single write,
-// consecutive reads, or consecutive deltas. The accesses within an epoch can run in parallel.
+// chain tracks the times at which the accesses to one [Unit] of data finish. It divides the accesses into
+// groups, here called epochs: a single write, consecutive reads, or consecutive deltas such as increments.
+// The accesses within an epoch can run in parallel.
 type chain struct {
 	pass    uint32
 	mode    Mode   // mode of the last epoch
@@ -16,7 +18,7 @@ type chain struct {
 	current uint64 // end time of the last epoch
 }
 
-// reset forgets all transactions and allocates state for the given number of units.
+// reset forgets all transactions, and makes room to track the accesses to the given number of [Unit] values.
 func (c *chains) reset(units int) {
 	if len(c.units) < units {
 		c.units, c.pass = make([]chain, units), 0

@@ -9,7 +9,8 @@ import (
 // ErrConflict is wrapped when a tree runs conflicting transactions in parallel.
 var ErrConflict = errors.New("tree hides a conflict")
 
-// ErrClaim is wrapped when a cut claims a value for a unit whose number is too large for the access lists.
+// ErrClaim is wrapped when a tree has a [Claim] about a [Unit] whose number is larger than any in the access
+// lists.
 var ErrClaim = errors.New("claim of an unknown unit")
 
 // ErrLength is wrapped when a tree and its access lists differ in the number of transactions.
@@ -19,8 +20,8 @@ var ErrLength = errors.New("tree and access lists differ in length")
 type ConflictError struct {
 	First, Second int // positions in block order
 	Unit          Unit
-	// Cut is set if the conflict involves a cut: one of the two positions is that of a cut that claims the
-	// unit, rather than of a transaction that accesses it.
+	// Cut is set if First or Second is the position of a Cut node that states the value of Unit in advance
+	// (see [Claim]), rather than the position of a transaction that accesses Unit.
 	Cut bool
 }
 
@@ -40,8 +41,8 @@ func Check(l *Lists, t Tree) error {
 	return c.Check(l, t)
 }
 
-// Checker checks trees against access lists. It reuses its memory, 12 bytes per unit, between checks. The
-// zero value is ready to use. It is not safe for concurrent use.
+// Checker checks transaction trees against access lists. Between checks it reuses its memory, which is 12
+// bytes for each piece of state ([Unit]). The zero value is ready to use. It is not safe for concurrent use.
 type Checker struct {
 	units  []maxMarks
 	shifts []uint32 // by unit: mark correction from the enclosing cuts that claim it
@@ -56,19 +57,22 @@ type Checker struct {
 // [Checker.Check] defines a transaction's mark.
 type maxMarks struct{ read, delta, write uint32 }
 
-// Check returns nil if the tree orders every pair of conflicting transactions, or separates it by a cut that
-// claims the unit. Otherwise it returns a *ConflictError for the first offending access, by position and then
-// by unit. It returns ErrLength if the tree and the lists differ in length, and ErrClaim if a cut claims a
-// unit beyond l.Units().
+// Check returns nil if every pair of transactions that conflict at a [Unit] of data either runs in sequence
+// in the tree, or is separated by a [Cut] node that states the unit's value in advance (claims it). Otherwise
+// it returns a *ConflictError for the first offending access, by position and then by unit. It returns
+// ErrLength if the tree and the access lists differ in length, and ErrClaim if a cut claims a unit beyond
+// l.Units().
 //
-// The test is SP-order (Bender, Fineman, Gilbert and Leiserson, 2004). A transaction's mark is its position
-// when the children of every P are reversed. Two transactions keep their relative order under that reversal
-// exactly if their lowest common ancestor is not a P. So Check visits the accesses in block order, and tracks
-// the largest mark per unit and mode: an earlier conflicting access with a larger mark runs in parallel with
-// the current access. One pass suffices.
+// The test is SP-order (Bender, Fineman, Gilbert and Leiserson, 2004). An S is a node whose children run in
+// sequence, and a P is a node whose children run in parallel. A transaction's mark is its position when the
+// children of every P are reversed. Two transactions keep their relative order under that reversal exactly if
+// their lowest common ancestor is not a P. So Check visits the accesses in block order, and tracks the
+// largest mark per unit and access mode: an earlier conflicting access with a larger mark runs in parallel
+// with the current access. One pass suffices.
 //
-// In S(P(1,1),1) the transactions 0, 1 and 2 have the marks 1, 0 and 2. If 0 and 1 write the same unit,
-// transaction 1 finds the mark 1 above its own, and the check fails. Transaction 2 may conflict with both.
+// In S(P(1,1),1), where each 1 is a leaf of one transaction, the transactions 0, 1 and 2 have the marks 1, 0
+// and 2. If 0 and 1 write the same unit, transaction 1 finds the mark 1 above its own, and the check fails.
+// Transaction 2 may conflict with both.
 //
 // For the units that it claims, a cut acts as an S with a write between its halves. For all other units it
 // acts as a P.
@@ -107,8 +111,8 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 		if leaf.kind != Leaf {
 			continue
 		}
-		// Adding base makes these marks (see Checker.Check) larger than the marks of all earlier checks, so
-		// c.units needs no clearing.
+		// A mark is the number by which Checker.Check compares the order of transactions. Adding c.base makes
+		// the marks of this check larger than the marks of all earlier checks, so c.units needs no clearing.
 		mark := c.base + 1 + marks[i]
 		for tx := leaf.first; tx < leaf.first+leaf.count; tx, mark = tx+1, mark+1 {
 			if tx >= c.fetched {
@@ -126,7 +130,8 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 	return nil
 }
 
-// prepare allocates state for the units, and resets it if the marks could overflow.
+// prepare allocates state for each [Unit] in l. It resets existing state if the marks (see [Checker.Check]),
+// which grow from check to check, could overflow.
 func (c *Checker) prepare(l *Lists) {
 	if len(c.units) < l.Units() {
 		c.units, c.base = make([]maxMarks, l.Units()), 0
@@ -141,9 +146,9 @@ const (
 	fetchAhead = 32      // number of transactions to prefetch at a time
 )
 
-// prefetch loads the state of the next transactions' units into the CPU cache. No branch depends on these
-// loads, so the CPU overlaps them, whereas visit would stall on each. Storing the sum keeps the compiler from
-// removing the loop.
+// prefetch loads into the CPU cache the checker's state for each [Unit] that the next transactions access. No
+// conditional jump depends on these loads, so the CPU overlaps them, whereas the method visit would stall on
+// each load. Storing the sum keeps the compiler from removing the loop.
 func (c *Checker) prefetch(l *Lists, tx uint32) {
 	c.fetched = none
 	if l.Units() < fetchUnits {
@@ -214,7 +219,8 @@ func (c *Checker) conflictError(l *Lists, t Tree, marks []uint32, tx int, bad Ac
 	return found
 }
 
-// mode returns the mode in which transaction i accesses u, or 0.
+// mode returns the mode, such as read or write, in which transaction i accesses the piece of state u, or 0 if
+// it does not access u.
 func (l *Lists) mode(i int, u Unit) Mode {
 	if i < 0 {
 		return 0

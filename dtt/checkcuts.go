@@ -5,11 +5,14 @@ import (
 	"slices"
 )
 
-// cutEvent is a point in the depth-first traversal at which a cut shifts the marks of the units it claims.
+// cutEvent is a point in the depth-first traversal at which the marks of some transactions are shifted. A
+// mark is the number by which Checker.Check compares the order of transactions. The shift applies only to the
+// pieces of state ([Unit]) whose values a [Cut] node claims, that is, states in advance.
 //
-// Marks treat a cut like a P, with its halves reversed. For claimed units the halves are in sequence, so the
-// reversal is undone. In a cut with halves of 2 and 3 transactions, the marks are 3 4 and 0 1 2. Shifting the
-// left half by -3 and the right half by +2 restores 0 1 and 2 3 4.
+// Marks are assigned as if a cut were a [Parallel] node, so its two halves are numbered in reverse order. For
+// the claimed pieces of state the halves run in sequence, so the reversal is undone. In a cut with halves of
+// 2 and 3 transactions, the marks are 3 4 and 0 1 2. Shifting the left half by -3 and the right half by +2
+// restores 0 1 and 2 3 4.
 type cutEvent struct {
 	node  uint32 // the event happens just before this node
 	phase phase
@@ -18,14 +21,15 @@ type cutEvent struct {
 
 type phase uint8
 
-// The phases of a cut. Events at the same node are processed in this order.
+// The phases in which a traversal passes a [Cut] node. Events at the same node are processed in this order.
 const (
 	leaveCut phase = iota // after the right half
 	crossCut              // between the halves
 	enterCut              // before the left half
 )
 
-// cutEvents returns the events of all cuts in traversal order.
+// cutEvents returns the points at which a traversal of the tree enters each cut node, crosses from its left
+// child to its right child, and leaves it. They are in traversal order.
 func (t Tree) cutEvents() []cutEvent {
 	if len(t.cuts) == 0 {
 		return nil
@@ -45,8 +49,8 @@ func (t Tree) cutEvents() []cutEvent {
 	return events
 }
 
-// shift returns the amount, modulo 2^32, that an event adds to the marks (see Checker.Check) of the units
-// that its cut claims.
+// shift returns the amount, modulo 2^32, that the event adds to the marks (see [Checker.Check]) of each
+// [Unit] for which the event's cut has a [Claim].
 func (t Tree) shift(at cutEvent) uint32 {
 	c := &t.cuts[at.cut]
 	left, right := t.nodes[c.node+1].count, t.nodes[t.right(c)].count
@@ -59,9 +63,10 @@ func (t Tree) shift(at cutEvent) uint32 {
 	return -left
 }
 
-// applyCutEvent shifts the marks (see Checker.Check) of the units that a cut claims. Between the cut's halves
-// it also records a write of each such unit with the given mark, so that no transaction parallel to the cut
-// can access the unit. It returns the first unit for which that write conflicts, or the constant none.
+// applyCutEvent shifts the marks (see [Checker.Check]) of each [Unit] for which the event's cut has a
+// [Claim]. Between the cut's halves it also records a write of each such unit with the given mark, so that no
+// transaction parallel to the cut can access the unit. It returns the first unit for which that write
+// conflicts, or the constant none.
 func (c *Checker) applyCutEvent(t Tree, at cutEvent, mark uint32) uint32 {
 	shift := t.shift(at)
 	for _, claim := range t.cuts[at.cut].claims {
@@ -77,7 +82,7 @@ func (c *Checker) applyCutEvent(t Tree, at cutEvent, mark uint32) uint32 {
 	return none
 }
 
-// cutEventsOf returns the events of the cuts that claim u.
+// cutEventsOf returns the events of the [Cut] nodes that have a [Claim] for u.
 func (t Tree) cutEventsOf(u Unit) []cutEvent {
 	return slices.DeleteFunc(t.cutEvents(), func(at cutEvent) bool {
 		_, claims := slices.BinarySearchFunc(t.cuts[at.cut].claims, u, func(c Claim, u Unit) int { return cmp.Compare(c.Unit, u) })
@@ -85,7 +90,9 @@ func (t Tree) cutEventsOf(u Unit) []cutEvent {
 	})
 }
 
-// transactionAt returns the transaction whose mark (see Checker.Check) for unit u is h, or -1.
+// transactionAt returns the position of the transaction whose mark for the unit u is h, or -1 if there is
+// none. A mark is the number that [Checker.Check] gives a transaction in order to test which transactions run
+// in parallel.
 func (t Tree) transactionAt(u Unit, marks []uint32, h uint32) int {
 	events, shift := t.cutEventsOf(u), uint32(0)
 	for i := range t.nodes {
@@ -101,8 +108,9 @@ func (t Tree) transactionAt(u Unit, marks []uint32, h uint32) int {
 	return -1
 }
 
-// cutAt returns the position of the cut for which applyCutEvent records a write of unit u with the mark h, or
-// -1.
+// cutAt finds the [Cut] node for which applyCutEvent records a write of u with the mark h (see
+// [Checker.Check]). It returns the position of the first transaction in that node's right half, or -1 if
+// there is no such node.
 func (t Tree) cutAt(u Unit, marks []uint32, h uint32) int {
 	shift := uint32(0)
 	for _, at := range t.cutEventsOf(u) {

@@ -7,20 +7,21 @@ import (
 	"sort"
 )
 
-// The limits of claims.
+// Limits on the values that a tree states in advance; see [Claim].
 const (
 	MaxClaims     = 1 << 20 // claims in a tree
 	MaxClaimBytes = 1 << 20 // size of a claimed value
 )
 
-// Claim states in advance the value that a unit has between the two halves of a cut; see [Halves]. The
-// executor defines how values are encoded, including an absent value.
+// Claim states in advance the value that a piece of state has between the two halves of a [Cut] node, so that
+// the halves can run in parallel; see [Halves]. The executor defines how values are encoded, including an
+// absent value.
 type Claim struct {
 	Unit  Unit
 	Value []byte
 }
 
-// cut holds the claims of a node of kind Cut.
+// cut holds the [Claim] values of a node of kind [Cut].
 type cut struct {
 	node   uint32
 	claims []Claim // in the order of the units
@@ -33,9 +34,9 @@ func (c *cut) equal(o *cut) bool {
 }
 
 // Halves returns a cut: a tree in which right follows left, but may start early from values that are stated
-// in advance, the claims. For each unit on which the halves conflict, a claim must give the value that the
-// unit has after left. Running the tree verifies the claims. They may be in any order, and their values are
-// not copied.
+// in advance, the claims. For each piece of state ([Unit]) on which left and right conflict, a claim must
+// give its value after left has run. Running the tree verifies the claims. The claims may be in any order,
+// and their values are not copied.
 //
 // If the claims are empty or invalid (a duplicate unit, or a limit exceeded), Halves returns Seq(left,
 // right), which is always correct. Like Seq, it returns a serial tree if the result would be too large.
@@ -64,10 +65,10 @@ func validClaims(claims []Claim) bool {
 	return true
 }
 
-// Cuts returns the number of cuts.
+// Cuts returns the number of [Cut] nodes in the tree.
 func (t Tree) Cuts() int { return len(t.cuts) }
 
-// claimCount returns the number of claims in all cuts.
+// claimCount returns the total number of values that the tree's Cut nodes state in advance (see [Claim]).
 func (t Tree) claimCount() int {
 	claims := 0
 	for i := range t.cuts {
@@ -76,10 +77,11 @@ func (t Tree) claimCount() int {
 	return claims
 }
 
-// cutsBefore returns the number of cuts before a node. For a cut node, that is its index in t.cuts.
+// cutsBefore returns the number of [Cut] nodes that precede the given node. If the node is itself a Cut, the
+// result is its index in t.cuts.
 func (t Tree) cutsBefore(node uint32) int {
 	return sort.Search(len(t.cuts), func(i int) bool { return t.cuts[i].node >= node })
 }
 
-// right returns the node that is the right half of a cut.
+// right returns the index of the second child of the [Cut] node that c describes.
 func (t Tree) right(c *cut) uint32 { return t.nodes[c.node+1].end }

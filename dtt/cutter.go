@@ -11,9 +11,11 @@ func Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	return p.Checkpoint(t, l, costs, opt)
 }
 
-// Checkpoint adds cuts (see [Halves]) to t. It recursively halves each serial stretch that costs more than
-// one worker's share of the block. It cuts at a position where the two halves conflict on few units; see
-// Options.MaxClaims and Options.Claimable. The claims have no values until Pool.Record fills them in.
+// Checkpoint adds [Cut] nodes to t, whose two halves run in parallel because the values between them are
+// stated in advance (see [Halves] and [Claim]). It recursively halves each serial stretch that costs more
+// than one worker's share of the block. It cuts at a position where the two halves conflict on few pieces of
+// state; see Options.MaxClaims and Options.Claimable. The claims have no values until Pool.Record fills them
+// in.
 //
 // The tree must be valid for the access lists. It is returned unchanged if it has a different number of
 // transactions than the lists, or if cuts would not make it faster in a simulation with two and eight
@@ -45,8 +47,9 @@ func (p *Planner) processorTime(t Tree) uint64 {
 	return 2*plan.makespan(p.weights, 2) + 8*plan.makespan(p.weights, 8) + uint64(t.Leaves())*p.minLeaf/8
 }
 
-// cutter inserts cuts into a tree. It uses the original access lists and not the renumbered lists from
-// [reducer], because claims must name the original units.
+// cutter inserts cuts into a transaction tree. At a cut, the values of some units are stated in advance (see
+// [Claim]). It uses the original access lists and not the renumbered lists from [reducer], because these
+// claims must name the original units.
 type cutter struct {
 	*Planner
 	lists     *Lists
@@ -57,7 +60,8 @@ type cutter struct {
 	large     uint64
 }
 
-// unitExtent records where and how a unit is accessed within the range of transactions that is being cut.
+// unitExtent records where and how one piece of state ([Unit]) is accessed within the range of transactions
+// that is being split into two halves.
 type unitExtent struct {
 	stamp       uint32
 	first, last uint32 // positions of the first and the last access
@@ -65,7 +69,8 @@ type unitExtent struct {
 	left, right Mode   // OR of the modes before and after the cut
 }
 
-// cutNode returns the subtree of n with cuts wherever its critical path is too long.
+// cutNode returns the subtree of n, with [Cut] nodes inserted wherever its longest chain of dependent
+// transactions costs too much.
 func (c *cutter) cutNode(n Node, paths []uint64) Tree {
 	if paths[n.index] <= c.large {
 		return n.Tree()
@@ -86,7 +91,8 @@ func (c *cutter) cutNode(n Node, paths []uint64) Tree {
 	return c.cutSeries(parts, n.First())
 }
 
-// cutSeries inserts cuts between the children of a series node that starts at transaction a.
+// cutSeries inserts cuts between parts, the children of a series node that starts at transaction a. A cut
+// lets the later children start early; see [Halves].
 func (c *cutter) cutSeries(parts []Tree, a int) Tree {
 	starts, times := make([]int, len(parts)+1), make([]uint64, len(parts)+1)
 	starts[0] = a
@@ -113,7 +119,8 @@ func (c *cutter) cutSeries(parts []Tree, a int) Tree {
 	return halve(0, len(parts))
 }
 
-// joinHalves combines two halves into a cut, or into a parallel node if they do not conflict.
+// joinHalves combines two subtrees into a cut, in which right may start early from the values in claims; see
+// [Halves]. If the subtrees do not conflict, it returns a parallel node instead.
 func (c *cutter) joinHalves(left, right Tree, claims []Claim) Tree {
 	if len(claims) == 0 {
 		return Par(left, right)
@@ -137,9 +144,10 @@ func (c *cutter) cutLeaf(a, b int) Tree {
 	return c.joinHalves(c.cutLeaf(a, middle), c.cutLeaf(middle, b), claims)
 }
 
-// choosePosition returns where to cut the transactions [a, b). Among the positions near the middle by cost,
-// it picks the position at which the fewest units with conflicts are accessed on both sides. On a tie it
-// prefers the middle. It returns a if every candidate needs too many claims.
+// choosePosition returns where to cut the transactions [a, b) in two. Among the positions that divide the
+// cost about evenly, it picks the position at which the fewest units with conflicts (see [Unit]) are accessed
+// on both sides. On a tie it prefers the middle. It returns a if every candidate needs too many [Claim]
+// values.
 func (c *cutter) choosePosition(a, b int) int {
 	c.stamp++
 	for tx := a; tx < b; tx++ {
@@ -177,8 +185,9 @@ func (c *cutter) choosePosition(a, b int) int {
 	return best
 }
 
-// findClaims returns the units on which the transactions [a, m) conflict with [m, b). It returns false if
-// there are too many, or if any is not claimable.
+// findClaims finds each piece of state ([Unit]) on which the transactions [a, m) conflict with [m, b). For
+// each it returns a [Claim], in which the caller can later state the unit's value in advance. It returns
+// false if there are too many such units, or if c.claimable rejects any of them.
 func (c *cutter) findClaims(a, m, b int) ([]Claim, bool) {
 	c.stamp++
 	var claims []Claim

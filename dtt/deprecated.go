@@ -31,7 +31,8 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 		end := p.chains.add(p.lists.At(tx), w.between(tx, tx+1))
 		starts[tx], chain = end-w.between(tx, tx+1), max(chain, end)
 	}
-	// Try two orders: group related transactions across the block, or among those with the same start time.
+	// Try two orders. The first groups conflicting transactions across the whole block. The second groups
+	// them only if they have the same start time.
 	acrossBlock := groupByConflict(p.lists, starts, chain+1)
 	byStartTime := groupByConflict(p.lists, starts, 1)
 	path := tree.CriticalPath(costs)
@@ -58,8 +59,9 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 	return tree, order
 }
 
-// groupByConflict orders the transactions by the time slot, of the given width, in which they can start.
-// Within a slot, transactions that are connected through shared units are adjacent.
+// groupByConflict divides time into intervals of the given width, and orders the transactions by the interval
+// in which they can start. Within an interval, transactions are adjacent if they access a common [Unit], or
+// are linked by a chain of such accesses.
 func groupByConflict(l *Lists, starts []uint64, width uint64) []uint32 {
 	order, group := make([]uint32, l.Len()), make([]uint32, l.Len())
 	for tx := range order {

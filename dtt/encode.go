@@ -15,9 +15,9 @@ const (
 	tagCut      = 2
 )
 
-// Append appends the tree's record: [1, 9, transactions, root], where a node is the
-// count of a leaf or the array of a tag, its children and, for a cut, its claims. See
-// FORMAT.md.
+// Append appends the tree's record: [1, 9, transactions, root]. A leaf is encoded as its number of
+// transactions. Any other node is an array of a tag for its kind, its children and, for a node made by
+// [Halves], the values that it states in advance ([Claim]). See FORMAT.md.
 func (t Tree) Append(b []byte) []byte {
 	b = object.AppendArray(b, 4)
 	b = object.AppendUint(b, formatVersion)
@@ -146,7 +146,8 @@ func (d *decoder) node(level int, parent NodeKind) {
 	}
 }
 
-// claims reads the claims of a cut: the unit and the value of each in turn.
+// claims decodes the values that a [Cut] node states in advance (see [Claim]). They are stored as one array,
+// in which each [Unit] number is followed by its value.
 func (d *decoder) claims() []Claim {
 	count := d.Array(2 * (MaxClaims - d.claimed))
 	if d.Err() == nil && (count < 2 || count%2 != 0) {

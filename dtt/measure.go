@@ -7,7 +7,8 @@ type weights struct {
 	sums []uint64 // sums[i] is the cost of the transactions before i
 }
 
-// newWeights returns the weights of n transactions, reusing sums. A missing cost counts as 1.
+// newWeights returns the running totals of the costs of n transactions, reusing the memory of sums. A missing
+// cost counts as 1.
 func newWeights(sums []uint64, costs []uint32, n int) weights {
 	if costs == nil {
 		return weights{}
@@ -33,7 +34,7 @@ func (w weights) between(a, b int) uint64 {
 	return w.sums[b] - w.sums[a]
 }
 
-// slice returns the weights of the transactions [a, b), renumbered from 0.
+// slice returns the costs of the transactions [a, b), with these transactions renumbered from 0.
 func (w weights) slice(a, b int) weights {
 	if w.sums == nil {
 		return w
@@ -113,13 +114,14 @@ func (p plan) makespan(w weights, workers int) uint64 {
 	}
 }
 
-// event is the completion of a leaf in a simulation.
+// event records the time at which a leaf of the transaction tree finishes in a simulated run.
 type event struct {
 	time uint64
 	leaf uint32
 }
 
-// schedule tracks the leaves that are ready in a simulation.
+// schedule tracks which leaves of a transaction tree are ready to run, while the tree's execution is
+// simulated.
 type schedule struct {
 	plan
 	pending []uint32 // the unfinished children of each open P or cut

@@ -47,7 +47,8 @@ func (p *plan) children(i uint32) []uint32 {
 	return p.kids[l.kids : l.kids+l.count]
 }
 
-// space returns the [Space], or version of the units' values, in which a node runs.
+// space returns the [Space] in which node i runs, that is, the version of the state's values that the node's
+// transactions see.
 func (p *plan) space(i uint32) Space {
 	if p.spaces == nil {
 		return 0

@@ -13,7 +13,7 @@ import (
 // ErrClosed is returned by the Run of a closed pool.
 var ErrClosed = errors.New("pool is closed")
 
-// PanicError is the error of a leaf that panicked.
+// PanicError is the error for a panic while a leaf of a transaction tree was running.
 type PanicError struct {
 	First, Count int // the transactions of the leaf
 	Value        any // the argument of panic
@@ -83,14 +83,14 @@ func (p *Pool) serve(id int, wake <-chan struct{}) {
 	}
 }
 
-// Run runs every leaf of t: the children of an S in order, and the children of a P in parallel. It returns
-// when no leaf is running.
+// Run runs every leaf of t: the children of a series node in order, and the children of a parallel node
+// concurrently. It returns when no leaf is running.
 //
 // If leaves fail, Run returns the error of the first in block order, as a serial run would. To that end it
 // still starts earlier leaves after a failure, but no later leaves. A panic in a leaf becomes a *PanicError.
 // Once ctx is done no leaf starts; if any was skipped, the error wraps ctx.Err().
 //
-// A tree with cuts fails with ErrCheckpoint; use RunCheckpoints.
+// A tree with [Cut] nodes fails with ErrCheckpoint; use RunCheckpoints.
 func (p *Pool) Run(ctx context.Context, t Tree, leaf LeafFunc) error {
 	if t.Cuts() > 0 {
 		return fmt.Errorf("run of %d transactions: %w: nothing to compare %d cuts with", t.Len(), ErrCheckpoint, t.Cuts())
@@ -136,7 +136,7 @@ func canceledError(ctx context.Context, t Tree) error {
 	return fmt.Errorf("run of %d transactions stopped: %w", t.Len(), ctx.Err())
 }
 
-// runInline runs the leaves one after another.
+// runInline runs the leaves of the transaction tree one after another, in the calling goroutine.
 func (j *job) runInline(ctx context.Context) error {
 	t := j.tree
 	middles := map[uint32]int{} // right half's node -> index of its cut

@@ -70,8 +70,8 @@ func (r *Ranges) Declare(from, to []byte, m Mode) {
 	}
 }
 
-// Number ends the declarations and assigns units to the ranges, starting at first. It returns the next free
-// unit. Errors wrap ErrAccess.
+// Number is called after all key ranges have been declared. It assigns [Unit] numbers to the ranges, starting
+// at first, and returns the next free number. Errors wrap ErrAccess.
 func (r *Ranges) Number(first Unit) (Unit, error) {
 	slices.SortFunc(r.bounds, bytes.Compare)
 	r.bounds = slices.CompactFunc(r.bounds, bytes.Equal)
@@ -92,7 +92,8 @@ func (r *Ranges) Number(first Unit) (Unit, error) {
 	return first + Unit(4*r.leaves), nil
 }
 
-// cover yields the minimal set of nodes that covers s. It returns false if the bounds were not declared.
+// cover yields the fewest nodes of the segment tree that together cover the key range s. It returns false if
+// the ends of s are not among the declared bounds, r.bounds.
 func (r *Ranges) cover(s span, yield func(node int)) bool {
 	from, declared := slices.BinarySearchFunc(r.bounds, s.from, bytes.Compare)
 	end := len(r.bounds)
@@ -116,8 +117,9 @@ func (r *Ranges) cover(s span, yield func(node int)) bool {
 	return true
 }
 
-// AddRange adds an access of an interval to the current transaction. The interval must have been declared in
-// this mode, or the builder fails. An empty interval adds nothing. A delta counts as a write.
+// AddRange records in b that the current transaction accesses the key range between from and to in mode m.
+// The range must have been declared in this mode, or b fails. An empty range adds nothing. The mode Delta
+// counts as a write.
 func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 	s := span{from, to, m}
 	if s.empty() {
@@ -140,7 +142,8 @@ func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 }
 
 // AddPoint records that b's current transaction accesses a single key in mode m, so that it can conflict with
-// transactions that access an interval around the key. The caller must still add the key's own unit.
+// transactions that access an interval around the key. The caller must still add the access to the [Unit]
+// that stands for the key itself.
 func (r *Ranges) AddPoint(b *ListBuilder, key []byte, m Mode) {
 	if r.leaves == 0 && len(r.bounds) > 0 {
 		b.fail("key %x before the ranges are numbered", key)

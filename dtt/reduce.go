@@ -2,9 +2,10 @@ package dtt
 
 import "slices"
 
-// reducer strips access lists of the units that cannot cause a conflict: units that only one transaction
-// accesses, that are only read, or that only receive deltas. It renumbers the rest in order of first access,
-// which makes the planner's tables small and cache-friendly. It reuses its memory.
+// reducer removes from access lists the pieces of state ([Unit]) that cannot cause a conflict: units that
+// only one transaction accesses, that are only read, or that only receive commuting changes such as
+// increments. It renumbers the rest in order of first access, which makes the planner's tables small and
+// cache-friendly. It reuses its memory.
 type reducer struct {
 	units    []unitUsage
 	stamp    uint32
@@ -12,7 +13,8 @@ type reducer struct {
 	accesses []Access
 }
 
-// unitUsage is the state of a unit during a reduction.
+// unitUsage records how a [Unit] is accessed, while a reducer shrinks access lists to smaller lists with the
+// same conflicts.
 type unitUsage struct {
 	tag uint32 // stamp<<2 | OR of the modes
 	id  uint32 // the new number; until that is assigned, a marker for whether the unit is accessed once or more often
@@ -23,7 +25,8 @@ const (
 	often = none
 )
 
-// reduce returns lists with the same conflicts as l. Unlike other Lists, they are not sorted by unit.
+// reduce returns smaller access lists that have the same conflicts as l. Unlike in other Lists, a
+// transaction's accesses are not sorted by [Unit].
 func (r *reducer) reduce(l *Lists) *Lists {
 	if len(r.units) < l.units || r.stamp == maxStamp {
 		r.units, r.stamp = make([]unitUsage, l.units), 0

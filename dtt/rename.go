@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Claims returns the claims of all cuts, in the order of the cuts and of the units.
+// Claims returns every [Claim] in the tree, ordered by [Cut] node and then by [Unit].
 func (t Tree) Claims() iter.Seq[Claim] {
 	return func(yield func(Claim) bool) {
 		for i := range t.cuts {
@@ -20,9 +20,9 @@ func (t Tree) Claims() iter.Seq[Claim] {
 	}
 }
 
-// Rename returns t with the unit of each claim replaced by the result of the function name. It lets a caller
-// publish a tree in terms that do not depend on the caller's own numbering of units. It fails if name fails,
-// returns a number beyond MaxUnits, or maps two units of a cut to the same number.
+// Rename returns a copy of t in which the [Unit] u of each [Claim] is replaced by name(u). It lets a caller
+// publish a tree that does not depend on the caller's own numbering of units. It fails if the function name
+// fails, returns a number beyond MaxUnits, or maps two units of one [Cut] node to the same number.
 func (t Tree) Rename(name func(Unit) (Unit, error)) (Tree, error) {
 	out := Tree{nodes: t.nodes, cuts: make([]cut, len(t.cuts))}
 	for i := range t.cuts {

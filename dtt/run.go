@@ -13,15 +13,18 @@ import (
 // so workers rarely sleep in the middle of a block.
 const spins = 512
 
-// run is the state of one parallel execution of a tree.
+// run is the state of one parallel execution of a tree. Below, an S is a node whose children run in sequence,
+// and a P is a node whose children run in parallel.
 //
 // There is no central scheduler. The worker that finishes a node continues with its successor: the next child
 // of an S, or an unclaimed child of a P. The worker that finishes the last child of a P continues after the
 // P. So a node starts only when all its predecessors are done, and exactly one worker starts it. Only a
-// worker without a successor takes the lock, to look for work in the queue of open Ps.
+// worker without a successor takes the lock, to look for work in the queue of Ps that may have unclaimed
+// children.
 //
-// In S(P(a,b),c), worker 0 publishes the P and claims a, and worker 1 claims b from the queue. If a finishes
-// first, worker 0 goes idle. Worker 1 then raises the P's count of finished children to 2, and runs c.
+// In S(P(a,b),c), worker 0 puts the P in the queue and claims a, and worker 1 claims b from the queue. If a
+// finishes first, worker 0 goes idle. Worker 1 then raises the P's count of finished children to 2, and runs
+// c.
 type run struct {
 	plan
 	job
@@ -135,11 +138,13 @@ func (r *run) complete(i uint32) uint32 {
 	}
 }
 
-// middle returns the position of the first transaction in the right half of a cut.
+// middle returns the position of the first transaction in the right half of a node of kind Cut (see
+// [Halves]).
 func (r *run) middle(cut uint32) uint32 { return r.nodes[r.nodes[cut+1].end].first }
 
-// verifyCut checks or records the claims of cut i, whose left half has finished in space s. After an earlier
-// failure the values are meaningless, and it does nothing.
+// verifyCut checks each [Claim] of the [Cut] node i against the actual value, or records the actual values as
+// the claims. The node's left half must have finished in the [Space] s. After an earlier failure the values
+// are meaningless, and verifyCut does nothing.
 func (r *run) verifyCut(i uint32, s Space) {
 	at := cutMark(r.middle(i))
 	if r.failedAt.Load() > at && !r.halted.Load() {
@@ -147,7 +152,8 @@ func (r *run) verifyCut(i uint32, s Space) {
 	}
 }
 
-// finishCut verifies a cut whose halves are both done, and adopts the results of the right half.
+// finishCut verifies each [Claim] of the [Cut] node i, whose halves are both done, and adopts the results of
+// the right half.
 func (r *run) finishCut(i uint32) {
 	r.verifyCut(i, r.space(i))
 	n := &r.nodes[i]

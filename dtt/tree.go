@@ -34,8 +34,9 @@ func (k NodeKind) String() string {
 }
 
 // Tree is an immutable transaction tree in normal form. A series or parallel node has at least two children,
-// and no child of its own kind. A cut has two children and at least one claim. No leaf is empty. The zero
-// Tree has no transactions.
+// and no child of its own kind. A cut, which runs two dependent children in parallel, has exactly two
+// children and at least one claim: a stated value that the second child starts from. No leaf is empty. The
+// zero Tree has no transactions.
 type Tree struct {
 	nodes []node // in depth-first order
 	cuts  []cut  // the claims of every cut, in the order of the nodes

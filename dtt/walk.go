@@ -46,8 +46,8 @@ func (n Node) Children() iter.Seq[Node] {
 	}
 }
 
-// Claims returns the claims of a cut, sorted by unit, and nil for other nodes. The caller must not modify the
-// result.
+// Claims returns the [Claim] values of a [Cut] node, sorted by [Unit], and nil for other nodes. The caller
+// must not modify the result.
 func (n Node) Claims() []Claim {
 	if n.Kind() != Cut {
 		return nil
@@ -74,8 +74,9 @@ func (n Node) Tree() Tree {
 	return part
 }
 
-// String writes the tree as in "S(3,P(4,5),1)": a number is a leaf with that many transactions. A cut is
-// a C with the units that it claims, as in "C[0 7](20,20)".
+// String writes the tree as in "S(3,P(4,5),1)": S is a series node, P a parallel node, and a number a leaf
+// with that many transactions. A node made by [Halves] is a C with the numbers of the pieces of state
+// ([Unit]) whose values it states in advance, as in "C[0 7](20,20)".
 func (t Tree) String() string {
 	if len(t.nodes) == 0 {
 		return "0"
@@ -112,7 +113,8 @@ func (n Node) write(b *strings.Builder) {
 	b.WriteByte(')')
 }
 
-// Equal reports whether t and o have the same structure and claims.
+// Equal reports whether t and o have the same structure, and whether their Cut nodes state the same values in
+// advance (see [Claim]).
 func (t Tree) Equal(o Tree) bool {
 	if len(t.nodes) != len(o.nodes) || len(t.cuts) != len(o.cuts) {
 		return false

@@ -13,8 +13,9 @@ import (
 	"aergo/table/value"
 )
 
-// columnGuess is a column whose type needs a second pass over its cells. Either the cells are not all in the
-// plain form of one type (see [value.ParsePlain]), or they look like it but may be in another notation.
+// columnGuess is a column whose type needs a second pass over its cells. That is the case if the cells are
+// not all in the plain form of one type (see [value.ParsePlain]), or if they seem to be in plain form but may
+// be in another notation.
 type columnGuess struct {
 	*infer.Survey
 	index int // index into Table.columns
@@ -22,7 +23,8 @@ type columnGuess struct {
 	exceptions, errors infer.CellList
 }
 
-// newColumnGuess returns the guess for column i, initialized from the options.
+// newColumnGuess returns a [columnGuess], which infers the type of column i from its cells. It starts from
+// the column's type and layout in opt.
 func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess {
 	c.Name, c.Key, c.Layout = t.columns[i].Name, t.columns[i].Key, opt.Layouts[t.columns[i].Name]
 	c.Type, c.Stated = opt.Types[c.Name]
@@ -32,8 +34,9 @@ func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess
 	return &columnGuess{index: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
 }
 
-// surveyColumns passes the cells of each column in guesses to that column's survey, and adds the results to
-// e. It stops reading a column once the column has turned out to hold texts.
+// surveyColumns passes the cells of each column in guesses to that column's [infer.Survey], which collects
+// evidence of the column's type, and adds the surveys to e. It stops reading a column once the column has
+// turned out to hold texts.
 func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
 	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool { return s.Observe(line, cell) })
 	for _, s := range guesses {
@@ -41,8 +44,9 @@ func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
 	}
 }
 
-// eachCell calls fn, row by row, with each non-null cell of the guessed columns. Once fn returns false for a
-// column, that column is skipped. The guesses must be sorted by column.
+// eachCell calls fn, row by row, with each non-null cell of the columns in guesses, whose types are still
+// being inferred. Once fn returns false for a column, that column is skipped. guesses must be sorted by
+// column.
 func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line int, cell []byte) (more bool)) {
 	open := slices.Clone(guesses)
 	var plain []byte
@@ -73,8 +77,8 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 	}
 }
 
-// appendPlainOf appends the plain form of column i of an encoded row (see Table.encoded). It reports whether
-// the row has a non-null value in that column.
+// appendPlainOf appends the value in column i of an encoded row (see Table.encoded) as unformatted text. It
+// reports whether the row has a non-null value in that column.
 func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	tuple, _, rest := arena.TakeCell(row)
 	if i < t.keys {
@@ -183,7 +187,8 @@ func (t *Table) setNotation(name string, w locale.Style) {
 	t.dialect.Notations[name] = w
 }
 
-// cellEncoder encodes cells that are not in plain form, reusing its buffer.
+// cellEncoder encodes cells that are not written in aergo's default notation, such as numbers with a decimal
+// comma. It reuses its buffer.
 type cellEncoder struct{ plain []byte }
 
 // appendFitting appends the encoded value of a cell, and reports whether the cell fits the column's type.

@@ -33,7 +33,8 @@ func parseCell(dst []byte, t value.Type, c []byte) ([]byte, error) {
 	return out, err
 }
 
-// appendComponent appends the key component whose plain form is c, of a column of type t.
+// appendComponent parses c, an unformatted value (see [value.ParsePlain]), as a key component for a column of
+// type t, and appends the encoded component.
 func appendComponent(dst []byte, t value.Type, c []byte) ([]byte, bool) {
 	switch t {
 	case value.TypeText, value.TypeAny:

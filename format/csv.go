@@ -174,7 +174,8 @@ func checkColumn(name string, i int, first map[string]int) error {
 	return value.CheckName(name)
 }
 
-// orderCells creates the table, with the key columns first and the others sorted by name.
+// orderCells creates the reader's [Table] from the column names in the header. The key columns come first,
+// and the other columns follow, sorted by name.
 func (c *csvReader) orderCells(names []string) error {
 	opt := &c.opt
 	t := &Table{keys: len(opt.Key)}
@@ -204,8 +205,8 @@ func (c *csvReader) orderCells(names []string) error {
 	return nil
 }
 
-// cellText returns a cell's text, after trimming it and removing its formula guard if the options ask for
-// that.
+// cellText returns a cell's text. If the options ask for it, it trims the text, and removes the leading
+// apostrophe that keeps a spreadsheet from reading the text as a formula.
 func (c *csvReader) cellText(cell cell) []byte {
 	text := cell.data
 	if c.trim && !cell.quoted {

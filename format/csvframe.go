@@ -41,8 +41,8 @@ func (d *Dialect) splitLines(text []byte) (blank []byte, lines []frameLine) {
 	return blank, lines
 }
 
-// lineContent returns the cells of a record, joined by tabs. It omits formula guards, and the quotes and
-// trailing empty cells that a spreadsheet adds.
+// lineContent returns the cells of a record, joined by tabs. It omits the leading apostrophes that keep texts
+// from being read as formulas, and the quotes and trailing empty cells that a spreadsheet adds.
 func (e *csvEditor) lineContent(record span) string {
 	var cells []string
 	for _, at := range e.cells(record) {
@@ -70,7 +70,8 @@ func (d *Dialect) TitleLines() []string {
 	return contentsOf(lines)
 }
 
-// PreambleOf is the inverse of TitleLines.
+// PreambleOf returns the text above a CSV header, given its lines in normalized form. It is the inverse of
+// TitleLines.
 func (d *Dialect) PreambleOf(lines []string) string {
 	w := csvSpeller{comma: cmp.Or(d.Delimiter, ",")[0], end: []byte(d.LineEnd)}
 	var text []byte
@@ -119,8 +120,8 @@ func (w *csvSpeller) blankOf(field string) spelling.Place {
 	return spelling.Place{Name: string(w.comma) + field}
 }
 
-// lineOf returns the spelling.Place of a title or footer line. uses counts the earlier lines by content, so
-// that equal lines get distinct places.
+// lineOf returns the [spelling.Place] that identifies a title or footer line of a CSV file. The map uses
+// counts the earlier lines by content, so that equal lines get distinct identifiers.
 func (w *csvSpeller) lineOf(field, content string, uses map[string]int) spelling.Place {
 	uses[content]++
 	p := spelling.Place{Name: string(w.comma) + field + strconv.Itoa(uses[content])}
@@ -134,7 +135,8 @@ func (w *csvSpeller) lineOf(field, content string, uses map[string]int) spelling
 	return p
 }
 
-// lineEnding returns the line ending of the style's rows, without extra separators or blank lines.
+// lineEnding returns the line ending that rows have in the file's style, without extra separators or blank
+// lines.
 func (w *csvSpeller) lineEnding() string {
 	for _, ending := range []string{"\r\n", "\r"} {
 		if bytes.HasSuffix(w.end, []byte(ending)) {
@@ -144,9 +146,9 @@ func (w *csvSpeller) lineEnding() string {
 	return "\n"
 }
 
-// renderLines renders a title or a footer with the formatting that s records. The notes in s may come from
-// other users, so a note is ignored if it changes a line's content or introduces a formula that the file does
-// not have.
+// renderLines renders a title or a footer with the formatting that s records for each line. These records may
+// come from other users, so a record is ignored if it changes a line's content or introduces a formula that
+// the file does not have.
 func (w *csvSpeller) renderLines(s *spelling.Spelling, field string, contents []string) []byte {
 	dialect := Dialect{Delimiter: string(w.comma), LineEnd: w.lineEnding()}
 	out := slices.Clone(s.Text(w.blankOf(field)))

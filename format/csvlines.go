@@ -99,8 +99,8 @@ func (c *csvLineEncoder) header() []byte {
 	return text
 }
 
-// orderColumns orders the columns as in the dialect, followed by any new columns. An unnamed column has the
-// index -1.
+// orderColumns puts the columns in the order that the file's [Dialect] lists, followed by any new columns. An
+// unnamed column has the index -1.
 func (c *csvLineEncoder) orderColumns() {
 	for _, name := range c.dialect.Columns {
 		i := ColumnIndex(c.columns, name)
@@ -195,7 +195,7 @@ func (c *csvLineEncoder) appendLine(dst, tuple, row []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// loadCells puts the plain forms of a row into the cells.
+// loadCells converts the key and the fields of a row to text, and stores the texts in c.cells.
 func (c *csvLineEncoder) loadCells(tuple, row []byte) (err error) {
 	if c.key, err = key.AppendDecoded(c.key[:0], tuple); err != nil {
 		return err

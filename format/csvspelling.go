@@ -96,8 +96,9 @@ func (w *csvSpeller) quote(text []byte, isFirst, always bool) []byte {
 	return w.quoteBuf
 }
 
-// usualCell returns a cell of column i as style writes it. A text is taken from the cell rather than from its
-// value, because the value lacks the formula guard and may have been corrected on reading.
+// usualCell returns a cell of column i as it would be written in the given style. For free text it uses the
+// file's raw cell rather than the parsed value, enc. The parsed value lacks the apostrophe that guards
+// against formulas, and may have been corrected on reading.
 func (w *csvSpeller) usualCell(style *csvColumnStyle, i int, isFirst bool, cell, enc []byte) []byte {
 	c := &w.columns[i]
 	switch {
@@ -111,12 +112,14 @@ func (w *csvSpeller) usualCell(style *csvColumnStyle, i int, isFirst bool, cell,
 	return w.quote(text, isFirst, style.Quoted || len(text) > 0 && text[0] == '#' && locale.IsFailure(text))
 }
 
-// isFreeText reports whether a value is written verbatim rather than in a notation.
+// isFreeText reports whether a value is written to the file verbatim. That is not so for empty values, or for
+// numbers, booleans and dates, which can be formatted in several ways.
 func isFreeText(t value.Type, enc []byte) bool {
 	return !IsEmpty(enc) && !value.IsNumber(enc) && value.KindOf(enc) != value.KindBool && !(t.IsDate() && t.Fits(enc))
 }
 
-// placeOf returns the spelling.Place of the cell at a position of a row. values is nil for the header.
+// placeOf returns the [spelling.Place] that identifies one cell in the notes on how the file is written. The
+// argument place is the cell's position in row. values is nil for the header.
 func (w *csvSpeller) placeOf(row spelling.Row, place int, isFirst bool, cell []byte, values [][]byte) spelling.Place {
 	p, i := spelling.Place{Row: row, Name: w.noteNames[place]}, w.columnAt[place]
 	switch {
@@ -235,8 +238,9 @@ func (d *csvDocument) wantedPlaces(fields []string) (places []int, reordered boo
 	return places, !slices.IsSorted(places)
 }
 
-// isHeadingOf reports whether cell, following the earlier cells of a header, still names the column at the
-// given position. A second "price" means "price (2)" only as long as the first "price" precedes it.
+// isHeadingOf reports whether cell, if it follows the header cells in earlier, still names the column at the
+// given position. Duplicate headings are numbered: a second "price" names the column "price (2)", but only as
+// long as the first "price" precedes it.
 func (w *csvSpeller) isHeadingOf(place int, cell []byte, earlier []string) bool {
 	i := w.columnAt[place]
 	if i < 0 || !strings.HasSuffix(w.columns[i].Name, ")") {
@@ -263,8 +267,9 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 		cell := cells[place].of(w.text)
 		note := w.placeOf(mark, place, i == 0 && len(places) == len(cells), cell, values)
 		text := s.Text(note)
-		// A formatting note may quote and pad a text, but not change it: that could remove the apostrophe
-		// that keeps a spreadsheet from reading the text as a formula.
+		// A cell's recorded spelling may add quotes and padding to a text, but may not change the text
+		// itself. Such a change could remove the apostrophe that keeps a spreadsheet from reading the text as
+		// a formula.
 		if at := w.columnAt[place]; values != nil && at >= 0 && !bytes.Equal(text, note.Usual) && isFreeText(w.columns[at].Type, values[at]) &&
 			!bytes.Equal(bytes.TrimSpace(w.contentOf(text)), bytes.TrimSpace(w.contentOf(cell))) {
 			text = note.Usual

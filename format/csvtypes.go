@@ -117,8 +117,8 @@ func (c *csvReader) finish() (*Table, error) {
 	return t, c.checkTotal(guesses)
 }
 
-// guessedType returns the type of a column without a declared type, assuming that its cells are in plain
-// form.
+// guessedType returns the type of a column without a declared type, assuming that its cells are written in
+// aergo's standard notation (see [value.ParsePlain]).
 func (c *csvReader) guessedType(i int) value.Type {
 	seen := &c.observed[i]
 	t := seen.guess.Type()

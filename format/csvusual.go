@@ -34,8 +34,9 @@ func (c *csvLineEncoder) classOf(text []byte) (class byteClass) {
 	return class
 }
 
-// initFastPath builds the table of byte classes, and decides whether the dialect allows the fast path: every
-// cell is written in plain form, numbers never need quotes, and no line is blank.
+// initFastPath builds the table of byte classes, and decides whether the CSV dialect allows the fast path.
+// That requires that every cell is written unformatted (see [value.AppendPlain]), that numbers never need
+// quotes, and that no line is blank.
 func (c *csvLineEncoder) initFastPath() {
 	c.classes = &[256]byteClass{'"': specialByte, '\r': specialByte, '\n': specialByte}
 	for b := utf8.RuneSelf; b < len(c.classes); b++ {

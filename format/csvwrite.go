@@ -81,11 +81,11 @@ type csvBatch struct {
 }
 
 const (
-	// batchBytes is the size at which a batch is encoded in the background. A smaller batch is not worth a
-	// goroutine.
+	// batchBytes is the size at which the buffered rows are encoded in the background. Fewer bytes are not
+	// worth a goroutine.
 	batchBytes = 64 << 10
-	// largeBatchBytes is the size from which a batch is encoded synchronously, because several at a time
-	// would take too much memory.
+	// largeBatchBytes is the size from which a group of rows ([csvBatch]) is encoded synchronously, because
+	// encoding several such groups at a time would take too much memory.
 	largeBatchBytes = 4 << 20
 )
 

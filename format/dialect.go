@@ -31,7 +31,7 @@ type Dialect struct {
 	Nameless    string `json:"nameless,omitempty"`
 	ShortHeader bool   `json:"short_header,omitempty"`
 	// Notations maps column names to their way of writing numbers, booleans and dates, where it differs from
-	// the plain form.
+	// aergo's default notation.
 	Notations map[string]locale.Style `json:"notations,omitempty"`
 	// Guarded is set if texts that a spreadsheet would read as formulas are prefixed with an apostrophe (see
 	// package formulaguard). The setting depends on who reads the file, so it is not stored.
@@ -73,7 +73,7 @@ func appendFormatted(dst []byte, w *locale.Style, t value.Type, enc []byte) []by
 	return value.AppendPlain(dst, enc)
 }
 
-// appendFormattedKey is appendFormatted for a component of a key.
+// appendFormattedKey appends a component of a key as text, in the style w if w is not nil.
 func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 	switch {
 	case w != nil && c.Type() == key.TypeInt:
@@ -87,7 +87,8 @@ func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 	return append(dst, c.String()...)
 }
 
-// guard adds a formula guard to text if the dialect uses guards and the text needs one.
+// guard puts an apostrophe before text if d.Guarded is set and a spreadsheet could read the text as a
+// formula; see package formulaguard.
 func (d *Dialect) guard(text []byte) []byte {
 	if d.Guarded {
 		return formulaguard.Add(text)

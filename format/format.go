@@ -81,7 +81,8 @@ func (TSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	return t.NewCSVWriter(out, Dialect{Delimiter: "\t"})
 }
 
-// JSON is the format that writes an array of plain rows, and reads every form that ReadJSON accepts.
+// JSON is the format that writes a table as an array of ordinary objects, with the key columns among their
+// members. It reads every kind of JSON file that ReadJSON accepts.
 type JSON struct{}
 
 // Name implements Format.

@@ -35,7 +35,8 @@ func ColumnNames(cells []string) []string {
 	return names
 }
 
-// maxNameBytes leaves room for the prefix with which a schema stores a column.
+// maxNameBytes is the maximum length of a column's name. It leaves room for the prefix "col.", which a schema
+// puts before the name.
 const maxNameBytes = value.MaxNameBytes - len("col.")
 
 func validName(cell string) string {

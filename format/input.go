@@ -33,10 +33,11 @@ func newInput(r io.Reader, limit int) *input {
 // window returns the buffered bytes that are not consumed yet. They are valid until the next fill.
 func (in *input) window() []byte { return in.buf[in.from:in.to] }
 
-// isFull reports whether the window is as long as it can be.
+// isFull reports whether the unconsumed bytes have reached the buffer's size limit.
 func (in *input) isFull() bool { return in.to-in.from == in.limit }
 
-// fill lengthens the window, or sets eof. It must not be called when the window is full.
+// fill reads more bytes into the buffer, or sets eof. It must not be called when the unconsumed bytes have
+// reached the buffer's size limit.
 func (in *input) fill() error {
 	buf := in.buf
 	if in.to == len(buf) && len(buf) < in.limit && (len(buf) < steadyBufBytes || in.to-in.from > len(buf)/2) {

@@ -59,7 +59,8 @@ func Join(parts []Part) (*Table, error) {
 	return t, nil
 }
 
-// locateLine maps a line of the joined table to the name of its part and its line number there.
+// locateLine maps a line number in a table that was concatenated from several files to the name of the line's
+// file, and the line's number in that file.
 func (t *Table) locateLine(line int) (part string, number int) {
 	i := len(t.parts) - 1
 	for i > 0 && t.parts[i].from >= line {

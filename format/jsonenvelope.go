@@ -32,7 +32,8 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	}
 	switch len(arrays) {
 	case 0:
-		// No array holds rows, so read the objects as rows. Any error is reported for the first one.
+		// No array holds rows, so read the top-level objects themselves as rows. Any error is reported for
+		// the first object.
 		s.stream = closed && !jsonscan.IsLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
 		return nil
 	case 1:
@@ -45,7 +46,8 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	return nil
 }
 
-// hasKey reports whether an object is a row: it has the members of the key, or is an exported row.
+// hasKey reports whether the JSON object in text is a table row: either it has a member for each key column,
+// or it is a row as aergo exports it.
 func hasKey(text []byte, opt Options) bool {
 	text, _ = jsonscan.RoundTiny(text)
 	jsonscan.BlankCommas(text)

@@ -118,7 +118,8 @@ func (j *jsonReader) isExported(text []byte) bool {
 	return err == nil && members == 2 && known == 2
 }
 
-// readPlainRow parses and stores a row whose key is among its members.
+// readPlainRow parses and stores a row that is an ordinary JSON object, in which the key columns are members
+// like any other column.
 func (j *jsonReader) readPlainRow(text []byte, at Position) error {
 	fields, err := j.reader.Fields()
 	if err == nil {
@@ -214,7 +215,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 	return nil
 }
 
-// storeRow puts the row of j.comps and the fields into the table.
+// storeRow adds a row with the given fields to the table. The components of the row's key are in j.comps.
 func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) error {
 	err := j.checkFields(text, at, fields)
 	if err != nil {

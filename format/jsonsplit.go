@@ -42,7 +42,8 @@ func NewLines(r io.Reader) (Lines, error) {
 // Next returns the next line and its position, or nil at the end. The line is valid until the next call.
 func (l Lines) Next() ([]byte, Position, error) { return l.s.nextLine() }
 
-// newJSONSplitter returns a splitter for the layout that the start of the input shows.
+// newJSONSplitter returns a splitter of JSON input into rows. It detects from the start of the input how the
+// rows are arranged, for example in an array or one per line.
 func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 	s, err := newJSONLines(r, opt.Encoding, cmp.Or(opt.RecordBytes, MaxJSONBytes))
 	if err != nil {

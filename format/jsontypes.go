@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-// jsonColumn holds the results of the first pass over a field.
+// jsonColumn summarizes the values of one JSON field, as a first pass over the rows has found them.
 type jsonColumn struct {
 	kinds value.KindSet
 	blank bool // some text is empty or begins with white space
@@ -79,7 +79,8 @@ func (j *jsonReader) surveyColumns() error {
 	return nil
 }
 
-// recast appends the encoded fields in body, after reparsing the columns in Table.recast with their parsers.
+// recast appends the encoded row body to dst. It first parses the values of the columns listed in
+// Table.recast again, each with its column's parser.
 func (e *rowEncoder) recast(dst, body []byte) []byte {
 	fields := table.FieldList(body)
 	for _, i := range e.t.recast {
@@ -107,7 +108,8 @@ func isColumnOriented(fields []value.Field) bool {
 	})
 }
 
-// hasColumn reports whether the member name, which should hold a key component, holds an object instead.
+// hasColumn reports whether fields include a field that is nested below name, as name.x is. The JSON member
+// called name then holds an object, where a component of the key is expected.
 func hasColumn(fields []value.Field, name string) bool {
 	return slices.ContainsFunc(fields, func(f value.Field) bool { return strings.HasPrefix(f.Name, name+".") })
 }

@@ -43,7 +43,7 @@ func NewJSONWriter(w io.Writer, keyNames []string) RowWriter {
 	return j
 }
 
-// appendPlainRow appends the object of a row and its key.
+// appendPlainRow appends a JSON object whose members are a row's fields and its key columns.
 func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil {

@@ -109,7 +109,8 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 			record := scanText(sample[at:], candidates[i], s.lineEnd)
 			more, err := record.scan()
 			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // or the sample may split a character
-				// The line may be the header, so it is not skipped: reading it reports the encoding.
+				// The first line of this record has an encoding error. It may be the header, so do not skip
+				// it: the error is reported when the line is read.
 				s.comma, s.next = candidates[i], line
 				s.in.from += at
 				return nil

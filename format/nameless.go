@@ -80,7 +80,7 @@ func (opt *Options) isShortHeader(s *csvScanner) bool {
 		}
 		names[string(name.data)], lastUsed = true, lastUsed || len(bytes.TrimSpace(s.cells[width].data)) > 0
 	}
-	// A title above a two-column table looks the same, so a header with a single name also needs R's row
-	// number 1.
+	// A title line above a two-column table looks like a header with a single name. So such a header is
+	// accepted only if a row is named 1, like the first row in a file that the language R writes.
 	return lastUsed && (len(names) > 1 || quoted) && (width > 1 || names["1"])
 }

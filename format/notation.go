@@ -22,7 +22,8 @@ type Notation struct {
 // maxDecimals bounds the decimals to which numbers are padded.
 const maxDecimals = 16
 
-// KindOf returns the Kind of the notations for a type.
+// KindOf returns the value of Notation.Kind for a column of type t: "number", "text", or the name of a date
+// or bool type.
 func KindOf(t value.Type) string {
 	switch {
 	case t.IsNumber():
@@ -55,7 +56,7 @@ func (n *Notation) Append(dst []byte, t value.Type, enc []byte) []byte {
 	return n.Style.Append(dst[:from], bytes.Clone(dst[from:]))
 }
 
-// Notations returns the notations that a column may have, the likeliest first.
+// Notations returns the ways in which the file may write the values of column c, the likeliest first.
 func (t *Table) Notations(c Column) []Notation {
 	first := Notation{Kind: KindOf(c.Type), Style: t.dialect.Notations[c.Name], Decimals: c.Digits}
 	all := []Notation{first}
@@ -66,8 +67,8 @@ func (t *Table) Notations(c Column) []Notation {
 	return all
 }
 
-// NeverFits serves as the count of cells that a style fails to match, if the style was inferred for another
-// kind of column. It exceeds any real count.
+// NeverFits exceeds any real number of cells. When the cells that do not match a style of writing values are
+// counted, NeverFits is the count for a style that was inferred for another kind of column.
 const NeverFits = math.MaxInt
 
 // EachRow calls fn for each selected row with its values, in the order of Columns. The values are valid until

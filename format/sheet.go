@@ -154,7 +154,7 @@ func (t *TypedRows) Declare(name string, typ value.Type) {
 }
 
 // Add adds the next row. fields must include the key columns and be sorted by name. A value that does not fit
-// its column's declared type is converted by parsing its plain form, if possible.
+// its column's declared type is formatted as text and parsed as that type, if possible.
 func (t *TypedRows) Add(number int, fields []value.Field) error {
 	for i, f := range fields {
 		stated, ok := t.j.opt.Types[f.Name]

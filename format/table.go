@@ -23,9 +23,9 @@ type Options struct {
 	Guarded bool
 	// Key names the key columns in order. It may be empty only if Heads is set.
 	Key []string
-	// Heads identifies the header of a table that is read without Key; its rows have no keys until SetKeys.
-	// Heads is called for the first lines, with each candidate separator (0 for a sheet), until it returns
-	// true.
+	// Heads reports whether a line is the table's header. It is used if Key is empty; the rows then have no
+	// keys until SetKeys is called. Heads is called with the cells of each of the first lines, once for each
+	// possible separator (0 for a sheet), until it returns true.
 	Heads func(separator byte, cells []string) bool
 	// Types declares the types of columns; the others are inferred. Names that match no column are ignored.
 	Types map[string]value.Type
@@ -43,8 +43,8 @@ type Options struct {
 	// Layouts holds the date layout that each column had in an earlier version of the file. A layout decides
 	// the order of day and month unless the cells contradict it.
 	Layouts map[string]locale.Layout
-	// AnyCase matches names with the columns in Types and Found regardless of case, as is always done for the
-	// key.
+	// AnyCase makes the file's column names match the names in the fields Types and Found regardless of case.
+	// The names of key columns are always matched that way.
 	AnyCase bool
 	// Digits gives, for text columns that hold numeric codes such as postcodes, the number of digits in a
 	// code, up to locale.MaxZeros. It is used to restore the leading zeros that a CSV file or a sheet has
@@ -103,8 +103,8 @@ type Table struct {
 	encoded  bool
 	keyTypes []value.Type
 
-	// parsers holds, by column, the parsers for cells that are not in plain form. It is nil if all cells are
-	// plain.
+	// parsers holds, by column, the parsers for cells that are not in the standard notation that
+	// [value.ParsePlain] reads. It is nil if all cells are in that notation.
 	parsers []infer.CellParser
 	recast  []int // columns of encoded rows whose values must be reparsed
 	dialect Dialect
@@ -162,7 +162,8 @@ func (t *Table) Each(fn func(i int, tuple, row []byte) error) error {
 	return t.EachIn(0, t.Len(), fn)
 }
 
-// EachIn is Each for the rows from <= i < to, so that several goroutines may share the work.
+// EachIn is like [Table.Each], but visits only the rows i with from <= i < to, so that several goroutines may
+// share the work.
 func (t *Table) EachIn(from, to int, fn func(i int, tuple, row []byte) error) error {
 	return t.each(from, to, rowEncoder{t: t}, fn)
 }
@@ -217,8 +218,8 @@ func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
 	return e.tuple, e.row, err
 }
 
-// plainCell converts the cell c from the notation of column i to plain form. It returns c unchanged if it
-// cannot.
+// plainCell converts the cell c from the notation of column i to locale-independent notation, such as 1234.5
+// or an ISO date. It returns c unchanged if it cannot.
 func (t *Table) plainCell(i int, c []byte) []byte {
 	if t.parsers == nil || t.parsers[i].Type == value.TypeAny {
 		return c
@@ -229,7 +230,8 @@ func (t *Table) plainCell(i int, c []byte) []byte {
 	return c
 }
 
-// appendRow encodes the cells in rest and appends the fields, or only their values if e.valuesOnly is set.
+// appendRow appends the encoded fields of a row to dst. rest holds the row's cells other than its key. If
+// e.valuesOnly is set, it appends only the values, without the field names.
 func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error) {
 	t := e.t
 	if !e.valuesOnly {
@@ -261,7 +263,8 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 	return dst, nil
 }
 
-// appendTuple appends the encoded key from the first cells of rest. It also returns the remaining cells.
+// appendTuple encodes a row's key and appends it to dst. rest holds the row's cells, beginning with the key's
+// cells. It also returns the cells after the key.
 func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, error) {
 	start := len(dst)
 	if t.encoded {

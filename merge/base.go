@@ -24,9 +24,10 @@ func findBases(
 	return bases, sourceOnly, err
 }
 
-// Base returns the merge bases of two blocks: the common ancestors, through parents and absorbed heads, that
-// are not ancestors of another common ancestor. There may be several after criss-cross merges, and none for
-// unrelated branches. The cost is proportional to how far the two have diverged.
+// Base returns the merge bases of two blocks: the common ancestors that are not ancestors of another common
+// ancestor. A block's ancestors are reached through its parent and through the source head that it merges.
+// There may be several bases after criss-cross merges, and none for unrelated branches. The cost is
+// proportional to how far the two blocks have diverged.
 func Base(ctx context.Context, c branch.Chain, target, source branch.Block) ([]branch.Block, error) {
 	bases, _, err := findBases(ctx, c, target, source)
 	return bases, err

@@ -71,7 +71,8 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	return nil
 }
 
-// reconcile calls the edition's Merger, and adds the extensions of its result to the block.
+// reconcile calls the edition's Merger, and adds the extension records that the Merger's result requires to
+// the block that is being made.
 func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*branch.Reconciliation, error) {
 	reader, x := *m.ledger, m.draft.Run
 	if sides.Source.ID == sides.Target.ID { // a replay, whose target may not be committed yet
@@ -93,8 +94,8 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	return reconciliation, err
 }
 
-// runReconciled runs the transactions that the Merger has found. It then runs a batch, signed by the merging
-// user, that writes the values chosen to resolve conflicts.
+// runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,
+// signed by the merging user, that writes the values chosen to resolve conflicts.
 func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciliation) error {
 	if err := m.run(ctx, found, found.Spans); err != nil || len(found.Carried) == 0 {
 		return err

@@ -71,7 +71,8 @@ type columnDrop struct {
 // errFound ends a walk over rows.
 var errFound = errors.New("found")
 
-// findConflict returns the conflict if the drop hides an edit, else nil. before is the target's schema row.
+// findConflict returns a conflict if dropping the column would hide an edit to that column, and otherwise
+// nil. before is the target's schema row.
 func (d *columnDrop) findConflict(ctx context.Context, before []byte) (*SchemaConflict, error) {
 	schemaKey, err := key.Schema(d.field.Table)
 	if err != nil {
@@ -101,7 +102,8 @@ func (d *columnDrop) findConflict(ctx context.Context, before []byte) (*SchemaCo
 	}, nil
 }
 
-// findEdit returns the state key of the first row with an edit that the drop would hide, nil for none.
+// findEdit returns the state key of the first row in which the target has made an edit that dropping the
+// column would hide. It returns nil if there is no such row.
 func (d *columnDrop) findEdit(ctx context.Context) (row []byte, err error) {
 	isUnseen, err := d.targetEditFilter(ctx)
 	if err != nil {
@@ -129,9 +131,10 @@ func (d *columnDrop) findEdit(ctx context.Context) (row []byte, err error) {
 	return nil, err
 }
 
-// targetEditFilter returns a function that reports whether a value, which the source does not have, is an
-// edit by the target that no user has decided to discard. A value in a cell with an unresolved conflict does
-// not count, because that conflict stays listed.
+// targetEditFilter returns a function that examines a value of the dropped column which the source does not
+// have. The function reports whether that value is an edit by the target that no user has decided to discard.
+// It returns false for a value in a cell with an unresolved conflict, because that conflict still shows the
+// value.
 func (d *columnDrop) targetEditFilter(ctx context.Context) (func(row, hidden []byte) (bool, error), error) {
 	open, err := conflicts.Open(ctx, d.result)
 	if err != nil {

@@ -75,7 +75,8 @@ func (m *orderBuilder) reconcileEdition1(
 	}
 	spans = append(found.Again, spans...)
 
-	// Choosing a side decides all conflicts with the source, so it matters even without transactions.
+	// Choosing a side decides all conflicts with the source, so such a merge has an effect even if it brings
+	// no transactions.
 	chooses := m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs
 	isKnown := p.hasBase(p.Source)
 	isEmpty := len(spans) == 0 && len(found.Carried) == 0 && (!found.Decides || isKnown && !chooses)
@@ -85,7 +86,8 @@ func (m *orderBuilder) reconcileEdition1(
 	return spans, found, nil
 }
 
-// settlementOf returns the settlement that branch.SettleSpans has attached to spans, or nil.
+// settlementOf returns the record of changes that the merge can skip, which branch.SettleSpans has attached
+// to spans, or nil.
 func settlementOf(spans []branch.Span) *execution.Settlement {
 	for i := range spans {
 		if spans[i].Settled != nil {
@@ -96,8 +98,9 @@ func settlementOf(spans []branch.Span) *execution.Settlement {
 }
 
 // forceTheirs implements --theirs in editions 0 and 1. It runs a batch, signed by the merging user, that
-// repeats the conflicting transactions without their preconditions. It omits the changes that cancel each
-// other out according to the argument settled. The original transactions stay excluded as superseded.
+// repeats the conflicting transactions without their preconditions. It omits the changes that the argument
+// settled lists as canceling each other out. The original transactions stay excluded, with the reason
+// "superseded".
 func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settlement, found *branch.Reconciliation) error {
 	var superseded []object.Selection
 	if found != nil {

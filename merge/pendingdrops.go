@@ -57,7 +57,7 @@ func CheckPendingDrops(ctx context.Context, from, to, result state.Tree) error {
 // schemaStep is a change of a table's schema.
 type schemaStep struct{ before, after *table.Schema }
 
-// droppedFields returns the fields whose columns the step drops.
+// droppedFields returns the field names of the columns that the schema change s drops.
 func (s schemaStep) droppedFields() []string {
 	var fields []string
 	for _, dropped := range s.after.Dropped {

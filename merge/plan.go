@@ -37,8 +37,8 @@ func (p *Plan) Reopen() { p.UpToDate, p.FastForward = false, false }
 // descends from it.
 func (p *Plan) hasBase(b branch.Block) bool { return len(p.Bases) == 1 && p.Bases[0].ID == b.ID }
 
-// NewPlan finds the transactions that source has decided and target has not, in the order of the source's
-// chain, for a merge by the given edition.
+// NewPlan plans a merge under the given edition. It finds the transactions that have a verdict on source but
+// none on target, in the order of the source's chain.
 //
 // Before edition 2, a source that descends from the target is not a fast-forward if it has changed one of the
 // target's verdicts: a merge has to bring the missing transactions instead.
@@ -85,7 +85,8 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	}
 	if p.hasBase(target) {
 		p.FastForward = !disputed.any || editions.Of(edition).CellMerge
-		// Excluded transactions can still come in if the source has resolved their conflicts.
+		// The merge can still apply transactions that the target has excluded, if the source has resolved
+		// their conflicts.
 		mayDecide := editions.Of(edition).RevisitsExclusions
 		p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide
 		if p.UpToDate {
@@ -119,8 +120,9 @@ func hasMerged(ctx context.Context, c branch.Chain, target, source branch.Block)
 	return at.ID == source.ID || at.Absorbed == source.ID, nil
 }
 
-// spanCollector collects the transactions of a plan while walking the source's chain backwards. For each
-// transaction, the latest block that decided it counts.
+// spanCollector collects the transactions that a merge will bring in (see [Plan]), while walking the source's
+// chain backwards. If several blocks have given a verdict on a transaction, it uses the verdict of the latest
+// block.
 type spanCollector struct {
 	chain   branch.Chain
 	plan    *Plan
@@ -156,8 +158,8 @@ func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash
 	return nil
 }
 
-// visitBlock collects the needed transactions of b, last entry first. isSourceOnly is set if the target lacks
-// b.
+// visitBlock collects the transactions of b that the merge needs, going through the block's batches from last
+// to first. isSourceOnly is set if the target lacks b.
 func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, isSourceOnly bool) error {
 	body, err := g.chain.Body(ctx, b)
 	if err != nil {
@@ -177,7 +179,8 @@ func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, isSource
 		if runset.Count(runset.Union(e.Runs)) != runset.Count(e.Runs) {
 			return fmt.Errorf("%w: it includes a transaction of batch %s twice", branch.FaultTwice, e.Batch.Short())
 		}
-		// Transactions that came by a merge were not made on the source.
+		// Count only the transactions that were made on the source branch, not the transactions that a merge
+		// brought to it.
 		if isSourceOnly && !merges[e.Order] {
 			g.countDecided(e)
 		}
@@ -188,7 +191,8 @@ func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, isSource
 	return nil
 }
 
-// countDecided adds to Plan.Already the transactions of e that the target has decided.
+// countDecided adds to Plan.Already the number of transactions of e on which the target already has a
+// verdict.
 func (g *spanCollector) countDecided(e *object.Entry) {
 	made := runset.Subtract(runset.Union(e.Runs), g.counted[e.Batch])
 	g.plan.Already += runset.Count(runset.Subtract(made, g.missing[e.Batch]))
@@ -228,8 +232,8 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 	return nil
 }
 
-// addSpans appends, in reverse order, the spans for part, a subrange of run. reasons are the exclusions of
-// run.
+// addSpans appends, in reverse order, the [branch.Span] values that cover part. part is a subrange of run, a
+// range of the batch's transactions with the same verdict. reasons are the exclusions of run.
 func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, part, run object.Run, reasons []object.Exclusion) {
 	span := branch.Span{
 		Batch:  batch,

@@ -9,12 +9,13 @@ import (
 	"aergo/repo/object"
 )
 
-// maxResolverBaseDepth is how many blocks of the target's chain are searched for resolver bases.
+// maxResolverBaseDepth is how many blocks of the target's chain are searched for the earlier blocks from
+// which merge logic gets the values to compare; see [branch.ResolverBases].
 const maxResolverBaseDepth = 4096
 
-// resolverBases returns the blocks from whose states merge logic gets the source's values in edition 0. There
-// are up to two, both on the target's chain: the latest block that merged a merge base, and the latest block
-// that the source also has. See branch/resolve.go.
+// resolverBases returns the blocks whose states supply the source's values to merge logic in edition 0. There
+// are up to two, both on the target's chain: the latest merge block whose merged head is one of this merge's
+// bases, and the latest block that the source also has. See branch/resolve.go.
 func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Block, error) {
 	common := map[object.Hash]bool{}
 	earliest := p.Target.TimeMillis

@@ -12,10 +12,10 @@ import (
 	"aergo/table/value"
 )
 
-// recalculatedRows finds the rows that one side has deleted, and in which the other side has only
-// recalculated formulas (see package derived). With a running total, any edit changes the results in other
-// rows, so deleting such a row would always conflict. The author of the merge signs an ordinary choice that
-// the rows stay deleted.
+// recalculatedRows finds the rows that one side of a merge has deleted, and in which the other side has only
+// recalculated formulas (see package derived). These rows need special treatment: in a column with a running
+// total, any edit changes the results in other rows, so deleting a row would always conflict. Instead, the
+// merge keeps these rows deleted, by an ordinary conflict resolution that the merge's author signs.
 type recalculatedRows struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
@@ -76,8 +76,8 @@ func changedFields(base, row []byte) map[string][]byte {
 	return changed
 }
 
-// countAsApplied moves the transactions that wrote the recalculated rows from res.Excluded to res.Applied,
-// since nothing is left to decide.
+// countAsApplied removes from res.Excluded the transactions that wrote the recalculated rows, and counts them
+// in res.Applied, since they leave no conflict to resolve.
 func (c *recalculatedRows) countAsApplied(res *Result) {
 	before := len(res.Excluded)
 	res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool { return c.writers[cellmerge.Tx{Batch: x.Batch, Index: x.Index}] })

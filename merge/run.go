@@ -59,10 +59,11 @@ type Result struct {
 	Dropped   uint64
 	Already   uint64
 	Forced    uint64 // applied transactions that --theirs added; failed transactions are in Excluded
-	// Again are transactions that the target had excluded and that were decided again. They are included in
-	// the counts.
+	// Again lists the transactions that the target had excluded and that were decided again. They are
+	// included in the other fields' counts of transactions.
 	Again []object.Selection
-	// Overruled are transactions that a pick named and the target has excluded, in the pick's order.
+	// Overruled are the transactions that a cherry-pick asked for but that the target has excluded, in the
+	// order in which the cherry-pick lists them.
 	Overruled []branch.BatchVerdicts
 }
 
@@ -116,10 +117,12 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	return m.seal(ctx, &object.Order{Kind: object.OrderMerge, Source: p.Source.ID, Mode: req.Mode})
 }
 
-// errDecided is returned when a merge turns out to bring nothing, although its plan was not UpToDate.
+// errDecided is returned when a merge turns out to have no transactions to apply, although [Plan.UpToDate]
+// was false.
 var errDecided = fmt.Errorf("merge: %w: the target has already merged all changes of the source", ErrNothing)
 
-// checkScopes checks that the expiry and scope of each batch allow it on the target.
+// checkScopes checks that the restrictions which each batch states, its expiry and its scope, allow the batch
+// in the next block of the target branch.
 func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 	for i := range spans {
 		if err := branch.CheckBatchScope(spans[i].Batch, m.Branch, m.target.Height+1); err != nil {
@@ -129,7 +132,8 @@ func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 	return nil
 }
 
-// run executes the order's transactions. found is nil in a merge of edition 0.
+// run executes the transactions that the signed order selects. The argument found is the result of comparing
+// the two sides; it is nil in a merge of edition 0.
 func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, spans []branch.Span) error {
 	x := m.draft.Run
 	x.SetReconciliation(found)
@@ -146,7 +150,8 @@ func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, sp
 	return nil
 }
 
-// runEffects signs and runs a batch with one transaction per effect; see branch.Reconciliation.Carried.
+// runEffects signs and runs a batch with one transaction for each change to a row in effects; see
+// branch.Reconciliation.Carried.
 func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effect, message string) error {
 	p := branch.NewPendingBatch(m.target)
 	for i := range effects {
@@ -160,8 +165,8 @@ func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effec
 	return m.signAndRun(ctx, p, message)
 }
 
-// signAndRun signs p as a batch of the order's signer, and runs it. Its applied transactions count as
-// Result.Forced.
+// signAndRun signs the pending transactions p as a batch, with the key that signs the merge order, and runs
+// the batch. The transactions that apply are counted in Result.Forced.
 func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.PendingBatch, message string) error {
 	signed := branch.CommitRequest{
 		Head:      m.target,
@@ -186,7 +191,8 @@ func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.PendingBatch, m
 	return nil
 }
 
-// seal completes and signs the order, and seals the block.
+// seal fills in the remaining fields of the [object.Order] o and signs it, and then makes and signs the block
+// that carries it.
 func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, error) {
 	o.Lineage = m.ledger.Directory.Lineage
 	o.Branch = m.Branch

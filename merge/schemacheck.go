@@ -159,9 +159,10 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 	return newConflictError(conflicts)
 }
 
-// joinWatcher collects the schema fields that the merge rules treat as lists and merge element by element,
-// with a wrong result. Checking only the final state is not enough: a merge fails halfway if a transaction
-// meets an unreadable schema, and a primary key mixed from both sides looks like any valid key.
+// joinWatcher collects the schema fields that a merge has wrongly combined, because the merge rules treat
+// them as lists and merge them element by element. Checking only the final state is not enough: a merge fails
+// halfway if a transaction meets an unreadable schema, and a primary key mixed from both sides looks like any
+// valid key.
 type joinWatcher struct {
 	runtime   branch.Runtime
 	conflicts []SchemaConflict
@@ -205,8 +206,8 @@ func isSoundJoin(j cellmerge.ListJoin) bool {
 	return j.Field == table.RuleField(table.HandedOverRule) || value.Same(j.Joined, j.Ours) || value.Same(j.Joined, j.Theirs)
 }
 
-// describeColumnJoin fills in the conflict c for a column whose definition both sides have extended with a
-// record of further attributes.
+// describeColumnJoin fills in the conflict c for a column whose definition is a list to which each side has
+// appended its own record of further attributes.
 func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.ListJoin) {
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
@@ -219,8 +220,9 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 		return
 	}
 
-	// If the target's definition is reduced to the column's type and position, the two definitions merge
-	// correctly as lists, and incoming values are still checked against the target's type.
+	// If the target's definition of the column is first reduced to its type and position, it merges correctly
+	// with the source's definition as a list, and the source's values are still checked against the target's
+	// type.
 	plain := table.Column{Name: ours.Field(), Type: ours.Type, Position: ours.Position}
 	cell := plain.Cell().Enc
 	joined, isJoined := value.MergeLists(j.Base, cell, j.Theirs)

@@ -17,7 +17,8 @@ type SchemaField struct{ Table, Field string }
 
 // SchemaConflict is a field of a schema that the rules of a released edition would merge wrongly. The rules
 // cannot change, so the merge fails. The conflict also says how to get the right result with ordinary commits
-// around the merge: set Before on the target, merge, and then set Merged, Ours or Theirs.
+// around the merge: give the schema field the value in Before on the target, merge, and then write the values
+// in Merged, Ours or Theirs.
 type SchemaConflict struct {
 	SchemaField
 	Problem string // a clause for the error message
@@ -26,9 +27,10 @@ type SchemaConflict struct {
 	// Before is a value that the field must have on the target for the merge to run; nil if the field needs
 	// no change.
 	Before []byte
-	// Expected is the field's value after a merge with Before set, provided that the source's change is
-	// applied; nil if it is not known. The change may wait instead, for instance because its author may not
-	// change the table. A later commit must then not apply it.
+	// Expected is the value that the field has after the merge, if the target's field was first set to Before
+	// and the source's change is applied. It is nil if that value is not known. The source's change may wait
+	// instead, for instance because its author may not change the table. A later commit must then not apply
+	// that change.
 	Expected []byte
 	// Merged are the fields to set after the merge if the two sides' changes are compatible, else nil.
 	Merged []value.Field
@@ -66,7 +68,7 @@ func newConflictError(conflicts []SchemaConflict) error {
 	return &SchemaConflictError{conflicts}
 }
 
-// chooseSide is advice that works for every conflict with Ours and Theirs.
+// chooseSide is advice that works for every [SchemaConflict] whose fields Ours and Theirs are set.
 const chooseSide = "merge or pull with --ours or --theirs, which resolves all conflicts of the merge in favour of that side"
 
 // QuoteArgument quotes an argument of a suggested command, if a shell needs that.

@@ -12,7 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Selection describes a pick, a replay or a drop: the target, and the transactions to decide.
+// Selection describes a request to cherry-pick, replay or drop transactions: the head of the target branch,
+// and the transactions concerned.
 type Selection struct {
 	Target branch.Block
 	Kind   object.OrderKind // pick, replay or drop
@@ -57,8 +58,9 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 	return m.seal(ctx, order)
 }
 
-// spans returns, without duplicates, the selected transactions whose verdict the pick, replay or drop may
-// set. skipped reports the other selected transactions.
+// spans returns, without duplicates, the selected transactions that the order can act on. A cherry-pick acts
+// on transactions without a verdict, and a replay or a drop on excluded transactions. The result skipped
+// reports the other selected transactions.
 func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, skipped Result, err error) {
 	taken := map[object.Hash][]object.Run{}
 	for _, item := range s.Items {
@@ -77,7 +79,8 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 			return nil, skipped, fmt.Errorf("%s: %w", s.Kind, err)
 		}
 
-		// A pick decides transactions without a verdict; a replay or a drop decides excluded transactions.
+		// A cherry-pick applies to transactions that have no verdict on the target yet. A replay or a drop
+		// applies to excluded transactions.
 		named := object.Run{First: item.First, Count: item.Count}
 		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
 		skipped.Already += item.Count - runset.Count(open)

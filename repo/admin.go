@@ -41,7 +41,7 @@ type (
 	NetworkElection = admin.NetworkElection
 	// NetworkDelegate is a delegate, or a candidate who can be elected.
 	NetworkDelegate = admin.NetworkDelegate
-	// NetworkPeer is another node.
+	// NetworkPeer describes a node of the network other than this node.
 	NetworkPeer = admin.NetworkPeer
 	// UpgradeRequest has the settings of an upgrade.
 	UpgradeRequest = admin.UpgradeRequest
@@ -49,7 +49,8 @@ type (
 	UpgradeResult = admin.UpgradeResult
 )
 
-// ErrBadTicket says that a ticket cannot be read.
+// ErrBadTicket says that a delegate ticket, the details that a future delegate gives to the founder of a
+// network, cannot be parsed.
 var ErrBadTicket = admin.ErrBadTicket
 
 // Directory describes the present Directory.
@@ -57,7 +58,7 @@ func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
 	return admin.Directory(ctx, r.in)
 }
 
-// ChangeDirectory makes a block of the Directory with changes.
+// ChangeDirectory makes a new block of the Directory that applies the changes in req.
 func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error) {
 	return founding.ChangeDirectory(ctx, r.in, req)
 }
@@ -79,8 +80,8 @@ func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, 
 }
 
 // EditionToAnnounce returns the Directory change by which this node, as a candidate for delegate, announces
-// which edition it is ready for without an explicit vote. needed is false if that edition is already
-// announced, or if this node's identity is not a candidate.
+// the edition that it is ready for. The announcement needs no explicit vote. needed is false if that edition
+// is already announced, or if this node's identity is not a candidate.
 func (r *Repo) EditionToAnnounce(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return admin.EditionAnnouncement(ctx, r.in)
 }

@@ -46,7 +46,7 @@ type (
 	WidenedColumn = edit.WidenedColumn
 	// ColumnTypeError says that an import asks for a type that differs from the column's.
 	ColumnTypeError = importer.ColumnTypeError
-	// ApplyError says which transaction of a call cannot be applied, and why.
+	// ApplyError says which of the transactions passed to a method cannot be applied, and why.
 	ApplyError = edit.ApplyError
 )
 

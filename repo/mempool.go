@@ -25,7 +25,8 @@ type (
 	Submitter = mempool.Submitter
 	// SubmitRequest asks for the submission of operations.
 	SubmitRequest = mempool.SubmitRequest
-	// Threshold separates ordinary changes from large ones by the amount that they move in a column.
+	// Threshold says how large an amount a change must move in a column to count as a large change rather
+	// than an ordinary change.
 	Threshold = mempool.Threshold
 	// SubmittedLines is the status of a submission that was built from JSON lines of operations.
 	SubmittedLines = mempool.SubmittedLines

@@ -74,12 +74,13 @@ var (
 	ErrAmbiguous = plumbing.ErrAmbiguous
 	// ErrDetached says that no change can be made because a tag is checked out instead of a branch.
 	ErrDetached = plumbing.ErrDetached
-	// ErrCannotUndo means that an earlier state cannot be restored, or only by taking back other people's
-	// work.
+	// ErrCannotUndo means that an earlier state cannot be restored, or that restoring it would undo other
+	// people's work.
 	ErrCannotUndo = plumbing.ErrCannotUndo
 )
 
-// Lacking returns the part of the history to which this clone is restricted, or nil if the clone is complete.
+// Lacking describes which part of the history this partial clone holds. It returns nil if the clone is
+// complete.
 func (r *Repo) Lacking() *Partial {
 	return r.in.Partial()
 }

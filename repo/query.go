@@ -49,7 +49,8 @@ type (
 	Schedule = query.Schedule
 	// ScheduleNode is a node of a block's transaction tree.
 	ScheduleNode = query.ScheduleNode
-	// ScheduleRow is a row about which transactions conflict.
+	// ScheduleRow is a row on which some transactions of a block conflict, so that they cannot run in
+	// parallel.
 	ScheduleRow = query.ScheduleRow
 	// HotRow is a row that one transaction writes and another reads or writes, so that their order matters.
 	HotRow = query.HotRow
@@ -186,7 +187,8 @@ func (r *Repo) RowsFrom(ctx context.Context, tableName, at string, tuple []byte,
 	return query.RowsFrom(ctx, r.in, tableName, at, tuple, fn)
 }
 
-// Schedule returns the schedule of the block that a revision names, with the costs in the block's receipts.
+// Schedule returns the transaction tree of the block that a revision names, with the transactions' costs as
+// the block's receipts record them.
 func (r *Repo) Schedule(ctx context.Context, rev string) (Schedule, error) {
 	return query.ReadSchedule(ctx, r.in, rev)
 }

@@ -62,8 +62,8 @@ var (
 	// ErrNoAnswer says that a network knows a repository's name, but none of the repository's addresses
 	// answers.
 	ErrNoAnswer = remote.ErrNoAnswer
-	// ErrOtherLineage says that the repository which answers at an address is unrelated to the repository
-	// that the name stands for.
+	// ErrOtherLineage says that a repository was looked up by its name in a network, but an unrelated
+	// repository answers at the address that is registered for the name.
 	ErrOtherLineage = remote.ErrOtherLineage
 	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
 	ErrNoRemote = remote.ErrNoRemote

@@ -33,7 +33,8 @@ type (
 	Renewal = resolve.Renewal
 )
 
-// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
+// ErrNoSuchChange says that a transaction is to be replayed with a corrected value for a field that the
+// transaction does not set.
 var ErrNoSuchChange = resolve.ErrNoSuchChange
 
 // ErrSeveral means that a choice matches more than one of a conflict's values.

@@ -99,7 +99,8 @@ func (s *Spec) toOp() (Op, error) {
 	return op, nil
 }
 
-// addPreconditions records in op the state of its row in view.
+// addPreconditions records in op whether its row exists in view, and hashes of the values that op replaces,
+// as preconditions of op.
 func addPreconditions(op *Op, view execution.Reader) error {
 	exists, err := view.Exists(op.Key)
 	if err != nil {
@@ -135,7 +136,8 @@ func addPreconditions(op *Op, view execution.Reader) error {
 	return nil
 }
 
-// Author encodes transactions from Specs. It reuses its memory and is not safe for concurrent use.
+// Author encodes transactions from the operations that their author requests (see [Spec]). It reuses its
+// memory and is not safe for concurrent use.
 type Author struct {
 	builder *Builder
 	runner  Runner
@@ -144,7 +146,7 @@ type Author struct {
 // NewAuthor returns an Author whose payloads refer to table and field names by their indices in names.
 func NewAuthor(names Namer) *Author { return &Author{builder: NewBuilder(names)} }
 
-// Follow sets the edition whose rules the author follows, and returns the author. The default is edition 0.
+// Follow sets the edition by whose rules a encodes transactions, and returns a. The default is edition 0.
 func (a *Author) Follow(edition uint64) *Author {
 	a.runner.schemas.setEdition(edition)
 	return a
@@ -159,7 +161,7 @@ func (a *Author) AppendPayload(dst []byte, view execution.Reader, specs []Spec) 
 }
 
 // AppendUntried is like AppendPayload, but skips the trial run of the last operation, since no later
-// operation needs its effects. It suits callers that run the transaction next. If the transaction is then
+// operation depends on its result. It suits callers that run the transaction next. If the transaction is then
 // excluded, they can call AppendPayload to learn the reason.
 func (a *Author) AppendUntried(dst []byte, view execution.Reader, specs []Spec) ([]byte, error) {
 	return a.appendPayload(dst, view, specs, len(specs)-1)
@@ -193,8 +195,8 @@ func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, 
 	return a.builder.AppendPayload(dst), nil
 }
 
-// draft calls Draft on the state that the earlier operations have left. From edition 3 on, it first splits
-// the column definitions of a Define into separate attributes (see [Part]).
+// draft calls Draft on the state that results from the earlier operations. From edition 3 on, if s is a
+// Define operation, draft first splits each column definition into separate attributes (see [Part]).
 func (a *Author) draft(s *Spec) (Op, error) {
 	view := &a.runner.overlay
 	if s.Code != Define || s.Literal || !a.runner.hasSchemaCells() {

@@ -11,7 +11,7 @@ import (
 // first and added last, and rows change in between.
 type ChoiceStage int
 
-// The stages, in order.
+// The kinds of conflict resolution, in the order in which they are applied; see [ChoiceStage].
 const (
 	RemovesRule ChoiceStage = iota
 	ChangesSchema
@@ -20,8 +20,8 @@ const (
 	AddsRule
 )
 
-// StageOfChoice returns the [ChoiceStage] of a choice that sets a field of a schema row to v. A nil v removes
-// the field.
+// StageOfChoice returns the [ChoiceStage], the position in the order of application, of a conflict resolution
+// that sets a field of a schema row to v. A nil v removes the field.
 func StageOfChoice(field string, v []byte) ChoiceStage {
 	_, isRule := RuleID(field)
 	isDropped, _ := value.AsBool(v)
@@ -60,8 +60,8 @@ func ReferencedTable(field string, enc []byte) string {
 	return string(name)
 }
 
-// DefaultValue returns the column ID and the value of the "default" rule in a field of a schema row, and
-// reports whether the field holds such a rule.
+// DefaultValue decodes a field of a schema row that holds a rule of the kind "default". It returns the ID of
+// the rule's column together with the default value, and false if the field holds no such rule.
 func DefaultValue(field string, enc []byte) (value.Field, bool) {
 	columns, last := ruleArguments("default", field, enc)
 	for e := range value.Elements(columns) {

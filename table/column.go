@@ -31,11 +31,13 @@ type Column struct {
 	// Counter is set if an edit of a number is recorded as an addition of the difference, so that concurrent
 	// edits add up.
 	Counter bool `json:",omitempty"`
-	// Open is set if the column only declares a name, and does not keep rows from having other fields.
+	// Open is set if the column definition only declares a name. Unlike an ordinary column definition, it
+	// does not restrict rows to the declared fields.
 	Open bool `json:",omitempty"`
 	// Dropped is set if the column has been dropped. Rows may still hold its values.
 	Dropped bool `json:",omitempty"`
-	// Wants is the name that a user gave the column, if a merge gave that name to another column.
+	// Wants is set if a user named the column, but a merge gave that name to another column. It holds the
+	// name that the user chose.
 	Wants string `json:",omitempty"`
 	// Was lists the column's former names other than its ID, sorted, each followed by a newline.
 	Was string `json:",omitempty"`
@@ -304,8 +306,9 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return out.Cell().Enc, true
 }
 
-// mergeType merges the type of the column version t, and the attributes related to it, into c. It reports
-// whether the types of c and t are compatible. If hasBase is set, b is the version that both derive from.
+// mergeType merges the type of t, another version of the column c, into c, together with the attributes that
+// are related to the type. It reports whether the types of c and t are compatible. If hasBase is set, b is
+// the version that both derive from.
 func (c *Column) mergeType(b, t Column, hasBase bool) bool {
 	typ, found, ok := mergeTypes(b, *c, t, hasBase)
 	if !ok {

@@ -37,10 +37,11 @@ type CounterRewriter struct {
 	Tallies Tallies
 }
 
-// Count turns edits of counters into increments. It returns specs with an incr of the [Difference] added
-// after each put or replace that edits counters. A put that edits only counters is dropped, so the result may
-// be empty. Operations that are Literal, Exact or Force keep their numbers. Fields must be named by column
-// ID. specs is not modified.
+// Count turns edits of counters into increments. In the result, each put or replace in specs that edits
+// counters is followed by an incr operation, which adds the [Difference] between the new and the old number.
+// A put that edits only counters is dropped, so the result may be empty. Operations that are marked Literal,
+// Exact or Force are not converted. Fields must be named by column ID. Count does not modify specs, but may
+// return it.
 func (c *CounterRewriter) Count(specs []Spec) ([]Spec, error) {
 	var out []Spec
 	var rows map[string]map[string][]byte // by row and field: the counters after the operations so far
@@ -80,7 +81,8 @@ func (c *CounterRewriter) Count(specs []Spec) ([]Spec, error) {
 	return out, nil
 }
 
-// counterRow returns the schema and the state key of s's row. The key is nil if the table has no counter.
+// counterRow returns the schema of the table that the operation s changes, and the state key of the changed
+// row. The key is nil if the table has no counter.
 func (c *CounterRewriter) counterRow(s *Spec) (*Schema, []byte, error) {
 	if s.Call != nil || s.Code == Define || key.CheckTable(s.Table) != nil {
 		return nil, nil, nil
@@ -109,7 +111,8 @@ func (c *CounterRewriter) readCounters(schema *Schema, k []byte) (map[string][]b
 	return cells, err
 }
 
-// splitSpec returns the operations that replace s, given the current counters of its row.
+// splitSpec returns the operations that replace s, with its writes to counters turned into additions where
+// possible. cells holds the current values of the row's counters.
 func (c *CounterRewriter) splitSpec(s Spec, schema *Schema, k []byte, cells map[string][]byte) ([]Spec, error) {
 	if s.Code != Put && s.Code != Replace {
 		return []Spec{s}, nil
@@ -163,8 +166,8 @@ func (s *Spec) seenValue(column string, current []byte) []byte {
 	return current
 }
 
-// updateCounters applies s to the values of a row's counters. A deletion clears them, so that the numbers of
-// a recreated row are written as values and not as increments.
+// updateCounters applies the operation s to cells, the values of a row's counters. A deletion of the row
+// clears cells, so that the numbers of a recreated row are written as values and not as increments.
 func updateCounters(cells map[string][]byte, s *Spec) {
 	if s.Code == Del {
 		clear(cells)
@@ -194,10 +197,11 @@ type Tally struct {
 // Tallies has a Tally for each counter that was edited, in the order of the first edits.
 type Tallies []Tally
 
-// Set counts one more counter cell that was overwritten with a number instead of incremented.
+// Set records in the tallies that one cell of the given counter column was overwritten with a number instead
+// of incremented.
 func (t *Tallies) Set(table, column string) { t.Join(Tallies{{Table: table, Column: column, Set: 1}}) }
 
-// Join adds the tallies in more to t.
+// Join adds the counts of counter edits in the argument more to t, matching them by table and column.
 func (t *Tallies) Join(more Tallies) {
 	for _, m := range more {
 		at := slices.IndexFunc(*t, func(o Tally) bool { return o.Table == m.Table && o.Column == m.Column })

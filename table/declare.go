@@ -8,7 +8,9 @@ import (
 	"aergo/table/value"
 )
 
-// The access rules. A unit is a row's existence, a whole row, or a field: see execution.Access.
+// The access rules: which parts of the state each operation reads, writes, or changes by a commutative update
+// (Delta). Each such part is called a unit. A unit is a row's existence, a whole row, or a field: see
+// execution.Access. A field's type and each element of a list are units too.
 //
 //	all but define    Read of the existence and row of the table's schema
 //	put, define       Write of each field and Delta of the row; Read of existence if the author saw
@@ -25,13 +27,15 @@ import (
 // delta can be checked without the field's value. A minimum or a not-null constraint would turn every delta
 // into a read, and increments of one cell could no longer run in parallel.
 
-// maxNumberBytes bounds an encoded stored number: heads, scale, sign and magnitude.
+// maxNumberBytes is an upper bound on the encoded size of a stored number, including its CBOR headers, scale,
+// sign and magnitude.
 const maxNumberBytes = 8 + value.StoredBits/8
 
 // itemSlackBytes bounds by how much the length prefixes grow when a field or element is added.
 const itemSlackBytes = 16
 
-// elementMarker separates a field's name from an element's hash in the name of the element's unit.
+// elementMarker separates a field's name from the hash of a list element, in the name under which an access
+// list refers to that element.
 const elementMarker = "\x00"
 
 // emptyRowBytes is the length of a row without fields.

@@ -16,7 +16,8 @@ type partWriter struct {
 	edits  map[string][]byte // new values by schema field; nil removes the field
 }
 
-// splitColumns returns the form of the Define operation spec for edition 3. row is the table's schema row.
+// splitColumns converts spec, a Define operation that states whole columns, to the form for edition 3, which
+// edits only the attributes that change. row is the table's schema row.
 func splitColumns(row []byte, spec Spec) Spec {
 	w := partWriter{stored: ReadStoredSchema(row), edits: map[string][]byte{}}
 	w.keyIDs = w.stored.Key()

@@ -22,7 +22,7 @@ func NoteField(name string) string { return notePrefix + name }
 // IsNoteField reports whether a field of a schema row is named like a note.
 func IsNoteField(field string) bool { return strings.HasPrefix(field, notePrefix) }
 
-// HasNotes reports whether a schema row has notes.
+// HasNotes reports whether a schema row has any field that holds a note (see [IsNoteField]).
 func HasNotes(row []byte) bool {
 	for name := range Fields(row) {
 		if IsNoteField(string(name)) {

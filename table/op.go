@@ -14,13 +14,14 @@ type (
 	Op = operation.Op
 	// Arg is one field of an operation.
 	Arg = operation.Arg
-	// Dict is the dictionary of names of a chunk, prepared for decoding.
+	// Dict holds the names that the transactions in one chunk of a batch refer to by index, prepared for
+	// decoding.
 	Dict = operation.Dict
 	// Decoder reads payloads into operations.
 	Decoder = operation.Decoder
 	// Namer returns the index of a name in a chunk's dictionary.
 	Namer = operation.Namer
-	// Builder encodes operations into payloads.
+	// Builder encodes operations into the payload of a transaction.
 	Builder = operation.Builder
 	// Template encodes payloads that each insert one row with the same fields into the same table.
 	Template = operation.Template
@@ -62,7 +63,8 @@ var (
 // ParseCode returns the code with the given name, such as "put".
 func ParseCode(name string) (Code, error) { return operation.ParseCode(name) }
 
-// NewDict prepares the names of a chunk for decoding.
+// NewDict returns the [Dict] for decoding the transactions of a chunk, a stored part of a batch. names is the
+// chunk's list of the names that its transactions refer to.
 func NewDict(names []string) *Dict { return operation.NewDict(names) }
 
 // NewDecoder returns a decoder for payloads that refer to table and field names by their indices in dict.

@@ -11,8 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// overlay is a view with the effects of a transaction's earlier operations on top. It also combines these
-// effects, so that the transaction ends up with one effect per row.
+// overlay is a view of the state that includes the changes made by a transaction's earlier operations. It
+// also combines these changes, so that the transaction ends up with one [execution.Effect] per row.
 type overlay struct {
 	base  *viewSource
 	rows  map[string]*pendingRow
@@ -32,7 +32,8 @@ type pendingRow struct {
 	row         []byte // cached result of overlay.Row, or nil
 }
 
-// pendingField accumulates the changes to one field: an effect, followed by changes to list elements.
+// pendingField accumulates the changes to one field: a change of its value, such as a write or an increment,
+// followed by changes to its list elements.
 type pendingField struct {
 	kind     execution.FieldEffectKind // FieldAdd if there are only element changes
 	value    []byte
@@ -235,7 +236,8 @@ func (f *pendingField) changeElement(element []byte, remove bool) {
 	f.elements[string(element)] = elementChange{added: had.added || !remove, removed: remove}
 }
 
-// isRelative reports whether the field's value depends on the underlying value.
+// isRelative reports whether the field's value depends on the value that it has in the state beneath the
+// overlay.
 func (f *pendingField) isRelative() bool {
 	return f.kind == execution.FieldAdd || f.kind == execution.FieldIncr
 }
@@ -246,7 +248,8 @@ func (f *pendingField) applyTo(name string, below []byte) ([]byte, bool, error) 
 	return fieldeffect.Apply(nil, below, f.appendEffects(name, nil))
 }
 
-// appendEffects appends the field's effects, in the order that execution.Effect requires.
+// appendEffects appends to dst the transaction's changes to the field, in the order that [execution.Effect]
+// requires.
 func (f *pendingField) appendEffects(name string, dst []execution.FieldEffect) []execution.FieldEffect {
 	if len(f.elements) == 0 && f.kind != execution.FieldAdd {
 		return append(dst, execution.FieldEffect{Name: name, Kind: f.kind, Value: f.value})
@@ -273,7 +276,7 @@ func (f *pendingField) appendEffects(name string, dst []execution.FieldEffect) [
 	return dst
 }
 
-// appendEffects appends the effects of all fields, sorted by name.
+// appendEffects appends the changes to all fields of the row, sorted by field name.
 func (p *pendingRow) appendEffects(dst []execution.FieldEffect) []execution.FieldEffect {
 	for _, name := range slices.Sorted(maps.Keys(p.fields)) {
 		dst = p.fields[name].appendEffects(name, dst)
@@ -281,7 +284,8 @@ func (p *pendingRow) appendEffects(dst []execution.FieldEffect) []execution.Fiel
 	return dst
 }
 
-// emit adds one effect per changed row to out, in the order of first use.
+// emit adds to out an [execution.Effect] that describes the change of each changed row, in the order in which
+// the rows were first accessed.
 func (o *overlay) emit(out *execution.Outcome) error {
 	for _, p := range o.order {
 		switch {

@@ -30,7 +30,7 @@ import (
 // other attributes. The string is the prefix of the schema fields that store this attribute, such as "name.".
 type Part string
 
-// The parts of a column.
+// The attributes of a column that are stored and merged separately.
 const (
 	NamePart     Part = "name."     // the column's name, a text
 	WasPart      Part = "was."      // the list of former names
@@ -49,21 +49,22 @@ const (
 	NameField = "name"
 )
 
-// columnParts lists the parts in the order in which they apply.
+// columnParts lists every [Part] of a column, in the order in which they are applied.
 var columnParts = [...]Part{NamePart, WasPart, TypePart, CounterPart, PositionPart, DroppedPart}
 
 // ColumnField returns the field of a schema row that defines the column with the given ID.
 func ColumnField(id string) string { return columnPrefix + id }
 
-// Field returns the field of a schema row that holds this part of the column with the given ID.
+// Field returns the name of the field of a schema row that stores the attribute p, such as the name or the
+// type, of the column with the given ID.
 func (p Part) Field(id string) string { return string(p) + id }
 
 // HasRoomForParts reports whether a column's ID is short enough that every [Part] prefix plus the ID is a
 // valid field name. A column with a longer ID is changed as a whole, as in edition 2.
 func HasRoomForParts(id string) bool { return len(PositionPart.Field(id)) <= value.MaxNameBytes }
 
-// SplitPartField splits the name of a schema field into a part and a column ID, and reports whether the field
-// is a part.
+// SplitPartField splits the name of a schema field that stores one attribute of a column into the attribute
+// (a [Part]) and the column's ID. ok is false for any other field.
 func SplitPartField(field string) (p Part, id string, ok bool) {
 	for _, p := range columnParts {
 		if id, ok := strings.CutPrefix(field, string(p)); ok {
@@ -104,8 +105,8 @@ func (p Part) encode(c Column) []byte {
 // Differs reports whether two columns differ in the attribute p.
 func (p Part) Differs(a, b Column) bool { return !bytes.Equal(p.encode(a), p.encode(b)) }
 
-// Value returns the value to store in the field for part p, so that a column defined as base has the same
-// attribute as c. It returns nil if base and c already agree.
+// Value returns the value to store in the schema field for the column attribute p, so that a column whose
+// original definition is base gets the attribute that c has. It returns nil if base and c already agree.
 func (p Part) Value(base, c Column) []byte {
 	if !p.Differs(base, c) {
 		return nil
@@ -160,15 +161,15 @@ func (c *Column) applyType(enc []byte) {
 	}
 }
 
-// isPartField reports whether a field of a schema row is a column part, DroppedField or NameField. Edition 3
-// introduced these fields.
+// isPartField reports whether a field of a schema row overrides an attribute of a column (see [Part]), or is
+// DroppedField or NameField. Edition 3 introduced these fields.
 func isPartField(field string) bool {
 	_, _, isPart := SplitPartField(field)
 	return isPart || field == DroppedField || field == NameField
 }
 
-// isValidPart reports whether field is a column part, DroppedField or NameField, and enc is a canonical value
-// for it.
+// isValidPart reports whether the schema field named field is DroppedField, NameField or an attribute of a
+// column (see [Part]), and enc is a canonical value for that field.
 func isValidPart(field string, enc []byte) bool {
 	isName := func(enc []byte) bool {
 		name, ok := value.AsText(enc)
@@ -251,7 +252,8 @@ func (s StoredSchema) Definition(id string) (Column, bool) {
 	return c, true
 }
 
-// Column is like Definition, but applies the later changes in the column's [Part] fields.
+// Column returns the current definition of the column with the given ID. It is like Definition, but applies
+// later changes, such as a new name or type, which are stored in separate schema fields (see [Part]).
 func (s StoredSchema) Column(id string) (Column, bool) {
 	c, ok := s.Definition(id)
 	for _, p := range columnParts {
@@ -260,9 +262,9 @@ func (s StoredSchema) Column(id string) (Column, bool) {
 	return c, ok
 }
 
-// effectiveColumn is like Column, but resolves the contradictions that parts from different branches can
-// leave: only a column that holds numbers can be a counter, and a key column cannot be dropped, since it
-// identifies the rows.
+// effectiveColumn is like Column, but resolves the contradictions that can arise when a column's attributes
+// ([Part]) are merged from different branches. Only a column that holds numbers can be a counter. A key
+// column cannot be dropped, since it identifies the rows.
 func (s StoredSchema) effectiveColumn(id string, keyIDs []string) (Column, bool) {
 	c, ok := s.Column(id)
 	if s[TypePart.Field(id)] != nil || s[CounterPart.Field(id)] != nil {
@@ -274,8 +276,8 @@ func (s StoredSchema) effectiveColumn(id string, keyIDs []string) (Column, bool)
 	return c, ok
 }
 
-// HasParts reports whether a schema row has a column part, a DroppedField or a NameField, all of which
-// require edition 3.
+// HasParts reports whether a schema row has a field that overrides an attribute of a column (a [Part]), a
+// DroppedField or a NameField. All of these require edition 3.
 func HasParts(row []byte) bool {
 	for name := range Fields(row) {
 		if isPartField(string(name)) {
@@ -285,8 +287,9 @@ func HasParts(row []byte) bool {
 	return false
 }
 
-// effectiveFields returns the fields of a schema row that are in force, with each column's parts applied to
-// its definition. suspended are the IDs of the columns that a part has dropped. Invalid fields are kept.
+// effectiveFields returns the fields of a schema row that are in force. Each column's definition has its
+// later changes, which are stored as separate fields (see [Part]), applied to it. suspended holds the IDs of
+// the columns that such a change has dropped. Invalid fields are kept.
 func effectiveFields(row []byte) (fields []value.Field, suspended []string) {
 	fields = FieldList(row)
 	if !HasParts(row) {

@@ -10,8 +10,8 @@ import (
 	"aergo/table/execution"
 )
 
-// applyRuling fills out with the effects that a merge has computed for a transaction, instead of running ops.
-// The transaction is excluded if an effect does not fit the schema.
+// applyRuling fills out with the row changes that a merge has computed for a transaction, instead of running
+// ops. The transaction is excluded if one of these changes does not fit the schema.
 func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.Reader, out *execution.Outcome) error {
 	out.Reset()
 	out.CostUnits = Cost(ops)
@@ -52,7 +52,7 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 	return nil
 }
 
-// checkEffect checks e, an effect on op's row, against the table's schema. If allowsMisfits is set, it checks
+// checkEffect checks e, a change to op's row, against the table's schema. If allowsMisfits is set, it checks
 // only the key.
 func (r *Runner) checkEffect(op *Op, e *execution.Effect, allowsMisfits bool) (failure, error) {
 	if op.Code == Define {

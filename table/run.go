@@ -108,7 +108,8 @@ func (r *Runner) runOne(ops []Op, out *execution.Outcome) error {
 	return r.handleFailure(ops, 0, &fail, out)
 }
 
-// maxPairwiseOps is the number of operations up to which comparing all pairs is cheaper than an overlay.
+// maxPairwiseOps is the maximum number of operations in a transaction for which it is cheaper to check each
+// pair for independence than to run them on an overlay.
 const maxPairwiseOps = 8
 
 // areIndependent reports whether ops are known not to affect each other: they are few, on distinct rows, and
@@ -168,7 +169,7 @@ func (r *Runner) runIndependent(ops []Op, out *execution.Outcome) error {
 	return nil
 }
 
-// pushEffect adds the effect of operation i, which has just run, to the overlay.
+// pushEffect applies the row change made by operation i, which has just run, to r.overlay.
 func (r *Runner) pushEffect(i int) error {
 	e := &r.steps.Effects[len(r.steps.Effects)-1]
 	e.Op = uint64(i)

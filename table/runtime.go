@@ -53,7 +53,8 @@ func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
 // Prepare converts a chunk's dictionary of names to the dict argument that the other methods take.
 func (rt *Runtime) Prepare(names []string) any { return operation.NewDictWithRules(names, rt.rules) }
 
-// dictOf returns the dictionary for the payload of tx, or nil if tx is malformed regardless of its payload.
+// dictOf returns dict as the [Dict] of names that is needed to decode the payload of tx. It returns nil if tx
+// is malformed regardless of its payload.
 func dictOf(tx *object.Transaction, dict any) *Dict {
 	if tx.Kind != object.TransactionOperations || tx.CostLimit != 0 || len(tx.FeePayer) != 0 {
 		return nil
@@ -90,8 +91,8 @@ func (buf *scratch) decode(tx *object.Transaction, dict any) []Op {
 	return ops
 }
 
-// Declare calls add for every unit that tx may touch, including the fields that resolver, which may be nil,
-// may read.
+// Declare calls add for every part of the state that tx may read or write, including the fields that resolver
+// may read. resolver may be nil.
 func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)
@@ -227,8 +228,8 @@ func (rt *Runtime) Lookup(row []byte, name string) ([]byte, bool, error) {
 	return v, ok, nil
 }
 
-// Apply returns the row after an effect, and whether it exists. The error wraps execution.ErrEffect if the
-// row would be too large.
+// Apply returns the row that results from applying the change e to row, and whether that row exists. The
+// error wraps execution.ErrEffect if the row would be too large.
 func (rt *Runtime) Apply(row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	return rt.AppendApplied(nil, row, exists, e)
 }
@@ -295,7 +296,8 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 	return nil
 }
 
-// deltaCodes maps each kind of delta effect to the code of the operation that produces it.
+// deltaCodes maps each kind of relative change to a field, such as an increment, to the code of the operation
+// that produces it.
 var deltaCodes = map[execution.FieldEffectKind]Code{execution.FieldIncr: Incr, execution.FieldAdd: Append, execution.FieldRemove: Remove}
 
 // Force adds to a chunk a copy of tx without preconditions. It leaves out the cells that, according to

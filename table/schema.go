@@ -295,7 +295,8 @@ type cachedColumn struct {
 	exists bool
 }
 
-// checkValue is s.checkValue for the field at position i of an operation.
+// checkValue returns the reason why the field at position i of an operation cannot hold its value, as
+// [Schema.checkValue] does. It caches the field's column in c.
 func (c *columnCache) checkValue(s *Schema, i int, arg *Arg) object.Reason {
 	if s == nil {
 		return object.ReasonNone

@@ -13,16 +13,17 @@ import (
 	"aergo/table/value"
 )
 
-// Settler implements execution.Settler. For each row that several operations of a merge touch, it computes
-// their net change and compares it with the target:
+// Settler implements execution.Settler. It finds the rows and fields that are settled, which means that a
+// merge need not change them. For each row that several operations of the merge touch, it computes their net
+// change and compares it with the target:
 //
 //   - The whole row is settled if it is absent before and after, returns to the version first seen, ends as
 //     the target already has it, or ends deleted and the target does not have it.
 //   - Otherwise each field is settled whose last value equals the value first seen, or the target's value.
 //   - If the row existed before and all its changed fields are settled, so is the whole row.
 //
-// A row with a delta, a define, or an exact or forced operation is never settled: deltas are meant to add up,
-// and the others are meant literally.
+// A row is never settled if one of its operations is a delta (an increment, append or removal), is a Define,
+// or has the flag Exact or Force: deltas are meant to add up, and the others are meant literally.
 type Settler struct {
 	rt      *Runtime
 	touched duplicates.Filter
@@ -50,7 +51,8 @@ type fieldChange struct {
 	last []byte // last value, encoded; absent or nil if unset
 }
 
-// Settle returns a Settler for one merge.
+// Settle returns a new [Settler], which compares the net effect of one merge's operations on each row with
+// the target.
 func (rt *Runtime) Settle() execution.Settler {
 	return &Settler{rt: rt, touched: duplicates.New(), changes: map[string]*rowChange{}}
 }
@@ -67,7 +69,8 @@ func (s *Settler) Count(tx *object.Transaction, dict any) {
 // Repeats reports whether any row may have been touched twice.
 func (s *Settler) Repeats() bool { return s.touched.MayHaveDuplicates() }
 
-// Observe adds tx to the net changes of its rows. Call it in the order of the merge.
+// Observe adds the operations of tx to the net change that s accumulates for each row. Call it for the
+// transactions in the order in which the merge applies them.
 func (s *Settler) Observe(tx *object.Transaction, dict any) {
 	buf := s.rt.scratch.Get().(*scratch)
 	defer s.rt.scratch.Put(buf)
@@ -161,8 +164,9 @@ func (c *rowChange) settledCells(row []byte) *execution.SettledRow {
 			return all
 		}
 	}
-	// Only a put can have single fields left out. An operation on the whole row would write these fields
-	// anyway, and it records only a hash of the row that its author saw, not the individual fields.
+	// A merge can skip single fields of a row only if all operations on the row were puts. An operation that
+	// replaces or deletes the whole row would write these fields anyway. Such an operation also records only
+	// a hash of the whole row that its author saw, not the individual fields.
 	if c.wasReplaced {
 		return nil
 	}

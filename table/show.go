@@ -59,7 +59,8 @@ func (s *Schema) Show(row []byte) []byte {
 	return shown
 }
 
-// altersRow reports whether Show changes row.
+// altersRow reports whether [Schema.Show], which converts a stored row to the form that users see, would
+// change row.
 func (s *Schema) altersRow(row []byte) bool {
 	c := rowcodec.CursorOf(row)
 	more := len(s.altered) > 0 && c.Next()
@@ -98,7 +99,7 @@ func (s *Schema) For(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// Called is like For, but also finds a column by a former name.
+// Called returns the column with the given name, like [Schema.For], but also finds a column by a former name.
 func (s *Schema) Called(name string) (Column, bool) {
 	if c, ok := s.For(name); ok || s == nil {
 		return c, ok

@@ -13,8 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// source is the state that an operation reads: the view itself, or the view overlaid with the effects of the
-// transaction's earlier operations.
+// source is the state that an operation reads: either the state before its transaction, or that state with
+// the changes of the transaction's earlier operations.
 type source interface {
 	execution.Reader
 	// kind returns the kind of a field's value, KindAbsent if there is none.
@@ -24,8 +24,9 @@ type source interface {
 	contains(key []byte, name string, element []byte) (has, known bool, err error)
 }
 
-// step checks one operation and, unless the operation fails, appends its effect to out. If m is converge and
-// the state already has the operation's result, step sets the verdict to no-op instead.
+// step checks one operation and, unless the operation fails, appends the resulting row change to out. If m is
+// the mode converge, and applying the operation would not change the state, step sets the verdict to no-op
+// instead.
 func (r *Runner) step(op *Op, src source, m checkMode, out *execution.Outcome) (failure, error) {
 	if op.Code == Define {
 		return r.stepFieldwise(op, nil, src, m, out)
@@ -151,9 +152,9 @@ func (r *Runner) checkArg(op *Op, schema *Schema, i int) object.Reason {
 
 func (r *Runner) hasSchemaCells() bool { return editions.Of(r.schemas.edition).SchemaCells }
 
-// checkValue is checkArg for an operation on a row. From edition 3 on, merges can leave values in rows that
-// do not fit their columns. A forced operation may write such values too, so that a user can choose them to
-// resolve a conflict, or restore their rows.
+// checkValue is like checkArg, but for an operation on a row. From edition 3 on, merges can leave values in a
+// row that do not fit their columns. An operation with the flag Force may write such values too, so that a
+// user can choose such a value to resolve a conflict, or restore a row that had it.
 func (r *Runner) checkValue(op *Op, schema *Schema, i int) object.Reason {
 	arg := &op.Fields[i]
 	if op.Flags&Force != 0 && r.hasSchemaCells() && schema.onceAccepted(arg.Name, arg.Value) {
@@ -239,8 +240,9 @@ func (r *Runner) stepDelta(op *Op, schema *Schema, src source, out *execution.Ou
 	return failure{}, nil
 }
 
-// checkDelta checks one field of a delta. It depends only on properties that no concurrent delta can change:
-// whether the field holds a number, a list or neither, and whether the list has op's element.
+// checkDelta checks whether op, a relative change (increment, append or remove), can be applied to the field
+// arg. The result depends only on properties that no concurrent relative change can alter: whether the field
+// holds a number, a list or neither, and whether the list has op's element.
 func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failure, error) {
 	kind, err := src.kind(op.Key, arg.Name)
 	if err != nil {

@@ -33,10 +33,11 @@ import (
 // bookState is the recorded state of one version of a workbook's form, which is everything in the workbook
 // except the values of its tables.
 type bookState struct {
-	// Details are the changes to cells, formats, sheets and charts that are shared in the repository and that
-	// this version includes.
+	// Details holds the changes to cells, formats, sheets and charts that the repository shares with all
+	// clones. It lists only the changes that this version of the workbook includes.
 	Details form.Details `json:"details,omitempty"`
-	// Outline is nil as long as every sheet, row and column has its original name.
+	// Outline records the sheets, rows and columns that were added, removed, renamed or moved. It is nil as
+	// long as all of them have their original addresses.
 	Outline workbook.Outline `json:"outline,omitempty"`
 	// Tables lists the workbook's tables other than its main table, according to the form shared in the
 	// repository.
@@ -55,8 +56,8 @@ type earlierForm struct {
 	Next    string `json:"next"`
 }
 
-// maxEarlierForms limits the earlier forms remembered for a workbook. Beyond it the second oldest is dropped,
-// so that the oldest always stays.
+// maxEarlierForms limits how many earlier versions of a workbook's form are remembered. Beyond this number
+// the second oldest is dropped, so that the oldest always stays.
 const maxEarlierForms = 4
 
 // bookEdits are the user's changes to a workbook, other than changes to the values of its tables.
@@ -78,10 +79,11 @@ type bookChange struct {
 
 func (c *bookChange) size() int { return len(c.details) + len(c.otherChanges) }
 
-// explainsBetter reports whether the user's edits more likely started from the earlier form in c than from
-// the form in later. That is the case if c has fewer changes. If both have equally many, c wins when the file
-// changes an address at which the two forms differ. Nothing then shows that the user has seen the later text
-// at that address, so the two texts should conflict.
+// explainsBetter reports whether the user's edits more likely started from the earlier of two stored forms of
+// a workbook. c compares the file with the earlier form, and the argument later compares it with the later
+// form. The comparison with fewer changes wins. In a tie, c wins if the file has a change at an address where
+// the two forms differ. Nothing then shows that the user has seen the later form's text at that address, so
+// the user's text should conflict with it.
 func (c *bookChange) explainsBetter(later *bookChange) bool {
 	if c.before.Program != c.now.Program && later.before.Program == c.now.Program { // c, from another program, ignores formats
 		return false
@@ -102,8 +104,8 @@ func (t *Tree) sharedDetails(ctx context.Context, name string) (form.Details, er
 	return form.DetailsIn(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
-// newerDetails compares s.Details with shared, the details now in the repository. newer holds the details
-// that are new or changed in shared, and gone holds the details of s that shared no longer has.
+// newerDetails compares s.Details with shared, the [form.Details] that the repository has now. newer holds
+// the details that are new or changed in shared, and gone holds the details of s that shared no longer has.
 func (s *bookState) newerDetails(shared form.Details) (newer, gone form.Details) {
 	newer, gone = form.Details{}, maps.Clone(s.Details)
 	for a, text := range shared {
@@ -140,7 +142,7 @@ func (e *edits) latestFile() importer.File {
 	return e.File
 }
 
-// latestBook returns the file as it is now, with all its tables.
+// latestBook returns the current content of a workbook: the table of e, followed by the tables in others.
 func (e *edits) latestBook(others []sheetTable) form.Book {
 	book := form.Book{e.latestFile().File}
 	for _, other := range others {
@@ -165,7 +167,8 @@ func readBook(main importer.File, others []sheetTable) (form.Book, error) {
 	return book, nil
 }
 
-// openBook reads the other tables that compareBooks needs, if a file is a workbook with a shared form.
+// openBook reads a workbook's other tables into e, for compareBooks. It does nothing unless the file is a
+// workbook whose form is stored in the repository.
 func (t *Tree) openBook(ctx context.Context, name string, e *edits) error {
 	if !hasTrackingRow(name) || !isWorkbook(name) {
 		return nil
@@ -184,8 +187,8 @@ func (t *Tree) openBook(ctx context.Context, name string, e *edits) error {
 	return err
 }
 
-// compareBooks finds how a workbook has changed, outside the values of its tables, since the earlier version
-// of the file in the parameter then.
+// compareBooks finds how a workbook has changed, apart from the values of its tables. The argument then is
+// the earlier version of the file to compare with.
 func (e *edits) compareBooks(w *fileState, then importer.File) error {
 	others := e.book.others
 	now, err := e.latestBook(others).Strip()
@@ -240,8 +243,8 @@ func (e *edits) findEarlierForm(w *fileState, now *workbook.Form, version string
 	return nil
 }
 
-// planBook does the work of planForm for a workbook: it prepares the write that shares the user's changes
-// outside the tables' values.
+// planBook does the work of planForm for a workbook. It prepares the operation that stores in the repository
+// the user's changes to anything other than the tables' values.
 func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (put table.Spec, after formState, err error) {
 	if e.book == nil {
 		if err = t.openBook(ctx, p.Path, e); err == nil {
@@ -322,8 +325,8 @@ func dropSuperseded(c *bookChange, others []sheetTable, shared, known form.Detai
 	}
 }
 
-// storeBook adds fields to the write operation put, so that it stores a workbook without its tables' values.
-// The given details remain separate fields.
+// storeBook adds fields to the operation put, so that put stores a workbook without its tables' values. The
+// given [form.Details] are not part of that stored workbook, but stay in fields of their own.
 func (t *Tree) storeBook(put *table.Spec, name string, e *edits, m workbook.Manifest, details form.Details) error {
 	if len(m.Changes) == 0 {
 		m.Changes = []string{"the workbook as one clone has it"}
@@ -364,7 +367,8 @@ func describeTables(before, after []string) (words []string) {
 	return words
 }
 
-// describeDetails summarizes details by their number and the sheets that they are on.
+// describeDetails summarizes a workbook's changed cells, formats and drawings, by their number and the sheets
+// that they are on.
 func describeDetails(o workbook.Outline, details form.Details) string {
 	var sheets []string
 	for a := range details {
@@ -387,8 +391,9 @@ func (t *Tree) describeFormConflict(ctx context.Context, name string, own []stri
 	return fmt.Sprintf("your file has %s, but the shared version has %s", cmp.Or(strings.Join(own, ", "), "its own layout"), theirs)
 }
 
-// describeDetailConflict describes the first detail that both sides have changed differently, with both
-// texts. It returns "" if there is none.
+// describeDetailConflict finds the first part of a workbook's form, such as a cell or a format, that the
+// user's file and the shared version have changed differently. It returns a message with both values, or ""
+// if there is no such part.
 func describeDetailConflict(o workbook.Outline, own, theirs form.Details) string {
 	for _, a := range own.Addresses() {
 		if text, ok := theirs[a]; ok && text != own[a] {

@@ -23,7 +23,7 @@ type bookDraft struct {
 	notes   []string
 }
 
-// draftTable is one table of a bookDraft.
+// draftTable is one table of a [bookDraft], a workbook that is about to be written.
 type draftTable struct {
 	name  string
 	state *fileState
@@ -50,8 +50,8 @@ func (d *bookDraft) describeOthers() []string {
 	return notes
 }
 
-// reread reads all tables of the draft from new data. sheets gives each table's sheet in that data; nil means
-// that the sheets are unchanged.
+// reread parses all tables of the workbook that is being written again, from the new file content data.
+// sheets gives each table's sheet in data; nil means that the sheets are unchanged.
 func (d *bookDraft) reread(data []byte, sheets []string) (err error) {
 	for i := range d.tables {
 		table := &d.tables[i]
@@ -65,8 +65,8 @@ func (d *bookDraft) reread(data []byte, sheets []string) (err error) {
 	return nil
 }
 
-// update rearranges the draft's sheets, rows and columns to match the given outline, and applies details to
-// the draft.
+// update rearranges the sheets, rows and columns of the workbook d to match the given outline. It also
+// applies details, the changes to single parts such as cells and column widths.
 func (d *bookDraft) update(to workbook.Outline, details form.Details) error {
 	done, err := d.book().Update(workbook.Update{From: d.outline, To: to, Details: details})
 	if err != nil {
@@ -76,9 +76,9 @@ func (d *bookDraft) update(to workbook.Outline, details form.Details) error {
 	return d.reread(done.Data, done.TableSheets)
 }
 
-// describeOverruled returns a note for each part of a workbook that was kept because one person removed it
-// while another edited a cell in it. overruled lists these parts. A part is reported only if a change in
-// newer is at or inside it.
+// describeOverruled returns notes for the user about the workbook parts in overruled. One person removed each
+// of these parts, but it was kept because another person edited a cell in it. A part gets a note only if the
+// argument newer holds a change to the part or to something inside it.
 func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer form.Details) (notes []string) {
 	for _, a := range overruled {
 		at, ok := o.Locate(a)
@@ -124,8 +124,8 @@ func (t *Tree) buildBook(ctx context.Context, name string, w *fileState, shown *
 	return d, d.update(to, f.Details)
 }
 
-// fillOtherTable adds a table to a draft, and returns the workbook with its rows. The sheet of a table that
-// is gone stays empty.
+// fillOtherTable adds a table other than the main table to d, a workbook that is being built. It returns the
+// workbook with that table's rows filled in. If the table no longer exists, its sheet stays empty.
 func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.TableSheet, data []byte) ([]byte, error) {
 	name := d.tables[0].name + tableSeparator + sheet.Table
 	shown, w, err := t.newFileState(ctx, name, sheet.Table)
@@ -146,8 +146,9 @@ func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.
 	return file.Data, err
 }
 
-// share records in the draft's file states that the draft is based on sharedForm, the version of the workbook
-// stored in the repository, and includes the given details.
+// share updates the file states of d's tables to record that the workbook being written consists of
+// sharedForm plus the separately stored changes in details. sharedForm is the version of the workbook that is
+// stored in the repository.
 func (d *bookDraft) share(sharedForm string, details form.Details) {
 	state := bookState{Details: details, Outline: d.outline}
 	for i, table := range d.tables {
@@ -160,8 +161,8 @@ func (d *bookDraft) share(sharedForm string, details form.Details) {
 	d.tables[0].state.Form.Shared, d.tables[0].state.Form.bookState = sharedForm, state
 }
 
-// recordDraft stores the [fileState] of each table of a draft in the clone's record of working files, once
-// the file has been written.
+// recordDraft is called once the workbook that d describes has been written. It stores the [fileState] of
+// each of the workbook's tables in the clone's record of working files.
 func (t *Tree) recordDraft(d *bookDraft) error {
 	main := d.tables[0]
 	old := t.record.Files[main.name]
@@ -230,9 +231,9 @@ func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileSta
 	return t.writeDraft(out, d, before.Snapshot(w.Form.Outline), e.latestFile().Data, shared)
 }
 
-// patchBook returns a workbook with the details that others have changed. Everything else stays as the user
-// saved it, unless a sheet, row or column is restored whose contents the file no longer has. In that case the
-// workbook is rebuilt.
+// patchBook returns the workbook d with other people's changes to its cells, formats, sheets and charts
+// ([form.Details]) applied. Everything else stays as the user saved it. The exception is a change that
+// restores a sheet, row or column whose contents the file no longer has: the workbook is then rebuilt.
 func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details) (*bookDraft, error) {
 	main := d.tables[0]
 	f, err := t.formOf(ctx, main.name)
@@ -250,8 +251,9 @@ func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details)
 		return d, d.update(to, newer)
 	}
 
-	// Some details were removed or parts restored, as after an undo or a checkout. Take them from the
-	// workbook that a new clone would get.
+	// Some stored changes to the workbook's cells or formats were withdrawn, or parts of the workbook were
+	// restored, as after an undo or a checkout. Take the affected content from the workbook that a new clone
+	// would get.
 	state := *main.state
 	built, err := t.buildBook(ctx, main.name, &state, main.shown)
 	if err != nil {
@@ -274,7 +276,8 @@ func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details)
 	return d, d.update(to, newer)
 }
 
-// writeDraft writes a workbook over its earlier version, and remembers the earlier form.
+// writeDraft overwrites a workbook with the new version in d, and remembers the form that the overwritten
+// version had.
 func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snapshot, old []byte, shared form.Details) error {
 	data, err := docversion.Renew(d.data())
 	if err != nil {
@@ -284,8 +287,9 @@ func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snaps
 	state := &d.tables[0].state.Form
 	earlier := earlierForm{bookState: state.bookState, Shared: state.Shared, Version: docversion.Read(old), Next: docversion.Read(data)}
 	d.share(t.sharedForm(out.Path), shared)
-	// Forget the earlier forms in two cases: the user has discarded their own form, and may make the same
-	// edits again, or the replaced form has other tables, and so cannot be compared.
+	// Forget the overwritten versions of the workbook's form in two cases. If the user has discarded their
+	// own form, they may make the same edits again. If the replaced form has other tables than the new form,
+	// the two cannot be compared.
 	if t.Own || earlier.Shared == outdatedForm || !slices.Equal(earlier.Tables, state.Tables) {
 		state.Earlier = nil
 	} else {
@@ -309,8 +313,8 @@ func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snaps
 	return nil
 }
 
-// putDraft replaces a workbook and the records of its tables. The workbook's version changes from oldVersion
-// to version.
+// putDraft writes the workbook d over the working file, and updates the recorded state of each of its tables.
+// The workbook's version stamp changes from oldVersion to version.
 func (t *Tree) putDraft(d *bookDraft, oldVersion, version string) error {
 	main := d.tables[0]
 	id, err := t.storeContent(d.data())

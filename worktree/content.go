@@ -31,7 +31,8 @@ const (
 	indexSuffix  = ".index"
 )
 
-// codec compresses contents. It is initialized lazily, because most commands never need it.
+// codec compresses the stored copies of working files and similar data. It is initialized lazily, because
+// most commands never need it.
 type codec struct {
 	encoder *zstd.Encoder
 	decoder *zstd.Decoder
@@ -51,7 +52,7 @@ func (c *codec) unpack(dst, packed []byte) ([]byte, error) {
 	return c.decoder.DecodeAll(packed, dst)
 }
 
-// contentName returns the name of a content: its SHA-256 in hex.
+// contentName returns the name under which data is stored: its SHA-256 in hex.
 func contentName(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
@@ -59,7 +60,8 @@ func contentName(data []byte) string {
 
 func pathOfPiece(p pieces.Piece) string { return path.Join(piecesFolder, hex.EncodeToString(p.Sum[:])) }
 
-// errDamaged is wrapped when a content or a piece is missing, or does not match its name.
+// errDamaged is wrapped when a stored content, such as a copy of a working file, or one of its pieces is
+// missing or does not match the hash that names it.
 var errDamaged = errors.New("damaged")
 
 func damagedError(name string) error {
@@ -121,7 +123,8 @@ func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
 	return folder.Close()
 }
 
-// appendChecksum appends a checksum to data, which also binds it to the name of a content.
+// appendChecksum appends to data a checksum of both name and data, so that the data is valid only for the
+// stored content of that name.
 func appendChecksum(name string, data []byte) []byte {
 	sum := sha256.Sum256(append([]byte(name), data...))
 	return append(data, sum[:]...)
@@ -136,7 +139,8 @@ func stripChecksum(name string, sealed []byte) ([]byte, error) {
 	return data, nil
 }
 
-// loadContent returns a stored content by its name.
+// loadContent returns the data, such as a copy of a working file, that is stored under name (see
+// [contentName]).
 func (t *Tree) loadContent(name string) ([]byte, error) {
 	all, err := t.loadPieceList(name)
 	if err != nil {
@@ -171,7 +175,8 @@ func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
 	return dst, nil
 }
 
-// loadPieceList returns the pieces of a content, or nil if it is stored as a whole.
+// loadPieceList returns the list of pieces of the data that is stored under name, such as a copy of a working
+// file. It returns nil if that data is stored as a whole.
 func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
 	f, err := t.openOwn(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -204,9 +209,10 @@ func (t *Tree) loadPiece(p pieces.Piece) ([]byte, error) {
 	return data, err
 }
 
-// storeIndex stores an index for the named stored content. The index is built from f, which was parsed from
-// all or part of that content. storeIndex needs no lock and ignores failures, since without an index the
-// content is merely read as a whole.
+// storeIndex stores an [importer.Index] for the named stored version of a working file, so that parts of that
+// version can be read separately. The index is built from f, which was parsed from all or part of that
+// version. storeIndex needs no lock and ignores failures, since without an index the version is merely read
+// as a whole.
 func (t *Tree) storeIndex(name string, f importer.File) {
 	if !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
 		return
@@ -223,7 +229,8 @@ func (t *Tree) storeIndex(name string, f importer.File) {
 	_ = t.writeOwn(name+indexSuffix, appendChecksum(name, t.codec.pack(nil, text)))
 }
 
-// loadIndex returns the index of a content, or nil if it is missing or damaged.
+// loadIndex returns the [importer.Index] that is stored for the named copy of a file, or nil if the index is
+// missing or damaged.
 func (t *Tree) loadIndex(name string) (index *importer.Index) {
 	data, err := t.readOwn(name + indexSuffix)
 	if err == nil {
@@ -238,9 +245,9 @@ func (t *Tree) loadIndex(name string) (index *importer.Index) {
 	return index
 }
 
-// removeUnused removes the contents whose names are not in used, and then the pieces that no remaining
-// content refers to. A crash in between leaves no list without its pieces, and the next call removes the
-// rest.
+// removeUnused removes the stored file contents whose names are not in used, and then the pieces that no
+// remaining content refers to. A large content is stored as a list of pieces, so in this order a crash never
+// leaves a list without its pieces. The next call removes any leftovers.
 func (t *Tree) removeUnused(used map[string]bool) error {
 	kept := maps.Clone(used)
 	for name := range used {

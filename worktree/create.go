@@ -49,7 +49,7 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 	return out, err
 }
 
-// writeFromTable writes a whole file from its table, and replaces its record with w.
+// writeFromTable writes a whole working file from its table, and stores w as the clone's record of that file.
 func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) error {
 	data, draft, err := t.firstFile(ctx, out, w, shown)
 	if err != nil {
@@ -134,8 +134,9 @@ func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
 	return form.FromRow(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
-// firstFile returns the table's file as a new clone gets it, and records in w how to read it. If the table
-// does not fit the shared form, the file is written without a form, and a note is added to out.
+// firstFile returns the content of a table's working file as a new clone gets it, and records in w how to
+// read that file. If the table does not fit the form that the repository stores for all clones, the file is
+// written without a form, and a note is added to out.
 func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) ([]byte, *bookDraft, error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
@@ -208,8 +209,8 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	return c, err
 }
 
-// fillShared is like fill, and uses the file's layout that is shared in the repository. For a workbook it
-// also returns the [bookDraft].
+// fillShared builds a working file from the rows of its table, like fill, using the form that the repository
+// stores for the file. For a workbook it also returns the [bookDraft].
 func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown *importer.Table) (importer.File, *bookDraft, error) {
 	if isWorkbook(name) {
 		draft, err := t.buildBook(ctx, name, w, shown)
@@ -231,7 +232,7 @@ func isDetectedDelimiter(delimiter string) bool {
 	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
 }
 
-// Notes for the user about a shared form.
+// Messages that tell the user whether a working file has been given the form that all clones share.
 const (
 	keepsOwnForm   = "kept your layout, although others have changed it; to choose, run aergo add FILE --form mine, or --form theirs"
 	waitsForEdits  = "others have changed the layout; the file will be updated once you add its edits"

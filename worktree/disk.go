@@ -15,7 +15,8 @@ import (
 	"aergo/internal/problem"
 )
 
-// Working files are read and written while other programs hold them open, and save them.
+// Errors that arise because other programs may have a working file open, or be saving it, while aergo reads
+// or writes the file.
 
 var (
 	// ErrOpen is wrapped when a file is not written because a spreadsheet has it open, and would save over
@@ -86,7 +87,7 @@ func endsWithNewline(text []byte) bool {
 	return bytes.HasSuffix(text, []byte("\n")) || bytes.HasSuffix(text, []byte("\r"))
 }
 
-// folder returns the root that contains a working file, and the file's name within that root.
+// folder returns the open folder that contains a working file, and the file's path relative to that folder.
 func (t *Tree) folder(name string) (*os.Root, string, error) {
 	if !isExternal(name) {
 		return t.root, pathOf(name), nil

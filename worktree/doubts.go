@@ -8,19 +8,20 @@ import (
 	"aergo/table/normalize"
 )
 
-// findAmbiguousEdits finds the edits that replace values which the user may never have seen. steps are
-// aergo's writes to the file that the saved file is assumed to include, newest first. own are the file's
-// edits under that assumption, and unseen are the changes of aergo's later writes. A step is proven to have
-// been seen if the file still shows one of its changes, or a change of a newer step.
+// findAmbiguousEdits finds the edits that replace values which the user may never have seen. steps are the
+// writes by aergo that the saved file is assumed to include, newest first. own are the user's edits under
+// that assumption, and unseen are the changes of aergo's later writes. A write is proven to have been seen if
+// the file still shows one of its changes, or a change of a newer write.
 //
-// If sync has written an unproven step and now reads the file, the edits that replace the step's values
-// become conflicts. If the user ran the writing or the reading command by hand, the edits count as in git,
-// and a note names both values. Edits over an unproven step whose values an erasure has removed (IsBlind) are
-// always conflicts, since they may bring erased values back.
+// Edits that replace the values of an unproven write become conflicts if sync made that write and sync now
+// reads the file. If the user ran the writing or the reading command by hand, these edits are accepted, as
+// git would accept them, and a note names both values. If an erasure has removed the values of the unproven
+// write (IsBlind), the edits are always conflicts, since they may bring erased values back.
 //
-// A workbook that carries no version stamp may predate the step that first stamped it, unless the spreadsheet
-// program merely drops document properties. In such a workbook every edit that replaces an unproven step is a
-// conflict, and so is every edit that restores a value which a step replaced, whatever else the file shows.
+// A workbook without a version stamp may be older than the write that first stamped it, unless the
+// spreadsheet program merely drops document properties. In such a workbook every edit that replaces a value
+// of an unproven write is a conflict. So is every edit that restores a value which any write replaced,
+// whatever else the file shows.
 func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnattended bool) {
 	edited, later := own.ByKey(), unseen.ByKey()
 	mayPredate, isProven := e.firstVersionStep(steps) >= 0, false
@@ -60,8 +61,9 @@ func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnat
 	}
 }
 
-// firstVersionStep returns the index of the step in which aergo first stamped a workbook with a version, if
-// the saved file carries no version. Otherwise it returns -1.
+// firstVersionStep applies to a workbook that the user has saved without a version identifier. Among steps,
+// aergo's recorded writes to the workbook, it returns the index of the write that first added such an
+// identifier. In any other case it returns -1.
 func (e *edits) firstVersionStep(steps []step) int {
 	if !e.lacksVersion() {
 		return -1
@@ -69,11 +71,13 @@ func (e *edits) firstVersionStep(steps []step) int {
 	return slices.IndexFunc(steps, func(s step) bool { return s.From == "" })
 }
 
-// lacksVersion reports whether the file is a workbook that carries no version.
+// lacksVersion reports whether the file is a workbook without the document property in which aergo stamps its
+// version (package docversion).
 func (e *edits) lacksVersion() bool { return e.File.IsWorkbook() && e.version() == "" }
 
-// compareWithWrite returns the part of a row's edit that replaces values written by aergo, and reports
-// whether the row shows that its editor has seen the write. edit is nil if the row is not edited.
+// compareWithWrite compares aergo's write to a row of a file with the user's edit of that row. It returns the
+// part of the edit that replaces values written by aergo. It also reports whether enough of the written
+// values remain to show that the user has seen the write. edit is nil if the user has not edited the row.
 func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows bool) {
 	if edit == nil {
 		return over, true
@@ -94,7 +98,8 @@ func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows boo
 	return over, kept > 0
 }
 
-// changesGoingBack returns the edits that restore the values and rows which a write has replaced.
+// changesGoingBack returns the user's edits that undo one of aergo's writes to a file, by restoring the
+// values and rows which that write replaced.
 func changesGoingBack(wrote, edited change.List) change.List {
 	written := wrote.ByKey()
 	return edited.Where(func(c *format.Change, f *format.FieldChange) bool {
@@ -103,12 +108,14 @@ func changesGoingBack(wrote, edited change.List) change.List {
 	})
 }
 
-// cellsGoingBack is like changesGoingBack, but returns cells, and no whole rows.
+// cellsGoingBack returns the cells that the user's edits (edited) set back to a value which the earlier
+// changes (wrote) have replaced. Unlike changesGoingBack, it leaves out whole rows that are restored.
 func cellsGoingBack(wrote, edited change.List) change.Cells {
 	return slices.DeleteFunc(editedCells(changesGoingBack(wrote, edited)), func(c change.Cell) bool { return c.Field == "" })
 }
 
-// editedCells returns the cells and rows of a file's edits, each with both values.
+// editedCells lists the cells that a file's edits change, and the rows that they add or remove, each with its
+// value before and after the edit.
 func editedCells(edited change.List) (cells change.Cells) {
 	for _, c := range edited {
 		if c.Added || c.Removed {

@@ -10,8 +10,8 @@ import (
 // DroppedError reports that a file has edits in dropped columns or in a dropped table. It matches
 // ErrDisputed.
 //
-// Such edits stay in the file. Staging them would undo the drop for everybody, so sync leaves that decision
-// to the user.
+// Such edits stay in the file. Recording them as transactions would undo the drop for everybody, so sync
+// leaves that decision to the user.
 type DroppedError struct {
 	Path, Table string
 	Columns     []string // empty if the whole table was dropped
@@ -31,7 +31,8 @@ func (e *DroppedError) Error() string {
 // Unwrap returns ErrDisputed.
 func (e *DroppedError) Unwrap() error { return ErrDisputed }
 
-// keepEdited records that a dropped column stays in the file, if the file has it as a new column.
+// keepEdited records that a column which was dropped from the table stays in the working file. It does so
+// only if e.Fresh lists the column, that is, if the file's column counts as new to the table.
 func (e *edits) keepEdited(column string) {
 	if slices.Contains(e.Fresh, column) && !slices.Contains(e.keptColumns, column) {
 		e.keptColumns = append(e.keptColumns, column)
@@ -46,9 +47,10 @@ func (e *edits) droppedColumns(name, tableName string) *DroppedError {
 	return &DroppedError{Path: name, Table: tableName, Columns: e.keptColumns}
 }
 
-// droppedTable returns the conflict if the file of a dropped table has edits, or nil. Without the table's
-// columns the rows cannot be compared, so any change of the bytes counts. A workbook's other tables never
-// conflict: the sheet of such a table becomes an ordinary sheet, whose edits are changes of the form.
+// droppedTable returns a conflict error if the working file of a dropped table has edits, and otherwise nil.
+// Without the table's columns the rows cannot be compared, so any change of the bytes counts as an edit. In a
+// workbook only the main table can conflict. The sheet of any other dropped table becomes an ordinary sheet,
+// and edits to that sheet are changes of the form.
 func (t *Tree) droppedTable(name string) *DroppedError {
 	w := t.record.Files[name]
 	if isOtherTable(name) || errors.Is(t.checkOwner(name), ErrOwned) {

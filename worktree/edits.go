@@ -8,9 +8,10 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// edits are the user's changes to a file since it was written or staged. Copy (the stored version from which
-// the edits started) and File are read only when needed. Changes is computed as if the file included the
-// writes by aergo that the user's save has overwritten, which are listed in unseen.
+// edits are the user's changes to a file since aergo last wrote it or recorded its edits. Copy (the stored
+// version from which the edits started) and File are read only when needed. The user's save may have
+// overwritten changes that aergo had written to the file. These are listed in unseen, and Changes is computed
+// as if the file still had them.
 type edits struct {
 	importer.Edits
 	missing bool  // the file does not exist
@@ -31,7 +32,8 @@ type edits struct {
 	returned    change.Cell  // a cell that the user has set back to its value before aergo's write
 }
 
-// edits returns the cached result of compare.
+// edits returns the user's edits in the named working file, as the method compare finds them. The result is
+// cached.
 func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
 	e = t.editsCache[name]
 	if e == nil || e.Copy.IsExcerpt() {
@@ -91,7 +93,8 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	return e, t.findDropped(name, w, e)
 }
 
-// readCopy opens the table and reads the copy, unless that has been done.
+// readCopy opens a working file's table and parses aergo's stored copy of the file into e.Copy. It does
+// nothing if e.Copy is already loaded.
 func (t *Tree) readCopy(ctx context.Context, w *fileState, e *edits) (err error) {
 	if e.Copy.Rows != nil {
 		return nil
@@ -127,7 +130,8 @@ func (t *Tree) loadRowKeys(w *fileState) error {
 	return err
 }
 
-// storeRowKeys stores the keys of a keyless file's next copy.
+// storeRowKeys stores the generated keys of the rows in copied, the version of the working file w that is
+// about to become aergo's stored copy. It does so only if the file has no key column of its own.
 func (t *Tree) storeRowKeys(w *fileState, copied importer.File) (err error) {
 	w.Rows = ""
 	if !copied.HidesKey() {
@@ -139,8 +143,9 @@ func (t *Tree) storeRowKeys(w *fileState, copied importer.File) (err error) {
 	return err
 }
 
-// storeTableKeys is like storeRowKeys for a copy that has the table's present rows. If the user has given the
-// order of day and month, it also records the copy's date formats, so that the order is not needed again.
+// storeTableKeys stores the row keys of a keyless file, as storeRowKeys does, when the file's stored copy has
+// the table's current rows. If the user has given the order of day and month, it also records the copy's date
+// formats, so that the user need not give the order again.
 func (t *Tree) storeTableKeys(ctx context.Context, w *fileState, shown *importer.Table, data []byte) (err error) {
 	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
 		return err

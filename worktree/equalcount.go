@@ -6,10 +6,13 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// findEqualCount detects the only case in which a workbook that was opened before aergo first stamped it with
-// a version is saved with the same rows as the newest version: aergo has changed a single counter, and the
-// user has changed that counter by the same amount. It returns the index of the step that added the first
-// stamp, and the counter as a conflict. Otherwise it returns -1.
+// findEqualCount looks for an edit that comparing rows cannot reveal. A workbook was opened before aergo
+// first wrote a version stamp into it, and is now saved with the same rows as the newest version. That
+// happens in only one case: aergo has changed a single counter, and the user has changed that counter by the
+// same amount.
+//
+// steps lists aergo's writes to the file. In the case above, findEqualCount returns the index of the write
+// that added the first stamp, and the counter as a conflict. Otherwise it returns -1.
 func (e *edits) findEqualCount(steps []step, saved change.List) (int, change.Cells) {
 	first := e.firstVersionStep(steps)
 	if first < 0 || steps[first].IsBlind {

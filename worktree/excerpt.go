@@ -8,9 +8,9 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// editsNear is like edits, but for a large file it tries to read only excerpts of the file and its copy (see
-// importer.Excerpts), which contain the edits and the given rows. The caller must handle importer.ErrExcerpt,
-// and must not treat an excerpt's Data as the whole file.
+// editsNear is like the method edits, but for a large file it tries to read only excerpts of the file and of
+// its stored copy (see importer.Excerpts). The excerpts contain the user's edits and the given rows. The
+// caller must handle importer.ErrExcerpt, and must not treat an excerpt's Data as the whole file.
 func (t *Tree) editsNear(ctx context.Context, name string, rows change.List) (*edits, error) {
 	if e := t.editsCache[name]; e != nil && (len(rows) == 0 || e.Copy.Rows != nil && !e.Copy.IsExcerpt()) {
 		return e, nil
@@ -23,8 +23,9 @@ func (t *Tree) editsNear(ctx context.Context, name string, rows change.List) (*e
 	return e, nil
 }
 
-// compareExcerpts is compare for excerpts. It handles only edits of rows. For new columns, changes of the
-// form, and files that were saved over newer rows it fails, and the caller must use compare.
+// compareExcerpts is like the method compare, but reads only the relevant rows of the file and of its stored
+// copy (see importer.Excerpts). It handles only edits of rows. It fails if the file has new columns or a
+// changed form, or if the user has saved an older version over newer rows. The caller must then use compare.
 func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.List) (*edits, error) {
 	w, e := t.record.Files[name], &edits{}
 	now, err := t.stamp(name)
@@ -83,8 +84,9 @@ func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List)
 	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
 }
 
-// expand returns the whole file for data, an edited version of f, which may be an excerpt. If f is an
-// excerpt, next is the parsed data; otherwise it is zero.
+// expand takes data, an edited version of the file f, and returns the whole edited file. If f is an excerpt,
+// which has only some of the file's rows, the omitted rows are added back, and next is data in parsed form.
+// Otherwise next is zero.
 func expand(f importer.File, data []byte) (whole []byte, next importer.File, err error) {
 	if !f.IsExcerpt() {
 		return data, next, nil
@@ -96,7 +98,8 @@ func expand(f importer.File, data []byte) (whole []byte, next importer.File, err
 	return whole, next, err
 }
 
-// isLarge reports whether a file of the given length is large enough for excerpts to pay off.
+// isLarge reports whether a file of the given length is large enough that it pays to parse only excerpts of
+// the file instead of all of it.
 func (t *Tree) isLarge(formatName string, length int) bool {
 	const inflation = 8
 	if formats.HasForm(formatName) {
@@ -105,8 +108,8 @@ func (t *Tree) isLarge(formatName string, length int) bool {
 	return t.scale.IsWorthCutting(length)
 }
 
-// indexFirstCopy indexes the copy of a large new working file, so that its first edit costs no more than
-// later ones.
+// indexFirstCopy builds the index of aergo's stored copy of a large new working file, so that importing the
+// file's first edit costs no more than importing later edits.
 func (t *Tree) indexFirstCopy(ctx context.Context, w *fileState) {
 	if w.Rows == "" && w.Reading.CanIndex() && t.isLarge(w.Reading.Format, int(w.Bytes)) && t.loadIndex(w.Copy) == nil {
 		_ = t.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error

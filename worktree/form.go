@@ -27,7 +27,8 @@ var ErrForm = problem.New("files.form", "its layout was changed both here and in
 // Side selects whose form a file gets: the local or the shared one.
 type Side string
 
-// The sides. By default the side that has changed the form wins.
+// The choices of which form wins: the working file's or the repository's. By default the form that has been
+// changed wins.
 const (
 	Mine   Side = "mine"   // the file's form becomes the shared form
 	Theirs Side = "theirs" // the file gets the shared form
@@ -35,22 +36,24 @@ const (
 
 // formState is the recorded state of a file's form.
 type formState struct {
-	// Shared names the shared form that the copy descends from. It is empty if there is none: the file
-	// existed before it was tracked, or before forms were shared.
+	// Shared names the version of the form, as stored in the repository, from which this clone's stored copy
+	// of the file derives. It is empty if there is no such version: the file existed before it was tracked,
+	// or before repositories stored forms.
 	Shared string `json:"shared,omitempty"`
-	// Replaced summarizes the form that aergo has overwritten, until the user saves the file with the new
-	// form. A workbook uses Earlier instead, oldest first (book.go).
+	// Replaced is a digest of the form that aergo has overwritten in the file. It is kept until the user
+	// saves the file with the new form. For a workbook, the field Earlier lists the overwritten forms
+	// instead, oldest first (see book.go).
 	Replaced string        `json:"replaced,omitempty"`
 	Earlier  []earlierForm `json:"earlier,omitempty"`
 	bookState
 
-	// next is the state after the planned transaction has been applied. Its Shared is empty if that
-	// transaction stores the whole form.
+	// next is the formState that will hold after the planned transaction has been applied. Its field Shared
+	// is empty if that transaction stores the whole form.
 	next *formState
 }
 
-// outdatedForm is a value of formState.Shared that matches no shared form, so that the next write applies the
-// current one.
+// outdatedForm is a value of formState.Shared that matches the hash of no form stored in the repository. The
+// next write of the file therefore applies the form that is currently stored.
 const outdatedForm = "outdated"
 
 // sharedForm returns a hash of a file's shared form, as of the last call of trackedFiles.
@@ -73,8 +76,8 @@ func (t *Tree) hasNewerForm(name string, w *fileState) bool {
 	return w.Form.Shared != t.sharedForm(name)
 }
 
-// compareForms determines whether the file's form differs from the form of the earlier version passed as the
-// parameter then, and sets hasNewForm and hasOldForm.
+// compareForms determines whether the file's form differs from the form of an earlier version of the file,
+// and sets hasNewForm and hasOldForm accordingly. The earlier version is the last argument.
 func (e *edits) compareForms(name string, w *fileState, then importer.File) error {
 	if !hasTrackingRow(name) {
 		return nil
@@ -83,8 +86,9 @@ func (e *edits) compareForms(name string, w *fileState, then importer.File) erro
 		return e.compareBooks(w, then)
 	}
 	before := then.Names.Clone()
-	// A column that comes back after a drop has kept its position in a document's template. In a CSV file its
-	// position has to be shared like that of any new column, since other clones have removed the column.
+	// If a column was dropped and comes back, a document's template still has its position. A CSV file does
+	// not, since other clones have removed the column, so there the position has to be shared like the
+	// position of any new column.
 	for _, name := range e.Fresh {
 		if !formats.IsSeparated(then.Format) {
 			before[name] = name
@@ -101,8 +105,8 @@ func (e *edits) hasEdits(w *fileState) bool {
 	return e.readErr != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0
 }
 
-// planForm adds the transaction that shares a file's form to the plan, if the form has changed or the request
-// asks for it.
+// planForm adds to the plan p the transaction that stores a file's form for all clones, if the form has
+// changed or the request asks for that.
 func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
 	isRetabled := !slices.Equal(p.state.Form.Tables, t.tablesOf(t.otherTables(p.Path)))
 	switch {
@@ -140,7 +144,8 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 	return nil
 }
 
-// planWholeForm returns the put that shares the form of a file, and the state of the form afterwards.
+// planWholeForm returns the put operation that stores a file's whole form in the repository for all clones,
+// and the state of the form afterwards.
 func (t *Tree) planWholeForm(_ context.Context, p *plan, e *edits, req Request) (put table.Spec, after formState, err error) {
 	if req.Form != Mine && t.hasNewerForm(p.Path, p.state) {
 		return put, after, fmt.Errorf("%s: %w", p.Path, ErrForm)
@@ -161,7 +166,8 @@ func columnsIn(file importer.File, schema *table.Schema) *table.Schema {
 	return out
 }
 
-// recordStagedForm records the decision of planForm, once its transaction is pending.
+// recordStagedForm updates the working file's record according to which version of the file's form planForm
+// has chosen, the user's or the repository's. It is called once the planned transaction is pending.
 func (t *Tree) recordStagedForm(ctx context.Context, p *plan) (err error) {
 	if p.edits != nil {
 		p.state.Aliases = nil

@@ -13,22 +13,26 @@ import (
 	"aergo/table"
 )
 
-// The frame of a text file (package frame) is merged three ways, like a row. The three sides are the copy's
-// frame, the file's frame, and the shared frame in the file's row of the table of tracked files. Staging
+// The frame of a text file is its content other than the rows; see package frame. It is merged three ways,
+// like a row. The three versions come from the stored copy from which the user's edits started, from the file
+// itself, and from the file's row in the table of tracked files, which all clones share. Adding the file
 // merges the user's changes into the shared frame, and applyLayout writes the result to the file.
 
-// frameEdit is the frame of a file, and that of its copy.
+// frameEdit holds two versions of a working file's [frame.Frame]: before is from the stored copy from which
+// the user's edits started, and after is from the file as it is now.
 type frameEdit struct {
 	before, after frame.Frame
-	// unseen lists the fields that are back at an old value which aergo had replaced, because the user saved
-	// an older version of the file over aergo's write.
+	// unseen lists the fields of the frame (the content around a file's rows) that aergo had updated in the
+	// file, and that have their old values again because the user saved an older version of the file over
+	// that update.
 	unseen []string
 }
 
 // maxEarlierValues is how many replaced values of one field are remembered.
 const maxEarlierValues = 8
 
-// compareFrames finds the changes of a saved file's frame. They count as a change of its form.
+// compareFrames finds the changes that a user has made to a saved file's frame, the content around its rows.
+// These changes count as a change of the file's form.
 func (e *edits) compareFrames(name string, w *fileState) {
 	if !e.hasNewLayout(name) {
 		return
@@ -46,10 +50,12 @@ func (e *edits) compareFrames(name string, w *fileState) {
 	}
 }
 
-// isChanged reports whether the file has another frame than its copy.
+// isChanged reports whether the text around the file's rows (its frame) differs from that in aergo's stored
+// copy of the file.
 func (f *frameEdit) isChanged() bool { return len(frame.Changed(f.before, f.after)) > 0 }
 
-// recordFrame remembers the values that aergo has replaced in a file's frame, by their hashes.
+// recordFrame remembers the hashes of the values that aergo has overwritten in the content around a file's
+// rows, such as its title or footer (see [frame.Frame]).
 func (s *layoutState) recordFrame(before, after frame.Frame) {
 	earlier := map[string][]string{}
 	maps.Copy(earlier, s.Earlier)
@@ -60,7 +66,8 @@ func (s *layoutState) recordFrame(before, after frame.Frame) {
 	s.Earlier = earlier
 }
 
-// sharedFrame returns a file's shared frame, as of the last call of trackedFiles.
+// sharedFrame returns the text around a file's rows (see package frame) as the repository stores it for all
+// clones, as of the last call of trackedFiles.
 func (t *Tree) sharedFrame(ctx context.Context, name string) (frame.Frame, error) {
 	var title []string
 	if f, err := t.formOf(ctx, name); err == nil { // writing the file reports a damaged form
@@ -69,7 +76,8 @@ func (t *Tree) sharedFrame(ctx context.Context, name string) (frame.Frame, error
 	return frame.FromRow(t.trackingRows[name], title, func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
-// frameDigest returns a text that changes whenever a file's shared frame does. It is empty if there is none.
+// frameDigest returns a text that changes whenever the named file's shared frame changes. The frame is the
+// content around the rows, as stored for all clones. The text is empty if no frame is stored.
 func (t *Tree) frameDigest(name string) string {
 	var all []byte
 	for field, enc := range table.Fields(t.trackingRows[name]) {
@@ -83,8 +91,8 @@ func (t *Tree) frameDigest(name string) string {
 	return contentName(all)
 }
 
-// planFrame adds the user's changes of a file's frame to the plan. It reports whether the file has the shared
-// frame afterwards.
+// planFrame adds to p the user's changes to a file's frame, the content around its rows. It reports whether
+// the file's frame afterwards equals the frame that all clones share.
 func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (isShared bool, err error) {
 	f := e.frame
 	if e.File.Rows == nil || !e.hasNewLayout(p.Path) {
@@ -122,9 +130,10 @@ func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (i
 	return len(frame.Changed(next, f.after)) == 0, t.planFramePut(ctx, p, e, shared, next)
 }
 
-// mergeInto returns the shared frame with the user's changes applied. isStale is set if the user edited a
-// version of the file older than the stored copy, and so has not seen the frame fields that aergo has written
-// since that version. If isMine is set, the file wins every conflict.
+// mergeInto applies the user's changes to a file's frame (the content around its rows) to the frame that all
+// clones share, and returns the result. isStale is set if the user edited an older version of the file than
+// aergo's stored copy, and so has not seen the parts of the frame that aergo has written since. If isMine is
+// set, the file wins every conflict.
 func (f *frameEdit) mergeInto(shared frame.Frame, state *layoutState, isStale, isMine bool) (frame.Frame, error) {
 	next := maps.Clone(shared)
 	for _, field := range frame.Changed(f.before, f.after) {
@@ -143,7 +152,9 @@ func (f *frameEdit) mergeInto(shared frame.Frame, state *layoutState, isStale, i
 	return next, nil
 }
 
-// planFramePut adds the change of a shared frame to the put that planForm has made, or else to a new one.
+// planFramePut plans the write that changes a file's stored frame (its content other than rows) from shared
+// to next. It adds the write to the put operation that planForm has planned, or to a new transaction if
+// planForm has planned none.
 func (t *Tree) planFramePut(ctx context.Context, p *plan, e *edits, shared, next frame.Frame) error {
 	row, put := t.trackingRows[p.Path], importer.TrackingPut(p.Path)
 	if p.Form {
@@ -171,7 +182,8 @@ func (t *Tree) planFramePut(ctx context.Context, p *plan, e *edits, shared, next
 	return nil
 }
 
-// storeTitleInForm makes put store the title of next in the file's form, where aergo 0.3 looks for it.
+// storeTitleInForm extends the operation put so that it also stores the title lines of the frame next in the
+// file's form, where aergo 0.3 looks for them.
 func (t *Tree) storeTitleInForm(ctx context.Context, put *table.Spec, p *plan, e *edits, shared, next frame.Frame) (err error) {
 	title := next.Lines(frame.Title)
 	var f form.Form

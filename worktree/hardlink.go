@@ -11,15 +11,17 @@ import (
 	"strings"
 )
 
-// The hard links of a file may be in different folders, so a marker beside one link is not found from
-// another. If such a file shows a table in which edits accumulate, its owner tags it with an extended
-// attribute that holds the inode number and the tracked path. The inode number distinguishes a link from a
-// copy that has retained the attribute.
+// A file's owning clone is recorded in a marker file beside it. But the hard links of a file may be in
+// different folders, so a marker beside one link cannot be found from another link. That matters if staging
+// an edit twice would change the file's table twice, as with counters. The owner then tags the file with an
+// extended attribute that holds the inode number and the tracked path. The inode number distinguishes a link
+// from a copy that has retained the attribute.
 
-// linkTag is the name of the extended attribute.
+// linkTag is the name of the extended attribute with which a clone marks a hard-linked file as its own.
 const linkTag = "user.aergo.path"
 
-// tagPrefix returns the start of a file's tag: its inode number and a space.
+// tagPrefix returns the text with which the extended attribute linkTag of a file begins: the file's inode
+// number and a space.
 func tagPrefix(info fs.FileInfo) string {
 	inode, _ := inodeOf(info)
 	return strconv.FormatUint(inode, 10) + " "
@@ -49,7 +51,9 @@ func (t *Tree) checkLinkTag(name string) error {
 	return &OwnerError{Path: name, Reason: reason}
 }
 
-// tagLinked tags a working file that has hard links, where that is needed and possible.
+// tagLinked records the tracked path of a working file in an extended attribute, where possible, so that the
+// path can be found from the file's other hard links. It does so only if the file has such links, and if
+// adding its edits twice would change the table twice.
 func (t *Tree) tagLinked(ctx context.Context, name string) error {
 	info, err := t.stat(name)
 	if err != nil {
@@ -68,8 +72,9 @@ func (t *Tree) writeLinkTag(name string, info fs.FileInfo) {
 	}
 }
 
-// checkUnlinked refuses to add a file with hard links to a table in which edits accumulate. The link may be
-// newer than the last command of a clone that tracks the file, so the lack of a tag proves nothing.
+// checkUnlinked refuses to add a file that has hard links, if its table is one in which the same edit would
+// count twice when added from two clones. It refuses even if no other clone has marked the file as its own,
+// because the link may have been made after that clone's last command.
 func (t *Tree) checkUnlinked(ctx context.Context, name, tableName string) error {
 	if info, err := t.stat(name); err == nil && hasLinks(info) && t.accumulates(ctx, tableName) {
 		return &OwnerError{Path: name, Reason: "it has hard links; if another clone uses one of them, its edits will count twice"}

@@ -7,13 +7,13 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// intent is a write-ahead entry for a file's record: its next state, and how to tell whether the change has
-// happened.
+// intent is a write-ahead entry for the clone's record of a working file. It holds the record's next state,
+// and the information needed to tell whether the change has happened.
 //
-// A table or a file is changed first, and the record afterwards. A crash in between leaves the same change on
-// both sides. That is harmless except in a counter, where it would count twice, and in the form of a
-// workbook, where a row would be inserted twice. So only tables with counters and the forms of workbooks use
-// intents.
+// A table or a file is changed first, and the record afterwards. After a crash in between, the table and the
+// file each seem to have made the same change. That is harmless except in a counter, where the change would
+// count twice, and in the form of a workbook, where a row would be inserted twice. So only tables with
+// counters and the forms of workbooks use intents.
 type intent struct {
 	Then  *fileState `json:"then"`
 	File  string     `json:"file,omitempty"`  // for a write, the name of the file's new content; otherwise empty
@@ -23,7 +23,9 @@ type intent struct {
 	Others map[string]*fileState `json:"others,omitzero"`
 }
 
-// logIntent saves the next record and copy of a file, if its table has counters.
+// logIntent saves, ahead of a change, the [fileState] and the stored copy that a working file will have after
+// the change. So a crash during the change cannot make an edit count twice (see [intent]). It does nothing
+// unless the file's table has counters.
 func (t *Tree) logIntent(w *fileState, e *edits, next fileState, copied []byte, entry intent) (err error) {
 	if !needsIntent(e) {
 		return nil
@@ -36,7 +38,8 @@ func (t *Tree) logIntent(w *fileState, e *edits, next fileState, copied []byte, 
 	return t.save()
 }
 
-// logWrite is logIntent for a file that is about to get a new content.
+// logWrite calls logIntent, which writes a write-ahead entry ([intent]), for a working file that is about to
+// be overwritten with the bytes in file.
 func (t *Tree) logWrite(w *fileState, e *edits, next fileState, copied, file []byte) error {
 	if !needsIntent(e) { // checked first, to avoid hashing the file
 		return nil
@@ -46,7 +49,8 @@ func (t *Tree) logWrite(w *fileState, e *edits, next fileState, copied, file []b
 
 func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).Columns) > 0 }
 
-// resolveIntents completes or discards the intents that another process has left.
+// resolveIntents handles the write-ahead entries ([intent]) that another process has left in the records of
+// working files. It applies an entry if the entry's change has happened, and otherwise discards it.
 func (t *Tree) resolveIntents(ctx context.Context) error {
 	for name, w := range t.record.Files {
 		entry := w.Intent

@@ -20,18 +20,22 @@ import (
 	"aergo/table/value"
 )
 
-// layoutState is the recorded state of a file's layout: the order of its rows, its spelling and its frame.
+// layoutState is the recorded state of a file's layout: the order of its rows, how its values are written,
+// and the text around its rows (its frame).
 //
-// Staging stores how a file departs from the shared layout, and writing gives the file that layout. The bytes
-// of a file without edits therefore follow from the repository alone, and are the same in all clones.
+// The repository holds one layout that all clones share. Adding a file stores the file's differences from
+// that layout, and aergo writes the file in that layout. The bytes of a file without edits therefore follow
+// from the repository alone, and are the same in all clones.
 type layoutState struct {
 	importer.Adoption
-	// Shared and SharedFrame are the digests of the shared layout and frame that a stored version of the file
-	// is known to have. Copy is the name of that version.
+	// Shared and SharedFrame are the digests of the layout and the frame (the content around the rows), as
+	// the repository stores them for all clones. The stored version of the file named by Copy is known to
+	// have this layout and frame.
 	Shared      string `json:"shared,omitempty"`
 	SharedFrame string `json:"shared_frame,omitempty"`
 	Copy        string `json:"copy,omitempty"`
-	// Earlier has hashes of the values that aergo has replaced in the frame since the last save, by field.
+	// Earlier holds, by field, hashes of the values that aergo has replaced in the file's frame since the
+	// user last saved the file. The frame is the text around the rows (see package frame).
 	Earlier map[string][]string `json:"earlier,omitempty"`
 
 	isFramePlanned bool // the planned transactions share all of the file's frame
@@ -46,18 +50,19 @@ func (t *Tree) firstName(name string, w *fileState) string {
 	return cmp.Or(string(first), w.RenamedFrom, name)
 }
 
-// layoutOf reads the shared layout of a file.
+// layoutOf reads the row order and spelling that the repository stores for a file, which all clones share.
 func (t *Tree) layoutOf(ctx context.Context, name string, w *fileState) (*importer.Layout, error) {
 	all, err := importer.ReadLayouts(ctx, t.api)
 	return all.Of(w.Table, t.firstName(name, w)), err
 }
 
-// hasLayout reports whether the file's copy is known to have the layout l.
+// hasLayout reports whether the stored version of the working file is known to have the layout l.
 func (w *fileState) hasLayout(l *importer.Layout) bool {
 	return w.Layout.Copy == w.Copy && w.Layout.Shared == l.Digest()
 }
 
-// hasNewLayout reports whether a file whose layout is shared has other bytes than its copy.
+// hasNewLayout reports whether the file is of a kind whose layout is shared with other clones, and its bytes
+// differ from its stored version, e.Copy.
 func (e *edits) hasNewLayout(name string) bool {
 	return e.File.Rows != nil && !isExternal(name) && importer.HasLayout(e.File.Format, e.Table.Edition) &&
 		!bytes.Equal(e.File.Data, e.Copy.Data)
@@ -68,8 +73,8 @@ func (e *edits) isReordered(name string) bool {
 	return e.hasNewLayout(name) && len(e.unseen) == 0 && e.IsReordered()
 }
 
-// planLayout adds the transactions that share a file's layout, if the file was edited or the user has stated
-// an encoding or a similar setting.
+// planLayout adds to p the transactions that store a file's layout for all clones. It does so if the file was
+// edited, or if the user has stated an encoding or a similar setting.
 func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) error {
 	if !e.hasNewLayout(p.Path) && (req.Reading == nil && req.Form == "" || isExternal(p.Path)) {
 		return nil
@@ -102,8 +107,9 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	return err
 }
 
-// stageFirstLayout shares the row order of a workbook table other than the main table. An import shares the
-// order only together with the file's row in the table of tracked files, and such a table has no row there.
+// stageFirstLayout adds uncommitted transactions that record the row order of one of a workbook's additional
+// tables, so that all clones share that order. An import records the order only when it writes the file's row
+// in the table of tracked files, and only a workbook's main table has such a row.
 func (t *Tree) stageFirstLayout(ctx context.Context, p *plan) error {
 	e := &edits{}
 	if err := t.readCopy(ctx, p.state, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
@@ -122,8 +128,9 @@ func (t *Tree) stageFirstLayout(ctx context.Context, p *plan) error {
 	return err
 }
 
-// recordStagedLayout records the layout that planLayout, or the import of a new file, has shared. The next
-// write then need not read a file that has just defined the shared layout.
+// recordStagedLayout notes in a file's recorded state that the file has the layout which planLayout, or the
+// import of a new file, has just stored for all clones. The next time that aergo writes its working files, it
+// then need not read the file from which that layout came.
 func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 	w := p.state
 	if w.Layout.isFramePlanned {
@@ -150,13 +157,15 @@ func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 	return err
 }
 
-// recordLayout records that a file's copy has the shared layout and frame.
+// recordLayout records that aergo's stored copy of a file matches the repository in its layout and in the
+// text around its rows (the frame).
 func (t *Tree) recordLayout(name string, w *fileState, l *importer.Layout) {
 	w.Layout.Shared, w.Layout.SharedFrame, w.Layout.Copy = l.Digest(), t.frameDigest(name), w.Copy
 }
 
-// applyLayout gives a file, which already has its table's rows, the shared layout and frame, and a CSV file
-// also the shared order of columns. It does nothing while the file has edits.
+// applyLayout updates a file, which already has its table's rows, to the layout and the frame (the content
+// around the rows) that all clones share. A CSV file also gets the shared order of columns. applyLayout does
+// nothing while the file has edits.
 func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts) error {
 	w := t.record.Files[out.Path]
 	if w == nil || isExternal(out.Path) || !formats.CanReorder(formatOf(out.Path)) {
@@ -200,13 +209,14 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	return t.writeLayout(ctx, out, l, e, req, isSharedChange)
 }
 
-// hasBytesOfCopy reports whether the file exists and is identical to its copy.
+// hasBytesOfCopy reports whether the working file exists and is identical to its stored copy, the version
+// from which the user's edits start.
 func (e *edits) hasBytesOfCopy() bool {
 	return !e.missing && e.readErr == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data))
 }
 
-// writeLayout is applyLayout for a file without edits. isSharedChange is set if other clones have changed its
-// frame or form.
+// writeLayout is like applyLayout, for a working file that the user has not edited. isSharedChange is set if
+// other clones have changed the file's form or its [frame.Frame].
 func (t *Tree) writeLayout(
 	ctx context.Context, out *WriteResult, l *importer.Layout, e *edits, req importer.ArrangeRequest, isSharedChange bool,
 ) error {
@@ -255,14 +265,16 @@ func (t *Tree) writeLayout(
 	return nil
 }
 
-// rowPatch is a write that has changed rows of a copy, and nothing else.
+// rowPatch describes a write to a working file that only changed rows: it names the file's earlier stored
+// copy, and lists the changes made to that copy.
 type rowPatch struct {
 	from    string // the name of the earlier copy
 	changes change.List
 }
 
-// arrange returns a file's copy in the shared layout, and records in w how to read it. It reports whether the
-// frame or the order of columns has changed.
+// arrange returns aergo's stored copy of a working file, rewritten in the layout that all clones share, and
+// records in w how to read the result. It reports whether the order of the columns, or the content around the
+// rows, has changed.
 func (t *Tree) arrange(
 	ctx context.Context, name string, w *fileState, l *importer.Layout, e *edits, req importer.ArrangeRequest,
 ) (data []byte, isRestructured bool, err error) {
@@ -310,8 +322,9 @@ func (t *Tree) arrange(
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
 }
 
-// readArranged reads a rearranged version of the copy, and records in w how to read it. Layout entries come
-// from other clones and are merged unchecked, so it verifies that the result still has the copy's rows.
+// readArranged reads a version of the file's stored copy to which a new layout has been applied, and records
+// in w how to read that version. The layout's records come from other clones and are merged unchecked, so
+// readArranged verifies that the result still has the copy's rows.
 func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged importer.File, err error) {
 	w.Reading = a.Reading
 	if e.Copy.HidesKey() {
@@ -331,8 +344,8 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 }
 
 // sharedColumns returns the fields in the order that a new clone's file has, or nil if a file should retain
-// its own order. Without it, columns that two people have added concurrently would stay in two different
-// orders.
+// its own order. Without this common order, columns that two people have added concurrently would stay in a
+// different order in each person's file.
 func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 	for _, column := range f.Columns {
 		field := cmp.Or(f.Fields[column], column)

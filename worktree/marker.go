@@ -10,14 +10,15 @@ import (
 	"syscall"
 )
 
-// Clones on different machines share nothing but the disk, so the owner of a file outside its own folder is
-// recorded beside that file, in a marker: .stock.csv.aergo for stock.csv. Every path to the file's folder
-// leads to the same marker.
+// Clones on different machines share nothing but the disk. So if a working file lies outside the folder of
+// the clone that owns it, the owner is recorded beside the file, in a marker: .stock.csv.aergo for stock.csv.
+// Every path to the file's folder leads to the same marker.
 //
-// The marker and the owner's record hold the same random token, which is replaced whenever the base (the
-// record's copy of the file) changes. So a matching token proves that a record has the newest base. A clone
-// that was moved still matches. A clone that was restored from an older copy does not, although its path is
-// the same: it would take the sales that were counted since then for new edits.
+// The marker and the owning clone's private [record] hold the same random token. The token is replaced
+// whenever the clone's stored copy of the file changes. So a matching token proves that a clone has the
+// newest stored copy. A clone that was moved still matches. A clone that was restored from an older backup
+// does not, although its path is the same: it would mistake the changes made to the file since then for new
+// edits, and count them again.
 
 const (
 	markerSuffix   = ".aergo"
@@ -37,35 +38,37 @@ type marker struct {
 	Reading ReadSettings `json:"reading"`
 }
 
-// claim is a clone's own record of its ownership of a file. It holds the token that the file's marker must
-// match.
+// claim is a clone's own record of its ownership of a working file. It holds a token that must match the
+// token in the [marker], the small file beside the working file that names its owner.
 type claim struct {
 	Token string `json:"token,omitempty"`
-	// Next is the token that is about to be written to the marker. It is saved first, so that the record
-	// still matches after a crash.
+	// Next is the token that is about to be written to the file's [marker]. It is saved here before the
+	// marker is written, so that this record still matches the marker after a crash.
 	Next string `json:"next,omitempty"`
 	Base string `json:"base,omitempty"` // the copy for which the token was made
-	// Lost is set once another clone has owned the file. The base is outdated from then on, even if
-	// that clone disappears.
+	// Lost is set once another clone has owned the file. The stored version of the file that Base names is
+	// outdated from then on, even if that clone disappears.
 	Lost bool `json:"lost,omitempty"`
 	// Untracked is set if the user has stopped tracking a file that lies in this clone's folder but is owned
 	// by another clone.
 	Untracked bool `json:"untracked,omitempty"`
 }
 
-// matches reports whether m, which may be nil, was written for this claim.
+// matches reports whether the ownership marker m has one of the tokens in c, which shows that this clone
+// wrote it. m may be nil.
 func (c claim) matches(m *marker) bool {
 	return m != nil && m.Token != "" && (m.Token == c.Token || m.Token == c.Next)
 }
 
-// markerName returns the path of a file's marker.
+// markerName returns the path of the hidden file that says which clone owns the named working file (see
+// [marker]).
 func markerName(name string) string {
 	folder, base := path.Split(name)
 	return folder + "." + base + markerSuffix
 }
 
-// readMarker returns a file's marker, or nil if it has none. A damaged marker is returned empty, and matches
-// no claim.
+// readMarker returns a file's marker, which names the clone that owns the file, or nil if the file has no
+// marker. For a damaged marker it returns an empty marker, which matches no clone's claim of ownership.
 func (t *Tree) readMarker(name string) (*marker, error) {
 	in, base, err := t.folder(name)
 	var info fs.FileInfo
@@ -92,8 +95,8 @@ func (t *Tree) readMarker(name string) (*marker, error) {
 	return m, nil
 }
 
-// newMarker returns a marker, without a token, that names the clone in folder as the owner of a file with the
-// record w. w is nil while a file is being added.
+// newMarker returns a [marker] which says that the clone in folder owns a working file. The marker has no
+// token yet. w is the file's recorded state, or nil while the file is being added.
 func newMarker(folder string, w *fileState) marker {
 	m := marker{About: markerAbout, Folder: folder}
 	m.Host, _ = os.Hostname() // only shown to people
@@ -107,7 +110,8 @@ func newMarker(folder string, w *fileState) marker {
 	return m
 }
 
-// base returns the name of the file's copy, or "" if there is none or it is being replaced.
+// base returns the name of the stored version of the file from which the user's edits start. It returns "" if
+// there is no such version, or if it is being replaced.
 func (w *fileState) base() string {
 	if w == nil || w.Intent != nil {
 		return ""
@@ -115,8 +119,9 @@ func (w *fileState) base() string {
 	return w.Copy
 }
 
-// writeMarker writes a file's marker with a new token. If exclusive is set, it fails with fs.ErrExist when
-// another clone was faster.
+// writeMarker writes the hidden file that says which clone owns the named working file ([marker]), with a new
+// random token. If exclusive is set, it fails with fs.ErrExist if another clone has created the hidden file
+// first.
 func (t *Tree) writeMarker(name string, exclusive bool) error {
 	in, base, err := t.folder(name)
 	if err != nil {
@@ -167,7 +172,8 @@ func createBeside(in *os.Root, name string, data []byte) error {
 	return nil
 }
 
-// removeMarker removes a file's marker, if it has one.
+// removeMarker removes the [marker] that records which clone owns the named working file, if there is such a
+// marker.
 func (t *Tree) removeMarker(name string) error {
 	in, base, err := t.folder(name)
 	if err == nil {
@@ -186,7 +192,8 @@ func (t *Tree) setClaim(name string, c claim) {
 	t.record.Claims[name] = c
 }
 
-// refreshMarkers rewrites the markers of this clone that no longer describe its record.
+// refreshMarkers rewrites each [marker] (the small file that names a working file's owner) that names this
+// clone, if the marker no longer matches the clone's own record of that working file.
 func (t *Tree) refreshMarkers() error {
 	for _, name := range sortedPaths(t.record.Claims) {
 		c, w := t.record.Claims[name], t.record.Files[name]
@@ -206,15 +213,17 @@ func (t *Tree) refreshMarkers() error {
 	return nil
 }
 
-// releaseUnused gives up the claims on files that the clone no longer tracks, and removes their markers.
+// releaseUnused gives up this clone's ownership of the files that it no longer tracks, and removes the hidden
+// files that record the ownership ([marker]).
 func (t *Tree) releaseUnused() error {
 	for name, c := range t.record.Claims {
 		if t.record.Files[name] != nil || c.Untracked {
 			continue
 		}
 		m, _ := t.readMarker(name)
-		// A clone that has the file in its own folder may not have seen the marker yet. Without the marker,
-		// that clone would continue from an outdated base.
+		// Keep the file's ownership [marker] if another clone also has the file inside its folder, since that
+		// clone may not have read the marker yet. Without the marker, that clone would compare the file with
+		// an outdated version.
 		if c.matches(m) && !t.isCopyOfOwner(name, m) && t.enclosingOwner(name, true) == nil {
 			if err := t.removeMarker(name); err != nil {
 				return err

@@ -20,14 +20,16 @@ import (
 	"aergo/repo/words"
 )
 
-// A workbook's cells are marked while they are in conflict: in the table, or between the table and the file.
-// The marks are notes (see workbook.Mark). They follow from the conflicts alone, so a mark that the user
-// deletes or an outdated copy brings back is corrected by the next write.
+// A workbook's cell is marked with a note (see workbook.Mark) while it is in conflict, either through a merge
+// of its table, or because the table and the file have both changed it. The marks are computed from the
+// conflicts alone. So the next write of the file restores a mark that the user has deleted, and removes a
+// stale mark that an outdated copy of the file has brought back.
 
 // maxMarks bounds the notes in a workbook, since spreadsheets get slow with thousands of them.
 const maxMarks = 500
 
-// conflictMark is a mark whose cell is identified by the row's key and the table's name for the column.
+// conflictMark is a note that marks a conflict on a cell of a workbook. The cell is identified by its row's
+// key, and by the name that its column has in the table.
 type conflictMark struct {
 	Tuple      []byte // nil for a dispute, which has Key
 	Key, Field string
@@ -55,7 +57,7 @@ func (t *Tree) WriteAndMark(ctx context.Context) ([]WriteResult, error) {
 	return out, err
 }
 
-// applyMarks gives a workbook the marks of its present conflicts.
+// applyMarks marks the cells of a workbook that are currently in conflict, and removes outdated marks.
 func (t *Tree) applyMarks(ctx context.Context, name string) error {
 	w := t.record.Files[name]
 	marks, err := t.conflictMarks(ctx, w)
@@ -71,7 +73,7 @@ func (t *Tree) applyMarks(ctx context.Context, name string) error {
 	return nil
 }
 
-// markedState returns a hash of some marks and of the file's size and time.
+// markedState returns a hash of the given conflict notes, and of the named file's size and modification time.
 func (t *Tree) markedState(name string, marks []conflictMark) string {
 	stamp, _ := t.stamp(name) // zero for a missing file
 	text, _ := json.Marshal([]any{stamp, marks})
@@ -103,8 +105,8 @@ func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks 
 	return t.writeWithCopy(name, w, e.Copy.Data, data)
 }
 
-// conflictMarks returns the marks for the cells with unresolved merge conflicts in a file's table, and for
-// the cells in which the file conflicts with the table.
+// conflictMarks returns the notes that mark conflicts in a workbook. It covers the cells with unresolved
+// merge conflicts in the file's table, and the cells in which the file conflicts with the table.
 func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflictMark, err error) {
 	errEnough := errors.New("enough marks")
 	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: w.Table}, func(c repo.OpenCell) error {
@@ -173,7 +175,8 @@ func shortenForMark(text string) string {
 	return string(runes)
 }
 
-// placeMarks returns the marks for the rows and columns that a file has.
+// placeMarks converts notes about conflicting cells, which are addressed by key and field, to notes at rows
+// and columns of the workbook (see [workbook.Mark]). It omits a note if the file lacks its row or its column.
 func placeMarks(file importer.File, marks []conflictMark) (placed []workbook.Mark) {
 	rows := map[string]int{}
 	_ = file.Rows.Each(func(i int, tuple, _ []byte) error { // cannot fail: Sort has already read the rows

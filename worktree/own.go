@@ -8,7 +8,8 @@ import (
 )
 
 // The files in ownFolder hold the rows of working files, so they are encrypted if the repository is. They may
-// still be plain if another machine has encrypted the object store.
+// still be unencrypted if the repository is in an object store and its encryption was turned on from another
+// machine.
 
 // ownHeadBytes is enough to tell an encrypted file from a plain one.
 const ownHeadBytes = 64

@@ -18,15 +18,18 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// A file has one owner: only one clone reads edits from it and writes changes into it, under one name.
+// A working file has one owner: only one clone reads edits from the file and writes changes into it, and
+// under only one file name.
 //
-// Edits are the difference between the file and the clone's own base. Suppose that two clones have the base
-// 100, and the file is changed to 95. Each subtracts 5, one of them writes 90, the other takes that for a new
-// sale, and so on for ever. Appended rows of a table without a key multiply in the same way.
+// The reason is that a clone computes edits as the difference between the file and the clone's own stored
+// copy. Suppose that a counter is 100 in the copies of two clones, and the user changes it to 95 in the file.
+// Each clone subtracts 5, so one clone writes 90 to the file. The other clone takes that for a new edit by
+// the user, and so on for ever. Appended rows of a table without a key multiply in the same way.
 //
-// The owner is the clone that the file's marker names (marker.go). Without a marker it is the nearest clone
-// that has the file in its own folder and tracks it, so such files need no marker. A file with hard links has
-// several folders, and carries a tag itself (hardlink.go).
+// The owner is the clone that is named in the marker, a hidden file beside the working file (marker.go).
+// Without a marker, the owner is the nearest clone that has the file in its own folder and tracks it, so such
+// files need no marker. A file with hard links is in several folders, so the file itself carries a tag
+// (hardlink.go).
 
 // ErrOwned reports that a clone may not use a file, because another clone does or may have done so.
 var ErrOwned = problem.New("files.owned", "a working file can belong to only one clone")
@@ -44,7 +47,7 @@ type OwnerError struct {
 // OwnerProblem distinguishes the cases of an OwnerError that need different advice.
 type OwnerProblem int
 
-// The problems.
+// The kinds of problem that an [OwnerError] reports about a working file.
 const (
 	OtherOwner  OwnerProblem = iota // the file can be taken over
 	Unconfirmed                     // the file has no marker yet, and another clone may have counted its edits
@@ -68,7 +71,8 @@ func (t *Tree) ownedBy(name string, m *marker) error {
 	return &OwnerError{Path: name, Reason: reason, owner: m}
 }
 
-// isThisClone reports whether a marker names the host and the folder of this clone.
+// isThisClone reports whether m, the record of which clone owns a working file, names the host and the folder
+// of this clone.
 func (t *Tree) isThisClone(m *marker) bool {
 	here := newMarker(t.root.Name(), nil)
 	return m.Host == here.Host && m.Folder == here.Folder
@@ -107,8 +111,8 @@ func (t *Tree) checkOwner(name string) error {
 	return nil
 }
 
-// acquire makes sure that this clone owns a file before it stages or writes it. confirmed is set if the user
-// has named the file.
+// acquire makes sure that this clone owns a working file, before the clone imports the file's edits or writes
+// the file. confirmed is set if the user has named the file explicitly.
 func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
 	name = pathOf(name)
 	w, c := t.record.Files[name], t.record.Claims[name]
@@ -140,7 +144,8 @@ func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
 	return t.tagLinked(ctx, name)
 }
 
-// needsMarker reports whether a file outside the clone's folder has no marker yet.
+// needsMarker reports whether a working file outside the clone's folder still lacks its marker, the small
+// file beside it that says which clone owns it.
 func (t *Tree) needsMarker(name string) bool {
 	if !isExternal(name) {
 		return false
@@ -149,8 +154,9 @@ func (t *Tree) needsMarker(name string) bool {
 	return m == nil && err == nil
 }
 
-// claimFile creates a file's marker. A read-only folder is tolerated if it does no harm when two clones stage
-// the same edit.
+// claimFile creates the [marker] that names this clone as the owner of a working file. It fails if another
+// clone creates the marker first. Other failures, as in a read-only folder, are tolerated unless two clones
+// that add the same edit would change the table twice.
 func (t *Tree) claimFile(ctx context.Context, name string) error {
 	err := t.writeMarker(name, true)
 	if err == nil {
@@ -167,7 +173,8 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 	return nil
 }
 
-// accumulates reports whether an edit changes a table again when it is staged twice.
+// accumulates reports whether turning the same edit of a file into transactions twice can change the table
+// twice. That is the case if the table has counters, or has no key column of its own.
 func (t *Tree) accumulates(ctx context.Context, tableName string) bool {
 	schema, _ := t.api.Schema(ctx, tableName, "") // callers read the table next, and report any error
 	return schema != nil && (keyless.Is(schema.Key) || len(change.CountersOf(schema).Columns) > 0)
@@ -201,8 +208,9 @@ func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	return &OwnerError{Path: name, Reason: reason, Problem: Unconfirmed}
 }
 
-// HasUnclaimedEdits reports whether a file that was added before there were markers may have been edited.
-// Such edits are checked against the table, so it is best to pull before staging them.
+// HasUnclaimedEdits reports whether there may be edits in a file that lacks the marker that says which clone
+// owns it, because it was added before aergo wrote such markers. Such edits are checked against the table, so
+// it is best to pull before adding them.
 func (t *Tree) HasUnclaimedEdits() bool {
 	for name := range t.Touched() {
 		if t.record.Claims[name] == (claim{}) && t.needsMarker(name) {
@@ -220,8 +228,9 @@ func (t *Tree) absolute(name string) string {
 	return filepath.Join(t.root.Name(), filepath.FromSlash(name))
 }
 
-// enclosingOwner returns the nearest other clone that has a file in its own folder and tracks it, or nil. It
-// looks above this clone's folder only if above is set.
+// enclosingOwner searches the folders that contain the named file, innermost first, for another clone that
+// tracks the file. It returns a marker for the first such clone, or nil. It searches above this clone's
+// folder only if above is set.
 func (t *Tree) enclosingOwner(name string, above bool) *marker {
 	file := t.absolute(name)
 	for folder := filepath.Dir(file); ; folder = filepath.Dir(folder) {
@@ -242,13 +251,15 @@ func (t *Tree) enclosingOwner(name string, above bool) *marker {
 	}
 }
 
-// isCopyOfOwner reports whether this clone matches a marker only because it is a copy of the clone that the
-// marker names. If that folder no longer has the token, the clone was moved.
+// isCopyOfOwner reports whether this clone matches the ownership marker m of a file only because it is a copy
+// of the owning clone, in the folder m.Folder. If that folder no longer has the marker's token, the owning
+// clone was moved here, not copied.
 func (t *Tree) isCopyOfOwner(name string, m *marker) bool {
 	return !isSameFile(m.Folder, t.root.Name()) && recordIn(m.Folder).Claims[name].matches(m)
 }
 
-// recordIn returns the record of another clone. It is empty if the folder has none that can be read.
+// recordIn returns the private state ([record]) that the clone in folder keeps about its working files. The
+// result is empty if that state is missing or cannot be read.
 func recordIn(folder string) (r record) {
 	name := filepath.Join(folder, ".aergo", ownFolder, recordFile)
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {

@@ -107,7 +107,8 @@ func (t *Tree) Path(absolute string) (string, error) {
 	return name, t.checkPath(name)
 }
 
-// checkExternal returns an error unless an external file may be written.
+// checkExternal returns an error unless name, a working file outside the clone's folder, may be written. It
+// must exist and be a regular file.
 func checkExternal(name string) error {
 	info, err := os.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -207,12 +208,13 @@ func isTableEntry(e fs.DirEntry) bool {
 	return IsAddedWithFolder(e.Name()) && e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
 }
 
-// IsAddedWithFolder reports whether FilesIn returns new files with such a name.
+// IsAddedWithFolder reports whether a new file with this name is included when its whole folder is added,
+// that is, whether FilesIn returns it.
 func IsAddedWithFolder(name string) bool {
 	return slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(path.Ext(name)))
 }
 
-// IsFileName reports whether a working file could have a name, by its suffix.
+// IsFileName reports whether name has the suffix of a format that a working file can have.
 func IsFileName(name string) bool { return path.Ext(name) != "" && formatOf(name) != "" }
 
 // TableOf returns the table of the working file at an absolute path, empty if there is none.

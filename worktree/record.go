@@ -19,12 +19,12 @@ const (
 	ownFolder  = "files"      // in the repository's folder
 	recordFile = "files.json" // in ownFolder
 	lockFile   = "lock"       // in ownFolder
-	// The record's format is firstVersion until the first file content is stored in pieces, which release 0.3
-	// cannot read.
+	// The format of recordFile has the version firstVersion until the content of a working file is first
+	// stored in pieces, which release 0.3 cannot read. From then on it has versionWithPieces.
 	firstVersion      = 1
 	versionWithPieces = 2
-	// maxPastCopies is the number of earlier copies of a file that are retained, so that a checkout restores
-	// its exact bytes.
+	// maxPastCopies is the number of earlier versions of a working file that are retained, so that checking
+	// out an earlier commit can restore the file's exact bytes.
 	maxPastCopies = 3
 )
 
@@ -51,20 +51,24 @@ type fileState struct {
 	// Past are stored copies of the file as it was at earlier blocks, the newest first.
 	Past []pastCopy `json:"past,omitempty"`
 	Form formState  `json:"form,omitzero"`
-	// Layout is the state of the file's row order, spelling and frame (layout.go).
+	// Layout is the state of the file's row order, its spelling, and the text around its rows (the frame).
+	// See layout.go.
 	Layout layoutState `json:"layout,omitzero"`
-	// Rows is the name under which the keys of the copy's rows are stored, if the file has no key columns.
+	// Rows names the stored list of the keys of the rows in the file's saved copy. It is set only if the file
+	// has no key columns.
 	Rows string `json:"rows,omitempty"`
-	// Ahead is the name of a stored list of edits: the user's edits that were in the file, but not in its
-	// copy, when aergo last wrote the file.
+	// Ahead is the name of a stored list of the user's edits that were in the working file, but not yet in
+	// its stored version (Copy), when aergo last wrote the file.
 	Ahead string `json:"ahead,omitempty"`
-	// Open is set if aergo made the oldest write in Since to a file that the user had just saved.
+	// Open concerns the oldest of aergo's writes to the file that the field Since lists. It is set if, at the
+	// time of that write, the file had edits that the user had newly saved.
 	Open bool `json:"open,omitempty"`
-	// Wider holds the copies from which aergo has removed columns since the user last saved the file, newest
-	// first.
+	// Wider holds stored versions of the file from before aergo removed columns from it, newest first. It
+	// covers the removals since the user last saved the file.
 	Wider []widerCopy `json:"wider,omitempty"`
-	// Aliases concerns writes that gave a workbook a new version stamp without changing this table's rows. It
-	// maps each such stamp to the last earlier stamp that did not come from such a write.
+	// Aliases covers the writes in which aergo gave a workbook a new version stamp without changing this
+	// table's rows. It maps the stamp of each such write to the workbook's last stamp before it that does not
+	// come from such a write.
 	Aliases map[string]string `json:"aliases,omitempty"`
 	// MayHoldErased is set for a workbook after an erasure, until dropErasedCopies has cleaned it.
 	MayHoldErased bool `json:"may_hold_erased,omitempty"`
@@ -73,7 +77,8 @@ type fileState struct {
 	Marked string `json:"marked,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
 	RenamedFrom string `json:"renamed_from,omitempty"`
-	// Intent is nil unless a table or a file is being changed.
+	// Intent records in advance a change of the table or the file that is under way, for recovery after a
+	// crash. It is nil at other times.
 	Intent *intent `json:"intent,omitempty"`
 }
 
@@ -84,7 +89,7 @@ type pastCopy struct {
 	Reading ReadSettings `json:"reading"`
 }
 
-// widerCopy is a copy with columns that its table has dropped.
+// widerCopy is a stored version of a working file that still has columns which the file's table has dropped.
 type widerCopy struct {
 	Copy string `json:"copy"`
 	importer.View
@@ -96,10 +101,11 @@ type export struct {
 	Block string `json:"block"`
 }
 
-// maxExports limits the number of exports in a record.
+// maxExports limits the number of exported files that a clone remembers in record.Exports.
 const maxExports = 1000
 
-// load reads the record from disk, and clears the cached comparisons.
+// load reads the clone's record of its working files from disk, and clears the cache of edits that were found
+// in these files.
 func (t *Tree) load() error {
 	data, err := t.readOwn(recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -121,7 +127,8 @@ func (t *Tree) load() error {
 	return err
 }
 
-// makeRecordFolder creates the folder that holds the record and the copies.
+// makeRecordFolder creates the folder in .aergo that holds the clone's record of its working files, and the
+// stored copies of these files.
 func (t *Tree) makeRecordFolder() error {
 	if t.own != nil {
 		return nil
@@ -137,7 +144,8 @@ func (t *Tree) makeRecordFolder() error {
 	return errors.Join(err, repository.Close())
 }
 
-// writeRecord writes the record, without updating markers or removing contents as save does.
+// writeRecord writes the file that records the state of the working files. Unlike save, it does not update
+// the files' ownership markers, and removes no stored contents.
 func (t *Tree) writeRecord() error {
 	if err := t.makeRecordFolder(); err != nil {
 		return err
@@ -154,8 +162,8 @@ func (t *Tree) writeRecord() error {
 	return nil
 }
 
-// save writes the record, updates the markers that depend on it, and removes the contents that no file uses
-// any more.
+// save writes the record of the working files, updates the ownership markers that depend on the record, and
+// removes the stored contents that no file uses any more.
 func (t *Tree) save() error {
 	if err := t.writeRecord(); err != nil {
 		return err
@@ -170,14 +178,15 @@ func (t *Tree) save() error {
 	return t.removeUnused(used)
 }
 
-// isOwnName reports whether a file in ownFolder was created by aergo: a content, a piece, an index, or a
-// temporary file. Other programs leave files there that may not be removable.
+// isOwnName reports whether a file in ownFolder was created by aergo: a stored content (see [contentName]), a
+// piece of a content, an index, or a temporary file. Other programs leave files there that may not be
+// removable.
 func isOwnName(name string) bool {
 	_, err := object.ParseHash(strings.TrimSuffix(name, indexSuffix))
 	return err == nil || strings.HasSuffix(name, ".new")
 }
 
-// markUsed sets used[name] for each content that a file's record refers to.
+// markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
 	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
 		used[name] = true
@@ -225,8 +234,9 @@ func (t *Tree) PurgeErased(tags []string) error {
 	})
 }
 
-// NoticeErasures makes the next Write compare every row of the files, if there are new tags of erasures. An
-// erasure changes old blocks too, so the differences between blocks do not show it.
+// NoticeErasures makes the next Write compare every row of the working files, if tags, the tags that record
+// erasures, have changed. An erasure changes old blocks too, so comparing two blocks would not reveal the
+// erased values.
 func (t *Tree) NoticeErasures(tags []string) error {
 	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
 		return nil

@@ -72,8 +72,9 @@ func (t *Tree) isMissing(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// isRenameOf reports whether the file other is the working file name under a new name. A file that is older
-// than the working file's last version is a backup, whose old values must not count as edits.
+// isRenameOf reports whether the working file at the path name has been renamed to the path other. A file
+// that is older than the working file's last version is taken for a backup instead, since its old values must
+// not count as edits.
 func (t *Tree) isRenameOf(ctx context.Context, name, other string) bool {
 	w := t.record.Files[name]
 	if formatOf(other) != formatOf(name) || isExternal(other) || t.checkPath(other) != nil || t.checkNoCopy(other) != nil {
@@ -90,7 +91,7 @@ func (t *Tree) isRenameOf(ctx context.Context, name, other string) bool {
 	return err == nil && e.keepsMostRows()
 }
 
-// compareOther compares any file with the copy of a working file.
+// compareOther compares the file named other with the stored copy of the working file that w describes.
 func (t *Tree) compareOther(ctx context.Context, w *fileState, other string) (*edits, error) {
 	data, err := t.read(other)
 	if err != nil {
@@ -103,7 +104,8 @@ func (t *Tree) compareOther(ctx context.Context, w *fileState, other string) (*e
 	return e, e.findEdits(w, e.Copy.Reading, data, false)
 }
 
-// keepsMostRows reports whether a file has most columns of the copy, and at least half of its rows unchanged.
+// keepsMostRows compares a file with aergo's stored copy of a working file. It reports whether the file has
+// most of the copy's columns, and at least half of the copy's rows unchanged.
 func (e *edits) keepsMostRows() bool {
 	if string(e.File.Data) == string(e.Copy.Data) {
 		return true
@@ -127,7 +129,8 @@ func (t *Tree) hasLocalNames() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(t.record.Files)), func(w *fileState) bool { return w.RenamedFrom != "" })
 }
 
-// useLocalNames replaces the names of files that were renamed here, until the repository has the new ones.
+// useLocalNames updates tracked, which maps file names to tables, for the files that were renamed in this
+// clone. It replaces each old name with the new name, as long as the repository still has the old name.
 func (t *Tree) useLocalNames(tracked map[string]string) {
 	for name, w := range t.record.Files {
 		old := w.RenamedFrom
@@ -168,9 +171,9 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// followRenames is trackedFiles for writing: it first renames files to the names that the repository has for
-// them, and returns notes on the renames, by path. A file that cannot be renamed yet is written under its old
-// name.
+// followRenames is used instead of trackedFiles when working files are about to be written. It first renames
+// files to the names that the repository has for them, and also returns notes on the renames, by path. A file
+// that cannot be renamed yet is written under its old name.
 func (t *Tree) followRenames(ctx context.Context) (tracked map[string]string, notes map[string][]string, err error) {
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, nil, err

@@ -9,14 +9,15 @@ import (
 	"slices"
 )
 
-// DamagedCopy is a content that is stored for a working file, and is missing or damaged.
+// DamagedCopy describes a content that is stored for a working file, such as its copy, and that is missing or
+// damaged.
 type DamagedCopy struct {
 	Path   string // the path of the working file
 	Stored string // path of the content in the repository's folder
 }
 
-// CheckCopies reads all contents that are stored for the working files, and returns the damaged ones. It
-// does not use the repository, which may be damaged too.
+// CheckCopies reads the copies and other data that aergo has stored for the working files, and returns the
+// entries that are damaged. It does not use the repository, which may be damaged too.
 func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
 	for tries := 1; ; tries++ {
 		var found []DamagedCopy
@@ -30,7 +31,8 @@ func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
 			}
 		}
 
-		// Another process may have replaced the copies meanwhile.
+		// A stored copy may only seem damaged because another process has replaced it meanwhile. In that
+		// case, try again.
 		if len(found) == 0 || tries == consistentTries || !t.isReplaced(ctx) {
 			return slices.Compact(found), nil
 		}
@@ -40,7 +42,8 @@ func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
 	}
 }
 
-// findDamaged returns the names of a file's damaged contents.
+// findDamaged checks the data that aergo stores about a working file, such as its stored copies, and returns
+// the names of the damaged items.
 func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string, err error) {
 	used := map[string]bool{}
 	w.markUsed(used)
@@ -55,7 +58,8 @@ func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string,
 	return damaged, ctx.Err()
 }
 
-// CopyRepair says how the damaged contents of a working file were repaired.
+// CopyRepair describes the repair of the damaged contents that the clone stores for a working file, such as
+// its copy of the file.
 type CopyRepair struct {
 	Path string
 	// IsLost is set if the contents could not be restored. The next Write then recreates the file, unless it
@@ -65,9 +69,10 @@ type CopyRepair struct {
 	KeptAs     string // the new path of a file whose copy is lost; empty if it was not moved
 }
 
-// RepairCopies restores damaged contents from the working files, where these still have the same bytes. If a
-// file's copy cannot be restored, the file is moved aside with any edits that it has: without the copy its
-// edits cannot be distinguished from the table's changes, and staging it could revert them.
+// RepairCopies restores the damaged saved copies of working files. A copy is restored from its working file,
+// if that file still has the same bytes. If a copy cannot be restored, the working file is moved aside with
+// any edits that it has. Without the copy, these edits cannot be distinguished from the table's changes, and
+// importing the file could revert the table's changes.
 func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) {
 	damaged, err := t.CheckCopies(ctx)
 	if err != nil || len(damaged) == 0 {
@@ -89,7 +94,7 @@ func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) 
 	return done, err
 }
 
-// repairFile repairs the contents of all tables of a file.
+// repairFile repairs the stored copies of a working file, for each of the file's tables.
 func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) {
 	out := CopyRepair{Path: name, IsExternal: isExternal(name)}
 	data, err := t.read(name)
@@ -107,8 +112,8 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 		if err != nil {
 			return out, err
 		}
-		// A past copy is dispensable: it only preserves the file's spelling when its block is checked out
-		// again.
+		// A stored copy of a past version of the file is dispensable. It only serves to restore the file's
+		// formatting when that version's block is checked out again.
 		w.Past = slices.DeleteFunc(w.Past, func(p pastCopy) bool { return slices.Contains(damaged, p.Copy) })
 		needed := map[string]bool{}
 		w.markUsed(needed)
@@ -127,8 +132,9 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 	return out, nil
 }
 
-// restoreFrom stores data and its pieces again where they are damaged. That also restores other contents that
-// share these pieces. The next save removes anything that no file needs.
+// restoreFrom repairs the stored copy of a working file whose content is data, if that copy is damaged: it
+// stores the copy and its damaged pieces again. That also repairs other stored copies that share these
+// pieces. The next save removes any stored data that no working file needs.
 func (t *Tree) restoreFrom(data []byte) error {
 	files := []string{contentName(data)}
 	if t.record.Version >= versionWithPieces {

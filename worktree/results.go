@@ -18,7 +18,8 @@ func (e *edits) hasNewResults() bool {
 	return len(e.Calculations) > 0 && !bytes.Equal(e.File.Data, e.Copy.Data)
 }
 
-// planResults returns the changes that the results of a workbook's formulas add to the edits for its table.
+// planResults plans how the values that a workbook's formulas have calculated change its table, in addition
+// to the user's edits.
 func (t *Tree) planResults(ctx context.Context, p *plan, e *edits, edits change.List) (importer.ResultPlan, error) {
 	if !e.File.IsWorkbook() {
 		return importer.ResultPlan{}, nil
@@ -30,8 +31,9 @@ func (t *Tree) planResults(ctx context.Context, p *plan, e *edits, edits change.
 	return e.PlanResults(ctx, edits, age)
 }
 
-// formAge returns whether a file's form is current, is behind the shared form, or has been saved back to an
-// old form. An unresolved conflict about the form counts as being behind.
+// formAge returns how a working file's form compares with the form that the repository stores for all clones:
+// it is current, it is behind, or the user has saved the file with an older form again. An unresolved
+// conflict about the form counts as being behind.
 func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits) (importer.FormAge, error) {
 	if isOtherTable(name) {
 		main, err := t.edits(ctx, pathOf(name))

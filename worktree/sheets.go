@@ -17,21 +17,23 @@ import (
 	"aergo/repo/editions"
 )
 
-// A workbook may hold several tables, each on a sheet. The first that was added is the main table, and has
-// the file's name. Each of the others is a working file of its own, named like shop.xlsx:orders, with its own
-// record: so edits, conflicts and versions are found for it as for any file. Three things tie them together:
+// A workbook may hold several tables, each on a sheet. The first that was added is the main table, and is
+// tracked under the file's name. Each additional table is tracked as a separate working file, with a name
+// like shop.xlsx:orders and its own [fileState]. So its edits, conflicts and versions are found as for any
+// file. Three things tie the tables together:
 //
-//   - The main table's form is that of the whole workbook, and lists the others (workbook.Manifest). They
-//     have no rows in the table of tracked files.
-//   - A write for one table changes the bytes for all, so the others take the new content as their copy
-//     (followWrite). If one table is staged alone the copies differ, but each has its own table's rows.
-//   - They are renamed, owned and forgotten with the file.
+//   - The main table's form is the form of the whole workbook, and lists the additional tables
+//     (workbook.Manifest). These have no rows in the table of tracked files.
+//   - Writing one table changes the file for all tables, so the other tables take the new content as their
+//     stored copy of the file (followWrite). If the edits of only one table are added, the stored copies
+//     differ, but each copy has the right rows for its own table.
+//   - All tables are renamed, owned and untracked together with the file.
 
 // tableSeparator stands between the path of a workbook and the name of a table. No shared path contains it.
 const tableSeparator = ":"
 
-// pathOf returns the file path in a working file's name, without the suffix that names a workbook's other
-// table.
+// pathOf returns the file path in a working file's name. If a workbook has several tables, the name for each
+// additional table is the path plus a suffix, which pathOf removes.
 func pathOf(name string) string {
 	path, _, _ := strings.Cut(name, tableSeparator)
 	if path == name || isExternal(name) || !formats.HasForm(formatOf(path)) {
@@ -42,13 +44,14 @@ func pathOf(name string) string {
 
 func isWorkbook(name string) bool { return formats.HasForm(formatOf(name)) }
 
-// isOtherTable reports whether a name is that of a workbook's table besides the main one.
+// isOtherTable reports whether name refers to a table in a workbook other than the workbook's main table.
 func isOtherTable(name string) bool { return pathOf(name) != name }
 
 // hasTrackingRow reports whether a file has a row in the table of tracked files, which holds its form.
 func hasTrackingRow(name string) bool { return !isExternal(name) && !isOtherTable(name) }
 
-// otherTables returns the sorted names of the working files that a workbook holds besides its main table.
+// otherTables returns the sorted names under which the tables of the workbook at path are tracked, except for
+// its main table. Each of these tables counts as a working file of its own.
 func (t *Tree) otherTables(path string) (names []string) {
 	for name := range t.record.Files {
 		if name != path && pathOf(name) == path {
@@ -59,7 +62,8 @@ func (t *Tree) otherTables(path string) (names []string) {
 	return names
 }
 
-// withOtherTables returns a name, followed by the names of the other tables if it is that of a workbook.
+// withOtherTables returns a list that begins with name, the name of a working file. If that file is a
+// workbook, the names of its further tables follow (see otherTables).
 func (t *Tree) withOtherTables(name string) []string {
 	return append([]string{name}, t.otherTables(name)...)
 }
@@ -108,8 +112,9 @@ func (t *Tree) openOtherTables(ctx context.Context, path string) (all []sheetTab
 	return all, nil
 }
 
-// followWrite updates the records of a workbook's other tables after a write for the table name, whose record
-// has changed from old to w.
+// followWrite is called after a workbook has been written to update one of its tables, which is tracked under
+// name. The recorded state of that table has changed from old to w. followWrite updates the recorded states
+// of the workbook's other tables to match.
 func (t *Tree) followWrite(name string, old, w *fileState, versions [][2]string) {
 	for _, other := range t.withOtherTables(pathOf(name)) {
 		s := t.record.Files[other]
@@ -131,9 +136,10 @@ func (t *Tree) followWrite(name string, old, w *fileState, versions [][2]string)
 	}
 }
 
-// renewedVersions returns two pairs of version stamps, each from before and after a write: the first for a
-// workbook's stored copy, and the second for the workbook file itself. It returns nil if the workbook has
-// only one table.
+// renewedVersions returns how a write changes the version stamps that are embedded in a workbook. Each of the
+// two pairs holds the stamp before the write and the stamp after it. The first pair is for aergo's stored
+// copy, and the second for the workbook file itself. renewedVersions returns nil if the workbook has only one
+// table.
 func (t *Tree) renewedVersions(name string, w *fileState, base, file []byte) [][2]string {
 	if len(t.otherTables(pathOf(name))) == 0 {
 		return nil
@@ -143,7 +149,8 @@ func (t *Tree) renewedVersions(name string, w *fileState, base, file []byte) [][
 	return [][2]string{{docversion.Read(copied), docversion.Read(base)}, {docversion.Read(saved), docversion.Read(file)}}
 }
 
-// addAlias records that a write has given a workbook a new version, and has left this table's rows alone.
+// addAlias records that the workbook's versions old and now have the same rows for this table, because the
+// write that made the new version left these rows alone.
 func (w *fileState) addAlias(old, now string) {
 	if old == "" || now == "" || old == now {
 		return
@@ -158,8 +165,9 @@ func (w *fileState) addAlias(old, now string) {
 // given version.
 func (w *fileState) firstVersion(version string) string { return cmp.Or(w.Aliases[version], version) }
 
-// stageTables is stage for names that may be workbooks. A workbook's name selects all its tables, unless the
-// request names one table or sheet. A named sheet that holds no table yet becomes a new table.
+// stageTables imports the edits of the named working files, as the method stage does, but also handles
+// workbooks with several tables. A workbook's name selects all its tables, unless the request names one table
+// or sheet. A named sheet that holds no table yet becomes a new table.
 func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]StageResult, error) {
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, err
@@ -195,9 +203,10 @@ func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]
 	return t.stage(ctx, withoutRepeats(all), req)
 }
 
-// chooseTable returns the name of the working file, possibly a new one, that a request selects in a workbook
-// by table or by sheet. It returns "" if the request names neither. If that working file already uses the
-// sheet, it removes the sheet from the request.
+// chooseTable finds the table of a workbook that req selects, by its table name or by its sheet. It returns
+// the name under which that table is tracked as a working file, possibly a new name. It returns "" if req
+// names neither a table nor a sheet. If that working file already uses the sheet, it removes the sheet from
+// req.
 func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (string, error) {
 	names := t.withOtherTables(path)
 	named := slices.Index(t.tablesOf(names), req.Table)
@@ -241,8 +250,8 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 	return path + tableSeparator + req.Table, nil
 }
 
-// addTable makes a table of another sheet of a workbook. The workbook's edits are staged first, so that its
-// shared form is the file's.
+// addTable creates a table from a further sheet of a workbook that is already tracked. It first records the
+// workbook's edits, so that the form stored in the repository matches the file's form.
 func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageResult, error) {
 	path := pathOf(name)
 	main, err := t.table(ctx, t.record.Files[path].Table)
@@ -280,7 +289,8 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 	return append(out, added...), err
 }
 
-// untrackTable turns the sheet of a workbook's other table into an ordinary sheet, for all clones.
+// untrackTable stops tracking a table of a workbook other than its main table. The table's sheet becomes an
+// ordinary sheet, in all clones.
 func (t *Tree) untrackTable(ctx context.Context, name string) error {
 	path := pathOf(name)
 	if err := t.checkFormIsCurrent(ctx, path); err != nil {
@@ -292,7 +302,8 @@ func (t *Tree) untrackTable(ctx context.Context, name string) error {
 	return err
 }
 
-// findEdits is Edits.Find for a file whose table may be on a sheet that has been renamed.
+// findEdits finds the user's edits in a file, as Edits.Find does. If the table's sheet is missing, it checks
+// whether the sheet has been renamed, and tries again with the new name.
 func (e *edits) findEdits(w *fileState, r ReadSettings, data []byte, asIs bool) error {
 	findErr := e.Find(&w.View, r, data, asIs)
 	if !errors.Is(findErr, format.ErrSheet) || !formats.HasForm(r.Format) {

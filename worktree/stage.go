@@ -26,9 +26,11 @@ type Request struct {
 	Types map[string]value.Type
 	// Reading overrides how the file is read; nil keeps the last settings.
 	Reading *ReadSettings
-	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
+	// AsIs makes the table match the file: the file's values overwrite even newer values in the table, and
+	// rows that the file lacks are deleted.
 	AsIs bool
-	// Form selects whose form a working file gets; "" means the side that has changed it.
+	// Form selects whether a working file keeps its own form or gets the form stored in the repository. If
+	// Form is "", whichever of the two forms has changed is used.
 	Form Side
 	// Unasked is set if the user has not named the file. Cells that both the file and the table have changed
 	// then cause an error, instead of taking the file's values.
@@ -36,9 +38,9 @@ type Request struct {
 	// Unattended is set by sync. Edits in dropped columns are then refused instead of bringing the columns
 	// back.
 	Unattended bool
-	// Drops is set if the new transactions are about to be discarded. Cells that both the file and the table
-	// have changed are left out of the transactions, since undoing the discard would otherwise resolve these
-	// conflicts.
+	// Drops is set if the transactions made from the file's edits are about to be discarded. Cells that both
+	// the file and the table have changed are then left out of the transactions. Otherwise, a user who undid
+	// the discard would also resolve the conflicts in these cells.
 	Drops bool
 	// TakeOver makes this clone the owner of a file that another clone uses.
 	TakeOver bool
@@ -64,7 +66,7 @@ func anchorLastRow(r *ReadSettings, data []byte) error {
 	return err
 }
 
-// StageResult describes the outcome of staging a file.
+// StageResult describes the outcome of turning a file's edits into uncommitted transactions.
 type StageResult struct {
 	Path         string                  `json:"file"`
 	Table        string                  `json:"table"`
@@ -107,7 +109,7 @@ func (e *ReadError) Error() string { return e.Path + ": " + e.Err.Error() }
 // Unwrap returns the underlying error.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// plan describes how a file will be staged.
+// plan describes how the edits in a working file will be recorded as uncommitted transactions.
 type plan struct {
 	StageResult
 	state        *fileState // nil for a file that is not tracked yet
@@ -162,7 +164,7 @@ func withoutRepeats(names []string) []string {
 	})
 }
 
-// planAll computes the plan of each file. It changes no table.
+// planAll computes for each file a [plan] of how its edits will become transactions. It changes no table.
 func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
 	tracked, err := t.trackedFiles(ctx)
 	plans := make([]plan, len(names))
@@ -180,7 +182,8 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 			p.Tied, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
 		}
 		if err == nil && !p.Tied && isExternal(p.Path) && !req.Unasked && !req.Drops {
-			// An undo of the first add removes the table, but not the record of an external file.
+			// Check that the table still exists. Undoing a file's first add removes its table, but if the
+			// file is outside the repository's folder, the clone's record of the file remains.
 			schema, missing := t.api.Schema(ctx, p.Table, "")
 			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
 		}
@@ -222,7 +225,7 @@ func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 // addOperation is the name of staging in the operation log.
 const addOperation = "add"
 
-// apply makes the transactions of all plans pending.
+// apply adds the transactions in plans to the branch's uncommitted transactions.
 func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	var transactions [][]table.Spec
 	for i := range plans {
@@ -263,7 +266,8 @@ func (out *StageResult) addSummary(done repo.PendingSummary) {
 	}
 }
 
-// plan computes the plan of a working file. It changes no existing file.
+// plan fills in p, which describes how the edits of a working file will become transactions. It changes no
+// existing file.
 func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
 		return hint.With(fmt.Errorf("%s: %w: it already holds table %s", p.Path, ErrPath, p.Table),
@@ -338,7 +342,9 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 	return t.planEdits(ctx, p, e, req)
 }
 
-// editsToMerge is editsNear for the rows that a file's table has changed.
+// editsToMerge returns the user's edits of the working file that p describes, as editsNear does. If only
+// excerpts of a large file are read, it extends the excerpts to the rows that have changed in the table but
+// not yet in the file.
 func (t *Tree) editsToMerge(ctx context.Context, p *plan) (*edits, error) {
 	e, err := t.editsNear(ctx, p.Path, nil)
 	if err != nil || !e.Copy.IsExcerpt() {
@@ -351,7 +357,7 @@ func (t *Tree) editsToMerge(ctx context.Context, p *plan) (*edits, error) {
 	return t.editsNear(ctx, p.Path, behind.Changes)
 }
 
-// planEdits is planTransactions for edits that have been found.
+// planEdits is like planTransactions, but takes the file's edits in e instead of finding them itself.
 func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) error {
 	w := p.state
 	switch {
@@ -366,8 +372,9 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return fmt.Errorf("%s: %w", p.Path, conflict)
 	}
 	if err := e.CheckNeedsConfirmation(); err != nil && !req.AsIs {
-		// The user may confirm with AsIs, which must not apply to keys that have lost their leading zeros.
-		// So record how this version of the file writes its values.
+		// The user may confirm the edits by adding the file again with req.AsIs. That second attempt must not
+		// mistake keys that have lost their leading zeros for new keys, so record now how this version of the
+		// file writes its values.
 		w.Reading.Dates = e.File.Reading.Dates
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
@@ -442,7 +449,8 @@ func (t *Tree) lagOf(ctx context.Context, w *fileState) (l lag, err error) {
 	return l, err
 }
 
-// merge merges the edits of a file with its table's changes since the copy.
+// merge merges the user's edits of a file with the changes that its table has received since aergo last
+// stored a copy of the file.
 func (p *plan) merge(ctx context.Context, e *edits) (m change.MergeResult, at position, err error) {
 	behind, err := p.lag()
 	if err != nil {
@@ -461,7 +469,8 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	if err != nil {
 		return err
 	}
-	// The file keeps its own columns and names until it is written.
+	// Record the columns and column names that the file has. They may differ from the table's until aergo
+	// next writes the file.
 	w.Columns = w.Columns.Clone()
 	maps.DeleteFunc(w.Columns, func(field, name string) bool {
 		return e.File.Names[name] != "" || e.misses(change.NamesIn(schema)[field])
@@ -487,7 +496,8 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	return err
 }
 
-// recordStaged makes data the copy of a file. isAll is set if the table has no changes beyond that data.
+// recordStaged stores data as aergo's copy of a working file, against which later edits are found. isAll is
+// set if the table has no changes that data lacks.
 func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data []byte, isAll bool) (err error) {
 	w.recordPast()
 	w.Shows = (position{})
@@ -499,8 +509,9 @@ func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data
 	return t.recordCopy(name, w, data)
 }
 
-// recordStagedDates applies the user's order of day and month to a working file whose edits have been staged:
-// it converts the table's dates, and records the order and the file's date formats.
+// recordStagedDates applies the user's order of day and month to a working file whose edits are already
+// recorded as uncommitted transactions. It converts the table's dates, and records the order and the file's
+// date formats.
 func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) error {
 	w, e := p.state, &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {

@@ -26,23 +26,25 @@ type FileStatus struct {
 	Missing  bool                    `json:"missing,omitempty"`  // the file does not exist
 	Unread   string                  `json:"unread,omitempty"`   // why the file cannot be read
 	Disputed change.Cells            `json:"disputed,omitempty"` // edited cells that the table has changed too
-	// Back counts the cells and rows written by aergo that the user has overwritten by saving an older
-	// version of the file. Example is one such cell. They do not count as edits.
+	// Back counts the cells and rows that aergo had written to the file, and that the user has overwritten by
+	// saving an older version of the file. These cells and rows do not count as edits. Example is one such
+	// cell.
 	Back    uint64      `json:"back,omitempty"`
 	Example change.Cell `json:"-"`
-	// TableDropped is set if the file has edits and its table was dropped. DroppedColumns are the Columns
-	// that were dropped, and stay in the file because they have edits.
+	// TableDropped is set if the file has edits and its table was dropped. DroppedColumns lists the entries
+	// of Columns that were dropped from the table, but stay in the file because they have edits.
 	TableDropped   bool     `json:"table_dropped,omitempty"`
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
-	// RenamedFrom is the name that the file had, until the new one is staged.
+	// RenamedFrom is the file's previous name. It is set until aergo add has recorded the new name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
-	// Respelled is set if the file differs only in its formatting. Such a change is staged, but not reported.
+	// Respelled is set if the file differs only in its formatting. aergo add records such a change, but it is
+	// not reported.
 	Respelled bool `json:"-"`
 	// NotOwned says why this clone does not use the file. Its edits are then not examined.
 	NotOwned string `json:"not_owned,omitempty"`
 }
 
-// IsEdited reports whether there is anything to stage.
+// IsEdited reports whether the file has any edits for aergo add to record.
 func (e *FileStatus) IsEdited() bool {
 	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Order ||
 		e.Unread != "" || e.RenamedFrom != ""
@@ -174,11 +176,13 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 type UnwrittenFile struct {
 	Path  string `json:"file"`
 	Table string `json:"table"`
-	// IsInTheWay is set if a file of that name exists. Nothing says which of its rows are edits.
+	// IsInTheWay is set if another file already exists at Path. Since aergo has not written that file, it
+	// cannot tell which of the file's rows are edits.
 	IsInTheWay bool `json:"-"`
 }
 
-// Unwritten returns the unwritten files, sorted by path. Status does not list them.
+// Unwritten returns the files that the branch tracks but aergo has not written in this folder, sorted by
+// path. Status does not list them.
 func (t *Tree) Unwritten(ctx context.Context) (out []UnwrittenFile, err error) {
 	if t.record.None {
 		return nil, nil

@@ -12,27 +12,29 @@ import (
 	"aergo/table"
 )
 
-// maxSteps is the number of writes that are remembered separately. Beyond that the oldest are merged, so that
-// none is forgotten.
+// maxSteps is how many of aergo's writes to a working file are remembered separately. If there are more, the
+// oldest writes are combined, so that none is forgotten.
 const maxSteps = 32
 
-// step is one write of a file. The steps of a file lead from the version that the user saved last to the
-// present one.
+// step records one write by aergo to a working file. Together, a file's steps lead from the version that the
+// user saved last to the file's current version.
 type step struct {
 	Changes change.List `json:"changes"`
-	// From is the version that a workbook carried before the write; empty if it carried none.
+	// From is the version identifier that was stored inside a workbook before the write. It is empty if the
+	// workbook had no such identifier.
 	From string `json:"from,omitempty"`
-	// Local is set if the changes are the user's own, such as from a put or a checkout. Editing them again
-	// undoes no colleague's work.
+	// Local is set if the changes that aergo wrote to the file are the user's own, such as from a put or a
+	// checkout. If the user then overwrites these changes, no colleague's work is undone.
 	Local bool `json:"local,omitempty"`
-	// Unattended is set if sync has written other people's changes. Unlike with a pull, the user has not
-	// asked for them, and so may not know of them.
+	// Unattended is set if aergo sync wrote other people's changes to the file. The user did not ask for
+	// these changes, as they would have with a pull, and so may not know of them.
 	Unattended bool `json:"unattended,omitempty"`
 	// IsBlind is set if the changes name their cells but lack their values, because of an erasure.
 	IsBlind bool `json:"blind,omitempty"`
 }
 
-// version returns the version that the file carries as it is on disk; empty if it carries none.
+// version returns the version stamp that the workbook on disk holds in its document properties, or "" if the
+// file has none.
 func (e *edits) version() string {
 	if e.File.Rows != nil {
 		return docversion.Read(e.File.Data)
@@ -40,7 +42,8 @@ func (e *edits) version() string {
 	return docversion.Read(e.Copy.Data)
 }
 
-// recordStep records aergo's changes to a file, and the file's edits that its table lacks.
+// recordStep records in w that aergo has written some changes, the argument wrote, to a working file. It also
+// records the argument ahead: the edits in the file that its table does not have yet.
 func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // after a save, no editor has an older version open
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
@@ -84,7 +87,8 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	return nil
 }
 
-// hasIncoming reports whether an operation since a position may have brought other people's changes.
+// hasIncoming reports whether any operation that was logged after the position since, such as a pull or a
+// merge, may have brought in other people's changes.
 func (t *Tree) hasIncoming(ctx context.Context, since position) (bool, error) {
 	for entry, err := range t.api.Operations(ctx) {
 		if err != nil || entry.N <= since.Operation {
@@ -97,7 +101,7 @@ func (t *Tree) hasIncoming(ctx context.Context, since position) (bool, error) {
 	return false, nil
 }
 
-// mergeSteps merges step i with the step before it.
+// mergeSteps combines two of aergo's recorded writes to a file into one: w.Since[i] and the next older write.
 func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
 	later, err := t.loadStep(w.Since[i], e)
 	if err != nil {
@@ -115,9 +119,9 @@ func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
 	return err
 }
 
-// storeStep stores a step with its changes keyed by the table's internal field names, which stay the same
-// when a column is renamed. It returns the name under which the step is stored, or "" if the step has no
-// changes.
+// storeStep stores s, the record of one write by aergo to a working file. The changes in s are stored under
+// the table's internal field names, which stay the same when a column is renamed. It returns the name under
+// which s is stored, or "" if s has no changes.
 func (t *Tree) storeStep(s step, schema *table.Schema) (string, error) {
 	if len(s.Changes) == 0 {
 		return "", nil
@@ -130,7 +134,8 @@ func (t *Tree) storeStep(s step, schema *table.Schema) (string, error) {
 	return t.storeContent(data)
 }
 
-// loadStep returns the step that storeStep stored, with the keys of the file if that has been read.
+// loadStep returns the [step], the record of one write of a file, that storeStep has stored under name. If
+// the working file has been read (e.File), the keys in the step's changes are spelled as in that file.
 func (t *Tree) loadStep(name string, e *edits) (step, error) {
 	s, err := t.loadStoredStep(name)
 	if err != nil || name == "" {
@@ -143,7 +148,8 @@ func (t *Tree) loadStep(name string, e *edits) (step, error) {
 	return s, nil
 }
 
-// loadStoredStep returns a step as it is stored, with its changes by field name.
+// loadStoredStep loads the named [step], the record of one write by aergo to a working file. It returns the
+// step as stored, with its changes keyed by field name rather than by the columns' current names.
 func (t *Tree) loadStoredStep(name string) (s step, err error) {
 	if name == "" {
 		return s, nil
@@ -160,12 +166,14 @@ func (t *Tree) loadStoredStep(name string) (s step, err error) {
 	return s, err
 }
 
-// storeChanges is like storeStep for changes that do not come from a write.
+// storeChanges stores a list of changes as storeStep does, for changes that aergo has not made by writing the
+// working file.
 func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, error) {
 	return t.storeStep(step{Changes: all}, schema)
 }
 
-// loadChanges returns the changes that storeChanges or storeStep stored.
+// loadChanges returns the changes to a working file's rows that storeChanges or storeStep has stored under
+// name.
 func (t *Tree) loadChanges(name string, e *edits) (change.List, error) {
 	s, err := t.loadStep(name, e)
 	return s.Changes, err

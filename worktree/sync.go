@@ -29,20 +29,23 @@ type SyncRound struct {
 	problems []error
 }
 
-// SyncListener is notified of each step of a round that had an effect. An error counts as a failure of the
-// step.
+// SyncListener is notified of each step of a sync that had an effect. If one of its methods returns an error,
+// the step counts as failed.
 type SyncListener interface {
-	// Staged is also called for a file that has only notes, and no transactions.
+	// Staged is called when a file's edits have been turned into uncommitted transactions. It is also called
+	// for a file that yields no transactions, but only notes for the user.
 	Staged(file *StageResult) error
 	Committed(done repo.CommitResult)
 	Pulled(done repo.PullResult) error
-	// Pushed is also called for a push that waits in a shared folder; see PushResult.Left.
+	// Pushed is also called if the pushed commits wait in a shared folder until an authorized user merges
+	// them; see PushResult.Left.
 	Pushed(done repo.PushResult) error
 	Written(file *WriteResult)
 }
 
-// Run performs as much of the round as it can. It fails if no branch is checked out. Other failures are
-// returned as problems, and do not stop the remaining files and steps.
+// Run performs as many steps of one sync (add, commit, pull, push, and update the files) as it can. It fails
+// if no branch is checked out. Other failures are returned as problems, and do not stop the remaining files
+// and steps.
 func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
 	st, err := s.API.Status(ctx)
 	if err == nil && st.Branch == "" {
@@ -52,8 +55,9 @@ func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
 		return nil, err
 	}
 
-	// Another clone may already have counted the edits of an unclaimed file, which only a pull reveals. So
-	// pull first in that case. The steps below report any errors.
+	// If a file was added before there were ownership markers, another clone may already have recorded its
+	// edits, which only a pull reveals. So pull first if such a file may have been edited. The steps below
+	// report any errors.
 	s.problems = nil
 	mustPull := false
 	_ = s.withTree(func(t *Tree) error {
@@ -88,7 +92,8 @@ func (s *SyncRound) report(problem error) {
 	}
 }
 
-// withTree opens the working files anew for each step, since a Tree caches its comparisons with the tables.
+// withTree calls fn with a newly opened [Tree] of the working files. Each step of a sync needs a new Tree,
+// since a Tree caches the results of comparing the files with their tables.
 func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	t, err := Open(s.API, s.Repository, "aergo sync")
 	if err != nil {
@@ -98,7 +103,8 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	return errors.Join(fn(t), t.Close())
 }
 
-// stageEach stages the edited files one by one, and returns the files that made transactions.
+// stageEach turns the edits of each working file into uncommitted transactions, one file at a time. It
+// returns the results for the files that yielded any transactions.
 func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, err error) {
 	if len(t.Touched()) > 0 { // so that Stage need not compare the first edited file again
 		at, err := t.position(ctx)
@@ -148,8 +154,8 @@ func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {
 	return err
 }
 
-// exchange pulls, and then pushes if the remote lacks any commits. It does nothing in a repository without
-// remotes, to which other clones push.
+// exchange pulls, and then pushes if the remote lacks any commits. It does nothing in a repository that has
+// no remotes and only receives pushes from other clones.
 func (s *SyncRound) exchange(ctx context.Context) error {
 	if s.IsOffline {
 		return nil

@@ -20,8 +20,9 @@ import (
 	"aergo/table/value"
 )
 
-// admit checks that this clone may stage the file of a plan, and claims it. earlier lists the files that the
-// same command has named before. After a takeover, p.Table is the file's table.
+// admit checks that this clone may stage the file p.Path, and makes this clone the file's owner. earlier
+// lists the files that the same command has named before. If the file is taken over from another clone
+// (req.TakeOver), admit sets p.Table to the file's table.
 func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string) error {
 	if req.TakeOver {
 		return t.takeOver(ctx, p, req)
@@ -49,8 +50,9 @@ func sameFileError(other string) error {
 		"use only one of the two names")
 }
 
-// takeOver makes this clone the owner of a file. It rebuilds the last owner's base, so that exactly the edits
-// which that clone has not staged count here.
+// takeOver makes this clone the owner of a working file. It rebuilds the version of the file against which
+// the previous owner found edits, so that this clone imports exactly the edits which that owner has not
+// imported yet.
 func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 	name, old := p.Path, t.record.Files[p.Path]
 	other := t.otherName(name, nil)
@@ -91,7 +93,8 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 	return t.takeOwnership(name)
 }
 
-// track makes w the record of a plan's file, and adds the file to repo.TrackedFilesTable if it is new.
+// track records w as the clone's state of the working file at p.Path, and adds the file to
+// repo.TrackedFilesTable if the file is new.
 func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	if p.Table == "" && !isExternal(p.Path) {
 		put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
@@ -113,8 +116,8 @@ func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	return t.untrackMoved(ctx, p)
 }
 
-// hasMovedParts reports whether the shared form of a workbook has other tables, or an outline that differs
-// from the original one.
+// hasMovedParts reports whether the form of a workbook, as stored in the repository, lists further tables or
+// records a change to the arrangement of its sheets, rows or columns (see [workbook.Outline]).
 func (t *Tree) hasMovedParts(ctx context.Context, name string) bool {
 	f, err := t.formOf(ctx, name)
 	if err != nil || f.Workbook == nil {
@@ -124,8 +127,9 @@ func (t *Tree) hasMovedParts(ctx context.Context, name string) bool {
 	return err != nil || len(m.Tables) > 0 || !m.Outline.IsPlain() || slices.ContainsFunc(f.Details.Addresses(), workbook.Address.IsOutline)
 }
 
-// takeOwnership replaces the marker and the link tag of a file's last owner, which stops using the file when
-// it sees that.
+// takeOwnership makes this clone the owner of a working file. It replaces the records that name the previous
+// owner: the marker file, and the tag by which a hard-linked file is recognized. The previous owner stops
+// using the file when it sees the change.
 func (t *Tree) takeOwnership(name string) error {
 	info, err := t.stat(name)
 	if err != nil {
@@ -144,9 +148,10 @@ func (t *Tree) takeOwnership(name string) error {
 	return t.removeMarker(name)
 }
 
-// rebuildBase returns a record whose copy is the present file, but with the rows that the table had at the
-// block named in the last owner's marker. If that block is unavailable, the table's present rows are used,
-// which is right only if the file agrees with the table or the user says that the file wins.
+// rebuildBase returns a new [fileState] for a file that this clone takes over from another clone. Its stored
+// copy is the present file, but with the rows that the table had at last.Block, the block that the previous
+// owner noted beside the file. If that block is unavailable, the table's present rows are used, which is
+// right only if the file agrees with the table or the user says that the file wins.
 func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last marker, req Request) (*fileState, error) {
 	rev := last.Block
 	then, err := importer.Open(ctx, t.api, tableName, rev)

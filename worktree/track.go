@@ -39,7 +39,8 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 	return err
 }
 
-// trackNew makes a working file of an untracked file. It has no copy yet, so it is imported without a base.
+// trackNew turns an untracked file into a working file. aergo has stored no earlier version of the file, so
+// the file is imported without a base to compare it with.
 func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	file, err := t.importFile(ctx, &p.StageResult, req, false)
 	if err != nil {
@@ -183,7 +184,8 @@ func (out *StageResult) noteSheets(file importedFile, namedSheet string) {
 	}
 }
 
-// untrackMoved untracks a missing file whose table another file shows now: the file was moved.
+// untrackMoved stops tracking a missing working file if the file out.Path now holds the same table, which
+// means that the file was moved.
 func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 	tracked, err := t.trackedFiles(ctx)
 	if err != nil {

@@ -32,7 +32,7 @@ var (
 	ErrUntracked = problem.New("files.untied", "file is not tracked")
 )
 
-// Errors about files that come from package importer.
+// Errors about working files. They originate in package importer.
 var (
 	ErrDisputed = change.ErrDisputed
 	ErrZeros    = normalize.ErrZeros
@@ -54,7 +54,8 @@ type Tree struct {
 	recordText []byte // the record as it was last read or written
 	codec      codec
 	scale      pieces.Scale // the piece sizes, from the context of the last command
-	// Own is set if the tables changed because the user discarded their own edits, which they may make again.
+	// Own is set if the tables changed because the user discarded their own edits. If the user then saves the
+	// same edits again, that counts as deliberate.
 	Own bool
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
@@ -108,8 +109,8 @@ func (t *Tree) Close() error {
 // HasFiles reports whether the clone has a record of any file.
 func (t *Tree) HasFiles() bool { return len(t.record.Files) > 0 }
 
-// update calls fn while holding the lock that guards the record. It rereads the record first, and saves it
-// afterwards unless fn fails.
+// update calls fn while holding the lock that guards the clone's record of its working files. It rereads that
+// record first, and saves it afterwards unless fn fails.
 func (t *Tree) update(ctx context.Context, fn func() error) error {
 	t.scale = pieces.ScaleIn(ctx)
 	if err := t.makeRecordFolder(); err != nil {
@@ -136,8 +137,9 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 	return t.save()
 }
 
-// reload is like load, but keeps the comparisons that were made at comparedAt if neither the repository, nor
-// the record, nor the files have changed since.
+// reload is like load, but keeps the cached edits that were found by comparing the working files with their
+// stored copies. It keeps them only if the repository is still at comparedAt, and neither the files nor the
+// clone's record of them have changed.
 func (t *Tree) reload(ctx context.Context) error {
 	at, found, seen, text := t.comparedAt, t.editsCache, maps.Clone(t.readStamps), t.recordText
 	t.comparedAt = nil
@@ -159,7 +161,8 @@ func (t *Tree) reload(ctx context.Context) error {
 	return nil
 }
 
-// releaseAfterFailure removes the markers of files that a failed command has claimed but not added.
+// releaseAfterFailure cleans up after a failed command that has marked files as owned by this clone. It
+// removes the ownership markers of the files that the command did not add.
 func (t *Tree) releaseAfterFailure() error {
 	if len(t.record.Claims) == 0 {
 		return nil
@@ -174,15 +177,16 @@ func (t *Tree) releaseAfterFailure() error {
 }
 
 const (
-	// consistentTries is the number of times that an apparent edit is checked again.
+	// consistentTries is how often readConsistent rereads a file that looks edited, in case another process
+	// was rewriting it.
 	consistentTries = 5
 	// consistentTimeout bounds how long a reader waits for a process that writes files.
 	consistentTimeout = time.Second
 )
 
-// readConsistent calls read, which compares files with the record and reports whether all are unchanged.
-// Another process may rewrite a file and then the record meanwhile, which looks like an edit or a missing
-// copy. In that case read is called again.
+// readConsistent calls the function read, which compares working files with their recorded state and reports
+// whether all are unchanged. Meanwhile another process may rewrite a file and then its recorded state. That
+// looks like an edit, or like a missing stored copy of the file. In that case read is called again.
 func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err error)) error {
 	t.scale = pieces.ScaleIn(ctx)
 	for tries := 1; ; tries++ {
@@ -202,8 +206,8 @@ func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err e
 	}
 }
 
-// isReplaced reports whether the record on disk has changed since it was read. It first waits briefly for any
-// writer to finish.
+// isReplaced reports whether the file that records the state of the working files (recordFile) has changed on
+// disk since t read it. It first waits briefly for any writer to finish.
 func (t *Tree) isReplaced(ctx context.Context) bool {
 	if t.own == nil {
 		return false
@@ -257,15 +261,17 @@ func (t *Tree) table(ctx context.Context, name string) (*importer.Table, error) 
 	return importer.Open(ctx, t.api, name, "")
 }
 
-// position identifies the state of the repository in which a table matched the copy of its file. It makes the
-// cost of writing a file proportional to the changes since, not to the table's size.
+// position identifies the state of the repository in which a table matched the saved copy of its working
+// file. Knowing that state makes the cost of writing the file proportional to the later changes, not to the
+// table's size.
 type position struct {
 	Operation uint64 `json:"operation"`       // the number of the last entry in the operation log
 	Height    uint64 `json:"height"`          // the height of the head
 	Block     string `json:"block,omitempty"` // the head, if nothing was pending
 }
 
-// position returns the current position of the repository.
+// position returns a [position] that identifies the repository's current state, by its last logged operation
+// and its head.
 func (t *Tree) position(ctx context.Context) (p position, err error) {
 	for entry, err := range t.api.Operations(ctx) {
 		if err != nil {
@@ -282,8 +288,8 @@ func (t *Tree) position(ctx context.Context) (p position, err error) {
 	return p, err
 }
 
-// isCurrent reports whether the only operations between the positions since and now were commits of pending
-// changes. Such commits leave the rows as they are.
+// isCurrent reports whether the only operations on the repository between its states since and now were
+// commits of pending changes. Such commits leave the rows as they are.
 func (t *Tree) isCurrent(ctx context.Context, since, now position) (bool, error) {
 	commits := uint64(0)
 	for entry, err := range t.api.Operations(ctx) {

@@ -12,8 +12,8 @@ import (
 	"aergo/table/normalize"
 )
 
-// Unstage calls drop, which discards the pending changes of one row. Changes that came from a file stay in
-// it, as unstaged edits. No file is written.
+// Unstage calls drop, which discards the pending changes of one row. If these changes came from a working
+// file, they stay in that file, and count again as edits that have not been added. No file is written.
 func (t *Tree) Unstage(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
 	return t.update(ctx, func() error {
 		since, _ := importer.ChangedSince(ctx, t.api, tableName, "HEAD") // on error, drop fails too
@@ -34,8 +34,8 @@ func (t *Tree) Unstage(ctx context.Context, tableName string, row []key.Componen
 	})
 }
 
-// unstageRow removes the change of one row from a file's copy, to the extent that the change came from the
-// file.
+// unstageRow undoes the change of one row in aergo's stored copy of a working file. It undoes only the part
+// of the change that was imported from that file.
 func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List) error {
 	e := &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {
@@ -54,8 +54,9 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 		wrote = step.Then(wrote)
 	}
 
-	// A change made by put is either not in the copy, or was written into it by aergo, and so did not come
-	// from the file. For a counter, aergo also writes sums that include the file's edits.
+	// Keep the changes that did not come from the file. A change made by aergo put is either missing from the
+	// file's stored copy, or was written into that copy by aergo. In a counter, however, the sums that aergo
+	// writes may also include edits from the file.
 	own, add := wrote.ByKey()[string(dropped[0].Tuple)], change.CountersOf(e.Table.Schema)
 	if own != nil && (own.Added && dropped[0].Added || own.Removed) {
 		return nil

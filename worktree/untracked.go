@@ -20,10 +20,11 @@ var ErrConflictedCopy = problem.New("files.conflicted-copy", "file is a sync cli
 // UntrackedFile is a file that looks like a table, and is not a working file.
 type UntrackedFile struct {
 	Path string `json:"file"`
-	// CopyOf is the working file of which it is a conflicted copy.
+	// CopyOf is set if the file is a "conflicted copy" that a file sync client has made. It names the working
+	// file that was copied.
 	CopyOf string `json:"copy_of,omitempty"`
-	// Differences are the cells in which such a copy differs from the table as aergo last saw it in the
-	// working file. If they cannot be determined, Unread says why.
+	// Differences are the cells in which a conflicted copy (see CopyOf) differs from the table as aergo last
+	// saw it in the working file. If the cells cannot be determined, Unread says why.
 	Differences change.Cells `json:"differences,omitempty"`
 	Unread      string       `json:"unread,omitempty"`
 }
@@ -36,8 +37,9 @@ const (
 	maxEntries = 5000
 )
 
-// Untracked returns the new files and the conflicted copies, by path. A file that export has written is not
-// new. Outside the repository's folder only copies count.
+// Untracked returns, sorted by path, the new files that look like tables, and the "conflicted copies" that
+// file sync clients have made of working files. A file that aergo export has written does not count as new.
+// Outside the repository's folder only conflicted copies are returned.
 func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
 	if t.record.None {
 		return nil, nil
@@ -59,8 +61,9 @@ func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
 	return out, ctx.Err()
 }
 
-// describeUntracked determines whether a file is a conflicted copy and, if so, how it differs from the
-// working file's copy.
+// describeUntracked determines whether an untracked file is a conflicted copy of a working file, such as a
+// file synchronization service leaves. If so, it also determines how the untracked file differs from aergo's
+// stored version of that working file.
 func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile {
 	for _, original := range slices.Backward(sortedPaths(t.record.Files)) { // try the longer of two names first
 		kind := classifyCopy(name, original)
@@ -90,7 +93,8 @@ func (t *Tree) checkNoCopy(name string) error {
 	return nil
 }
 
-// cellsOf returns the changes of a file as cells.
+// cellsOf converts a file's changed rows to a list of changed cells. An added or removed row becomes a single
+// cell.
 func cellsOf(changes change.List) (cells change.Cells) {
 	for _, c := range changes {
 		if c.Added || c.Removed {

@@ -40,16 +40,18 @@ type Upload struct {
 	// Base is the commit at which the file was downloaded. Only the edits since then count, so the changes
 	// that others have made meanwhile are kept. If it is empty, the table gets the file's rows.
 	Base string
-	// Force accepts a file that has lost most rows or the zeros of its keys, and lets it win disputed cells.
+	// Force accepts a file even if most rows are missing from it, or if its keys have lost their leading
+	// zeros. It also makes the file's values win in cells that both the file and the table have changed.
 	Force bool
 }
 
 // UploadResult describes the effect of an upload.
 type UploadResult struct {
-	// Tables has an entry for each table in the file. Made is set if the upload creates it.
+	// Tables has an entry for each table in the file. An entry's field Made is set if the upload creates that
+	// table.
 	Tables  []StageResult
 	Columns []format.Column // the columns of a new table, after a preview
-	// Sample has the first changes of the table that the upload names, after a preview.
+	// Sample is set by a preview. It has the first few changes to the table that the upload names.
 	Sample []format.Change
 }
 
@@ -174,8 +176,9 @@ func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, err
 	})
 }
 
-// withFile calls fn with a working tree that has the upload as the table's file. Unless the upload is in
-// place, that is a temporary tree, checked out at the version that the user has downloaded.
+// withFile calls fn with a [Tree] in which the uploaded file is the table's working file. If p.IsInPlace is
+// set, that is the repository's own Tree. Otherwise it is a temporary Tree, checked out at the version that
+// the user has downloaded.
 func (p *UploadPlan) withFile(
 	ctx context.Context, api repo.API, fn func(context.Context, *Tree) (UploadResult, error),
 ) (out UploadResult, err error) {
@@ -205,7 +208,8 @@ func (p *UploadPlan) withFile(
 	return out, err
 }
 
-// saveIn writes the working file of a scratch tree, and saves the upload over it.
+// saveIn imitates a user who edits a working file. In the temporary [Tree] t, it writes the table's working
+// file, unless the table is new, and then overwrites that file with the uploaded data.
 func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
 	if !p.IsNew {
 		if err := t.writeOnly(ctx, p.path); err != nil {
@@ -215,7 +219,8 @@ func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
 	if err := t.root.WriteFile(p.path, p.Data, 0o600); err != nil {
 		return err
 	}
-	// A file with the recorded size and time would count as unchanged.
+	// Give the file an old modification time: if its size and time equalled the recorded size and time, it
+	// would count as unchanged.
 	return t.root.Chtimes(p.path, time.Time{}, time.Unix(1, 0))
 }
 

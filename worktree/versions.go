@@ -14,25 +14,27 @@ import (
 	"aergo/table/normalize"
 )
 
-// A program that had a file open while aergo wrote it saves the old rows over the new rows. So each write is
-// remembered as a step (steps.go), and the edits of a saved file are computed against the version from which
-// the user started.
+// If a program has a file open while aergo writes it, the program later saves the old rows over the new rows.
+// So aergo keeps a record of each write (steps.go), and the edits of a saved file are computed against the
+// version from which the user started.
 //
 // A workbook carries a stamp that names that version. For other files only the rows give evidence, and they
 // may allow two interpretations. Say aergo has replaced a stock count of 100 with a colleague's 97, and the
 // file is saved with 95. The user has sold either 2 or 5, and neither number is chosen silently (doubts.go).
-// Where the rows point to an older version, a note names the values that the file gets back.
+// If the rows show that the user started from an older version, a note lists the newer values that the table
+// keeps, and that the file therefore gets back.
 
-// The weights of the evidence that one cell or row written by aergo gives about the version that a saved file
-// descends from.
+// To tell from which earlier version of a file the user's save started, the cells and rows that aergo has
+// written are inspected. These constants are the weights that one such cell or row has as evidence.
 const (
 	unseenWeight = 2 // it has its old value, though users do revert edits
 	seenWeight   = 3 // it has aergo's value, though two people may make the same edit
 	countWeight  = 1 // likewise for a counter, where equal edits are common
 )
 
-// findAncestor finds the version that an edited file descends from, and removes aergo's later writes from its
-// edits.
+// findAncestor finds the version of a working file from which the user's edits started. If aergo has written
+// changes to the file after that version, it adjusts e so that the absence of these changes is not taken for
+// an edit by the user.
 func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	ahead, err := t.loadChanges(w.Ahead, e)
 	if err == nil {
@@ -83,16 +85,18 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	return nil
 }
 
-// ancestor is a version that a file may descend from, with the file's edits under that assumption.
+// ancestor is an earlier version of a file from which the user's edits may have started, together with the
+// edits that follow from that assumption.
 type ancestor struct {
 	descent
 	missed int         // the number of steps after that version
 	unseen change.List // the changes of these steps
 }
 
-// chooseAncestor returns the version of the file from which the user's edits started. That is the version
-// before steps[named] or, if named is -1, the version that explains the file's rows best. last is the
-// interpretation of the file as an edit of the newest version.
+// chooseAncestor returns the version of the file from which the user's edits started. steps lists aergo's
+// writes to the file. The result is the version before steps[named] or, if named is -1, the version that
+// explains the file's rows best. The argument last describes the user's edits on the assumption that they
+// started from the newest version.
 func (e *edits) chooseAncestor(w *fileState, steps []step, named int, last descent, ahead change.List) (best ancestor, err error) {
 	best.descent = last
 	next, bestScore, counters := best, 0, change.CountersOf(e.Table.Schema)
@@ -129,8 +133,9 @@ func onlyCell(all change.List) *format.FieldChange {
 	return &all[0].Fields[0]
 }
 
-// findDropped removes columns from a file's edits if the file has them only because it descends from a
-// version before they were dropped. A column with an edited cell stays, as a new column.
+// findDropped looks for columns that a working file has only because the user edited an older version of the
+// file, from before the columns were dropped. It removes these columns from the file's edits. A column in
+// which the user has edited a cell stays, as a new column.
 func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 	e.dropped = change.Names{}
 	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
@@ -178,8 +183,9 @@ func droppedIn(file importer.File) (names []string) {
 	return names
 }
 
-// scoreUnseen returns a positive score if a file was more likely saved without the changes in written than
-// with them. saved holds the file's differences from aergo's last write, by key.
+// scoreUnseen estimates whether the user saved a file from a version that lacked written, changes that aergo
+// had written to the file. The score is positive if that is more likely than not. saved holds, by key, the
+// differences between the saved file and aergo's last write.
 func scoreUnseen(written change.List, saved map[string]*format.Change, counters change.Counters) (score int) {
 	for i := range written {
 		c, now := &written[i], saved[string(written[i].Tuple)]
@@ -205,11 +211,13 @@ func scoreUnseen(written change.List, saved map[string]*format.Change, counters 
 	return score
 }
 
-// overwritten returns the cells and rows that a file lacks because it was saved over them.
+// overwritten returns the changes to cells and rows that aergo had written into a file, and that were lost
+// when an editor saved an older version over the file.
 func (e *edits) overwritten() change.Cells { return editedCells(e.File.Within(e.unseen).Inverse()) }
 
-// descent is the interpretation of a file under the assumption that it descends from a certain version. If
-// the file shows no key, that assumption also decides how its rows are matched.
+// descent holds the edits that a saved file contains, assuming that the user started from a certain version
+// of the file. If the file has no key column, that assumption also decides how its rows are matched with the
+// table's rows.
 type descent struct {
 	edits
 	saved       change.List // the changes since aergo last wrote the file
@@ -223,9 +231,10 @@ func descentOf(e edits, ahead change.List) descent {
 	return descent{edits: e, saved: saved, byKey: saved.ByKey()}
 }
 
-// before reinterprets d's file under the assumption that the file was saved without the changes in written.
-// The parameter later is the interpretation for the next newer version, and is returned if the rows are
-// matched in the same way.
+// before repeats the matching of the rows in d's file with the table's rows. This time it assumes that the
+// user edited an older version of the file, from before aergo wrote the changes that the argument written
+// lists. The argument later is the result of the matching for the next newer version, and is returned
+// unchanged if the rows would be matched in the same way.
 func (d descent) before(written, ahead change.List, later descent) (descent, error) {
 	if !d.File.HidesKey() {
 		return d, nil
@@ -233,8 +242,8 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	similarRows := 0
 	undone := slices.DeleteFunc(slices.Clone(written), func(c format.Change) bool {
 		now := d.byKey[string(c.Tuple)]
-		// A row that still has every value that aergo wrote is that row, even if its empty cells have been
-		// filled.
+		// If a row in the file still has every value that aergo wrote, it counts as the row that aergo wrote,
+		// even if the user has filled in its empty cells.
 		isThere := now == nil || !slices.ContainsFunc(now.Fields, func(f format.FieldChange) bool { return f.Before != nil })
 		if c.Added && !isThere && !now.Removed {
 			similarRows++
@@ -252,9 +261,10 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	return out, err
 }
 
-// scoreUnseen applies the function scoreUnseen to d, and adjusts the score for rows that only resemble rows
-// added by aergo. Such a row may be an edit of aergo's row, or the user's own new row. It counts as the
-// user's own only if no other evidence contradicts that.
+// scoreUnseen returns a positive score if the file was more likely saved without the changes in written than
+// with them. It takes the score from the package-level function of the same name, and adjusts it for rows
+// that only resemble rows added by aergo. Such a row may be an edit of aergo's row, or the user's own new
+// row. It counts as the user's own row only if no other evidence contradicts that.
 func (d descent) scoreUnseen(written change.List, counters change.Counters) int {
 	score := scoreUnseen(written, d.byKey, counters) - d.similarRows*unseenWeight
 	if score >= 0 {
@@ -263,14 +273,15 @@ func (d descent) scoreUnseen(written change.List, counters change.Counters) int 
 	return score
 }
 
-// misses reports whether the file lacks a column because it was saved over the write that added the column.
+// misses reports whether the working file lacks a column because the user has saved an older version of the
+// file, from before aergo added the column to it.
 func (e *edits) misses(column string) bool {
 	return len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
 		slices.ContainsFunc(e.unseen, func(c format.Change) bool { return change.FieldIn(&c, column) != nil })
 }
 
-// noteOnVersion returns notes on the version that the file was assumed to descend from, where there was a
-// choice.
+// noteOnVersion returns messages for the user about the consequences of assuming that the user's edits
+// started from a certain version of the file, where several versions were possible.
 func (e *edits) noteOnVersion() (notes []string) {
 	if back, more := e.overwritten().FirstFew(); len(back) > 0 {
 		named := make([]string, len(back))

@@ -73,8 +73,9 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 	return out, err
 }
 
-// writeTables updates one file, and returns a result for each of its tables. The rows come first, since the
-// details of a form may belong to new rows.
+// writeTables updates one working file, and returns a result for each of its tables. It writes the rows
+// before the file's form, since the form's changes to individual cells ([form.Details]) may belong to new
+// rows.
 func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts *importer.Layouts) []WriteResult {
 	main := WriteResult{Path: name, Table: tableName}
 	err := t.checkPath(name)
@@ -145,8 +146,8 @@ func (t *Tree) write(ctx context.Context, name, tableName string) (out WriteResu
 	return out, err
 }
 
-// recode converts a file and its copy to UTF-8, with a byte order mark by which spreadsheets detect the
-// encoding.
+// recode converts a working file, and aergo's stored copy of it, to UTF-8. It adds a byte order mark, by
+// which spreadsheets detect the encoding.
 func (t *Tree) recode(name string, w *fileState) error {
 	enc, _, _ := format.LookupEncoding(w.Reading.Encoding)
 	if enc == nil {
@@ -227,8 +228,8 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 	return out, err
 }
 
-// catchUp updates a file and its copy to match the table. block is the head, or empty if there are
-// uncommitted changes.
+// catchUp updates a working file, and the stored copy against which its edits are detected, to match the
+// table. block is the branch's head, or empty if there are uncommitted changes.
 func (t *Tree) catchUp(ctx context.Context, out *WriteResult, block string, since importer.TableChanges) error {
 	if since.IsAll && !out.Created {
 		e, err := t.editsNear(ctx, out.Path, since.Changes)
@@ -246,7 +247,8 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, block string, sinc
 	return t.writeChanges(ctx, out, e, block, since)
 }
 
-// writeChanges is catchUp for a file whose edits have been found.
+// writeChanges updates a working file to match its table, as catchUp does, given e, the user's edits to the
+// file.
 func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, block string, since importer.TableChanges) error {
 	w := t.record.Files[out.Path]
 	if err := t.readCopy(ctx, w, e); err != nil {
@@ -328,8 +330,8 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	return nil
 }
 
-// pastCopyOr returns the content that a file had at a block, and its read settings. If there is no such past
-// copy, it returns next and r.
+// pastCopyOr returns the content that a file had at a block, and the settings for reading that content. If no
+// copy from that block is stored, it returns its arguments next and r unchanged.
 func (t *Tree) pastCopyOr(w *fileState, block string, next []byte, r ReadSettings) ([]byte, ReadSettings, error) {
 	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
 	if i < 0 {
@@ -339,8 +341,8 @@ func (t *Tree) pastCopyOr(w *fileState, block string, next []byte, r ReadSetting
 	return data, w.Past[i].Reading, err
 }
 
-// recordPast adds the file's copy to w.Past, under the block that the copy matches, if there is such a block.
-// It is called before the copy is replaced.
+// recordPast adds the file's stored copy to w.Past, the list of earlier copies by block. It does nothing
+// unless the copy matches the table at some block. It is called before the copy is replaced.
 func (w *fileState) recordPast() {
 	if at := w.Shows.Block; at != "" {
 		w.Past = append([]pastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}},
@@ -349,8 +351,9 @@ func (w *fileState) recordPast() {
 	}
 }
 
-// writeWithCopy writes file as the content of a working file, and records base as its copy. The copy is
-// stored first, because a file without one would count as edited.
+// writeWithCopy writes the bytes in the argument file to a working file. It stores base as aergo's copy of
+// that file, against which later edits are detected. The copy is stored first, because a file without a copy
+// would count as edited.
 func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error {
 	delete(t.editsCache, name)
 	id, err := t.storeContent(base)
@@ -383,7 +386,8 @@ func editRows(c importer.File, all change.List) (data []byte, notes []string, er
 		return nil, nil, err
 	}
 	done, err := importer.Between(c, now)
-	// Without a key, a row that has mostly changed is read as a removal and an addition.
+	// If the file has no key column, a row in which most cells have changed is read as one removed row and
+	// one added row.
 	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
 		err = hint.With(fmt.Errorf("%w: its rows cannot be updated individually", ErrPath),
 			"save the data as CSV, and track that file instead: aergo add FILE --table TABLE")
@@ -391,9 +395,9 @@ func editRows(c importer.File, all change.List) (data []byte, notes []string, er
 	return data, notes, err
 }
 
-// withTableColumns returns a version of the file with the current columns of its table: renamed, added and
-// dropped ones. Columns that the user has left out stay out, and columns that the user has renamed keep their
-// names.
+// withTableColumns returns a version of the file in which columns are renamed, added and dropped to match the
+// table's current columns. Columns that the user has left out stay out, and columns that the user has renamed
+// keep their names.
 func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edits) (importer.File, error) {
 	schema := t.Schema
 	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()

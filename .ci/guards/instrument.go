@@ -13,8 +13,9 @@ import (
 	"strings"
 )
 
-// guardSwitch is the source of a file that is added to the package. Its function logs each triggered guard,
-// and disables the guard that GUARD_OFF names.
+// guardSwitch is the source of a file that is added to the package under test. The file's function logs each
+// guard (a condition that refuses an input) that triggers, and disables the guard that the environment
+// variable GUARD_OFF names.
 const guardSwitch = `package %s
 
 import ("os"; "strconv"; "sync")
@@ -33,8 +34,9 @@ func guardSwitch(id int, triggered bool) bool {
 }
 `
 
-// instrument writes copies of a package's files into work, with every guard behind guardSwitch. It returns
-// the positions of the guards, and a file for the -overlay option of go test.
+// instrument writes copies of a package's files into the folder work. In the copies, each condition that
+// findGuards returns (a guard) is wrapped in a call of the function that [guardSwitch] defines. instrument
+// returns the positions of the guards, and a file for the -overlay option of go test.
 func instrument(dir, glob, work string) (guards []string, overlay string, err error) {
 	names, err := filepath.Glob(filepath.Join(dir, glob))
 	if err != nil {

@@ -45,7 +45,8 @@ func main() {
 	fmt.Printf("total: %d of %d (%d%%)\n", caught, total, 100*caught/max(total, 1))
 }
 
-// measure prints the untested guards of a package, and counts the tested guards and all guards.
+// measure prints the guards (conditions that refuse an input) in a package that no test protects. It returns
+// the number of protected guards, and the number of all guards.
 func measure(dir string) (caught, total int, err error) {
 	work, err := os.MkdirTemp("", "guards")
 	if err != nil {
@@ -87,7 +88,8 @@ type test struct {
 	took time.Duration
 }
 
-// findTriggers returns the tests that trigger each guard, fastest first.
+// findTriggers returns, by the number of each guard (a check in the code under test), the tests that trigger
+// that guard, fastest first.
 func (s suite) findTriggers() (map[int][]test, error) {
 	if _, err := os.Stat(s.binary); err != nil {
 		return nil, nil // the package has no tests
@@ -128,7 +130,8 @@ func (s suite) findTriggers() (map[int][]test, error) {
 	return triggers, nil
 }
 
-// failsWithout reports whether a test fails, or hangs, once a guard is removed.
+// failsWithout reports whether a test fails, or hangs, once the given guard is disabled. A guard is a
+// condition that makes a function refuse its input.
 func (s suite) failsWithout(t test, guard int) bool {
 	_, err := s.run(t.name, 10*time.Second+5*t.took, "GUARD_OFF="+strconv.Itoa(guard))
 	return err != nil

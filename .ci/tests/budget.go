@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// cores is the size of the machine that a budget is meant for.
+	// cores is the number of processor cores that a time [budget] assumes.
 	cores = 2
 	// slowestCount is the number of slowest packages that are listed at the end of a run.
 	slowestCount = 5

@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// longModes maps each option that selects the long tier to a list of functions of package tier. The tests
-// that call these functions are run again. With -long=without-rounds, random tests are left to make test,
-// which plays fewer seeds.
+// longModes maps each option that selects the long tests to a list of functions of package tier. The tests
+// that call these functions are run again. With -long=without-rounds, randomized tests are not run again:
+// they run only in "make test", which tries fewer seeds.
 var longModes = map[string][]string{
 	"-long":                {"tier.Stride", "tier.Rounds", "tier.Flag"},
 	"-long=without-rounds": {"tier.Stride"},

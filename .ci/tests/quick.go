@@ -18,13 +18,13 @@ func quickFlags(cores int) []string {
 func quickSettings(getenv func(string) string, inMemory string) []string {
 	var settings []string
 	if getenv("GOGC") == "" && getenv("GOMEMLIMIT") == "" {
-		// Tests and the linker are short-lived, so collecting their garbage is mostly wasted work. The limit
-		// keeps the few large processes from growing fivefold.
+		// Tests and the linker are short-lived, so collecting their garbage is mostly wasted work. GOMEMLIMIT
+		// keeps the few large processes from growing fivefold, as GOGC=400 alone would allow.
 		settings = append(settings, "GOGC=400", "GOMEMLIMIT=1GiB")
 	}
 	if getenv("TMPDIR") == "" && inMemory != "" {
-		// Every command waits for fsync several times. Crash recovery is tested on a simulated disk, and make
-		// long uses the real disk.
+		// Keep temporary files in memory, because every command waits for fsync several times. No coverage is
+		// lost: crash recovery is tested on a simulated disk, and "make long" uses the real disk.
 		settings = append(settings, "TMPDIR="+inMemory)
 	}
 	return settings

@@ -17,7 +17,8 @@ type Lists struct {
 	sizeBytes int               // upper bound of the encoded size
 }
 
-// ListsOf returns the lists of record, which may be nil. Adding to them does not modify record.
+// ListsOf returns the access lists that are stored in record, which may be nil. Adding to them does not
+// modify record.
 func ListsOf(record *object.Access) Lists {
 	if record == nil {
 		return Lists{}
@@ -25,7 +26,8 @@ func ListsOf(record *object.Access) Lists {
 	return Lists{record: object.Access{Keys: slices.Clip(record.Keys), Lists: slices.Clip(record.Lists)}}
 }
 
-// Record returns the lists so far, nil if there are none.
+// Record returns the access lists collected so far, in the form that a block stores, or nil if there are
+// none.
 func (l *Lists) Record() *object.Access {
 	if len(l.record.Lists) == 0 {
 		return nil
@@ -34,7 +36,7 @@ func (l *Lists) Record() *object.Access {
 	return &record
 }
 
-// From returns the lists of the calls at or after the given position in the block.
+// From returns the access lists of the contract calls at or after the given position in the block.
 func (l *Lists) From(position int) []object.AccessList {
 	at, _ := slices.BinarySearchFunc(l.record.Lists, uint64(position), func(a object.AccessList, position uint64) int {
 		return cmp.Compare(a.Place, position)
@@ -42,7 +44,7 @@ func (l *Lists) From(position int) []object.AccessList {
 	return l.record.Lists[at:]
 }
 
-// At returns the list of the call at the given position in the block, or nil.
+// At returns the access list of the call at the given position in the block, or nil.
 func (l *Lists) At(position int) *object.AccessList {
 	if lists := l.From(position); len(lists) > 0 && lists[0].Place == uint64(position) {
 		return &lists[0]

@@ -83,17 +83,19 @@ func Run(
 	return before.rows, recording.Wait()
 }
 
-// failure carries a transaction's error through the engine, which would otherwise label it with its index in
-// the window.
+// failure wraps a transaction's error while it passes through the optimistic engine. The engine would
+// otherwise label the error with the transaction's index in the group that is being run.
 type failure struct{ error }
 
-// unit is a row, or all rows below a prefix.
+// unit is the data on which the optimistic engine tracks conflicts: one row, or all rows whose keys begin
+// with a prefix.
 type unit struct {
 	key      string
 	isPrefix bool
 }
 
-// content is the value of a unit: a row, or the window's changes under a prefix.
+// content is the value of a [unit]: either a row, or the changes under a key prefix that the transactions of
+// the current window (see [windowBase]) have made.
 type content struct {
 	row     dirtyrows.Row
 	changes *change
@@ -116,8 +118,8 @@ func (c *change) newest(prefix []byte) (rows []dirtyrows.Entry) {
 	return slices.CompactFunc(rows, func(a, b dirtyrows.Entry) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
-// windowBase is the state before the current window. It implements optimistic.State, and changes only between
-// windows.
+// windowBase is the state before the current window, the group of transactions that are being run together.
+// It implements optimistic.State, and changes only between windows.
 type windowBase struct {
 	ctx     context.Context
 	base    state.Tree
@@ -125,7 +127,8 @@ type windowBase struct {
 	lengths []int           // prefix lengths that have units, ascending from 0
 }
 
-// advance applies the result of a finished window.
+// advance updates s after a window, a group of consecutive transactions, has run. It applies the window's
+// changes to the rows, and records the lengths of the key prefixes that the window scanned.
 func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window []Accesses) {
 	for _, c := range result.Changes {
 		if u := result.Keys[c.Unit]; !u.isPrefix {
@@ -142,7 +145,8 @@ func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window
 	}
 }
 
-// unitAbove returns the narrowest prefix unit that covers all rows below prefix.
+// unitAbove returns a key range, as a [unit], that includes every row whose key starts with prefix. The range
+// is given by prefix itself, shortened to the greatest length in s.lengths that does not exceed len(prefix).
 func (s *windowBase) unitAbove(prefix []byte) unit {
 	at, has := slices.BinarySearch(s.lengths, len(prefix))
 	if !has {
@@ -163,7 +167,7 @@ func (s *windowBase) Load(u unit) (content, error) {
 	return content{row: dirtyrows.Row{Data: data, Exists: exists}}, err
 }
 
-// Add implements optimistic.State. Only prefixes have deltas.
+// Add implements optimistic.State. Only a [unit] that stands for a key prefix gets deltas; a row never does.
 func (*windowBase) Add(value, delta content) content {
 	if value.changes == nil {
 		return delta

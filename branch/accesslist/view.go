@@ -18,7 +18,8 @@ type Accesses struct {
 	IsPartial bool
 }
 
-// add adds k to keys, which is one of the slices of t, unless t is partial. It returns k as a string.
+// add adds k to keys, which is one of the slices of t, unless t has stopped recording keys (t.IsPartial). It
+// returns k as a string.
 func (t *Accesses) add(keys *[]string, k []byte) string {
 	if t.IsPartial {
 		return string(k)
@@ -44,22 +45,23 @@ type unitView interface {
 	Delta(unit, content)
 }
 
-// View is the unconfined state that one execution of a transaction sees, including the changes of earlier
-// transactions as far as they are known. A transaction must do all reads before its writes. Returned rows are
-// never modified.
+// View is the state that one execution of a transaction sees when no access list restricts it. It includes
+// the changes of earlier transactions as far as they are known. A transaction must do all reads before its
+// writes. Returned rows are never modified.
 type View struct {
 	before  *windowBase
 	units   unitView
 	touched *Accesses
 
-	// window holds all changes that the current window of transactions has made so far. It is filled once the
-	// transaction's keys no longer fit an access list (Accesses.IsPartial). From then on the view reads the
-	// single unit that stands for all rows instead of a unit per row, which bounds the engine's memory.
+	// window holds all changes made so far by the group of transactions that is now running. It is filled
+	// once the current transaction's keys no longer fit an access list (Accesses.IsPartial). From then on the
+	// view tells the engine that it depends on all rows at once, instead of on each row that it reads. That
+	// bounds the engine's memory.
 	window    []dirtyrows.Entry
 	hasWindow bool
 }
 
-// begin resets the view for an execution whose accesses go to t.
+// begin resets the view for a new execution of a transaction, whose reads and writes are recorded in t.
 func (v *View) begin(units unitView, t *Accesses) {
 	*t = Accesses{Read: t.Read[:0], Written: t.Written[:0], Below: t.Below[:0]}
 	*v = View{before: v.before, units: units, touched: t}
@@ -104,8 +106,8 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return dirtyrows.ScanLazy(v.before.ctx, v.before.rows.Each(prefix, own), v.before.base, prefix, fn)
 }
 
-// changesBelow returns the rows below a prefix that earlier transactions of the window have changed,
-// ascending.
+// changesBelow returns, in ascending order, the rows with the given key prefix that earlier transactions have
+// changed. Only the transactions in the current window, the group that is being run together, are considered.
 func (v *View) changesBelow(prefix []byte) ([]dirtyrows.Entry, error) {
 	if !v.touched.IsPartial {
 		c, err := v.units.Read(v.before.unitAbove(prefix))
@@ -139,7 +141,8 @@ func (v *View) Claim(k []byte) (dirtyrows.Row, error) {
 	return dirtyrows.Row{Data: data, Exists: exists}, err
 }
 
-// Write changes a claimed row. The view retains row.Data.
+// Write sets the row with the key k, which the transaction has read through [View.Claim]. The view retains
+// row.Data.
 func (v *View) Write(k []byte, row dirtyrows.Row) {
 	name := string(k)
 	v.units.Write(unit{key: name}, content{row: row})

@@ -1,10 +1,10 @@
-// Package ancestry finds common ancestors in the graph of blocks, whose edges are parents and the heads that
-// merges absorbed.
+// Package ancestry finds common ancestors in the graph of blocks. Its edges lead from a block to its parent,
+// and from a merge block also to the head that it merges.
 //
-// A valid block is at least a millisecond later than its parent and its absorbed head. So time is a
-// topological order of the graph, and a walk in that order visits a block after all its descendants. The
-// package needs only the headers of blocks. Where they have shortcuts, a walk skips the stretches of history
-// that cannot change its answer; see shortcut.go.
+// A valid block is at least a millisecond later than its parent and than the head that it merges. So time is
+// a topological order of the graph, and a walk in that order visits a block after all its descendants. The
+// package needs only the headers of blocks. Where headers have shortcuts, which are links to earlier blocks,
+// a walk skips the stretches of history that cannot change its answer; see shortcut.go.
 package ancestry
 
 import (
@@ -14,7 +14,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Block is a node of the graph.
+// Block is a block as a node of the graph of ancestors.
 type Block struct {
 	ID, Parent, Absorbed object.Hash // zero for none
 	TimeMillis           uint64
@@ -33,8 +33,8 @@ type Reader func(ctx context.Context, id object.Hash) (Block, error)
 // Head is a starting point of a walk.
 type Head struct {
 	Block
-	// Without lists absorbed heads that the walk from this head does not follow, as if they had not been
-	// merged.
+	// Without lists the heads of merged branches that the walk from this head does not follow, as if they had
+	// not been merged.
 	Without map[object.Hash]bool
 }
 
@@ -71,7 +71,8 @@ func (f *frontier) Pop() any {
 	return b
 }
 
-// walk marks each ancestor of two heads with the heads that reach it.
+// walk holds the state of a traversal from two heads, which records for each ancestor which of the two heads
+// it is reachable from.
 type walk struct {
 	read         Reader
 	ours, theirs Head
@@ -86,8 +87,9 @@ type walk struct {
 
 // Common returns the best common ancestors of two heads, latest first: the common ancestors that are not
 // ancestors of another common ancestor. There may be several after criss-cross merges, and none for unrelated
-// branches. alone holds the blocks that only theirs reaches. The cost is proportional to the size of alone,
-// plus the number of blocks without shortcuts that only ours reaches.
+// branches. The second result, named alone, holds the blocks that are reachable from theirs but not from
+// ours. The cost is proportional to the number of these blocks, plus the number of blocks that are reachable
+// only from ours and that have no shortcuts (links to earlier blocks).
 func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block, alone map[object.Hash]Block, err error) {
 	return (&walk{read: read, ours: ours, theirs: theirs}).run(ctx)
 }
@@ -142,8 +144,9 @@ func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	return newest, nil
 }
 
-// visitParents passes s, the set of heads that reach b, on to b's parent and to the head that b has merged,
-// or else along a shortcut.
+// visitParents continues the walk from b to b's parent and to the head that b has merged, and passes on s,
+// the set of heads from which b is reachable. If a suitable [Shortcut] leads from b to an earlier ancestor,
+// the walk continues there instead.
 func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
 	if shortcut, ok := w.chooseShortcut(b, s); ok {
 		return w.visit(ctx, shortcut.To, s)
@@ -166,7 +169,7 @@ func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
 	return nil
 }
 
-// visit adds the marks s to the block id.
+// visit records that the walk has reached the block id from the heads in s.
 func (w *walk) visit(ctx context.Context, id object.Hash, s side) error {
 	b, known := w.blocks[id]
 	if !known {
@@ -179,8 +182,9 @@ func (w *walk) visit(ctx context.Context, id object.Hash, s side) error {
 	return nil
 }
 
-// sidesFollowing returns the part of s that passes from a merge block to head, the head that the block has
-// merged. It drops each side whose Head.Without lists that head.
+// sidesFollowing takes s, the set of sides (ours, theirs) from which the walk has reached a merge block, and
+// returns the sides from which the walk continues to head, the block that was merged. It drops each side
+// whose Head.Without lists head.
 func (w *walk) sidesFollowing(head object.Hash, s side) side {
 	if w.ours.Without[head] {
 		s &^= fromOurs

@@ -15,7 +15,8 @@ const AnyRow RowSet = ""
 
 const (
 	fingerprintBytes = 4
-	// maxShortcutRows keeps the longest list of shortcuts within the size limit of an extension.
+	// maxShortcutRows limits the rows that a [Shortcut] lists, so that even the longest list of shortcuts
+	// fits in an extension of a block's header.
 	maxShortcutRows = 1024
 )
 
@@ -34,7 +35,7 @@ func joinFingerprints(prints []string) RowSet {
 	return RowSet(strings.Join(slices.Compact(prints), ""))
 }
 
-// Len returns the number of fingerprints.
+// Len returns the number of row fingerprints (short hashes) in s.
 func (s RowSet) Len() int { return len(s) / fingerprintBytes }
 
 func (s RowSet) at(i int) string { return string(s[i*fingerprintBytes:][:fingerprintBytes]) }

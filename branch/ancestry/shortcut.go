@@ -9,42 +9,49 @@ import (
 
 // Shortcuts make the parent chain a skip list, so that a branch that is 10,000 commits behind finds its merge
 // base in about 50 steps. A block whose height is a multiple of 16 has a shortcut over 16 blocks, a multiple
-// of 256 also has one over 256, and so on.
+// of 256 also has a shortcut over 256 blocks, and so on.
 //
-// A shortcut from b passes over its region: b and its ancestors, except the block that it leads to and the
-// ancestors of that. Through merges the region includes blocks of other branches, which may be much older.
+// The blocks that a shortcut from b passes over are its region: b and b's ancestors, except the shortcut's
+// end and the ancestors of that end. Through merges the region includes blocks of other branches, which may
+// be much older.
 //
-// A walk takes a shortcut only if the whole region is later than every queued block with other marks than b.
-// Ancestors are earlier than their descendants, so those other marks can never get into the region. It
-// therefore has no common ancestor, and leaving it unmarked changes nothing. Every block that the region
-// leads to is an ancestor of the shortcut's end, and gets its marks from there. For example:
+// A walk marks each block with the heads that reach it, and keeps a queue of blocks to visit. It takes a
+// shortcut from b only if the whole region is later than every queued block whose marks differ from b's.
+// Ancestors are earlier than their descendants, so these different marks can never get into the region. The
+// region therefore holds no common ancestor of the heads, and leaving it unmarked changes nothing. Every
+// block that the region leads to is an ancestor of the shortcut's end, and gets its marks from that end. For
+// example:
 //
 //	master:  ... 31 - 32 - 33 ... 47 - 48 - 49
 //	               \                  /
 //	side:           s1 ------------ s2
 //
 // The shortcut from 48 to 32 passes over 33 to 48, s1 and s2. A merge of a branch that left master at 20
-// takes it. A merge of a branch that left at s1 does not, since s1 is in the queue by then.
+// takes the shortcut. A merge of a branch that left at s1 does not, since s1 is in the queue by then.
 
 // Shortcut leads from a block to an earlier block of its parent chain.
 type Shortcut struct {
 	To object.Hash
-	// SinceMillis is the time of the oldest block in the region.
+	// SinceMillis is the time of the oldest block that the shortcut skips, including the blocks of merged
+	// branches.
 	SinceMillis uint64
-	// HasOpaque is set if any block in the region is opaque.
+	// HasOpaque is set if any block in the region that the shortcut skips is opaque.
 	HasOpaque bool
-	// OpaqueRows is the union of the OpaqueRows of the opaque blocks in the region.
+	// OpaqueRows holds the rows that are touched by the opaque blocks which the shortcut skips. It is the
+	// union of these blocks' own OpaqueRows.
 	OpaqueRows RowSet
 }
 
-// ShortcutList holds the shortcuts of a block as its header encodes them. It is a string so that a Block is
-// comparable.
+// ShortcutList holds a block's links to earlier blocks of its chain (see [Shortcut]), encoded as in the
+// block's header. It is a string so that a Block is comparable.
 type ShortcutList string
 
-// maxShortcuts is the largest number of shortcuts that a block can have, which it reaches at height 1<<60.
+// maxShortcuts is the largest number of links to distant ancestors (see [Shortcut]) that a block can have. A
+// block at height 1<<60 has that many.
 const maxShortcuts = 15
 
-// EncodeShortcuts encodes shortcuts for a header.
+// EncodeShortcuts encodes a list of [Shortcut] values, a block's links to distant ancestors, for storage in
+// the block's header.
 func EncodeShortcuts(shortcuts ...Shortcut) ShortcutList {
 	if len(shortcuts) == 0 {
 		return ""
@@ -85,10 +92,11 @@ func (l ShortcutList) Decode() []Shortcut {
 // one shortcut of a block to the next.
 const Stride = 16
 
-// Span returns the difference in height between the ends of the shortcut with index i.
+// Span returns how many blocks back along the parent chain a block's i-th [Shortcut] leads.
 func Span(i int) uint64 { return Stride << (4 * i) }
 
-// CountShortcuts returns the number of shortcuts that a block has at a height.
+// CountShortcuts returns how many shortcuts (direct links to distant ancestors) a block of the given height
+// has.
 func CountShortcuts(height uint64) (n int) {
 	for ; height > 0 && height%Stride == 0; height /= Stride {
 		n++
@@ -96,7 +104,7 @@ func CountShortcuts(height uint64) (n int) {
 	return n
 }
 
-// extend adds the region of the shortcut by to the region of s.
+// extend makes s also summarize the blocks that are skipped by another shortcut, the argument by.
 func (s *Shortcut) extend(by Shortcut) {
 	s.SinceMillis = min(s.SinceMillis, by.SinceMillis)
 	switch {
@@ -108,16 +116,17 @@ func (s *Shortcut) extend(by Shortcut) {
 	}
 }
 
-// mayHide reports whether the region may have changed one of rows in a way that its values do not show.
+// mayHide reports whether the blocks that s skips may have changed any of the given rows in a way that
+// comparing the row's values would not reveal.
 func (s Shortcut) mayHide(rows RowSet) bool { return s.HasOpaque && s.OpaqueRows.mayOverlap(rows) }
 
-// regionOf returns a shortcut that passes over b alone, with its destination (To) left unset.
+// regionOf returns a [Shortcut] that summarizes only the block b, with its destination (To) left unset.
 func regionOf(b Block) Shortcut {
 	return Shortcut{SinceMillis: b.TimeMillis, HasOpaque: b.IsOpaque, OpaqueRows: b.OpaqueRows}
 }
 
-// NewShortcuts computes the shortcuts of b, which has the given height. It ignores b.Shortcuts, and relies on
-// those of the ancestors that have any.
+// NewShortcuts computes the shortcuts of b, which has the given height. It ignores b.Shortcuts, but relies on
+// the shortcuts that b's ancestors have.
 func NewShortcuts(ctx context.Context, read Reader, b Block, height uint64) (ShortcutList, error) {
 	var out []Shortcut
 	all, passed := regionOf(b), uint64(0)
@@ -171,7 +180,8 @@ func longestStep(ctx context.Context, read Reader, b Block, limit uint64) (step 
 	return step, 1, err
 }
 
-// chooseShortcut returns the longest shortcut that the walk may take from b, which has the marks s.
+// chooseShortcut returns the longest [Shortcut] to an earlier block that the walk may take from b. s says
+// from which of the two heads the walk has reached b.
 func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 	if b.Shortcuts == "" || len(w.ours.Without)+len(w.theirs.Without) > 0 || s == fromTheirs && w.skipsTheirs == nil {
 		return Shortcut{}, false
@@ -190,8 +200,8 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 	return Shortcut{}, false
 }
 
-// Opaque returns the opaque blocks that head reaches and other does not, and that may have changed one of
-// rows, in no particular order.
+// Opaque returns, in no particular order, the opaque blocks that are reachable from head but not from the
+// block other, and that may have changed any of the given rows.
 func Opaque(ctx context.Context, read Reader, head, other Block, rows RowSet) ([]Block, error) {
 	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}}
 	w.skipsTheirs = func(s Shortcut) bool { return !s.mayHide(rows) }

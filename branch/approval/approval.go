@@ -15,7 +15,7 @@ import (
 // Domain is the signature domain of approvals.
 const Domain key.Domain = "aergo/approval/v1"
 
-// MaxCarried bounds the approvals of one merge.
+// MaxCarried is the maximum number of approvals that one merge may include.
 const MaxCarried = 64
 
 // Approval is a signature that approves merging one head into one branch. It contains neither: the block
@@ -25,7 +25,7 @@ type Approval struct {
 	Signature key.Signature
 }
 
-// Subject is the merge that an approval signs.
+// Subject identifies the merge that is being approved. An approval is a signature over it.
 type Subject struct {
 	Lineage object.Hash
 	Branch  object.Hash // ID of the target branch

@@ -25,12 +25,14 @@ type Checker struct {
 	Keys        *key.Cache
 }
 
-// hintBypassed is the advice for a broken rule that no ordinary commit or merge causes.
+// hintBypassed is the advice that is shown when a branch's protection rule is broken in a way that no
+// ordinary commit or merge can cause.
 const hintBypassed = "if the commit is yours, make the change on another branch and run aergo propose; " +
 	"if it came from a remote, ask that remote's owner to run aergo verify --all"
 
-// CheckBlock checks b if cited, the Directory that it cites, protects its branch. It executes nothing:
-// ordinary validation checks the block's transactions and state.
+// CheckBlock checks that b obeys the protection of its branch, if the branch is protected. The argument cited
+// is the Directory that b's header names. CheckBlock executes nothing: ordinary validation checks the block's
+// transactions and state.
 func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory.Directory) error {
 	rule := cited.ProtectionOf(b.Branch)
 	if rule == nil {
@@ -125,8 +127,9 @@ func (j Checker) checkMerge(
 	return nil
 }
 
-// CheckHead checks the head of a branch that d protects by rule. id is the ID of the branch that has the
-// rule's name, or zero if there is none. The head must have passed CheckBlock.
+// CheckHead checks the head of a protected branch against rule, the branch's protection in d. id is the ID of
+// the branch that now has the name given in rule, or zero if there is no such branch. The head must have
+// passed CheckBlock.
 func (j Checker) CheckHead(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
 		return hint.With(fmt.Errorf("%w: the protected branch %s was deleted or replaced", chain.FaultProtected, rule.Branch), hintBypassed)
@@ -139,7 +142,8 @@ func (j Checker) CheckHead(ctx context.Context, d *directory.Directory, rule *di
 	return j.checkUnderRule(ctx, b, d, rule)
 }
 
-// checkUnderRule checks that b is the block at which rule took effect, or was made under it.
+// checkUnderRule checks that b is the block at which the protection rule took effect, or that b was made
+// while this rule was in force.
 func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory.Directory, rule *directory.Protection) error {
 	if b.ID == rule.Head {
 		return nil
@@ -153,8 +157,9 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 		return nil
 	}
 
-	// A network charges for a new protection rule with system calls in the same turn that adds the rule, so
-	// the block with these calls still cites the Directory from before the rule.
+	// A network charges the fee for a new protection rule with system calls, in a block that the delegate
+	// makes in the same turn in which it adds the rule. So that block still refers to the version of the
+	// Directory from before the rule.
 	if b.Parent == rule.Head && cited.Genesis == d.Genesis {
 		body, err := j.Chain.Body(ctx, b)
 		if err != nil {

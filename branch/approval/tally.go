@@ -13,7 +13,8 @@ import (
 // reason why it does not.
 type Weight string
 
-// The weights. Their values are stable, since programs read them.
+// The values of [Weight], which say whether an approval counts and, if not, why. The strings must not change,
+// since programs read them.
 const (
 	Counts     Weight = "counts"
 	Own        Weight = "own"         // the signer wrote some of the merged transactions, or can sign as their author
@@ -48,7 +49,8 @@ func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64
 	return newTally(d, rule, atMillis, authors, d.Holders)
 }
 
-// newValidatorsTally is like NewTally, but follows the rules of the edition that made d's block.
+// newValidatorsTally is like NewTally, but counts approvals by the rules of the edition under which the block
+// of the Directory d was made.
 func newValidatorsTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
 	if editions.Of(d.MadeBy).CountsHolders {
 		return NewTally(d, rule, atMillis, authors)
@@ -82,7 +84,7 @@ func (t *Tally) include(set map[string]bool, name string) {
 	}
 }
 
-// overlaps reports whether a set has a person or one of their holders.
+// overlaps reports whether set contains the named person, or anyone who can sign as that person.
 func (t *Tally) overlaps(set map[string]bool, name string) bool {
 	return slices.ContainsFunc(t.holders(name), func(holder string) bool { return set[holder] })
 }
@@ -100,15 +102,17 @@ func (t *Tally) Weigh(k directory.Key) Weight {
 	return Counts
 }
 
-// Add counts an approval whose signature has been verified, once for each person, and returns its weight.
+// Add counts an approval by the key k, whose signature has been verified. Each person is counted only once.
+// The result says whether the approval counts, or why it does not.
 func (t *Tally) Add(k directory.Key) Weight {
 	weight, member := t.Weigh(k), t.directory.Member(k, t.atMillis)
 	if weight != Counts || slices.Contains(t.Approved, member.Name) {
 		return weight
 	}
 
-	// If a person who can sign as this identity has already approved, the approval adds no person. It may
-	// still be the first approval from a person or role that the rule names.
+	// If someone who can sign as this identity has already approved, this approval does not raise the number
+	// of approvers. It can still satisfy a rule that requires an approval from a particular person or role,
+	// if it is the first such approval.
 	isRepeated := t.overlaps(t.approvers, member.Name)
 	if !isRepeated {
 		t.Approved = append(t.Approved, member.Name)

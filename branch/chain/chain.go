@@ -67,7 +67,7 @@ func (c Chain) Node(ctx context.Context, id object.Hash) (ancestry.Block, error)
 	return b.Node(), nil
 }
 
-// Body loads the orders and entries of b.
+// Body loads the body of b: its orders, and its entries, which list its batches with their verdicts.
 func (c Chain) Body(ctx context.Context, b Block) (*object.Body, error) {
 	data, err := object.Join(ctx, c.Objects, b.Entries, object.MaxLargeBytes)
 	if err != nil {

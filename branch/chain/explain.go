@@ -33,5 +33,5 @@ func (f Fault) Explain() (summary, hint string) {
 	return "", ""
 }
 
-// Explain returns the explanation of the attached fault.
+// Explain returns the summary and the hint for e.fault, the code of the rule that was broken.
 func (e *faultyError) Explain() (summary, hint string) { return e.fault.Explain() }

@@ -28,7 +28,7 @@ const (
 	FaultAccessRecord  Fault = "access-record"
 )
 
-// Faults of protected branches, which package approval finds.
+// The error codes for blocks that break the rules of a protected branch. Package approval checks these rules.
 const (
 	FaultProtected  Fault = "protected"
 	FaultUnapproved Fault = "unapproved"

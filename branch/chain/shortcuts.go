@@ -6,7 +6,8 @@ import (
 	"aergo/repo/object"
 )
 
-// shortcuts returns the shortcuts of b, or an empty list if b or its edition has none.
+// shortcuts returns b's links to earlier blocks of its chain (see [ancestry.Shortcut]). The list is empty if
+// b has no such links, or its edition does not support them.
 func (b Block) shortcuts() ancestry.ShortcutList {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionShortcuts)
 	if !ok || !b.rules().Shortcuts { // earlier editions do not validate this extension

@@ -15,9 +15,11 @@ import (
 
 // VerdictTree holds the verdict of every transaction that a branch has seen. Its root is Header.Account.
 //
-// A batch is cut into spans of verdictSpan transactions, so that values stay small. A key is the batch's mark
-// height (8 bytes, big-endian), its ID, and the span's number (4 bytes, big-endian). The value is the span's
-// runs in ascending order. A transaction that is in no run is undecided on the branch.
+// A batch is cut into spans of verdictSpan transactions, so that the tree's values stay small. A key consists
+// of the height of the block on which the batch was signed (8 bytes, big-endian), the batch's ID, and the
+// span's number (4 bytes, big-endian). The value lists, in ascending order, the span's ranges of transactions
+// with the same verdict ([object.Run]). A transaction that is in none of these ranges has no verdict on the
+// branch.
 type VerdictTree struct{ state.Tree }
 
 const (
@@ -27,7 +29,8 @@ const (
 	usualValueBytes = 5 // typical size of a value with one short run
 )
 
-// verdictKey returns the key of one span of a batch.
+// verdictKey returns the key in the verdict tree for one span of a batch, that is, for one group of
+// verdictSpan consecutive transactions.
 func verdictKey(markHeight uint64, batch object.Hash, span uint64) []byte {
 	return appendVerdictKey(make([]byte, 0, verdictKeySize), markHeight, batch, span)
 }
@@ -46,7 +49,9 @@ func splitVerdictKey(k []byte) (markHeight uint64, batch object.Hash, span uint6
 	return binary.BigEndian.Uint64(k), object.Hash(k[8 : 8+object.HashSize]), uint64(binary.BigEndian.Uint32(k[8+object.HashSize:])), nil
 }
 
-// splitSpans cuts runs at span boundaries, and calls fn for each span that contains part of a run.
+// splitSpans divides a batch's transactions into spans of verdictSpan transactions each. Each [object.Run], a
+// range of transactions with the same verdict, is cut where it crosses from one span into the next.
+// splitSpans calls fn for each span that contains a part of any of these ranges.
 func splitSpans(runs []object.Run, fn func(span uint64, runs []object.Run)) {
 	if len(runs) == 1 && runs[0].First/verdictSpan == (runset.End(runs[0])-1)/verdictSpan { // the usual case: one run within one span
 		fn(runs[0].First/verdictSpan, runs[:1:1])
@@ -72,7 +77,9 @@ func splitSpans(runs []object.Run, fn func(span uint64, runs []object.Run)) {
 	}
 }
 
-// decodeRuns decodes the value of a span, and checks that its runs ascend and lie within the span.
+// decodeRuns decodes one entry of a verdict tree, which holds the verdicts on a range of verdictSpan
+// transactions of a batch. span is the number of that range. It checks that the decoded runs of transactions
+// ascend and lie within the range.
 func decodeRuns(value []byte, span uint64) ([]object.Run, error) {
 	r := object.NewReader(value)
 	runs := r.Runs()
@@ -107,7 +114,8 @@ func (a VerdictTree) Runs(ctx context.Context, markHeight uint64, batch object.H
 	return runset.Join(all), err
 }
 
-// RunsOf returns the result of Runs for each batch. It looks up all batches of a single span in one pass.
+// RunsOf returns the verdicts of each batch's transactions, as Runs does for one batch. The batches with at
+// most verdictSpan transactions are all looked up in one pass.
 func (a VerdictTree) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]object.Run, error) {
 	out := make([][]object.Run, len(batches))
 	var small []int // indices of batches with a single span
@@ -148,9 +156,9 @@ type BatchVerdicts struct {
 	Runs       []object.Run // ascending
 }
 
-// EachMissing calls fn, in key order, for every batch with transactions that source has decided and target
-// has not. The runs carry the source's verdicts. The cost is proportional to the difference between the
-// trees.
+// EachMissing calls fn, in key order, for every batch with transactions that have a verdict in source but
+// none in target. fn receives these transactions with their verdicts in source. The cost is proportional to
+// the difference between the trees.
 func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchVerdicts) error) error {
 	var last BatchVerdicts
 	flush := func() error {
@@ -210,8 +218,9 @@ func diffUpTo(ctx context.Context, a, b VerdictTree, fn func(k, inA, inB []byte)
 	return state.DiffWithin(ctx, a.Tree, b.Tree, state.Span{To: append(bytes.Clone(c.Key()), 0)}, fn)
 }
 
-// Add returns the tree with the verdicts of a block's entries added. marks maps each batch to its mark
-// height.
+// Add returns the verdict tree with the verdicts in entries added. Each [object.Entry] lists the transactions
+// that a block takes from one batch. marks maps each batch to the height of its [object.Mark], a recent block
+// that the batch's author saw.
 func (a VerdictTree) Add(
 	ctx context.Context, w state.NodeWriter, entries []object.Entry, marks map[object.Hash]uint64, workers int,
 ) (VerdictTree, error) {
@@ -260,15 +269,17 @@ func (a VerdictTree) Add(
 	return VerdictTree{tree}, nil
 }
 
-// verdictChange holds the new verdicts for one span of a batch.
+// verdictChange holds the new verdicts for one range of up to verdictSpan consecutive transactions in a
+// batch.
 type verdictChange struct {
 	key  []byte
 	span uint64
 	runs []object.Run
 }
 
-// EachDecidedInBoth calls fn, in key order, for every span of a batch for which both trees have verdicts,
-// unless they are identical. The runs ascend. The cost is proportional to the difference between the trees.
+// EachDecidedInBoth calls fn, in key order, for every span of a batch (see [VerdictTree]) for which both
+// trees have verdicts, unless these verdicts are identical. fn receives the verdicts of each tree in
+// ascending order of transactions. The cost is proportional to the difference between the trees.
 func EachDecidedInBoth(
 	ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error,
 ) error {

@@ -14,7 +14,8 @@ import (
 
 // The functions in this file are for callers that copy a state, collect garbage, or erase values.
 
-// Batches returns the distinct batches that the records of a state refer to.
+// Batches returns the distinct batches that are referred to by the conflict records and transaction statuses
+// in a state.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
 	statuses, err := Statuses(ctx, tree)
 	if err != nil {
@@ -78,7 +79,8 @@ func Replace(row string, before cellmerge.Row, hidden []byte, replace func(field
 	return k.Edits()
 }
 
-// replaceInRivals returns a copy of an Existence cell with the values of its whole rows replaced.
+// replaceInRivals returns a copy of an Existence cell that lists whole rows competing for one key. In the
+// copy, each field value of these rows is replaced by the result of replace.
 func replaceInRivals(cell cellmerge.Cell, replace func(field string, enc []byte) []byte) cellmerge.Cell {
 	cell = slices.Clone(cell)
 	for i, a := range cell {

@@ -18,8 +18,9 @@ import (
 
 const countKey = string(byte(key.KindSystem)) + "listed"
 
-// ListedCount returns the recorded number of listed transactions, and false if the state has no such record.
-// It is only up to date in the state of a block, not with pending transactions.
+// ListedCount returns the recorded number of transactions whose values are listed in open cells, and false if
+// the state has no such record. The number is up to date only in the state of a block, not in a state that
+// includes pending transactions.
 func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err error) {
 	record, ok, err := tree.Get(ctx, []byte(countKey))
 	if err != nil || !ok {
@@ -34,9 +35,10 @@ func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err e
 	return n, true, nil
 }
 
-// Recount returns the edit, if any, that corrects the recorded number of listed transactions in the state
-// after. before is the state of a block. If it has the record, only the rows that differ between the two
-// states are read.
+// Recount counts the transactions whose values are listed as alternatives in the conflicting cells of the
+// state after. If the count stored in that state must change, Recount returns the edit that corrects it. The
+// parameter before is the state of a block. If that state has a stored count, only the rows that differ
+// between the two states are read.
 func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error) {
 	was, isRecorded, err := ListedCount(ctx, before)
 	if err != nil {
@@ -58,7 +60,8 @@ func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error
 	return []state.Edit{{Key: []byte(countKey), Value: object.AppendUint(object.AppendArray(nil, 1), n)}}, nil
 }
 
-// updateCount returns the number of listed transactions in after, given the number n in before.
+// updateCount returns the number of transactions whose values are listed in conflicting cells of the state
+// after. n is that number for the state before.
 func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint64, error) {
 	rows, err := Differing(ctx, before, after)
 	if err != nil || len(rows) == 0 {
@@ -80,7 +83,8 @@ func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint6
 	return n, nil
 }
 
-// countAll counts the listed transactions of all rows.
+// countAll counts, for each row, the distinct transactions that its open cells list as alternatives, and
+// returns the sum.
 func countAll(ctx context.Context, tree state.Tree) (n uint64, err error) {
 	var current string
 	var listed []cellmerge.Tx // transactions listed in the current row

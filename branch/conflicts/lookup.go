@@ -22,7 +22,7 @@ func OpenRows(ctx context.Context, tree state.Tree) ([]string, error) {
 	return rows, err
 }
 
-// Differs reports whether the records of one row differ between two states.
+// Differs reports whether the conflict records of one row differ between the states a and b.
 func Differs(ctx context.Context, a, b state.Tree, row string) (bool, error) {
 	inA, err := RecordedRow(ctx, a, row)
 	if err != nil {

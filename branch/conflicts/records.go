@@ -34,8 +34,9 @@ const (
 	// Field names in the record of a value.
 	aboutField = "about"
 	valueField = "value"
-	// rivalField replaces aboutField in the record of a rival row (see cellmerge.IsRivalRow), which otherwise
-	// consists of the row's own fields. No row has a field with this name.
+	// rivalField is used instead of aboutField in the record of a row that competes with another row for the
+	// same key (see cellmerge.IsRivalRow). The other fields of that record are the row's own fields. No row
+	// has a field with this name.
 	rivalField = ""
 )
 
@@ -55,7 +56,8 @@ func rowID(row string) string {
 
 func cellKey(row string, number int) []byte { return numberedKey(value.Seen([]byte(row)), number) }
 
-// numberedKey is like cellKey, but takes the hash of the row's key.
+// numberedKey returns the state key of the conflict record with the given number for a row. It is like
+// cellKey, but takes the hash of the row's key.
 func numberedKey(id [value.HashSize]byte, number int) []byte {
 	k := append(make([]byte, 0, len(cellPrefix)+len(id)+4), cellPrefix...)
 	return binary.BigEndian.AppendUint32(append(k, id[:]...), uint32(number))
@@ -226,7 +228,7 @@ func AnyStatus(ctx context.Context, tree state.Tree) (bool, error) {
 	return n > 0, err
 }
 
-// Differing returns the rows whose records differ between two states, perhaps with duplicates.
+// Differing returns the rows whose conflict records differ between two states, perhaps with duplicates.
 func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) {
 	add := func(record []byte) error {
 		if record == nil {
@@ -261,7 +263,8 @@ type Status struct {
 	cellmerge.Decision
 	// IsAbsent is set if the transaction is not in effect.
 	IsAbsent bool
-	// EndsByEdit is set if a write to the blocking cell abandons the transaction.
+	// EndsByEdit is set if the transaction is given up as soon as someone writes the cell whose conflict
+	// makes it wait.
 	EndsByEdit bool
 	// Row and Field identify the blocking cell. Both are empty if there is none.
 	Row, Field string

@@ -29,8 +29,9 @@ type Set struct {
 	isComplete  bool                     // rows has every row with open cells
 	statuses    map[cellmerge.Tx]Status
 	endedByEdit map[string][]cellmerge.Tx // by row, the waiting transactions that an edit abandons; fixed by Open
-	// indexed is the state that was opened, if it has the index of waiting transactions. In that case
-	// statuses holds only the modified statuses, and endedByEdit is empty.
+	// indexed is the state from which the set was opened, if that state has an index of waiting transactions,
+	// and nil otherwise. If it is not nil, the field statuses holds only the modified statuses, and
+	// endedByEdit is empty.
 	indexed *state.Tree
 
 	stored  map[string][]state.Edit // for each modified row, its records in the state
@@ -38,10 +39,11 @@ type Set struct {
 }
 
 const (
-	// maxEagerRecords is the largest number of records that Open reads at once. They fill a few nodes, and
-	// save a large block from searching the state for each of its rows.
+	// maxEagerRecords is the largest number of conflict records that Open reads in advance. That many records
+	// fill only a few nodes of the state tree. With the records in memory, a large block need not search the
+	// state for the records of each row.
 	maxEagerRecords = 256
-	// cacheBytes is the size of the cache for the nodes that lookups of many rows share.
+	// cacheBytes is the size of the cache of state tree nodes that is used when many rows are looked up.
 	cacheBytes = 64 << 20
 	// recordsPerSearch is the number of records that can be read in order in the time of one search.
 	recordsPerSearch = 4
@@ -89,8 +91,8 @@ func (k *Set) ReadFrom(ctx context.Context, tree state.Tree) {
 	}
 }
 
-// Cached returns tree with a cache, for reading the records of many rows. Their keys are hashes, so rows in
-// any useful order visit the nodes at random.
+// Cached returns tree with a node cache, for reading the conflict records of many rows. The records' keys are
+// hashes, so reading them in row order, or any other useful order, visits the tree's nodes at random.
 func Cached(tree state.Tree) state.Tree { return tree.Cached(state.NewCache(nil, cacheBytes)) }
 
 // Err returns the first error in reading the state.
@@ -185,7 +187,8 @@ func (k *Set) Status(tx cellmerge.Tx) Status {
 	return s
 }
 
-// endingWith returns the waiting transactions that an edit of row may abandon, as of the call of Open.
+// endingWith returns the waiting transactions that may be abandoned when row is edited. The result reflects
+// the state at the time that Open was called.
 func (k *Set) endingWith(row string) []cellmerge.Tx {
 	if k.indexed == nil {
 		return k.endedByEdit[row]
@@ -195,12 +198,14 @@ func (k *Set) endingWith(row string) []cellmerge.Tx {
 	return txs
 }
 
-// IsWatching reports whether Watches may be true for any row.
+// IsWatching reports whether there may be any row whose changes affect the conflict records; see
+// [Set.Watches].
 func (k *Set) IsWatching() bool {
 	return !k.isComplete || k.indexed != nil || len(k.rows)+len(k.endedByEdit) > 0
 }
 
-// Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
+// Watches reports whether a transaction's changes to row must be passed to ApplyEdit or ApplyCall, so that
+// the conflict records stay up to date.
 func (k *Set) Watches(row []byte) bool {
 	if k.endingWith(string(row)) != nil {
 		return true
@@ -233,7 +238,8 @@ func (k *Set) SetRow(row string, r cellmerge.Row) {
 	}
 }
 
-// SetStatus sets the status of tx. The blocking cell is kept only if tx waits.
+// SetStatus sets the status of tx. s may name a cell that keeps tx from being applied; that cell is stored
+// only if tx waits.
 func (k *Set) SetStatus(tx cellmerge.Tx, s Status) {
 	if !s.Waits() {
 		s = Status{Decision: s.Decision, IsAbsent: s.IsAbsent}
@@ -248,14 +254,16 @@ func (k *Set) SetStatus(tx cellmerge.Tx, s Status) {
 	k.statuses[tx] = s
 }
 
-// Decide records a decision on tx, if tx is not in effect.
+// Decide records a user's decision about a transaction that is not applied on the branch. It does nothing if
+// tx is applied.
 func (k *Set) Decide(tx cellmerge.Tx, kind cellmerge.DecisionKind) {
 	if s := k.Status(tx); s.IsAbsent && (s.Waits() || kind == cellmerge.Done) {
 		k.SetStatus(tx, Status{Decision: s.Next(kind), IsAbsent: kind == cellmerge.GivenUp})
 	}
 }
 
-// ApplyEdit updates the records for an effect of a user's edit, and reports whether that resolves a conflict.
+// ApplyEdit updates the conflict records for e, a user's change to one row, and reports whether that change
+// resolves a conflict.
 func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 	row := string(e.Key)
 	for _, tx := range k.endingWith(row) {
@@ -274,15 +282,16 @@ func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 	return decides
 }
 
-// ApplyCall updates the records for an effect of a contract call. A call resolves nothing, since it has not
-// seen the listed values.
+// ApplyCall updates the conflict records for e, a change that a contract call makes to a row. A call resolves
+// no conflict, since it has not seen the conflicting values.
 func (k *Set) ApplyCall(e *execution.Effect) {
 	if open := k.Row(string(e.Key)).Open; open != nil {
 		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.OpenAfterCall(open, e)})
 	}
 }
 
-// Edits returns the changes to the records since the last call, in key order.
+// Edits returns the state edits for the conflict records that have changed since Edits was last called, in
+// key order.
 func (k *Set) Edits() []state.Edit {
 	edits := slices.Grow([]state.Edit(nil), 2*len(k.stored))
 	for row, was := range k.stored {

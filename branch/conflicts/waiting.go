@@ -24,7 +24,8 @@ import (
 
 const heldPrefix = string(byte(key.KindSystem)) + "held"
 
-// heldRecord returns the value of the index's mark and of each of its entries: an empty array.
+// heldRecord returns an empty array. It is the value of every key in the index of waiting transactions, and
+// of the key that marks a state as having that index.
 func heldRecord() []byte { return object.AppendArray(nil, 0) }
 
 func endingPrefix(row string) string { return heldPrefix + rowID(row) + "\x01" }
@@ -41,7 +42,8 @@ func heldKey(tx cellmerge.Tx, s Status) []byte {
 	return append([]byte(prefix), waitKey(tx)[len(waitPrefix):]...)
 }
 
-// heldEdits returns the edits that update the index when the status of tx changes from was to is.
+// heldEdits returns the edits that update the index of waiting transactions when the status of tx changes.
+// The parameter was is the old status, and the parameter is holds the new status.
 func heldEdits(tx cellmerge.Tx, was, is Status) (edits []state.Edit) {
 	from, to := heldKey(tx, was), heldKey(tx, is)
 	if bytes.Equal(from, to) {
@@ -67,8 +69,8 @@ func countRecords(ctx context.Context, tree state.Tree, prefix string) (uint64, 
 	return tree.CountRange(ctx, span.From, span.To)
 }
 
-// Reindex returns the edits, in key order, that add or remove the index, so that a state has it if and only
-// if it has more than maxEagerRecords statuses.
+// Reindex returns the edits, in key order, that add or remove the index of waiting transactions. After these
+// edits, a state has the index if and only if it has more than maxEagerRecords [Status] records.
 func Reindex(ctx context.Context, tree state.Tree) (edits []state.Edit, err error) {
 	n, err := countRecords(ctx, tree, waitPrefix)
 	if err != nil {
@@ -95,7 +97,8 @@ func Reindex(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 	return edits, err
 }
 
-// heldTxs returns the transactions of the index entries whose keys begin with prefix, ascending.
+// heldTxs returns, in ascending order, the transactions that the index of waiting transactions lists under
+// keys that begin with prefix.
 func heldTxs(ctx context.Context, tree state.Tree, prefix string) (txs []cellmerge.Tx, err error) {
 	err = each(ctx, tree, prefix, func(k, _ []byte) error {
 		tx, err := decodeTx(k[min(len(k), len(endingPrefix(""))):])
@@ -106,8 +109,9 @@ func heldTxs(ctx context.Context, tree state.Tree, prefix string) (txs []cellmer
 	return txs, err
 }
 
-// WaitingOn returns the transactions that wait because of a row, ascending. An empty row selects the waiting
-// transactions that no row blocks. The state must be indexed.
+// WaitingOn returns the transactions that wait because of a row, in ascending order. If row is "", it returns
+// the waiting transactions that no row blocks. The state must have the index of waiting transactions; see
+// IsIndexed.
 func WaitingOn(ctx context.Context, tree state.Tree, row string) ([]cellmerge.Tx, error) {
 	return heldTxs(ctx, tree, heldPrefix+rowID(row))
 }
@@ -151,8 +155,9 @@ var errSkip = errors.New("skip the batch")
 // maxSkippedRecords is the number of unwanted records after which a seek is cheaper than further reading.
 const maxSkippedRecords = 16
 
-// DifferingStatuses returns the transactions whose statuses differ between two states, ascending. If isWanted
-// is not nil, it leaves out the batches that isWanted refuses, and does not read most of their records.
+// DifferingStatuses returns, in ascending order, the transactions whose status records, which say for example
+// that a transaction waits, differ between two states. If isWanted is not nil, the result leaves out the
+// batches for which isWanted returns false, and most records of these batches are not read.
 func DifferingStatuses(ctx context.Context, a, b state.Tree, isWanted func(batch object.Hash) bool) (txs []cellmerge.Tx, err error) {
 	for span := prefixSpan(waitPrefix); ; {
 		var batch object.Hash

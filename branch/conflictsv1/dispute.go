@@ -43,7 +43,8 @@ func (c Cell) Compare(other Cell) int {
 	return cmp.Or(cmp.Compare(c.Key, other.Key), cmp.Compare(c.Field, other.Field))
 }
 
-// Dispute is a cell in open dispute.
+// Dispute is a cell with an unresolved conflict, and the transactions that were excluded because of that
+// conflict.
 type Dispute struct {
 	Key   []byte // state key of the row
 	Field string // empty for the row as a whole
@@ -77,14 +78,14 @@ func (a CellTx) Compare(other CellTx) int {
 // recorded.
 const MaxLeftOut = 512
 
-// maxDecisions bounds the disputes in a record of decisions.
+// maxDecisions is the maximum number of resolved conflicts (disputes) that one stored record lists.
 const maxDecisions = 64
 
 // Cell returns the cell that the dispute is about.
 func (d *Dispute) Cell() Cell { return Cell{string(d.Key), d.Field} }
 
-// AddHeads adds to a set the source heads of the dispute's excluded transactions. The cell's value does not
-// reflect these heads.
+// AddHeads adds to the set to, for each transaction that the conflict has excluded, the source head of the
+// merge that excluded it. The value of the conflicting cell does not include the changes of these heads.
 func (d *Dispute) AddHeads(to map[object.Hash]bool) {
 	for _, left := range d.Left {
 		to[left.Head] = true
@@ -178,11 +179,11 @@ func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 	return edits, nil
 }
 
-// decisionRecord lists the decided disputes of a cell.
+// decisionRecord lists the resolved conflicts of a cell.
 type decisionRecord struct {
 	cell Cell
-	// disputes is ascending. Head is the hash of a dispute's record, and Batch and Index name its last
-	// transaction.
+	// disputes lists the cell's resolved conflicts in ascending order. In each element, Head is the hash of
+	// the conflict's record, and Batch and Index name the conflict's last transaction.
 	disputes []ExcludedTx
 }
 
@@ -213,7 +214,8 @@ type CellRecords struct {
 	Open []ExcludedTx // transactions in open disputes
 }
 
-// Lookup returns the combined records of c in the given states.
+// Lookup returns the records of open and resolved conflicts about the cell c, combined from all the given
+// states.
 func Lookup(ctx context.Context, c Cell, trees ...state.Tree) (CellRecords, error) {
 	var k CellRecords
 	for _, tree := range trees {
@@ -240,7 +242,7 @@ func Lookup(ctx context.Context, c Cell, trees ...state.Tree) (CellRecords, erro
 	return k, nil
 }
 
-// HasMore reports whether k has decisions that other lacks.
+// HasMore reports whether k records a resolution of the cell's conflict that other lacks.
 func (k CellRecords) HasMore(other CellRecords) bool {
 	return slices.ContainsFunc(k.Said, func(d ExcludedTx) bool { return !slices.Contains(other.Said, d) })
 }

@@ -20,7 +20,7 @@ type Set struct {
 	decisions map[Cell][]ExcludedTx // decisions to record
 }
 
-// NewSet returns a Set without disputes.
+// NewSet returns a Set without conflicts.
 func NewSet() *Set {
 	return &Set{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]ExcludedTx{}}
 }
@@ -57,7 +57,8 @@ func (k *Set) Add(c Cell, left ExcludedTx) {
 // decision.
 func (k *Set) Remove(c Cell, match func(ExcludedTx) bool) { k.remove(c, match) }
 
-// remove implements Remove, and reports whether that closed the dispute.
+// remove implements [Set.Remove]. It reports whether it has removed the last transaction from the conflict at
+// c, which ends the conflict.
 func (k *Set) remove(c Cell, match func(ExcludedTx) bool) bool {
 	d := k.open[c]
 	if d == nil {
@@ -77,7 +78,8 @@ func (k *Set) remove(c Cell, match func(ExcludedTx) bool) bool {
 	return true
 }
 
-// decide is like Remove, but records a decision if that closes the dispute.
+// decide is like Remove, but if it removes the last transaction from the conflict at c, it also records that
+// the conflict was resolved.
 func (k *Set) decide(c Cell, match func(ExcludedTx) bool) {
 	d := k.open[c]
 	if d == nil {
@@ -92,7 +94,8 @@ func (k *Set) decide(c Cell, match func(ExcludedTx) bool) {
 
 func matchAll(ExcludedTx) bool { return true }
 
-// DecideByMerge records that a merge decides the cell c, which would otherwise exclude the transaction left.
+// DecideByMerge records that a merge resolves the conflict in the cell c. The argument left is the
+// transaction that this conflict would otherwise exclude.
 func (k *Set) DecideByMerge(c Cell, left ExcludedTx) {
 	k.Add(c, left)
 	k.decideAll(c)
@@ -113,7 +116,8 @@ func (k *Set) decideAll(c Cell) {
 	}
 }
 
-// AdoptDecisions records decisions on c that were made on another branch.
+// AdoptDecisions records that conflicts in the cell c were resolved on another branch. disputes has one
+// element for each of these conflicts, as in [CellRecords.Said].
 func (k *Set) AdoptDecisions(c Cell, disputes []ExcludedTx) {
 	k.decisions[c] = disputes[:min(len(disputes), maxDecisions)]
 }
@@ -133,8 +137,9 @@ func (k *Set) Replay(row []byte, part execution.Part, field string, mode executi
 	}
 }
 
-// Touch records an access of a user's edit. Writing a disputed cell decides it. If the row's existence is in
-// dispute, any change decides the whole row.
+// Touch updates the set for one access that a user's edit makes to a row. Writing a cell that is in conflict
+// resolves that conflict. If the conflict is about the row's existence, any change resolves all conflicts of
+// the row.
 func (k *Set) Touch(row []byte, part execution.Part, field string, mode execution.Mode) {
 	if mode == execution.Read || k.rows[string(row)] == 0 {
 		return

@@ -13,20 +13,21 @@ type Declarer interface {
 	Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access))
 }
 
-// DecisionFinder finds the transactions that decide open disputes, and so matter even if they change no row.
+// DecisionFinder finds the transactions that resolve open conflicts. Such a transaction has an effect even if
+// it changes no row.
 type DecisionFinder struct {
 	declarer Declarer
 	disputes *Set
 }
 
-// NewDecisionFinder returns a DecisionFinder for the open disputes of a state.
+// NewDecisionFinder returns a DecisionFinder for the unresolved conflicts in a state.
 func NewDecisionFinder(ctx context.Context, declarer Declarer, tree state.Tree) (*DecisionFinder, error) {
 	disputes, err := Open(ctx, tree)
 	return &DecisionFinder{declarer: declarer, disputes: disputes}, err
 }
 
-// Decides reports whether tx writes a disputed cell, even with its current value. The cell then counts as
-// decided for later calls.
+// Decides reports whether tx writes a cell that is in conflict, even if it writes the cell's current value.
+// Later calls of Decides then treat that conflict as resolved.
 func (u *DecisionFinder) Decides(tx *object.Transaction, dict any) bool {
 	before := u.disputes.Count()
 	if before > 0 {

@@ -9,25 +9,26 @@ import (
 	"aergo/table/execution"
 )
 
-// ErrClaim means that a tree does not belong to the given transactions.
+// ErrClaim means that a transaction tree does not belong to the given transactions: it states an intermediate
+// value for a row that none of them declares.
 var ErrClaim = errors.New("a cut claims a row that no transaction declares")
 
 // Stage is a group of consecutive transactions that are scheduled together, with the rows that they declare.
 type Stage struct {
 	Transactions []Transaction
 	Rows         []Row
-	// Claimed takes the name under which the transaction tree states a row's intermediate value at a cut, and
-	// returns that row's index in Rows. It returns false if the name refers to no row.
+	// Claimed returns the index in Rows of the row that name refers to, or false if it refers to no row. name
+	// comes from a [dtt.Claim], by which the transaction tree states a row's intermediate value in advance.
 	Claimed func(name dtt.Unit) (row uint32, ok bool)
 }
 
-// Transaction is the declaration of one transaction.
+// Transaction describes the accesses that one transaction has declared.
 type Transaction struct {
 	Accesses []Access // grouped by row, and within a row by unit
 	IsAlone  bool
 }
 
-// Access is a unit with the mode in which a transaction touches it.
+// Access is a row or a part of a row ([Unit]), with the mode in which a transaction touches it.
 type Access struct {
 	Unit
 	Mode execution.Mode
@@ -40,7 +41,7 @@ type Unit struct {
 	Part  execution.Part
 }
 
-// Row is a row of a stage.
+// Row is a row that is accessed in a stage, a group of a block's transactions that are scheduled together.
 type Row struct {
 	Key         []byte
 	IsContended bool // several transactions touch the row, and at least one changes it
@@ -54,7 +55,8 @@ type HotRow struct {
 	Fields []string
 }
 
-// HotCount is the number of a node's transactions that conflict with others at a row.
+// HotCount says, for one row and one node of a transaction tree, how many of the node's transactions conflict
+// with other transactions at that row.
 type HotCount struct {
 	Row          int // index in Report.Rows
 	Transactions int
@@ -72,9 +74,11 @@ type Report struct {
 const (
 	MaxFields = 8  // fields per HotRow
 	RootRows  = 16 // rows for the whole block
-	// hotStageRows is how many of each stage's most contended rows count towards the block's totals. A row
-	// that is not among them in some stage is undercounted.
+	// hotStageRows is how many rows count towards the block's totals from each group of consecutive
+	// transactions that is executed together. The most contended rows of the group are taken. A row that some
+	// group leaves out is undercounted.
 	hotStageRows = 256
-	// hotRowsMax bounds the rows of all nodes together: with many nodes, each keeps fewer than requested.
+	// hotRowsMax limits the total number of contended rows ([HotRow]) that are kept for all nodes of a
+	// transaction tree. If the tree has many nodes, each node keeps fewer rows than requested.
 	hotRowsMax = 1 << 18
 )

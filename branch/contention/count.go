@@ -10,7 +10,7 @@ import (
 	"aergo/table/execution"
 )
 
-// Counter builds a Report, one stage at a time.
+// Counter builds a Report from one group of consecutive transactions ([Stage]) at a time.
 type Counter struct {
 	report Report
 	stage  *Stage
@@ -22,8 +22,9 @@ type Counter struct {
 	ids    map[string]int // index in Report.Rows by key; "" is the whole state
 	totals map[int]int    // counts for the root, by index in Report.Rows
 
-	// Transaction i of the stage conflicts at the rows slots[ends[i]:ends[i+1]], which are indices in
-	// Stage.Rows. The index after the last row stands for the whole state.
+	// The rows on which transaction i of the current [Stage] conflicts with others are
+	// slots[ends[i]:ends[i+1]], given as indices in Stage.Rows. The index after the last row stands for the
+	// whole state.
 	slots   []uint32
 	ends    []uint32
 	numbers map[Unit]dtt.Unit
@@ -34,7 +35,7 @@ type Counter struct {
 	named   map[uint32]int
 }
 
-// unitUsage summarizes the accesses of a stage to one unit.
+// unitUsage summarizes how the transactions of a [Stage] access one [Unit], such as a field of a row.
 type unitUsage struct {
 	Unit
 	transactions         int
@@ -46,7 +47,8 @@ func (m unitUsage) contested() bool {
 	return m.transactions > 1 && (m.written || m.read && m.delta)
 }
 
-// NewCounter returns a counter for the transactions of tree that keeps the top rows of each node.
+// NewCounter returns a Counter for the transactions of tree. For each node of the tree, it keeps the most
+// contended rows, at most as many as the parameter top says.
 func NewCounter(tree dtt.Tree, top int) *Counter {
 	h := &Counter{numbers: map[Unit]dtt.Unit{}, ids: map[string]int{}, totals: map[int]int{}, named: map[uint32]int{}}
 	h.report.Claims = map[int][]int{}
@@ -66,8 +68,9 @@ func (h *Counter) collectNodes(n dtt.Node) {
 	}
 }
 
-// Add counts the next stage. It fails if a node other than the root extends beyond the stage, or with
-// ErrClaim.
+// Add counts the conflicts in s, the next group of the block's transactions. It fails if a node of the
+// transaction tree other than the root extends beyond that group. It fails with ErrClaim if the tree does not
+// belong to the transactions.
 func (h *Counter) Add(s *Stage) error {
 	if len(s.Transactions) == 0 {
 		return nil
@@ -101,7 +104,9 @@ func (h *Counter) Add(s *Stage) error {
 	return nil
 }
 
-// summarizeUnits fills h.units and h.touched for the contended rows of the stage.
+// summarizeUnits examines the rows on which the current group of transactions ([Stage]) conflicts. It records
+// in h.units how each accessed part of such a row (a unit) is used, and in h.touched which units each
+// transaction accesses.
 func (h *Counter) summarizeUnits() {
 	s := h.stage
 	h.units = h.units[:0]
@@ -110,7 +115,7 @@ func (h *Counter) summarizeUnits() {
 	for i := range s.Transactions {
 		run := s.Transactions[i].Accesses
 		for len(run) > 0 {
-			// A transaction's accesses to one unit are adjacent.
+			// A transaction's accesses to the same row, or part of a row, are adjacent in the list.
 			r, same := run[0], 1
 			var usage unitUsage
 			for ; ; same++ {
@@ -142,7 +147,8 @@ func (h *Counter) summarizeUnits() {
 	}
 }
 
-// findConflicts records in h.slots and h.ends the rows at which each transaction of the stage conflicts.
+// findConflicts records in h.slots and h.ends the rows at which each transaction in h.stage conflicts with
+// other transactions.
 func (h *Counter) findConflicts() {
 	s := h.stage
 	hasAlone := slices.ContainsFunc(s.Transactions, func(t Transaction) bool { return t.IsAlone })
@@ -165,7 +171,8 @@ func (h *Counter) findConflicts() {
 	}
 }
 
-// hottest returns the top rows at which the block's transactions in [from, to) conflict.
+// hottest returns the rows with the most conflicts among the block's transactions in [from, to). It returns
+// at most top rows.
 func (h *Counter) hottest(from, to, top int) []HotCount {
 	var seen []uint32
 	for _, slot := range h.slots[h.ends[from-h.from]:h.ends[to-h.from]] {
@@ -185,7 +192,8 @@ func (h *Counter) hottest(from, to, top int) []HotCount {
 	return out
 }
 
-// rowIndex returns the index of a slot's row in Report.Rows, adding the row if necessary.
+// rowIndex returns the index in Report.Rows of the row h.stage.Rows[slot], adding the row to the report if
+// necessary. The slot after the last row stands for the whole state.
 func (h *Counter) rowIndex(slot uint32) int {
 	if id, ok := h.named[slot]; ok {
 		return id
@@ -204,7 +212,8 @@ func (h *Counter) rowIndex(slot uint32) int {
 	return id
 }
 
-// recordClaims records the rows that the cut n claims.
+// recordClaims records the rows whose values the node n of a transaction tree states in advance; see
+// [dtt.Halves].
 func (h *Counter) recordClaims(n dtt.Node) error {
 	for _, c := range n.Claims() {
 		slot, ok := h.stage.Claimed(c.Unit)
@@ -218,14 +227,16 @@ func (h *Counter) recordClaims(n dtt.Node) error {
 	return nil
 }
 
-// nameFields adds the stage's conflicting fields to the reported rows.
+// nameFields adds to each reported row the names of the fields on which the current group of transactions
+// ([Stage]) conflicts.
 func (h *Counter) nameFields() {
 	for _, m := range h.units {
 		id, ok := h.named[m.Row]
 		if !ok || m.Part != execution.PartField || !m.contested() {
 			continue
 		}
-		// A control character begins the name of a sub-unit; see execution.Access.
+		// A control character separates the field's name from a suffix that names one aspect of the field,
+		// such as its type; see execution.Access. Keep only the field's name.
 		name := m.Field
 		if end := strings.IndexFunc(name, func(r rune) bool { return r < ' ' }); end >= 0 {
 			name = name[:end]
@@ -238,7 +249,7 @@ func (h *Counter) nameFields() {
 	}
 }
 
-// Result returns the report for all stages that were added.
+// Result returns the report for all groups of transactions ([Stage]) that were added.
 func (h *Counter) Result() *Report {
 	if len(h.nodes) == 0 {
 		return &h.report

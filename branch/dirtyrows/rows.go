@@ -31,8 +31,8 @@ type Entry struct {
 // Changes returns an iterator over changed rows that starts at the key of a Seek and moves in its direction.
 type Changes func(execution.Seek) iter.Seq[Entry]
 
-// From iterates over sorted, starting at at.Key and moving backwards if at.Back is set. It calls rowOf only
-// for the elements that it yields.
+// From iterates over the elements of a slice that is sorted by key. It starts at at.Key, and moves backwards
+// if at.Back is set. It calls rowOf only for the elements that it yields.
 func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
@@ -100,7 +100,8 @@ func (w walk) start(at []byte) (ok bool, step func() bool) {
 	return w.Seek(at), w.Next
 }
 
-// stepAmongKeys returns a function that moves to the next of w.keys that the tree has.
+// stepAmongKeys returns a function that moves the walk to the next key in w.keys that exists in the state
+// tree.
 func (w walk) stepAmongKeys(at []byte) func() bool {
 	next, _ := slices.BinarySearchFunc(w.keys, at, bytes.Compare)
 	by := 1
@@ -120,8 +121,9 @@ func (w walk) stepAmongKeys(at []byte) func() bool {
 	}
 }
 
-// scanFrom calls fn for the rows from start onwards or, if w.isBack, for the rows before start in descending
-// order. own yields the changed rows in the same order.
+// scanFrom calls fn for the rows from the key start onwards or, if w.isBack, for the rows before start in
+// descending order. The argument own yields the changed rows in the same order, and these take precedence
+// over the stored rows.
 func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
 	more, step := w.start(start)
 	before := -1
@@ -196,8 +198,8 @@ func (c *Rows) Get(k string) (Row, bool) {
 // Copy returns a snapshot of the rows.
 func (c *Rows) Copy() *Rows { return &Rows{treeOf(c).Copy()} }
 
-// Below returns the changed rows whose keys begin with prefix, sorted by key. The map above holds further
-// changed rows, which take precedence over the rows of c.
+// Below returns the changed rows whose keys begin with prefix, sorted by key. The argument above holds
+// further changed rows, which take precedence over the rows of c.
 func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	var out []Entry
 	for k, r := range above {

@@ -19,9 +19,9 @@ func (s Source) Now() *Set {
 	return s()
 }
 
-// Allow reports whether an erasure affects block. If so, it copies the hashes of conflicting values from
-// want, the expected body, to got, the body that execution has produced, since execution can no longer
-// reproduce these hashes.
+// Allow reports whether an erasure affects block. If so, executing the block can no longer reproduce the
+// hashes of conflicting values that its exclusions record. Allow therefore copies these hashes from the
+// expected body (want) into the body that execution has produced (got).
 func (s Source) Allow(block object.Hash, want, got *object.Body) bool {
 	if s.Now().Of(block) == nil {
 		return false

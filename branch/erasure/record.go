@@ -22,7 +22,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Prefix begins the names of the tags that hold records.
+// Prefix begins the names of the tags that record erasures.
 const Prefix = "erased-"
 
 // Value identifies an erased value. Hash is the SHA-256 of its encoding.
@@ -59,7 +59,7 @@ const (
 	minValueBytes, minPairBytes = 37, 69
 )
 
-// empty encodes Value.Empty.
+// empty maps the flag Value.Empty to its encoding: 1 for true, and 0 for false.
 var empty = map[bool]uint64{true: 1}
 
 // Extensions returns the record as extensions of a tag.
@@ -133,7 +133,7 @@ func Of(t *object.Tag) (*Record, error) {
 	return out, nil
 }
 
-// Split divides a record into records that each fit into a tag.
+// Split divides the record of an erasure into smaller records, each of which fits into one signed tag.
 func (r *Record) Split() []Record {
 	var out []Record
 	for rest := *r; ; {

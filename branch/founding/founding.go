@@ -37,7 +37,7 @@ type Logic struct {
 	Language uint64 // interpreted by branch.Ledger.Logics
 }
 
-// Hash returns the hash by which headers refer to the logic.
+// Hash returns the hash of the merge logic's source, by which block headers refer to it.
 func (m Logic) Hash() object.Hash { return object.Sum(m.Source) }
 
 // Prefix begins the state key of all merge logic.
@@ -90,7 +90,7 @@ type Record struct {
 	Logic Logic
 }
 
-// Encode returns the data of the header's extension.
+// Encode returns the encoding of f, as it is stored in an extension of a block's header.
 func (f *Record) Encode() []byte {
 	b := object.AppendArray(nil, 2+f.Logic.items())
 	b = object.AppendText(b, f.Name)
@@ -110,7 +110,7 @@ func Decode(data []byte) (*Record, error) {
 	return f, nil
 }
 
-// Row returns the logic as the state holds it.
+// Row returns the encoding of the merge logic m, as it is stored in a branch's state.
 func (m Logic) Row() []byte { return m.appendTo(object.AppendArray(nil, m.items())) }
 
 // DecodeRow is the inverse of Logic.Row. The error wraps object.ErrMalformed.

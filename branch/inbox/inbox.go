@@ -75,8 +75,8 @@ type Contents struct {
 	known        map[object.Hash]receiptRef // by batch
 }
 
-// receiptRef counts the occurrences of a batch in Open and Settled. It can be in both, since a batch may be
-// submitted again.
+// receiptRef counts the occurrences of a batch in the inbox's lists Open and Settled. A batch can be in both
+// lists, since it may be submitted again.
 type receiptRef struct {
 	count int
 	last  *branch.PoolReceipt
@@ -85,8 +85,8 @@ type receiptRef struct {
 // Receipt returns the last receipt for a batch, or nil if none is remembered.
 func (c *Contents) Receipt(batch object.Hash) *branch.PoolReceipt { return c.known[batch].last }
 
-// addRef adds delta, which may be negative, to the count of a batch, and updates its receipt unless last is
-// nil.
+// addRef adds delta, which may be negative, to the reference count of a batch in c.known, and forgets the
+// batch when the count reaches zero. If last is not nil, it becomes the batch's latest receipt.
 func (c *Contents) addRef(batch object.Hash, delta int, last *branch.PoolReceipt) {
 	m := c.known[batch]
 	m.count += delta
@@ -103,7 +103,7 @@ func (c *Contents) addRef(batch object.Hash, delta int, last *branch.PoolReceipt
 	c.known[batch] = m
 }
 
-// Load reads the current file.
+// Load reads the inbox's newest file, and returns the accepted batches and the outcomes in it.
 func (b *Inbox) Load() (*Contents, error) {
 	check := b.files.TruncationCheck()
 	n, data, err := b.files.Newest()
@@ -268,7 +268,7 @@ func (b *Inbox) createFirstFile(c *Contents, frame []byte) error {
 	return nil
 }
 
-// appendRecords appends a frame of records.
+// appendRecords appends records to data as a single entry of the write-ahead log (see [wal.Append]).
 func appendRecords(data []byte, records ...[]byte) []byte {
 	payload := slices.Concat(append([][]byte{object.AppendArray(nil, len(records))}, records...)...)
 	return wal.Append(data, payload)
@@ -394,7 +394,8 @@ func (c *Contents) accept(a *branch.AcceptedBatch) {
 	c.addRef(a.Batch.ID, 1, &a.Receipt)
 }
 
-// applyOutcomes moves batches from Open to Settled.
+// applyOutcomes removes the batches that have an outcome in all from c.Open, the list of waiting batches, and
+// appends their outcomes to c.Settled.
 func (c *Contents) applyOutcomes(all []Outcome) {
 	if len(all) == 0 {
 		return

@@ -65,14 +65,16 @@ type Contents struct {
 	staleBytes int64 // size of the result records that later records have replaced
 }
 
-// decoder decodes a file. Each result record replaces the one before and may be as large as the pool, so
+// decoder decodes a journal file. A result record stores the outcome of executing the pending transactions.
+// Each such record replaces the previous record and may be as large as all pending transactions together, so
 // only the last is decoded in full.
 type decoder struct {
 	Contents
 	result *storedResult // the last result record, or nil
 }
 
-// storedResult is a result record whose large parts are still encoded.
+// storedResult is a [branch.PendingResult] as read from the journal. Its transaction tree, receipts and
+// access lists are still encoded.
 type storedResult struct {
 	branch.PendingResult
 	tree, receipts, lists []byte
@@ -80,7 +82,7 @@ type storedResult struct {
 	stored                uint64 // number of transactions stored before the record
 }
 
-// Load reads the current file.
+// Load reads the journal's newest file, and returns its contents.
 func (j *Journal) Load() (Contents, error) {
 	check := j.TruncationCheck()
 	n, data, err := j.Newest()

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Update durably appends the difference between c, the loaded contents, and p, and returns the new position.
-// The caller must hold the repository's lock.
+// Update durably appends to the journal the records that turn its loaded contents c into the pending batch p.
+// It returns the journal's new position. The caller must hold the repository's lock.
 func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, error) {
 	var records [][]byte
 	before := c.Pending
@@ -23,8 +23,9 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 		before = &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
-	// A move record discards the stored result of executing the transactions. The result must also be
-	// discarded if the block time has changed, unless p has kept the result.
+	// A recordMove record, which sets the base block, also discards the stored result of executing the
+	// transactions. So write such a record after a change of the block time too, unless p has kept that
+	// result.
 	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
 		records = append(records, object.AppendHash(wal.Record(2, recordMove), p.Base))
 		done = branch.PendingResult{}
@@ -61,7 +62,8 @@ func (c Contents) isMostlyStale() bool {
 	return c.staleBytes > max(minStaleBytes, c.Position.LengthBytes*3/4)
 }
 
-// extends reports whether p equals before or only adds to it.
+// extends reports whether the pending batch p equals the pending batch in the argument before, or only
+// appends to that batch.
 func extends(p *branch.PendingBatch, before *branch.PendingBatch) bool {
 	n := len(before.Closed)
 	if n > len(p.Closed) || !slices.Equal(p.Closed[:n], before.Closed) || before.Values && !p.Values || before.Calls != nil && p.Calls == nil {
@@ -106,8 +108,8 @@ func needsVersion2(record []byte) bool {
 	return bytes.Equal(record, wal.Record(1, recordValues)) || bytes.HasPrefix(record, wal.Record(3, recordCalls))
 }
 
-// addRecord returns the record that adds the transactions and names which p has in its open (not yet stored)
-// chunk, and which the earlier version, before, lacks. It returns nil if there are none.
+// addRecord compares p with before, an earlier version of p. It returns the journal record that adds the
+// transactions and names that are new in p's open (not yet stored) chunk, or nil if there are none.
 func addRecord(before, p *branch.PendingBatch) []byte {
 	names, count := before.Open.Names(), before.Open.Count()
 	if len(p.Closed) > len(before.Closed) {

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
-// End returns the index after the last transaction of a run.
+// End returns the index that follows the last transaction in run, a range of a batch's transactions.
 func End(run object.Run) uint64 { return run.First + run.Count }
 
 // Sorted returns runs in the order of their first transaction.
@@ -27,7 +27,8 @@ func Sorted(runs []object.Run) []object.Run {
 	return out
 }
 
-// Overlap returns a transaction that is in two of the runs, if any. The runs must be sorted.
+// Overlap returns the index of a transaction that lies in two of the given ranges of transactions, if there
+// is one. The ranges must be sorted.
 func Overlap(runs []object.Run) (index uint64, found bool) {
 	for i := 1; i < len(runs); i++ {
 		if runs[i].First < End(runs[i-1]) {
@@ -63,9 +64,10 @@ func SubtractSorted(runs, have []object.Run) []object.Run {
 	return out
 }
 
-// Merge returns the union of two sets of runs in canonical form: ascending, with adjacent runs of equal
-// verdict joined. earlier must be ascending; later may be in any order, but must not overlap itself. A
-// transaction in both gets the verdict of later.
+// Merge returns the union of two sets of runs (ranges of transactions with one verdict each). The result is
+// in canonical form: ascending, with adjacent runs of equal verdict joined. The runs in earlier must be
+// ascending. The runs in later may be in any order, but must not overlap each other. A transaction in both
+// sets gets its verdict from later.
 func Merge(earlier, later []object.Run) []object.Run {
 	if len(earlier) == 0 && len(later) == 1 {
 		return slices.Clip(later)
@@ -87,8 +89,8 @@ func Join(runs []object.Run) []object.Run {
 	return out
 }
 
-// From drops the leading runs that end at or before the transaction with the given index, and returns the
-// remaining runs. The runs must be ascending.
+// From drops the leading ranges of transactions ([object.Run]) that lie entirely before the transaction with
+// the given index, and returns the remaining ranges. The ranges must be ascending.
 func From(runs []object.Run, index uint64) []object.Run {
 	return runs[sort.Search(len(runs), func(i int) bool { return End(runs[i]) > index }):]
 }
@@ -101,8 +103,8 @@ func VerdictOf(runs []object.Run, index uint64) (object.Verdict, bool) {
 	return 0, false
 }
 
-// Subtract returns the parts of runs, which must be ascending, that are not covered by the second list, have.
-// That list may be in any order, and its runs may overlap.
+// Subtract returns the parts of runs that are not covered by the second list, named have. The first list must
+// be ascending. The second list may be in any order, and its runs may overlap.
 func Subtract(runs, have []object.Run) []object.Run {
 	return SubtractSorted(runs, Union(have))
 }
@@ -144,7 +146,8 @@ func Clip(runs []object.Run, within object.Run) []object.Run {
 	return Intersect(runs[:n], within)
 }
 
-// Split cuts runs, which must be ascending, at the start and the end of each run in the second list, at.
+// Split divides the ranges in runs wherever a range of the second argument starts or ends. runs must be
+// ascending.
 func Split(runs, at []object.Run) []object.Run {
 	if len(at) == 0 {
 		return runs
@@ -170,7 +173,7 @@ func Count(runs []object.Run) uint64 {
 	return n
 }
 
-// Only returns the runs with the verdict v.
+// Only returns the runs (ranges of consecutive transactions) that have the verdict v.
 func Only(runs []object.Run, v object.Verdict) []object.Run {
 	var out []object.Run
 	for _, run := range runs {

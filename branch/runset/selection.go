@@ -6,12 +6,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Has reports whether a transaction is in one of the runs, which may be in any order.
+// Has reports whether the transaction with the given index in its batch lies in one of runs, which are ranges
+// of such indexes. The ranges may be in any order.
 func Has(runs []object.Run, index uint64) bool {
 	return slices.ContainsFunc(runs, func(run object.Run) bool { return index >= run.First && index-run.First < run.Count })
 }
 
-// ByBatch returns the runs that items name in each batch, in the order of the items.
+// ByBatch returns, for each batch, the ranges of its transactions that are listed in items. The ranges of a
+// batch are in the same order as in items.
 func ByBatch(items []object.Selection) map[object.Hash][]object.Run {
 	runs := map[object.Hash][]object.Run{}
 	for _, s := range items {
@@ -20,7 +22,8 @@ func ByBatch(items []object.Selection) map[object.Hash][]object.Run {
 	return runs
 }
 
-// Extend appends s to items, or lengthens the last item in place if s continues it.
+// Extend appends s, a range of a batch's transactions, to items. If s directly follows the last range in
+// items, Extend lengthens that range in place instead.
 func Extend(items []object.Selection, s object.Selection) []object.Selection {
 	if n := len(items); n > 0 && items[n-1].Batch == s.Batch && items[n-1].First+items[n-1].Count == s.First {
 		items[n-1].Count += s.Count

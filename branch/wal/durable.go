@@ -22,7 +22,8 @@ func (l Log) NoteDurable(file uint64, lengthBytes int64) {
 	durable.Note(l.fs, path.Join(l.folder, durableFile), file, lengthBytes)
 }
 
-// durable returns the file and length of the last NoteDurable, or zeros.
+// durable returns the log file's number and the length that the last call of NoteDurable has recorded, or
+// zeros if none are recorded.
 func (l Log) durable() (file uint64, lengthBytes int64) {
 	return durable.Noted(l.fs, path.Join(l.folder, durableFile))
 }

@@ -50,7 +50,8 @@ func Append(dst, payload []byte) []byte {
 // FindNextFrame returns the offset of the first intact frame after the first byte of data, or -1.
 func FindNextFrame(data []byte) int {
 	for i := 1; i < len(data)-HeadBytes; i++ {
-		// Every payload begins with an array, so most offsets need no checksum.
+		// Every payload begins with an array header, so most offsets can be ruled out without computing a
+		// checksum.
 		if data[i+HeadBytes]&majorArray != majorArray {
 			continue
 		}

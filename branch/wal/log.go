@@ -34,7 +34,7 @@ type Position struct {
 	LengthBytes int64  `json:"length"`
 }
 
-// Name returns the name of a file.
+// Name returns the path of the log's file with the number n.
 func (l Log) Name(n uint64) string { return path.Join(l.folder, fmt.Sprintf("%08d", n)) }
 
 // Current returns the number of the newest file, 0 if there is none.
@@ -69,7 +69,8 @@ func (l Log) Newest() (n uint64, data []byte, err error) {
 	}
 }
 
-// Append durably writes the frames in data at position at or, if fresh is set, into a new file.
+// Append durably writes data, a sequence of encoded log records, at the position at. If fresh is set, it
+// writes them into a new file instead.
 func (l Log) Append(at Position, fresh bool, data []byte) (Position, error) {
 	if fresh {
 		return l.Begin(data)

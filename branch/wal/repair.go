@@ -15,8 +15,8 @@ type RepairReport struct {
 	Kept      string // new name of the damaged file, if anything was lost
 }
 
-// Repair repairs the current file if fault wraps ErrDamaged, and otherwise returns fault. It keeps the
-// longest prefix of the readable frames that check accepts.
+// Repair repairs the log's current file if the error fault wraps ErrDamaged, and otherwise returns fault. Of
+// the frames that are still readable, it keeps the longest prefix for which the function check returns nil.
 func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*RepairReport, error) {
 	if !errors.Is(fault, ErrDamaged) {
 		return nil, fault

@@ -7,8 +7,8 @@ import (
 	"aergo/internal/bitrot"
 )
 
-// Salvage returns the readable frames of a damaged file. bits counts the frames in which it has corrected a
-// flipped bit, and lostBytes the bytes that it has skipped.
+// Salvage returns the readable frames (checksummed records) of a damaged log file. bits counts the frames in
+// which it has corrected a flipped bit, and lostBytes the bytes that it has skipped.
 func Salvage(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 	for len(data) > 0 {
 		if payload, size := Next(data); payload != nil {

@@ -11,7 +11,8 @@ func Record(n, kind int) []byte {
 	return object.AppendUint(object.AppendArray(nil, n), uint64(kind))
 }
 
-// VersionRecord returns the record that begins a frame of a version above 1.
+// VersionRecord returns the record that states the format version of a frame, a group of records that are
+// written to the log together. Every frame of a version above 1 begins with this record.
 func VersionRecord(version uint64) []byte {
 	return object.AppendUint(Record(2, recordVersion), version)
 }

@@ -31,7 +31,9 @@ func openBitcoin(ctx context.Context, r *round, req Request) (subject, error) {
 	return &bitcoinChain{round: r, node: node}, err
 }
 
-// verify checks the last header, whose hash covers all before it. The contract checks that they form a chain.
+// verify returns this witness's vote on the body of a statement. If the body is a list of Bitcoin headers, it
+// compares only the last header with the Bitcoin node's, since that header's hash covers all headers before
+// it. The contract checks that the headers form a chain.
 func (c *bitcoinChain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
 	if o, err := witness.DecodeObservation(body); err == nil {
 		return c.verifyUnspent(ctx, o, body)
@@ -80,9 +82,9 @@ func (*bitcoinChain) describe(body []byte) string {
 	return plural(len(body)/block.HeaderBytes, "header")
 }
 
-// finish makes the link confirm the headers that have become old enough, and returns an error if the headers
-// have frozen the link. It proposes statements of unspent outputs only after confirming the headers, so that
-// the statements refer to the newest confirmed block.
+// finish makes the link confirm the Bitcoin headers that have become old enough, and returns an error if
+// these headers have made the link stop following the chain (freeze). It proposes statements about unspent
+// outputs only after confirming the headers, so that the statements refer to the newest confirmed block.
 func (c *bitcoinChain) finish(ctx context.Context, req Request) error {
 	l, err := c.client.Link(ctx, c.link.Name)
 	if err == nil {

@@ -18,7 +18,8 @@ import (
 	"aergo/repo"
 )
 
-// database implements subject for an SQL database. Its statements give a table's rows for a set of keys.
+// database implements [subject] for an SQL database. The statements that witnesses vote on give a table's
+// rows for a set of keys.
 type database struct {
 	*round
 	db *sqlsource.Database
@@ -106,8 +107,8 @@ func (d database) newStatements(ctx context.Context, req Request) (bodies [][]by
 	return bodies, nil
 }
 
-// appendBodies appends the statement bodies for keys, halving the keys until each body fits in
-// witness.MaxBodyBytes.
+// appendBodies appends the bodies of statements about the rows with the given keys. It splits the list of
+// keys in half, repeatedly, until each body fits in witness.MaxBodyBytes.
 func (d database) appendBodies(ctx context.Context, bodies [][]byte, name string, keys [][]lang.Value) ([][]byte, error) {
 	body, err := d.observe(ctx, name, keys)
 	switch {

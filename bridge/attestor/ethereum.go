@@ -20,7 +20,7 @@ import (
 // a contract.
 var ErrOnlyLogs = problem.New("witness.logs", "witnesses of Ethereum can state only the logs of transactions or of contracts")
 
-// ethereumChain implements subject for an Ethereum node.
+// ethereumChain implements the [subject] interface, the system that a witness observes, for an Ethereum node.
 //
 // Each fact is stated as of the block in which it happened, not as of the node's newest block. Honest
 // witnesses therefore make the same statement whenever they look, and a witness verifies a statement by
@@ -38,7 +38,8 @@ type ethereumChain struct {
 	inbound   map[uint64][]inboundMessage // caches the result of scan by height
 }
 
-// dialEthereum checks that the node of a link is on the right chain, and reads the gateway.
+// dialEthereum connects to the Ethereum node of a link, checks that the node is on the chain that the link
+// names, and reads the link's gateway contract, if it has one.
 func dialEthereum(ctx context.Context, r *round) (e *ethereumChain, err error) {
 	e = &ethereumChain{round: r, inbound: map[uint64][]inboundMessage{}}
 	if _, e.chain, err = ethereum.ChainOf(r.link); err != nil {
@@ -114,7 +115,7 @@ func (e *ethereumChain) confirmedBlock(ctx context.Context, height uint64) (*lin
 	return &b, nil
 }
 
-// observeBlock returns the body of a statement without rows.
+// observeBlock returns the body of a witness statement that vouches for the block b and contains no rows.
 func (e *ethereumChain) observeBlock(b link.Block, isScanned bool) [][]byte {
 	body, _ := (&witness.Observation{Block: b, Depth: e.link.Depth, IsComplete: isScanned}).Encode() // only rows can fail
 	return [][]byte{body}
@@ -199,8 +200,9 @@ func (*ethereumChain) describe(body []byte) string {
 	}
 }
 
-// finish returns an error if a statement has frozen the link. Otherwise, if the link has a gateway contract,
-// it votes on the gateway's open orders by calling serveGateway.
+// finish returns an error if a witness statement has frozen the link. Otherwise, if the link has a gateway
+// contract, it calls serveGateway to vote on the payments, refunds and changes of witnesses that the gateway
+// has yet to carry out.
 func (e *ethereumChain) finish(ctx context.Context, req Request) error {
 	if err := e.loadLink(ctx, req.Link); err != nil || e.forkBlock != nil || e.gateway == nil {
 		return err

@@ -78,8 +78,9 @@ func (e *ethereumChain) newLogs(ctx context.Context, targets []string) (bodies [
 	return bodies, nil
 }
 
-// findTransactions returns the transactions that targets select, without duplicates. all[:named] were given
-// by hash; the rest have an unquoted log of a contract in targets.
+// findTransactions returns the Ethereum transactions that targets select, without duplicates. The
+// transactions in all[:named] were given by their hashes. Each of the others has a log that a contract in
+// targets has emitted and that the ledger has not quoted yet.
 func (e *ethereumChain) findTransactions(ctx context.Context, targets []string, quoted logCounts) (all []wire.Hash, named int, err error) {
 	seen := map[wire.Hash]bool{}
 	add := func(tx wire.Hash) {

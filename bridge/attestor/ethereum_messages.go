@@ -21,8 +21,9 @@ import (
 // Messages in both directions through a gateway use it.
 const receiveFunction = "receive"
 
-// The height from which witnesses scan advances only by a statement, and each statement costs ledger blocks.
-// So the height advances in steps of scanStep, and every round rescans the blocks after it.
+// Witnesses scan Ethereum from a recorded height. Advancing that height takes a statement that they vote on,
+// and each statement adds blocks to the ledger. So the height advances in steps of scanStep, and every round
+// rescans the Ethereum blocks above it.
 const (
 	scanStep      = 32
 	maxScanBlocks = 32 * scanStep // limit for one round
@@ -186,7 +187,8 @@ func (e *ethereumChain) firstAfter(ctx context.Context, millis uint64) (uint64, 
 	return high, nil
 }
 
-// newMessages returns the statements of new messages, and of the scan's progress.
+// newMessages returns the statements for witnesses to vote on: the chain's undelivered messages and, if the
+// search for messages has advanced, the block up to which the chain has been searched.
 func (e *ethereumChain) newMessages(ctx context.Context) ([][]byte, error) {
 	last, err := e.lastConfirmed(ctx)
 	if err != nil {
@@ -206,8 +208,9 @@ func (e *ethereumChain) newMessages(ctx context.Context) ([][]byte, error) {
 	return append(bodies, e.observeBlock(b, true)...), err
 }
 
-// verifyScanned votes on the statement that all messages up to a block are delivered. It abstains while one
-// is missing, because this copy of the ledger may only be behind.
+// verifyScanned votes on the statement that all messages up to the Ethereum block b have been delivered.
+// While a message is undelivered, it abstains rather than voting no, because this copy of the ledger may
+// merely be behind.
 func (e *ethereumChain) verifyScanned(ctx context.Context, b link.Block, body []byte) (witness.VoteKind, error) {
 	_, complete, err := e.undelivered(ctx, b.Height)
 	if err != nil || complete < b.Height {

@@ -66,8 +66,9 @@ func useOrigin(ctx context.Context, c *links.Client, name string) (*links.Client
 	return &origin, origin.Fetch(ctx)
 }
 
-// serveGateway publishes the witness's address and its votes for the open orders. If relays is set, it also
-// sends the orders that have a quorum.
+// serveGateway publishes the witness's Ethereum address, and its votes for the instructions that the gateway
+// has yet to carry out. If relays is set, it also sends the gateway the instructions that have a quorum of
+// votes.
 func (e *ethereumChain) serveGateway(ctx context.Context, relays bool) error {
 	// A merge runs a message's call again, which gives the message a new ID, and the gateway would pay for
 	// both IDs. So vote only on the commits of the link's branch.
@@ -113,10 +114,11 @@ func (e *ethereumChain) serveGateway(ctx context.Context, relays bool) error {
 	return e.sendOrders(ctx, sigs, orders, digests)
 }
 
-// openOrders returns the orders that the ledger's state requires and the gateway has not executed. A rotation
-// of the witnesses comes last, because it invalidates the votes for the other orders.
+// openOrders returns the instructions for the gateway, such as payments and refunds, that the ledger's state
+// requires and the gateway has not executed. A change of the witnesses comes last, because it invalidates the
+// votes for the other instructions.
 //
-// The orders depend only on the ledger and the gateway, so all witnesses sign the same digests without
+// The instructions depend only on the ledger and the gateway, so all witnesses sign the same digests without
 // agreeing on them first.
 func (e *ethereumChain) openOrders(ctx context.Context, sigs *signatureSet) (orders []ethereumnode.Order, err error) {
 	if e.gateway.Epoch == 0 {
@@ -152,8 +154,9 @@ func (e *ethereumChain) openOrders(ctx context.Context, sigs *signatureSet) (ord
 	return orders, nil
 }
 
-// payments returns the orders for the ledger's messages. The messages of one block of the ledger share an
-// order, so that the gateway checks the votes only once for them.
+// payments returns the orders that tell the gateway on Ethereum to release the tokens which the ledger's
+// messages send there. The messages of one block of the ledger share an order, so that the gateway checks the
+// witnesses' votes only once for all of them.
 func (e *ethereumChain) payments(ctx context.Context) (orders []ethereumnode.Order, err error) {
 	sent, err := e.inFlight(ctx)
 	if err != nil || len(sent) == 0 {
@@ -192,8 +195,8 @@ func (e *ethereumChain) payments(ctx context.Context) (orders []ethereumnode.Ord
 	return orders, nil
 }
 
-// refunds returns an order for each deposit that the ledger has refused. Each order has the ID of the
-// deposit's message, and no deadline.
+// refunds returns an instruction to the gateway to pay back each deposit that the ledger has refused. Each
+// instruction has the ID of the deposit's message, and no deadline.
 func (e *ethereumChain) refunds(ctx context.Context) (orders []ethereumnode.Order, err error) {
 	inbox, err := e.client.Records(ctx, message.Inbox)
 	inbox = slices.DeleteFunc(inbox, func(r link.Record) bool {

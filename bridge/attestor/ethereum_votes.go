@@ -26,7 +26,8 @@ const VotesTable = "aergo-gateway-votes"
 // addressDomain is the domain of the signature by which a witness announces its Ethereum address.
 const addressDomain key.Domain = "aergo/ethereum/address/v1"
 
-// signatureSet holds a link's rows of VotesTable, and the changes that a round makes to them.
+// signatureSet holds a link's rows of VotesTable, and the changes that the witness makes to them in one pass
+// over the link.
 type signatureSet struct {
 	*round
 	signatures map[string]map[string]wire.Bytes // keyed by signer, then by subject
@@ -53,8 +54,8 @@ func (b *signatureSet) signedBy(signer string) map[string]wire.Bytes {
 	return b.signatures[signer]
 }
 
-// replace sets a signer's signatures to exactly wanted, which is keyed by subject. It returns the number of
-// new signatures.
+// replace sets a signer's signatures in VotesTable to exactly wanted. The keys of wanted are values of the
+// column "subject", which names the thing that is signed. It returns the number of new signatures.
 func (b *signatureSet) replace(signer string, wanted map[string]wire.Bytes) (added int) {
 	edit := func(code table.Code, subject string, fields ...value.Field) {
 		rowKey := []rowkey.Component{rowkey.Text(b.link.Name), rowkey.Text(signer), rowkey.Text(subject)}

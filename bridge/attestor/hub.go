@@ -140,7 +140,8 @@ func transitMessages(ctx context.Context, c *links.Client, l *link.Link) (votes 
 	return votes, err
 }
 
-// tryVote dry-runs a vote, and reports whether the hub does not have it yet.
+// tryVote makes a dry run of the call that casts a vote, and reports whether the vote would be new to the
+// hub.
 func tryVote(ctx context.Context, c *links.Client, call links.Call) (isNew bool, err error) {
 	encoded, err := call.Encode()
 	if err != nil {

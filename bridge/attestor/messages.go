@@ -29,8 +29,9 @@ const (
 		state TEXT, answer TEXT)`
 )
 
-// exchangeMessages delivers the ledger's messages to the database. It returns statement bodies for their
-// outcomes and for the database's own outgoing messages.
+// exchangeMessages delivers the ledger's messages to the database. It returns the bodies of the statements
+// that the witness is to vote on: one for each outcome of these messages, and one for each of the database's
+// own outgoing messages.
 func (d database) exchangeMessages(ctx context.Context) (bodies [][]byte, err error) {
 	for _, statement := range []string{createInbox, fmt.Sprintf(createOutbox, d.lineage)} {
 		if err := d.execute(ctx, statement); err != nil {
@@ -150,8 +151,8 @@ func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	return e, id
 }
 
-// observeMessage returns the body of a statement about one message of the outbox or one outcome in the inbox,
-// or nil if there is none.
+// observeMessage returns the body of a witness's statement about one message in the database's outbox, or
+// about one outcome in its inbox. It returns nil if there is no such message or outcome.
 func (d database) observeMessage(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
 	table, key := "aergo_inbox", "id"
 	if name == message.Outbox {
@@ -201,8 +202,8 @@ func rowsOf(name, key string, row link.Record) *witness.Rows {
 	return &witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}
 }
 
-// finalizeCall returns the call that ends the message whose outcome s states, or no call if that message has
-// already ended.
+// finalizeCall returns the call that completes a message, given the witnesses' statement s about the
+// message's outcome. It returns no call if the message is already completed.
 func (r *round) finalizeCall(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
 	sent, err := r.inFlight(ctx)
 	for _, row := range sent {

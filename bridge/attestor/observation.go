@@ -12,9 +12,9 @@ import (
 	"aergo/contract/link/witness"
 )
 
-// observeRows returns the statement bodies for rows as of block b. It returns one body unless the rows are
-// too many or too large. Every witness splits the same rows in the same way, and the parts are never marked
-// complete.
+// observeRows returns the bodies of the witness statements that report rows as of block b. It returns one
+// body, unless the rows are too many or too large and must be split among several. Every witness splits the
+// same rows in the same way. The bodies that result from a split never have IsComplete set.
 func (r *round) observeRows(b link.Block, t *lang.Table, rows []link.Row, isComplete bool) ([][]byte, error) {
 	if len(rows) <= witness.MaxRows {
 		o := witness.Observation{Block: b, Depth: r.link.Depth, IsComplete: isComplete, Rows: &witness.Rows{Table: t, Rows: rows}}
@@ -32,7 +32,8 @@ func (r *round) observeRows(b link.Block, t *lang.Table, rows []link.Row, isComp
 	return append(first, second...), err
 }
 
-// voteFor returns Yes if body is in seen, the bodies that the witness would state itself, and No otherwise.
+// voteFor returns the witness's vote on a statement with the given body: Yes if body is in seen, and No
+// otherwise. seen holds the statement bodies that match the witness's own observations.
 func voteFor(body []byte, seen [][]byte) witness.VoteKind {
 	if slices.ContainsFunc(seen, func(own []byte) bool { return bytes.Equal(own, body) }) {
 		return witness.Yes
@@ -51,7 +52,8 @@ func describeRows(rows *witness.Rows) string {
 	return plural(len(rows.Rows), "row") + " of " + rows.Table.Name
 }
 
-// callsForRows returns the calls that apply the rows of a statement that has passed.
+// callsForRows returns the contract calls that apply the rows of a statement that has received enough
+// witnesses' votes.
 func (r *round) callsForRows(ctx context.Context, rows *witness.Rows, s *witness.Statement) ([]links.Call, error) {
 	switch rows.Table.Name {
 	case message.Outbox:

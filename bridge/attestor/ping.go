@@ -14,7 +14,8 @@ func Ping(ctx context.Context, address string) error {
 		return err
 	}
 
-	// SQLite reads the file only for a query that needs it.
+	// SQLite would answer "SELECT 1" without reading the database file, so send it a query that reads the
+	// file.
 	query := "SELECT 1"
 	if strings.HasPrefix(address, SQLite) {
 		query = "SELECT count(*) FROM sqlite_schema"

@@ -47,8 +47,8 @@ func (c *bitcoinChain) observeUnspent(ctx context.Context, at link.Block, script
 	return c.observeRows(at, bitcoin.UnspentTable(), rows, false)
 }
 
-// verifyUnspent repeats the scan behind a statement. If the node cannot scan now, the witness abstains and
-// continues with the headers.
+// verifyUnspent checks a statement about unspent Bitcoin outputs, by scanning for these outputs again. If the
+// Bitcoin node cannot scan now, the witness abstains, and continues its work on block headers.
 func (c *bitcoinChain) verifyUnspent(ctx context.Context, o *witness.Observation, body []byte) (witness.VoteKind, error) {
 	if o.Rows == nil || len(o.Rows.Rows) == 0 {
 		return witness.No, nil
@@ -76,9 +76,10 @@ func (c *bitcoinChain) verifyUnspent(ctx context.Context, o *witness.Observation
 	return voteFor(body, seen), err
 }
 
-// newUnspent returns statement bodies with the unspent outputs of the scripts or addresses in targets. It
-// skips scripts whose outputs are already quoted or proposed as of the link's block. If targets is empty, it
-// renews all quoted scripts.
+// newUnspent returns the bodies of witness statements that list the unspent Bitcoin outputs of the scripts or
+// addresses in targets. It skips a script if its outputs at the link's current block are already quoted, or
+// already in a proposed statement. If targets is empty, it returns statements for all scripts that have been
+// quoted before.
 func (c *bitcoinChain) newUnspent(ctx context.Context, targets []string) ([][]byte, error) {
 	wanted := map[string]bool{}
 	for _, word := range targets {

@@ -35,8 +35,8 @@ type loggedVote struct {
 	ExpiresMillis uint64           `json:"expires"`
 }
 
-// openVoteLog reads the log of the round's link. It is named after the ledger's lineage, so it outlasts a
-// renamed repository.
+// openVoteLog reads the log of this witness's votes for r.link. The log's file is named after the ledger's
+// lineage, so it is still found after the repository is renamed.
 func (r *round) openVoteLog(folder billy.Filesystem) (*voteLog, error) {
 	log := &voteLog{folder: folder, name: fmt.Sprintf("%s-%s.json", r.lineage, r.link.Name), votes: map[object.Hash]loggedVote{}}
 	if folder == nil {
@@ -75,8 +75,8 @@ func (l *voteLog) save() error {
 	return err
 }
 
-// pruneVotes deletes the logged votes on statements that have a certificate or have expired. It is not enough
-// that a statement is no longer open: a node that is behind may simply not show it.
+// pruneVotes deletes the logged votes on statements that have a certificate or have expired. A statement's
+// absence from the open proposals is not reason enough, because the node that was asked may simply be behind.
 func (r *round) pruneVotes(ctx context.Context, isOpen func(object.Hash) bool) error {
 	for id, logged := range r.votes.votes {
 		if isOpen(id) {

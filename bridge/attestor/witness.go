@@ -1,8 +1,9 @@
 // Package attestor implements a witness of a link: it reads a database, or a Bitcoin or Ethereum node, signs
 // its observations, and submits the signatures.
 //
-// A witness keeps only its open votes between rounds, and can be killed at any point. It signs only its own
-// observations, and writes to a database or to Ethereum only if asked to carry messages.
+// From one run to the next, a witness keeps only its votes that have not been counted yet, and it can be
+// killed at any point. It signs only its own observations, and writes to a database or to Ethereum only if
+// asked to carry messages.
 package attestor
 
 import (
@@ -38,12 +39,13 @@ var ErrNoWitness = problem.New("witness.none", "not a witness")
 // proposals of other witnesses.
 type Request struct {
 	// VoteFolder is where the witness keeps its votes until they are counted, so that it never signs both yes
-	// and no. It may be nil. Only one round at a time may use it for a given link.
+	// and no. It may be nil. For a given link, only one run of the witness may use the folder at a time.
 	VoteFolder billy.Filesystem
 
 	Link string
-	// Table names the table of the other ledger to state rows from; it may be empty. Keys selects the rows,
-	// in command-line syntax. Empty Keys selects all rows that differ from their quotes.
+	// Table names the other ledger's table whose rows the witness vouches for; it may be empty. Keys selects
+	// the rows, in command-line syntax. If Keys is empty, all rows that differ from their quotes are
+	// selected.
 	Table string
 	Keys  []string
 	// IsComplete makes the witness state all rows of the table, and that the table has no other rows.
@@ -54,7 +56,7 @@ type Request struct {
 	Note func(format string, args ...any)
 }
 
-// Report gives the status of a statement after a round.
+// Report gives the status of the vote on a statement after one run of the witness.
 type Report struct {
 	*witness.Ballot
 	About      string   // a short summary of the statement
@@ -66,18 +68,20 @@ type Report struct {
 type subject interface {
 	// verify returns the witness's vote on the body of a statement, or "" if the witness cannot decide yet.
 	verify(ctx context.Context, body []byte) (witness.VoteKind, error)
-	// newStatements returns the bodies of true statements that the link lacks.
+	// newStatements returns the bodies of statements that are true of the observed database or blockchain,
+	// and that the link does not have yet.
 	newStatements(ctx context.Context, req Request) ([][]byte, error)
 	// callsFor returns the calls that apply a statement that has passed.
 	callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error)
 	// describe summarizes the body of a statement in a few words.
 	describe(body []byte) string
-	// finish does the subject's remaining work after the witness has voted and proposed.
+	// finish does any remaining work for the observed database or blockchain, after the witness has voted and
+	// proposed.
 	finish(ctx context.Context, req Request) error
 	Close() error
 }
 
-// round is one run of a witness.
+// round holds the state of one pass in which a witness checks and votes on the statements of a link.
 type round struct {
 	client  *links.Client
 	key     key.Private
@@ -139,8 +143,8 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 	return r.reports, nil
 }
 
-// loadLink reads a link and its witnesses. It returns an error if the link is frozen or the round's key is
-// not an active witness.
+// loadLink reads a link and its witnesses. It returns an error if the link is frozen, or if the signing key
+// r.key does not belong to an active witness.
 func (r *round) loadLink(ctx context.Context, name string) (err error) {
 	if r.link, err = r.client.Link(ctx, name); err != nil {
 		return err
@@ -275,7 +279,8 @@ func (r *round) propose(ctx context.Context, req Request) error {
 	return r.submit(ctx, r.reports[earlier:], calls)
 }
 
-// isDelayed reports whether a yes vote counts only some time after the proposal.
+// isDelayed reports whether a witness's yes vote counts only after some time has passed since the statement
+// was proposed.
 func (r *round) isDelayed() bool { return (&witness.Ballot{}).EffectiveMillis(r.link) > 0 }
 
 func (r *round) addReport(b *witness.Ballot) {
@@ -324,7 +329,8 @@ func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Cal
 	return errors.Join(failed...)
 }
 
-// refreshReport reloads a report's ballot from the ledger, and recomputes its tally.
+// refreshReport reloads from the ledger the votes on the statement that report describes, and recomputes the
+// total weight of the yes votes.
 func (r *round) refreshReport(ctx context.Context, report *Report) error {
 	for _, name := range []string{witness.Statements, witness.Certificates} {
 		row, err := r.client.Record(ctx, name, link.Text(report.Link), link.Hex(report.ID()))

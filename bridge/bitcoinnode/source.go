@@ -23,8 +23,9 @@ var ErrNoTransaction = problem.New("witness.transaction", "a Bitcoin link can qu
 // ErrNoScript is returned for an argument that is neither a Bitcoin address nor a script.
 var ErrNoScript = problem.New("witness.script", "not a Bitcoin address, or a script in small hexadecimal digits")
 
-// Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
-// last block that is deep enough and begins a difficulty period.
+// Discover fills in the kind, the lineage and the trust settings of a link, relying on the Bitcoin node's
+// answers. The link starts at the last block that begins a difficulty period and has at least l.Depth blocks
+// after it.
 func (n *Node) Discover(ctx context.Context, l *link.Link, t *witness.Trust) error {
 	genesis, err := n.Header(ctx, 0)
 	if err != nil {
@@ -91,7 +92,8 @@ func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, err
 	return s, err
 }
 
-// Entry returns the link's stored entry for the header with the given hash, or nil if there is none.
+// Entry returns the row of aergo.headers in which the link has stored the Bitcoin header with the given hash,
+// or nil if there is none.
 func (s *Source) Entry(ctx context.Context, hash string) (*bitcoin.Entry, error) {
 	r, err := s.client.Record(ctx, bitcoin.Headers, link.Text(s.link.Name), link.Text(hash))
 	return bitcoin.EntryOf(r), err

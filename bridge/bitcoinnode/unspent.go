@@ -17,8 +17,9 @@ import (
 
 const (
 	maxScriptBytes = 520
-	// maxRewind limits the number of blocks that Unspent undoes: the maximum link depth, plus a day for the
-	// witnesses to vote.
+	// maxRewind limits how many Bitcoin blocks Unspent may undo to reconstruct an earlier state. It is the
+	// maximum number of confirmations that a link can require, plus a day's worth of blocks for the witnesses
+	// to vote.
 	maxRewind   = link.MaxDepth + 144
 	scanTimeout = 30 * time.Minute
 )

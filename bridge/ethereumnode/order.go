@@ -31,7 +31,8 @@ func (s Signers) addresses() []wire.Address {
 	return slices.SortedFunc(maps.Keys(s.Weights), func(a, b wire.Address) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// Arguments returns the set as arguments for the gateway's start and rotate functions.
+// Arguments returns the signers' addresses, weights and quorum, as the arguments of the gateway's functions
+// "start" and "rotate".
 func (s Signers) Arguments() []lang.Value {
 	var addresses, weights []lang.Value
 	for _, a := range s.addresses() {
@@ -63,7 +64,8 @@ func listOf(elements ...lang.Value) lang.Value {
 	return list
 }
 
-// Release pays the tokens of one message.
+// Release is an instruction to the gateway to pay Amount tokens to Receiver, for the message with the given
+// ID.
 type Release struct {
 	ID              object.Hash
 	Receiver        wire.Address
@@ -71,10 +73,10 @@ type Release struct {
 	DeadlineSeconds uint64
 }
 
-// MaxReleases is the maximum number of releases in an order.
+// MaxReleases is the maximum number of token releases in one [Order] to the gateway on Ethereum.
 const MaxReleases = 32
 
-// Order is an instruction to a gateway on which witnesses vote: to release tokens, or to change witnesses.
+// Order instructs a gateway to release tokens, or to change its witnesses. The witnesses vote on each order.
 type Order struct {
 	Releases []Release
 	Next     Signers
@@ -91,7 +93,8 @@ func (o Order) releaseList() lang.Value {
 
 const releasesType = "(bytes32,address,uint256,uint256)[]"
 
-// Digest returns the hash that a witness signs to vote for an order.
+// Digest returns the hash that a witness signs to vote for o, an instruction to the gateway to release tokens
+// or change its witnesses.
 func (g *Gateway) Digest(o Order) (wire.Hash, error) {
 	types, mark, args := releasesType, "aergo/release/v1", []lang.Value{o.releaseList()}
 	if o.Releases == nil {
@@ -104,7 +107,8 @@ func (g *Gateway) Digest(o Order) (wire.Hash, error) {
 	return wire.Keccak(encoded), err
 }
 
-// Input returns the call data that executes an order. The bits of chosen select the releases to pay.
+// Input returns the call data that makes the gateway on Ethereum execute o. The argument chosen is a bit mask
+// that selects which of o's token releases to pay.
 func (o Order) Input(chosen uint64, votes []byte) ([]byte, error) {
 	if o.Releases == nil {
 		return encodeCall("rotate(address[],uint256[],uint256,bytes)", append(o.Next.Arguments(), lang.OfBytes(string(votes)))...)
@@ -112,8 +116,8 @@ func (o Order) Input(chosen uint64, votes []byte) ([]byte, error) {
 	return encodeCall("release("+releasesType+",uint256,bytes)", o.releaseList(), link.Number(chosen), lang.OfBytes(string(votes)))
 }
 
-// Submit sends an order with its votes, like Send. If some of the releases would revert, it pays only the
-// others.
+// Submit sends an order to the gateway contract together with the witnesses' votes, as Send does. If some of
+// the order's payments (releases) would revert, it makes only the other payments.
 func (s *Sender) Submit(ctx context.Context, o Order, votes []byte) (wire.Hash, error) {
 	input, err := o.Input(1<<len(o.Releases)-1, votes)
 	if err != nil {

@@ -19,18 +19,20 @@ const (
 	wordBytes     = 32
 )
 
-// Routing says which function a transaction calls in a ledger.
+// Routing names the contract function in an aergo ledger that an Ethereum transaction calls, with the
+// arguments.
 type Routing struct {
 	Function  string // CONTRACT.FUNCTION, or ROUTE:CONTRACT.FUNCTION
 	Arguments string // a JSON array
 }
 
-// ParseRouting returns the routing for a ledger in the data of a transaction, and reports whether there is
-// one. The routing is either the whole data or appended to a contract call.
+// ParseRouting finds the [Routing], a message addressed to the given ledger, in the data of an Ethereum
+// transaction, and reports whether there is one. The routing is either the whole data or appended to a
+// contract call.
 //
-// A sender often passes bytes chosen by others as call arguments, and those bytes must not be taken for the
-// sender's message. They cannot be: a call's arguments fill whole words, and an appended routing adds a
-// second selector, so the data has a length that no plain call has.
+// A sender often passes bytes chosen by others as call arguments, and these bytes must not be taken for the
+// sender's message. That cannot happen: a call's arguments fill whole 32-byte words, and an appended routing
+// adds a second function selector, so the data has a length that no plain call has.
 func ParseRouting(data []byte, ledger object.Hash) (Routing, bool) {
 	signature := mustParse(RoutingSignature)
 	tag := slices.Concat(signature.Selector(), ledger[:])

@@ -24,7 +24,7 @@ import (
 // Result is the outcome of a test.
 type Result string
 
-// The possible results.
+// The possible results of one test of whether a link would work.
 const (
 	OK      Result = "ok"
 	Warning Result = "warning" // a link would work, but with weaker guarantees
@@ -45,10 +45,11 @@ type Request struct {
 	Table   string // a table that must be quotable; empty for any table
 }
 
-// trialName names both the trial link and the owner of the in-memory repository.
+// trialName is the name of the link that is added, as a test, to a repository in memory. It is also the name
+// of that repository's owner.
 const trialName = "other"
 
-// checker is one run of the tests.
+// checker holds the state of one run of the tests of whether a link would work.
 type checker struct {
 	Request
 	home     *links.Client // client of the repository that would have the link

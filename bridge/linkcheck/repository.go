@@ -55,8 +55,8 @@ func (k *checker) checkRepository(ctx context.Context) (err error) {
 	return k.checkHome(ctx, found)
 }
 
-// checkFinality tests whether enough delegates certify the order of the ledger's blocks that no single party
-// can take a block back.
+// checkFinality tests whether the order of the ledger's blocks is certified by so many delegates that no
+// single party can undo a block.
 func (k *checker) checkFinality(ctx context.Context, _ *link.Link, ledger *links.Ledger) (Result, string, error) {
 	encoded, err := ledger.Prove(ctx, "")
 	if err != nil {

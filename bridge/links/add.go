@@ -96,8 +96,8 @@ func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	return c.storeAndFollow(ctx, "Link "+l.Name, l, AddCall(l))
 }
 
-// storeAndFollow is like storeLink, but also follows the link in the same batch if there is a block to
-// follow.
+// storeAndFollow is like storeLink. If the other ledger has a block that the link can accept, it also
+// advances the link to that block, in the same batch.
 func (c *Client) storeAndFollow(ctx context.Context, message string, l *link.Link, calls ...Call) (*link.Link, error) {
 	if HasHistory(l) {
 		proof, _, err := c.Prove(ctx, l, "")
@@ -113,8 +113,8 @@ func (c *Client) storeAndFollow(ctx context.Context, message string, l *link.Lin
 }
 
 // storeLink submits calls, which must make the stored link equal l, and returns the stored link. The link may
-// have carried messages before. So if the other ledger has dropped blocks whose messages were delivered here,
-// the same batch records these messages in [DroppedTable].
+// have delivered messages to this ledger before. If the other ledger has since dropped the blocks that sent
+// them, the batch with the calls also records these messages in [DroppedTable].
 func (c *Client) storeLink(ctx context.Context, message string, calls []Call, l *link.Link) (*link.Link, error) {
 	edits, err := c.recordDropped(ctx, l)
 	if err != nil {

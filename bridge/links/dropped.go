@@ -25,8 +25,9 @@ type DroppedMessages struct {
 	Answers    []message.Row // answered rows of aergo.sent that the other ledger has no record of receiving
 }
 
-// FindDropped compares this ledger's messages with the records at the head of a link's ledger. It reads all
-// messages between the two, so it is meant for the moment when a link is resumed.
+// FindDropped returns the messages that this ledger has recorded, but that the linked ledger no longer has a
+// record of at its head. It reads all messages between the two ledgers, so it is meant to be called only when
+// a link is resumed.
 func (c *Client) FindDropped(ctx context.Context, l *link.Link) (found DroppedMessages, err error) {
 	if l.Kind != link.Aergo || c.Address(l) == "" {
 		return found, nil
@@ -77,8 +78,8 @@ func (c *Client) selectMessages(ctx context.Context, name, column string, l *lin
 	return rows, err
 }
 
-// recordDropped returns the transactions that add to [DroppedTable] the messages that were delivered over l
-// from blocks which the other ledger has since dropped.
+// recordDropped finds the messages that were delivered over l from blocks that the other ledger has since
+// dropped. It returns the transactions that add these messages to [DroppedTable].
 func (c *Client) recordDropped(ctx context.Context, l *link.Link) ([][]table.Spec, error) {
 	found, err := c.FindDropped(ctx, l)
 	if err != nil || len(found.Deliveries) == 0 {

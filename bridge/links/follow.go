@@ -62,7 +62,8 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyIfDataChanged boo
 	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
 }
 
-// hasDelegateChanges reports whether the delegates have changed since the link last followed.
+// hasDelegateChanges reports whether the other ledger's delegates have changed since the link was last
+// updated.
 func (s *Ledger) hasDelegateChanges() bool {
 	return s.proof.Finality != nil && len(s.proof.Finality.Changes) > 0
 }
@@ -114,9 +115,10 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 	return err
 }
 
-// checkPendingQuotes returns an error if the contradiction found concerns a block to which only uncommitted
-// quotes have advanced the link. No commit relies on that block, so the link is checked again in its
-// committed state: following it from there either discards the uncommitted quotes or freezes the link.
+// checkPendingQuotes handles found, a contradiction between the link's block and the other ledger's history.
+// It returns an error if only uncommitted quotes have advanced the link to that block. No commit relies on
+// the block then, so it first follows the other ledger again from the link's committed state, which either
+// discards the uncommitted quotes or freezes the link.
 func (c *Client) checkPendingQuotes(ctx context.Context, committing *Client, found *Contradiction) error {
 	moved, err := c.Link(ctx, found.Link)
 	if err != nil {

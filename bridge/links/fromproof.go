@@ -89,8 +89,9 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), calls...)
 }
 
-// describe summarizes p, the proof from which s was made. For a range it lists no keys, but sets s.tree to
-// the proof's part of the state, because the range may have to be split into several proofs.
+// describe summarizes p, the proof from which s was made. If p proves a range of keys, the summary lists no
+// keys. describe then sets s.tree to the part of the state that p contains, because the range may have to be
+// split into several proofs.
 func (s *Ledger) describe(p *lightclient.Proof) (QuoteResult, error) {
 	contents := s.proof.Contents
 	contents.Range = nil
@@ -178,8 +179,9 @@ func (c *Client) prepareDirectProof(ctx context.Context, l *link.Link, rules edi
 	return true, s.setTrail(ctx, l, trail)
 }
 
-// connectToHead extends the proof of source with the headers from its head down to the block of the supplied
-// proof s. It returns source with the contents of the supplied proof.
+// connectToHead connects s, a proof that a user has supplied, to the head of source, the linked ledger. It
+// adds to source's own proof the headers from that head back to the block of s, and returns source with the
+// proven contents of s.
 func connectToHead(ctx context.Context, l *link.Link, rules editions.Rules, source Source, s *Ledger) (*Ledger, error) {
 	live, ok := source.(*Ledger)
 	if !ok {

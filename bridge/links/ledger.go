@@ -22,7 +22,8 @@ import (
 // ErrUntrusted is returned when another repository does not match a link's lineage or trust settings.
 var ErrUntrusted = problem.New("links.untrusted", "not the ledger that the link trusts")
 
-// Ledger is the Source of a link of the kind link.Aergo or via.Name.
+// Ledger is the [Source] that reads another aergo ledger. It serves direct links (the kind link.Aergo) and
+// links that are routed through other ledgers (the kind via.Name).
 type Ledger struct {
 	State
 	Remote repo.Remote
@@ -44,14 +45,15 @@ type Ledger struct {
 	isOrdered bool
 }
 
-// header is a header with its id and encoding.
+// header is a decoded block header, together with the block's ID and the header's encoded bytes.
 type header struct {
 	*object.Header
 	id  object.Hash
 	raw []byte
 }
 
-// OpenLedger is the Opener of the kind link.Aergo. Its Source is a *Ledger.
+// OpenLedger is the [Opener] for direct links to other aergo ledgers (the kind link.Aergo). The [Source] that
+// it returns is a *Ledger.
 func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	t, err := link.ParseTrust(l.Trust)
 	if err != nil {
@@ -84,7 +86,8 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 // maxChanges limits the delegate changes in one call, so that the call stays within the default step limit.
 const maxChanges = 16
 
-// handOver submits the changes of delegates that do not fit into one proof.
+// handOver shortens the proof if it lists more changes of the other ledger's delegates than one proof may
+// hold. It submits the earliest changes in separate calls of the contract function handover.
 func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
 	var calls []Call
 	for f := s.proof.Finality; f != nil && len(f.Changes) > maxChanges; f.Changes = f.Changes[maxChanges:] {
@@ -188,7 +191,8 @@ func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err erro
 	return headerOf(raw)
 }
 
-// checkTrust rejects a repository that the contract would reject, but with a clearer message.
+// checkTrust rejects the other repository if the link l does not trust it. The links contract would reject it
+// too, but with a less clear message.
 func (s *Ledger) checkTrust(l *link.Link, t link.Trust) error {
 	untrusted := func(format string, args ...any) error {
 		return fmt.Errorf("%s: %w: %s", l.Name, ErrUntrusted, fmt.Sprintf(format, args...))
@@ -218,7 +222,8 @@ func (s *Ledger) checkTrust(l *link.Link, t link.Trust) error {
 	return nil
 }
 
-// branch returns the ID of the branch whose head is vouched for, or the zero hash for a tag.
+// branch returns the ID of the branch whose head the linked ledger's owner or delegates vouch for, or the
+// zero hash if they vouch for a tag.
 func (s *Ledger) branch() object.Hash {
 	if s.proof.Finality == nil {
 		return cmp.Or(s.repoInfo.branch, s.head.Branch)
@@ -227,8 +232,8 @@ func (s *Ledger) branch() object.Hash {
 	return b.ID
 }
 
-// selectBlock descends from the head to the newest block that a link may follow, and checks it against the
-// link's block.
+// selectBlock goes back from the other ledger's head to the newest block that the link l may accept. It
+// checks that this block does not contradict the block that l has accepted last.
 func (s *Ledger) selectBlock(ctx context.Context, l *link.Link, t link.Trust, nowMillis uint64) (err error) {
 	if err := s.descend(ctx, l, nowMillis); err != nil {
 		return err
@@ -245,7 +250,9 @@ func (s *Ledger) selectBlock(ctx context.Context, l *link.Link, t link.Trust, no
 	return s.checkContradiction(l)
 }
 
-// descend moves s from the head down to the newest block that satisfies the link's depth and delay.
+// descend sets s.block to the newest block that the link l may follow: a block that is at least l.Depth
+// blocks below the head, and at least l.DelayMillis old. It does not go back beyond the block that l already
+// follows.
 func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (err error) {
 	s.block, s.proof.Headers = s.head, [][]byte{s.head.raw}
 	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
@@ -295,7 +302,8 @@ func (s *Ledger) checkOwnerHistory(ctx context.Context, l *link.Link) error {
 		return err
 	}
 
-	// The owner has sealed the blocks in between, so the evidence need not begin at the head.
+	// The other ledger's owner has also signed the blocks between the head and the height that the link has
+	// recorded. So the evidence of the contradiction can begin at one of these blocks instead of at the head.
 	evidence := *s
 	near, err := s.ancestor(ctx, s.head, l.Height+l.Depth)
 	if err == nil && s.route == nil && near.Branch == s.head.Branch && s.proof.Sealers == nil {
@@ -372,7 +380,8 @@ func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) 
 	return s.proveContents(ctx, contents)
 }
 
-// proveContents returns the encoded proof of the ledger's block together with contents.
+// proveContents returns the encoded proof of the linked ledger's block, with contents, which proves data in
+// that block, as a part of it.
 func (s *Ledger) proveContents(ctx context.Context, contents link.Contents) ([]byte, error) {
 	if err := s.addTrail(ctx); err != nil {
 		return nil, err

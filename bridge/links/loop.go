@@ -35,8 +35,8 @@ const (
 	retryInterval = 3 * time.Second
 )
 
-// roundsPerConnection is the number of rounds after which a connection is reopened, to release the data that
-// it has cached.
+// roundsPerConnection is the number of iterations of a [Loop] after which the connection to a linked ledger
+// is reopened, to release the data that the connection has cached.
 const roundsPerConnection = 500
 
 // Run runs the tasks for the named links, or for all links if none is named, until ctx is done.

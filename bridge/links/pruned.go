@@ -13,12 +13,13 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrPruned is returned when a ledger has the header of the block that a link may follow, but not its rows.
+// ErrPruned is returned when the other ledger has pruned the block to which a link would advance: it has the
+// block's header, but not its rows.
 var ErrPruned = problem.New("links.pruned", "the other ledger has pruned the rows of that block")
 
-// prunableSource wraps a ledger's objects for reading the state of the block that a link may follow. It turns
-// a missing object into ErrPruned if the state was pruned, so that every reader of that state reports the
-// same cause and fix.
+// prunableSource wraps the objects of a linked ledger, for reading the state of the block that the link would
+// accept next. It turns a missing object into ErrPruned if that state was pruned, so that every reader of the
+// state reports the same cause and fix.
 type prunableSource struct {
 	repo.Source
 	ledger *Ledger

@@ -17,7 +17,7 @@ type QuoteResult struct {
 	Link, Table string
 	link.Block
 	Keys [][]lang.Value // the requested keys, and the keys in requested ranges
-	// IsComplete is set if a range was quoted.
+	// IsComplete is set if a whole range of keys was quoted, rather than only individual rows.
 	IsComplete bool
 	// Neighbours counts, per table, the unrequested rows that the proofs reveal.
 	Neighbours map[string]int
@@ -33,7 +33,7 @@ type Selection struct {
 	Ranges []link.Range
 }
 
-// Choice returns the rows to quote from a source, keyed by table name.
+// Choice is a function that selects the rows to quote from another ledger. Its result is keyed by table name.
 type Choice func(s Source) (map[string]Selection, error)
 
 // Quote copies rows of a linked ledger's table into this repository, with proofs. keyArgs are the rows' keys,
@@ -43,7 +43,8 @@ func (c *Client) Quote(ctx context.Context, name, table string, keyArgs ...strin
 	return err
 }
 
-// ChooseNamed returns the Choice that Quote uses.
+// ChooseNamed returns a [Choice] that selects the rows of table with the keys in keyArgs, or the whole table
+// if there are no keys. [Client.Quote] uses it.
 func (c *Client) ChooseNamed(ctx context.Context, name, table string, keyArgs ...string) Choice {
 	return func(s Source) (map[string]Selection, error) {
 		if _, hasRanges := s.(*Ledger); len(keyArgs) > 0 || !hasRanges {
@@ -191,8 +192,8 @@ func (c *Client) proveSelection(ctx context.Context, source Source, rows Selecti
 	return proofs, s.noteSplits(ctx, q)
 }
 
-// proveRanges returns the proofs of a selection's ranges, and adds their keys to q. If the edition does not
-// support range quotes, it replaces the ranges in rows by their keys instead.
+// proveRanges returns the proofs of the key ranges in rows, and adds the keys found in these ranges to q. If
+// the edition cannot quote whole ranges, it instead replaces each range in rows by the keys found in it.
 func (c *Client) proveRanges(ctx context.Context, s *Ledger, rows *Selection, q *QuoteResult) (proofs [][]byte, err error) {
 	t, err := s.Table(ctx, q.Table)
 	if err != nil {

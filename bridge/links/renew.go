@@ -158,8 +158,8 @@ func (c *Client) ChooseForCall(ctx context.Context, name string, reads []vm.Guar
 	}
 }
 
-// keysOfRead returns the table's keys whose first component equals that of the key at which read starts. It
-// is for sources that do not support ranges.
+// keysOfRead returns the table's keys that have the same first component as read.From, the key at which a
+// contract's search starts. It is for linked sources that cannot prove a range of keys.
 func keysOfRead(ctx context.Context, s Source, table string, read vm.GuardedRead) ([][]lang.Value, error) {
 	comps, _ := rowkey.Decode(read.From) // if From is not a key, let the source report the error
 	if len(comps) == 0 {
@@ -168,7 +168,8 @@ func keysOfRead(ctx context.Context, s Source, table string, read vm.GuardedRead
 	return s.Keys(ctx, table, comps[0].String())
 }
 
-// selectForRead returns the rows that have to be quoted for one read of a call.
+// selectForRead returns the rows of the other ledger that have to be quoted for read, one lookup or search
+// that a contract call has made.
 func (c *Client) selectForRead(ctx context.Context, name string, s *Ledger, table string, read vm.GuardedRead) (Selection, error) {
 	if read.To != nil {
 		return c.selectForSearch(ctx, name, s, table, read)
@@ -224,8 +225,9 @@ func (c *Client) selectForSearch(ctx context.Context, name string, s *Ledger, ta
 	return Selection{Keys: changed}, err
 }
 
-// recheckMillis is how long a renewer assumes that the quotes of an unchanged ledger are current. The limit
-// is needed because a user may quote an old proof meanwhile, or undo a quote.
+// recheckMillis is how long a [renewer] assumes, without checking again, that the rows quoted from another
+// ledger are current while that ledger does not change. The limit is needed because a user may meanwhile
+// store a quote from an old proof, or undo a quote.
 const recheckMillis = 60_000
 
 // RenewTask returns the Task that keeps the quotes of a link up to date. It quotes the rows that have changed
@@ -247,7 +249,8 @@ func RenewTask() Task {
 	}
 }
 
-// renewer remembers the last check of a link that found nothing to renew.
+// renewer remembers the last check that found no quote of a link in need of renewal, so that the check need
+// not be repeated.
 type renewer struct {
 	block       object.Hash
 	untilMillis uint64

@@ -55,7 +55,8 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 // repository's history.
 func HasHistory(l *link.Link) bool { return l.Kind == link.Aergo || l.Kind == via.Name }
 
-// checkIntact refuses a height at which a link would keep blocks that its ledger has dropped.
+// checkIntact refuses to resume a link at height if the link would then still trust blocks that the linked
+// ledger has dropped from its history.
 func (c *Client) checkIntact(ctx context.Context, l *link.Link, height uint64) error {
 	kept, err := c.IntactHeight(ctx, l)
 	switch {

@@ -59,7 +59,8 @@ func (c *Contradiction) Error() string {
 // Unwrap returns ErrContradicted.
 func (c *Contradiction) Unwrap() error { return ErrContradicted }
 
-// Open opens the other ledger of a link, by its kind. The error wraps ErrFrozen if the link is frozen.
+// Open opens the other ledger of a link, with the function that c.Kinds has for the link's kind. The error
+// wraps ErrFrozen if the link is frozen, which lasts until an administrator resumes it.
 func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	if l.Frozen != "" {
 		return nil, hint.With(fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen), "ask an administrator to run aergo link resume "+l.Name)
@@ -73,7 +74,8 @@ func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	return open(ctx, c, l)
 }
 
-// Prove returns a proof of rows of a link's ledger at the newest block that it may follow, and that block.
+// Prove returns a proof of rows of the linked ledger, and the block at which the rows are proven. That is the
+// newest block that the link l may accept.
 func (c *Client) Prove(ctx context.Context, l *link.Link, table string, keys ...[]lang.Value) (_ []byte, _ link.Block, err error) {
 	s, err := c.Open(ctx, l)
 	if err != nil {

@@ -37,8 +37,9 @@ func (q *QuoteResult) MayHaveMoved(key []lang.Value) bool {
 	return slices.ContainsFunc(q.Splits, func(s link.Split) bool { return s.MayHave(q.table, key) })
 }
 
-// hasNewSplit reports whether a table was split in a way that no quote has shown yet. The table must then be
-// quoted again even if none of its quoted rows has changed, since new rows may go to the other ledger.
+// hasNewSplit reports whether the linked ledger has split a table, and no quote has yet told this ledger
+// about that split. The table must then be quoted again even if none of its quoted rows has changed, since
+// new rows may go to the ledger that the split has added.
 func (c *Client) hasNewSplit(ctx context.Context, name string, s *Ledger, table string) (bool, error) {
 	t, err := s.Table(ctx, table)
 	if err != nil {

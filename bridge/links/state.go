@@ -182,8 +182,8 @@ func (s State) storedKey(ctx context.Context, name string, comps []rowkey.Compon
 	return rowkey.Encode(comps...)
 }
 
-// Contents returns the proof of rows of a table, or of their absence. If name is empty, the contents are
-// empty.
+// Contents returns a proof of the rows with the given keys in the named table, or of their absence. If name
+// is empty, the result is empty.
 func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) (link.Contents, error) {
 	p := link.Contents{Table: name}
 	if name == "" {
@@ -202,7 +202,8 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) 
 	return p, err
 }
 
-// prove returns keys encoded and sorted, with the proof of their rows and of the table's schema.
+// prove returns the given row keys, encoded and sorted, together with a proof of their rows and of the
+// table's schema.
 func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tuples [][]byte, p state.Proof, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {
@@ -241,7 +242,7 @@ func (s State) Absence(ctx context.Context, name string) (p link.Contents, err e
 	return p, err
 }
 
-// neighbours counts, per table, the unselected rows that the proofs of a selection also reveal.
+// neighbours counts, per table, the other rows that a proof of the selected rows would also reveal.
 func (s State) neighbours(ctx context.Context, name string, rows Selection) (map[string]int, error) {
 	tuples, _, err := s.prove(ctx, name, rows.Keys)
 	if err != nil {

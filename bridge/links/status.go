@@ -16,7 +16,8 @@ import (
 // Condition is the state of a link in relation to its ledger.
 type Condition string
 
-// The conditions. A link is stuck in every condition except Current, Behind and Unasked.
+// The conditions that a link can be in. A link is stuck in every condition except Current, Behind and
+// Unasked.
 const (
 	Current      Condition = "current"      // the link is at the newest block that it may follow
 	Behind       Condition = "behind"       // there is a later block to follow

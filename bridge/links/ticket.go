@@ -33,7 +33,8 @@ type Ticket struct {
 	Readers []Reader    `json:"readers"` // the identities that fetch proofs for this ledger
 }
 
-// Reader is a person or a daemon in a Ticket.
+// Reader is a person or daemon that a [Ticket] lists as needing read access to the other ledger, to fetch
+// proofs from it.
 type Reader struct {
 	Name string     `json:"name"`
 	Key  key.Public `json:"key"`
@@ -47,7 +48,7 @@ const (
 // IsTicket reports whether text has the prefix of a ticket.
 func IsTicket(text string) bool { return strings.HasPrefix(text, ticketPrefix) }
 
-// String returns the ticket as one word.
+// String encodes the ticket as a text without spaces: a prefix, followed by the ticket's JSON in base64.
 func (t *Ticket) String() string {
 	data, _ := json.Marshal(t) // cannot fail for these types
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(data)
@@ -121,8 +122,8 @@ func (c *Client) IssueTicket(ctx context.Context, folder, address string) (*Tick
 	return t, c.describeNetwork(ctx, t)
 }
 
-// describeOwner fills in a ticket with the lineage, branch and trust that a link to the repository's folder
-// would discover.
+// describeOwner fills in the lineage, the branch and the [link.Trust] of a ticket. It uses the values that
+// Discover finds for a link to the repository in folder.
 func (c *Client) describeOwner(ctx context.Context, t *Ticket, folder string) (err error) {
 	l := &link.Link{Name: "this repository", Address: folder}
 	if err := c.Discover(ctx, l, link.Trust{}); err != nil {
@@ -152,7 +153,7 @@ func (c *Client) describeNetwork(ctx context.Context, t *Ticket) error {
 	return nil
 }
 
-// RelayCall returns the call that sets whether daemons relay for a link.
+// RelayCall returns the call that sets whether daemons relay a link's messages automatically.
 func RelayCall(name string, always bool) Call {
 	return Call{Function: message.Relay, Args: []lang.Value{lang.OfText(name), lang.OfBool(always)}}
 }

@@ -21,8 +21,9 @@ func (c *Client) Rules(ctx context.Context) (editions.Rules, error) {
 // trailBytes limits the size of the headers in one call.
 const trailBytes = 128 << 10
 
-// addTrail adds to the proofs of s the headers that lead down to the link's block, if the edition requires
-// them. The error is a *Contradiction if the headers lead to another block.
+// addTrail adds to the proofs of s the headers that lead from the block of s back to the block that the link
+// has accepted, if the edition requires these headers. The error is a *Contradiction if the headers lead to
+// another block.
 func (s *Ledger) addTrail(ctx context.Context) error {
 	l := s.trailTo
 	if l == nil || l.ID.IsZero() || s.block.Height <= l.Height || s.block.Parent == l.ID {
@@ -74,8 +75,9 @@ func (s *Ledger) setTrail(ctx context.Context, l *link.Link, trail [][]byte) err
 	return s.client.Submit(ctx, "Approach the head of "+l.Name, calls...)
 }
 
-// trimTrail returns the prefix of trail that leads from the header from down to height, and the ID of the
-// block at that height. The ID is zero if the trail does not reach it.
+// trimTrail takes trail, a list of encoded headers that continues back in history from the header in the
+// parameter from. It returns as much of trail as is needed to learn the ID of the block at height, and that
+// ID. The ID is zero if the trail does not reach that block.
 func trimTrail(from *object.Header, trail [][]byte, height uint64) (_ [][]byte, end object.Hash) {
 	for i := 0; ; i++ {
 		if end, ok := link.NamedBlocks(from)[height]; ok {
@@ -91,8 +93,9 @@ func trimTrail(from *object.Header, trail [][]byte, height uint64) (_ [][]byte, 
 	}
 }
 
-// leapTo is like descendTo, but skips blocks by using the references to earlier ancestors in each header.
-// Only an edition that requires trails of headers (see addTrail) accepts such a proof.
+// leapTo is like descendTo, but skips blocks by following each header's references to earlier ancestors. Only
+// some editions accept a proof with skipped blocks: the editions in which a proof must include the headers
+// that lead back to the link's block. See addTrail.
 func (s *Ledger) leapTo(ctx context.Context, height uint64) (err error) {
 	s.proof.Headers = slices.Clip(s.proof.Headers)
 	for s.block.Height > height {

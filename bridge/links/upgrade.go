@@ -38,8 +38,8 @@ func adviseUpgrade(err error, calls []Call) error {
 
 const hintUpgrade = "this repository's owner, or each of its delegates, must run aergo upgrade"
 
-// needsWitnessedChains reports whether a refusal is edition 2's answer to a link to Ethereum, or to a
-// statement about Bitcoin's unspent outputs.
+// needsWitnessedChains reports whether call was refused because edition 2 supports neither links to Ethereum
+// nor statements about Bitcoin's unspent outputs.
 func needsWitnessedChains(call Call, refusal string) bool {
 	if len(call.Args) < 2 {
 		return false
@@ -49,7 +49,8 @@ func needsWitnessedChains(call Call, refusal string) bool {
 		call.Function == "quote" && strings.Contains(refusal, "not a proof for a link to Bitcoin") && witness.ObservedTable([]byte(second)) != nil
 }
 
-// openProof checks the rows of an encoded proof against its own block, and returns the name of their table.
+// openProof checks the rows of an encoded proof against the block header that the proof itself contains, and
+// returns the name of the rows' table.
 func openProof(kind link.Ledger, data []byte) (table string, err error) {
 	p, err := kind.DecodeProof(data)
 	if err != nil || len(p.Headers) == 0 {

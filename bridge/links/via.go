@@ -23,26 +23,30 @@ import (
 // asks the next daemon, so each needs to reach only its neighbours.
 const Forwarded = "route:"
 
-// ErrNotForwarded is returned when the address Forwarded is used without a route that begins at a daemon.
+// ErrNotForwarded is returned when a link has the special address [Forwarded], but no route that begins at a
+// daemon.
 var ErrNotForwarded = problem.Usagef("use it for a link with --via whose route begins at an aergo:// or https:// address",
 	"the address "+Forwarded+" needs a route that begins at a daemon")
 
-// provenRoute is the current state of a route: the proof of all hops but the last, and the links on it.
+// provenRoute is the current state of a route of links that leads to another ledger. It holds the route's
+// links, and the proof of every link but the last.
 type provenRoute struct {
 	proof via.Proof
 	links []*link.Link
 	entry string // address of the daemon that forwards for the route; empty if each ledger is contacted directly
 	// frozen is the first frozen link on the route, not counting the local link; nil if there is none.
 	frozen *link.Link
-	// isPinned is set if an administrator has accepted the block of the frozen link.
+	// isPinned is set if an administrator has accepted the block at which the route's frozen link (the field
+	// frozen) has stopped.
 	isPinned bool
-	// isOutdated is set if the first ledger's node is behind the local link to it, so that the route may be
-	// behind too.
+	// isOutdated is set if the node of the route's first ledger has answered from an older block than the
+	// local link to that ledger has recorded. The route may then be out of date too.
 	isOutdated bool
 }
 
-// address returns the address at which to contact the last ledger of the route, given that ledger's own
-// address.
+// address returns the address at which to contact the last ledger of the route. If a daemon forwards for the
+// route, the result is that daemon's address (w.entry), followed by the names of all links but the first.
+// Otherwise the result is the argument own, the last ledger's own address.
 func (w *provenRoute) address(own string) string {
 	if w.entry == "" {
 		return own
@@ -56,8 +60,9 @@ func (w *provenRoute) address(own string) string {
 
 func (w *provenRoute) last() *link.Link { return w.links[len(w.links)-1] }
 
-// OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the
-// routes vouches for.
+// OpenVia is the [Opener] for links that reach a ledger through other ledgers (the kind via.Name). The
+// [Source] that it returns is a *Ledger, positioned at the newest block that one of the link's routes vouches
+// for.
 func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	rules, err := c.Rules(ctx)
 	if err != nil {
@@ -68,8 +73,8 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		return nil, err
 	}
 
-	// A route that is behind the link is not a contradiction, as long as another route may have advanced the
-	// link.
+	// A route may offer an older block than the link has already accepted. That is not a contradiction, as
+	// long as the link may have got its block through another route.
 	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height && !isNewest {
 		err = s.checkContradiction(l)
 	} else if err == nil {
@@ -169,7 +174,8 @@ func IsDaemon(address string) bool {
 	return scheme != address && (scheme == "aergo" || scheme == "https" || scheme == "http")
 }
 
-// addHop extends the route by the named link of its last ledger, from, and adds the proof of that link.
+// addHop extends the route by the named link, and adds the proof of that link. The link belongs to the
+// route's last ledger, which the argument from reads.
 func (w *provenRoute) addHop(ctx context.Context, from Source, name string) error {
 	s, ok := from.(*Ledger)
 	if !ok {
@@ -210,8 +216,8 @@ func (w *provenRoute) checkDestination(l *link.Link) error {
 }
 
 // openRouteEnd opens the last ledger of a route, given that ledger's own address, at the block that the
-// previous ledger has followed. Unless the route is pinned, the error wraps ErrDropped if the branch no
-// longer contains that block.
+// previous ledger has followed. Unless w.isPinned is set, the error wraps ErrDropped if the last ledger's
+// branch no longer contains that block.
 func (c *Client) openRouteEnd(ctx context.Context, w *provenRoute, address string) (s *Ledger, err error) {
 	s = &Ledger{}
 	if s.Remote, s.release, err = c.Dial(ctx, w.address(address)); err != nil {
@@ -235,8 +241,9 @@ func (c *Client) openRouteEnd(ctx context.Context, w *provenRoute, address strin
 	return s, nil
 }
 
-// hasDropped reports whether the ledger claims that l's branch no longer contains l's block. The claim is not
-// proven, but it spares the caller a quote that would have to be dropped.
+// hasDropped reports whether the other ledger says that the branch which the link l follows no longer
+// contains the block that l has recorded. The answer is not proven, but it saves the caller from quoting rows
+// that would have to be discarded.
 func (s *Ledger) hasDropped(ctx context.Context, l *link.Link) bool {
 	refs, err := s.Remote.Refs(ctx)
 	at := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return string(b.Name) == l.Branch })
@@ -255,8 +262,9 @@ func (s *Ledger) hasDropped(ctx context.Context, l *link.Link) bool {
 	return block.id != l.ID && !mayLag
 }
 
-// pinRoutes pins each route of l that contains a frozen link to that link's block, and unpins the other
-// routes. The error wraps ErrDropped if a ledger no longer has such a block.
+// pinRoutes updates the accepted block (via.Route.Pin) in each route of l. For a route through a frozen link,
+// it records the block at which that link has stopped. For the other routes, it clears the record. The error
+// wraps ErrDropped if a ledger no longer has the block at which a link has stopped.
 func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
 	routes, err := via.Routes(l.Trust)
 	if err != nil {
@@ -285,9 +293,10 @@ func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
 	return nil
 }
 
-// followFirstLinks returns the calls that advance the first link of each route of l. If l is resumed after
-// these calls, l rejects proofs from earlier blocks of the routes' first ledgers, in which a route may still
-// have been frozen or wrong.
+// followFirstLinks returns, for each route of the indirect link l, a call that advances the route's first
+// link to a newer block of its ledger. If l is resumed after these calls, l rejects proofs that are based on
+// older blocks of these ledgers. This matters because in the older blocks a route may still have been frozen
+// or wrong.
 func (c *Client) followFirstLinks(ctx context.Context, l *link.Link) (calls []Call) {
 	routes, _ := via.Routes(l.Trust) // the contract has validated the routes
 	for _, r := range routes {
@@ -302,8 +311,8 @@ func (c *Client) followFirstLinks(ctx context.Context, l *link.Link) (calls []Ca
 	return calls
 }
 
-// encode encodes p in the form that the ledger's link accepts: for a routed link, after the proofs of the
-// hops.
+// encode encodes p in the form that the link to this ledger accepts. If the link is routed through other
+// ledgers, p is preceded by the proofs for the earlier links of the route.
 func (s *Ledger) encode(p *link.Proof) []byte {
 	if s.route == nil {
 		return p.Encode()
@@ -351,7 +360,8 @@ func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string)
 	return c.pinRoutes(ctx, l)
 }
 
-// expandRoutes expands each route that begins with a link which has routes itself.
+// expandRoutes returns the routes in texts. If a route's first link is itself reached through other links,
+// the route is replaced by one route for each way to reach that link.
 func (c *Client) expandRoutes(ctx context.Context, texts []string) (all []string, err error) {
 	for _, text := range texts {
 		name, rest, _ := strings.Cut(text, "/")

@@ -31,7 +31,8 @@ type ownerRepoInfo struct {
 	isMirror bool
 }
 
-// isUnsafe reports whether the head was made in a clone.
+// isUnsafe reports whether the repository is a clone that has made its head commit itself. A link cannot rely
+// on such a commit, which the clone's next push or pull may replace.
 func (r ownerRepoInfo) isUnsafe() bool { return r.role == exchange.RoleClone && !r.isMirror }
 
 // noteLink notifies the other repository that a link follows branch, and records the role that the repository
@@ -40,8 +41,9 @@ func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
 	to, ok := s.Remote.(exchange.Linkable)
 	switch {
 	case ok && s.isTrial:
-		// A trial link must leave no trace. No branch has the empty name, so the repository records no branch
-		// as linked, but still returns its role along with the error.
+		// A link that is only being tested must leave no trace in the other repository, so pass the empty
+		// branch name. No branch has that name, so the repository records no branch as linked, but it still
+		// returns its role along with the error.
 		s.repoInfo.role, _ = to.NoteLink(ctx, "")
 	case ok:
 		s.repoInfo.role, err = to.NoteLink(ctx, branch)
@@ -49,7 +51,8 @@ func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
 	return err
 }
 
-// cloneError returns ErrClone with the fix for a new link, or for one that exists.
+// cloneError returns ErrClone with a hint to link the clone's origin instead. If the link l already exists,
+// the hint includes the command that changes its address.
 func cloneError(l *link.Link) error {
 	advice := "link its origin instead, whose address aergo remote shows there"
 	if l.Trust != "" {
@@ -59,7 +62,8 @@ func cloneError(l *link.Link) error {
 		advice+"; if it is a ledger of its own, run aergo remote remove origin there")
 }
 
-// readOwner returns the key of the owner after a block of the Directory.
+// readOwner returns the owner's key as of the given block of the Directory, including any change that the
+// block makes.
 func (s *Ledger) readOwner(ctx context.Context, block object.Hash) (key.Public, error) {
 	h, err := s.header(ctx, block)
 	if err != nil {
@@ -69,7 +73,7 @@ func (s *Ledger) readOwner(ctx context.Context, block object.Hash) (key.Public, 
 		return h.Producer.Key, nil
 	}
 
-	// The block changes the owner's key.
+	// The next delegate differs from the producer, so this block changes the owner's key. Find the new key.
 	rows, err := directory.ReadView(ctx, StateOf(s.Remote.Objects(), h.State).tree)
 	for _, who := range rows.Identities() {
 		if h.NextDelegates == directory.Delegates(object.Identity{Key: who.Key}) {
@@ -102,9 +106,10 @@ func WithWriters(t link.Trust) link.Trust {
 	return t
 }
 
-// trustOwner completes the trust settings t. It fills in the owner's key, unless t has a key, and the ID of
-// the Directory block if t asks to trust identities with write access. A new link also trusts these writers
-// if the repository is a shared folder, or if a writer has signed its head.
+// trustOwner completes t, the settings that say whose signatures a link trusts. It fills in the key of the
+// other ledger's owner, unless t has a key. If t asks to trust the identities with write access too, it fills
+// in the ID of the Directory block that lists them. A new link trusts these writers without being asked if
+// the other repository is a shared folder, or if a writer has signed that repository's head.
 func (s *Ledger) trustOwner(ctx context.Context, c *Client, l *link.Link, t link.Trust) (link.Trust, error) {
 	if s.repoInfo.isUnsafe() {
 		return t, cloneError(l)
@@ -188,8 +193,8 @@ func (s *Ledger) checkSealer(ctx context.Context, c *Client, l *link.Link, t lin
 	return hint.With(err, "that is a writer there; to trust all its writers, run "+resume)
 }
 
-// proveSealer adds to the proof the evidence that the producer of top may seal blocks. It does nothing unless
-// the link trusts writers.
+// proveSealer adds to the proof the evidence that the producer of the header top may seal blocks. It does
+// nothing unless the link accepts blocks sealed by the other ledger's writers as well as by its owner.
 func (s *Ledger) proveSealer(ctx context.Context, l *link.Link, t link.Trust, top header) error {
 	if t.Directory.IsZero() {
 		return nil

@@ -19,7 +19,8 @@ const (
 	diagnoseTimeout = 10 * time.Second
 	// maxUnrelayed is how long a message may wait for a relay before its link counts as stuck.
 	maxUnrelayed = 5 * time.Minute
-	// waitsForRelay begins Report.Waits if the other ledger has yet to fetch the message.
+	// waitsForRelay is the text with which Report.Waits begins if the other ledger has yet to fetch the
+	// message.
 	waitsForRelay = "a relay of "
 )
 
@@ -34,7 +35,8 @@ func Diagnose(ctx context.Context, c *links.Client, l *link.Link) links.Status {
 	}
 
 	if origin, err := c.FindOrigin(ctx); err == nil && origin != "" {
-		// A clone is diagnosed from its last fetch, since its relay delivers to the origin.
+		// In a clone, diagnose the link in the origin's branch as it was last fetched, since the clone's
+		// relay delivers messages to the origin.
 		defer func(was string) { c.Remote = was }(c.Remote)
 		c.Remote = origin
 		if now, err := c.API.Status(ctx); err == nil {
@@ -48,8 +50,8 @@ func Diagnose(ctx context.Context, c *links.Client, l *link.Link) links.Status {
 	return status
 }
 
-// findStuck returns why a message in the plan for the named link is stuck, and how to fix it. It returns
-// empty strings if no message is stuck.
+// findStuck returns why a message that this round of the relay handles for the named link is stuck, and how
+// to fix it. It returns empty strings if no message is stuck.
 func (p *plan) findStuck(ctx context.Context, name string) (why, fix string) {
 	var calls []links.Call
 	for _, s := range p.steps {

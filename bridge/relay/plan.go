@@ -23,7 +23,8 @@ var (
 		"ask the target's administrator to link back with aergo link add, or to run aergo link resume")
 )
 
-// plan holds the steps of one relay round for a ledger.
+// plan holds the actions that a relay will take on a ledger's messages in one pass, one [step] for each
+// message.
 type plan struct {
 	c       *links.Client
 	lineage string
@@ -66,7 +67,8 @@ func (p *plan) linkNames() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(p.links)), maps.Keys(p.outbox)))))
 }
 
-// failLink replaces all steps planned for a link with reports of the error why.
+// failLink replaces all steps that are planned for the named link with steps that only report an error, the
+// argument why.
 func (p *plan) failLink(name string, why error) {
 	p.steps = slices.DeleteFunc(p.steps, func(s *step) bool { return s.Link == name })
 	for _, row := range p.outbox[name] {
@@ -77,8 +79,8 @@ func (p *plan) failLink(name string, why error) {
 	}
 }
 
-// addLink plans the delivery of the messages and outcomes that a link has for the ledger. Unless readOnly is
-// set, it freezes a link whose ledger contradicts itself.
+// addLink plans the delivery to this ledger of the messages and outcomes that wait in the ledger behind the
+// named link. Unless readOnly is set, it freezes the link if that other ledger contradicts itself.
 func (p *plan) addLink(ctx context.Context, name string, readOnly bool) (err error) {
 	l := p.links[name]
 	if l == nil {
@@ -247,7 +249,9 @@ func (p *plan) addIncoming(l *link.Link, row message.Row, call *links.Call) {
 	p.planned[row.Text("id")] = call != nil
 }
 
-// addHeld plans the expiry of a received message that this ledger's hub has not decided in time.
+// addHeld handles a message that this ledger, as a hub, has received but not yet decided on. If the message's
+// deadline has passed, it plans the call that records the message as expired. Otherwise it reports the
+// message as waiting.
 func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, inboxRow message.Row) error {
 	if inboxRow.Text("state") != message.Received {
 		return nil
@@ -297,7 +301,8 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 	return nil
 }
 
-// maxLookBack limits the search for a predecessor. A message whose predecessor is further back times out.
+// maxLookBack limits how far back the relay searches for the message that an ordered message must follow. A
+// message whose predecessor is further back times out.
 const maxLookBack = 100 * message.MaxUnderWay
 
 // expireCall returns the call that records a message as having missed its deadline.
@@ -306,7 +311,8 @@ func expireCall(e *message.Envelope) (*links.Call, error) {
 	return &links.Call{Function: message.Expire, Args: []lang.Value{list}}, err
 }
 
-// reports returns the reports of all steps, with each carried message reloaded from the ledger.
+// reports returns a [Report] for each step of the relay's plan. Each message that was carried is first
+// reloaded from the ledger.
 func (p *plan) reports(ctx context.Context) (all []Report, err error) {
 	for _, s := range p.steps {
 		var after link.Record

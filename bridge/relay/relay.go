@@ -31,7 +31,8 @@ type Reader interface {
 	Records(ctx context.Context, table string, key []lang.Value, fn func(link.Record) error) error
 }
 
-// Report describes the result of a round for one message, or for a link that could carry no messages.
+// Report describes the result of one pass of the relay for one message, or for a link that could carry no
+// messages.
 type Report struct {
 	Link       string
 	Message    message.Row // this ledger's row after the round, or the sender's outbox row; nil for a link
@@ -82,7 +83,8 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// relayFor runs one round for a ledger, reports the carried messages, and returns the other reports.
+// relayFor makes one pass over the messages of a ledger. It passes the reports on carried messages to
+// r.OnReport, and returns the other reports.
 func (r *Relay) relayFor(ctx context.Context, c *links.Client) (left []Report, hasMoved bool, err error) {
 	reports, err := r.runRound(ctx, c)
 	for _, report := range reports {
@@ -139,8 +141,8 @@ func (r *Relay) runRound(ctx context.Context, c *links.Client) ([]Report, error)
 // maxCalls is the maximum number of calls in one batch.
 const maxCalls = 100
 
-// submit submits the calls of steps in order. It finds refused calls by halving the batch, and stores each
-// refusal in its step.
+// submit submits, in order, the contract call that each [step] has planned for a message. If a call is
+// refused, submit finds it by repeatedly halving the list, and stores the refusal in the call's step.
 func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	calls, from := make([]links.Call, len(steps)), make([]string, len(steps))
 	for i, s := range steps {

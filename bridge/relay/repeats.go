@@ -54,8 +54,9 @@ func localRows(c *links.Client) rowReader {
 	}
 }
 
-// findRepeats maps the ID of each repeat to the ID of its orphaned delivery. outbox holds the sender's
-// messages for the target, in the order of sending.
+// findRepeats finds the undelivered messages that repeat a call which the target has already received from a
+// block that the sender has since dropped. It maps the ID of each such message to the ID of the earlier
+// delivery. outbox holds the sender's messages for the target, in the order of sending.
 func findRepeats(ctx context.Context, sender, target rowReader, outbox []message.Row) (map[string]string, error) {
 	if len(outbox) == 0 {
 		return nil, nil
@@ -83,8 +84,9 @@ func findRepeats(ctx context.Context, sender, target rowReader, outbox []message
 	return repeats, nil
 }
 
-// readOrphans returns the inbox rows of the target's dropped deliveries that have the same source as sample.
-// It omits deliveries whose blocks the sender has restored.
+// readOrphans returns the target's inbox rows for messages that it has delivered, but whose blocks the sender
+// has since dropped. It returns only messages with the same source as the message sample, and omits messages
+// whose blocks the sender has restored.
 func readOrphans(ctx context.Context, sender, target rowReader, sample message.Row) ([]message.Row, error) {
 	listed, err := target(ctx, links.DroppedTable)
 	if err != nil {

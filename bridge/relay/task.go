@@ -53,7 +53,8 @@ func IfAlways(task links.Task) links.Task {
 	}
 }
 
-// AtOrigin wraps a task so that in a clone it works on the origin.
+// AtOrigin wraps a task so that, if the repository is a clone, the task works on the remote repository from
+// which it was cloned.
 func AtOrigin(task links.Task) links.Task {
 	return func(ctx context.Context, c *links.Client, l *link.Link) (err error) {
 		if c.Remote, err = c.FindOrigin(ctx); err != nil {
@@ -63,7 +64,7 @@ func AtOrigin(task links.Task) links.Task {
 	}
 }
 
-// SetAlways sets whether daemons relay for a link.
+// SetAlways sets whether daemons carry the messages of the named link automatically.
 func SetAlways(ctx context.Context, c *links.Client, name string, always bool) error {
 	return c.Submit(ctx, "Say who relays for "+name, links.RelayCall(name, always))
 }

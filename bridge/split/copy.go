@@ -23,8 +23,8 @@ const (
 	portionBytes = 16 << 20
 )
 
-// copyRows writes the rows of a part to its ledger as uncommitted changes. The rows are written before the
-// table has columns, so that no column type changes the encoding of their values.
+// copyRows writes the rows that p selects to the ledger that receives them, as uncommitted changes. The rows
+// are written before the table has columns, so that no column type changes the encoding of their values.
 func (s *source) copyRows(ctx context.Context, p *Part) error {
 	var portion [][]table.Spec
 	size := 0
@@ -147,8 +147,9 @@ func copyPeople(ctx context.Context, old, target *repo.DirectoryInfo, to repo.AP
 			changes = append(changes, directory.Change{Add: &i})
 		}
 	}
-	// An earlier release may have granted read access to only some branches, which in effect reveals all. Add
-	// the lower grants first, so that a higher grant replaces them.
+	// An earlier release may have granted read access to only some branches. In effect that reveals all
+	// branches, so such a grant is widened to all. Add the grants of lower permissions first, so that a grant
+	// of a higher permission replaces them.
 	slices.SortStableFunc(old.Grants, func(a, b directory.Grant) int { return cmp.Compare(a.May, b.May) })
 	for _, g := range old.Grants {
 		if g.May == directory.Read {

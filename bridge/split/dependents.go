@@ -46,9 +46,10 @@ func (s *source) findDependents(ctx context.Context) error {
 	return err
 }
 
-// planContract marks a contract for copying if it depends on the table and nothing else. It returns an error
-// if the contract cannot be copied although it is the only permitted writer of the table: in the new ledger,
-// either anyone or no one could change the rows.
+// planContract marks a contract for copying to the new ledgers if it depends on the table being split and
+// nothing else. It returns an error if the contract cannot be copied although it is the only permitted writer
+// of the table. Without the contract, the rows in a new ledger would be writable either by everyone or by no
+// one.
 func (s *source) planContract(ctx context.Context, name string) error {
 	c, err := s.api.Contract(ctx, name, s.at)
 	if err != nil {
@@ -112,8 +113,9 @@ func dependenciesOf(c *repo.Contract) (needs []string, err error) {
 	return slices.Compact(needs), err
 }
 
-// schemaOf returns the fields of the table's schema in the ledger of a part. The schema has the copied rules,
-// plus checks that reject rows belonging to other ledgers.
+// schemaOf returns the fields of the schema that the split table gets in the ledger that receives the rows of
+// p. The schema has the rules copied from the original table, plus checks that reject rows belonging to other
+// ledgers.
 func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	own := []lang.Rule{{Kind: lang.RuleCheck, Check: p.Condition}}
 	if !slices.Contains(s.schema.Key, s.by) {
@@ -147,8 +149,9 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	return schema.Fields(), nil
 }
 
-// referencedRows maps the encoded key of each row that another table refers to, to the name of one such
-// table. The block would reject the handover of these rows too, but only after the new ledgers were created.
+// referencedRows finds the rows of the table being split that another table refers to. It maps each such
+// row's encoded key to the name of one referring table. Executing the handover would reject these rows too,
+// but only after the new ledgers were created.
 func (s *source) referencedRows(ctx context.Context) (map[string]string, error) {
 	referrers, splitTable := map[string]string{}, relation.Of(s.table, s.schema)
 	for _, other := range s.tables {

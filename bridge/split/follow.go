@@ -60,9 +60,10 @@ type follower struct {
 	created map[string]*shard // maps the keys of rows created by earlier edits to their ledgers
 }
 
-// Follow applies the excluded edits of a table's moved rows in the ledgers that have these rows, and drops
-// them from the checked-out branch. It uses only the request's Table, DryRun and Open. It returns the edits,
-// oldest first, including the edits that cannot be forwarded.
+// Follow forwards edits that were excluded because a split had moved their rows to other ledgers. It applies
+// each edit in the ledger that now has the row, and drops the edit from the checked-out branch. It uses only
+// the request's Table, DryRun and Open. It returns the edits, oldest first, including the edits that cannot
+// be forwarded.
 func Follow(ctx context.Context, old *links.Client, req Request) ([]*Edit, error) {
 	if err := refuseClone(ctx, old, "decides which edits count"); err != nil {
 		return nil, err
@@ -144,9 +145,10 @@ func (f *follower) findEdits(ctx context.Context) ([]*Edit, error) {
 	return slices.DeleteFunc(all, func(e *Edit) bool { return len(e.ops) == 0 }), nil
 }
 
-// routeEdit finds the ledger that has the moved rows of an edit. A transaction is never divided: a transfer
-// must not arrive in one ledger and stay in conflict in another. The operations on moved rows are forwarded
-// alone only if the merge has already applied the other operations, as it does for independent writes.
+// routeEdit finds the ledger that now holds the rows that the edit e changes, after a split has moved them. A
+// transaction is never divided: a transfer must not arrive in one ledger and stay in conflict in another. If
+// the transaction also has operations on rows that have not moved, the operations on moved rows are forwarded
+// only if the merge has already applied these other operations, as it does for independent writes.
 func (f *follower) routeEdit(ctx context.Context, e *Edit, exclusions []repo.Exclusion) error {
 	isDivided, hasLocalOps := false, false
 	for _, op := range e.story.Operations {
@@ -202,9 +204,10 @@ func (f *follower) forwardBatch(ctx context.Context, batch []*Edit) error {
 	return nil
 }
 
-// checkEdit determines whether an edit was already forwarded, and whether it would overwrite a value that its
-// author has not seen. A deletion that cannot be forwarded is still recorded in the other ledger: it has no
-// exclusion to drop here, and should be reported only once.
+// checkEdit determines whether an edit of a moved row was already forwarded to the ledger that now has the
+// row, and whether it would overwrite a value that its author has not seen. A deletion that cannot be
+// forwarded is still recorded in that ledger, so that it is reported only once: unlike other edits, it is not
+// an excluded transaction here that could be dropped.
 func (f *follower) checkEdit(ctx context.Context, e *Edit) error {
 	for at := e.to; at != f.old; at = at.parent { // the rows may have moved again since
 		if had, err := at.Record(ctx, FollowedTable, lang.OfText(e.ID())); err != nil || had != nil {
@@ -357,8 +360,9 @@ func (f *follower) specsOf(ctx context.Context, to *shard, edits []*Edit) (all [
 	return all, nil
 }
 
-// dropFollowed drops the edits that were forwarded. A drop resolves the conflict for a whole row, so an edit
-// is kept as long as another edit of the same row must be kept.
+// dropFollowed drops the excluded edits that have been forwarded to the ledger that now holds their rows.
+// Dropping an edit resolves the conflict for its whole row, so an edit is not dropped as long as another edit
+// of the same row must be kept.
 func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
 	stays := map[string]bool{}
 	for _, e := range edits {

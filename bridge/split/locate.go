@@ -72,8 +72,8 @@ func (f *follower) locate(ctx context.Context, e *Edit, op exchange.Operation) (
 		return to, nil
 	}
 
-	// A row that no ledger has ever had is placed by the values that its author saw or, failing that, by the
-	// values that they wrote.
+	// For a row that no ledger has ever had, choose the ledger from the values that the edit's author saw in
+	// the row or, failing that, from the values that the author wrote.
 	isUnset := func(f value.Field) bool { return value.KindOf(f.Enc) == value.KindAbsent }
 	data, err := rowcodec.Append(nil, slices.DeleteFunc(slices.Clone(op.Fields), isUnset))
 	if err != nil {
@@ -133,7 +133,8 @@ func (h *shard) findPart(ctx context.Context, key []rowkey.Component, data []byt
 	return unseen, nil
 }
 
-// openPart opens the ledger that received a part of from's rows.
+// openPart opens the ledger to which a split has moved some of the rows of the ledger from. The argument part
+// is the record of that move.
 func (f *follower) openPart(ctx context.Context, from *shard, part *handover.Handover) (*shard, error) {
 	if to := from.opened[part.Link]; to != nil {
 		return to, nil

@@ -11,7 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// selection selects the rows of a part by one column: either by a list of values or by a range.
+// selection selects the rows that one ledger receives when a table is split. It tests one column against
+// either a list of values or a range.
 type selection struct {
 	values   []lang.Value // empty for a range
 	from, to lang.Value   // from is inclusive, to is exclusive; NULL means unbounded
@@ -81,7 +82,8 @@ func (s selection) overlaps(o selection) bool {
 	return isBelow(s.from, o.to) && isBelow(o.from, s.to)
 }
 
-// condition returns the selection as an AERGOSQL condition on column.
+// condition returns an AERGOSQL condition that holds if column has one of the values that s lists, or lies in
+// the range of s.
 func (s selection) condition(column string) string {
 	column = syntax.QuoteName(column)
 	var terms []string

@@ -16,11 +16,12 @@ import (
 	"aergo/table"
 )
 
-// Parent is the name of a new ledger's link to the old one.
+// Parent is the name of the link from a ledger that a split has created back to the ledger that was split.
 const Parent = "parent"
 
-// prepare does all the work for a part that can precede the handover. Afterwards the rows are in the part's
-// ledger, uncommitted or already committed, and the two ledgers are linked both ways.
+// prepare does all the work that can precede the handover of p, the rows that a split moves to one
+// destination ledger. Afterwards the rows are in the destination, uncommitted or already committed, and the
+// destination and the original ledger link to each other.
 func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	p.ledger, err = j.Open(ctx, p.Address, p.Before == "")
 	if errors.Is(err, repo.ErrNoRepository) && p.Before != "" {
@@ -66,7 +67,8 @@ func sealSubmitted(ctx context.Context, api repo.API) error {
 	return err
 }
 
-// linkToParent links the ledger of a part to the old one, unless it is linked already.
+// linkToParent links the ledger that receives the part p of a table's rows to the ledger that is being split,
+// unless that link exists already.
 func (j *job) linkToParent(ctx context.Context, p *Part) error {
 	if err := sealSubmitted(ctx, p.ledger.API); err != nil {
 		return err
@@ -103,7 +105,8 @@ func (j *job) linkToParent(ctx context.Context, p *Part) error {
 	return err
 }
 
-// linkToPart links the old ledger to a part's ledger, unless it is linked already.
+// linkToPart links the ledger that is being split to the ledger that receives the part p of its rows, unless
+// that link exists already.
 func (j *job) linkToPart(ctx context.Context, p *Part) error {
 	discovered := &link.Link{Name: p.Name, Address: p.Address}
 	if err := j.old.Discover(ctx, discovered, link.Trust{}); err != nil {
@@ -132,8 +135,8 @@ func (j *job) linkToPart(ctx context.Context, p *Part) error {
 	return nil
 }
 
-// addToIndex asks the index contract to list the link l, and votes to admit the link. If the contract is
-// missing, it is installed from its template.
+// addToIndex asks the contract that keeps an index of ledgers to list the link l, and votes to admit the
+// link. If that contract is missing, addToIndex installs it from its template.
 func (j *job) addToIndex(ctx context.Context, l *link.Link) error {
 	_, err := j.old.API.Contract(ctx, j.Index, "")
 	if errors.Is(err, repo.ErrNoContract) {
@@ -191,8 +194,8 @@ func checkPending(ctx context.Context, api repo.API, isWritten func(table string
 	return err
 }
 
-// copyPart writes the rows of a part to its ledger as uncommitted changes, with their schema and contracts,
-// and checks that the copies match the originals.
+// copyPart copies the rows that p selects to the ledger that receives them, with their schema and contracts,
+// as uncommitted changes. It checks that the copies match the originals.
 func (j *job) copyPart(ctx context.Context, p *Part) error {
 	api := p.ledger.API
 	schema, err := p.from.schemaOf(p, j.Parts)

@@ -31,7 +31,8 @@ type source struct {
 	notes     []string
 }
 
-// sourceAt reads the table of a request at a block.
+// sourceAt reads the description of the table that req asks to split, as of the given block. It fails if the
+// table cannot be split.
 func sourceAt(ctx context.Context, api repo.API, req *Request, block object.Hash) (*source, error) {
 	s := &source{api: api, at: block.String(), table: req.Table, by: req.By}
 	tables, err := api.Tables(ctx, s.at)
@@ -102,7 +103,8 @@ func keyOf(row repo.Row) string {
 	return keytext.Format(key)
 }
 
-// eachRow calls fn, in key order, for each row that belongs to one of parts.
+// eachRow calls fn, in key order, for each row that meets the condition of one of parts, the sets of rows
+// that move to other ledgers.
 func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
 	t := withColumnNames(s.table, s.schema)
 	conditions := make([]rule.Handover, len(parts))
@@ -128,7 +130,7 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 	})
 }
 
-// measure counts and hashes the rows of each part.
+// measure counts and hashes the rows in each [Part] of a split.
 func (s *source) measure(ctx context.Context, parts []*Part) error {
 	digests := map[*Part]*handover.Digest{}
 	for _, p := range parts {

@@ -27,13 +27,14 @@ type Request struct {
 	Table string
 	By    string // the column to split by; empty for the first key column
 	Into  []Target
-	// Address is where the new ledgers find the old one.
+	// Address is the address at which the new ledgers reach the ledger whose table is split.
 	Address string
 	// Index names the contract that should list the new ledgers; empty for none. A missing contract is
 	// installed from its template.
 	Index  string
 	DryRun bool
-	// Force allows a split on another branch although the default branch has the table.
+	// Force allows a split on a branch other than the default branch, even if the default branch has the
+	// table too. The default branch then keeps its copy of the rows until the split is merged into it.
 	Force bool
 	// Open opens the repository at an address. If there is none, it creates one if create is set, and
 	// otherwise returns an error that wraps repo.ErrNoRepository. The caller of the split must close the
@@ -53,7 +54,8 @@ type Part struct {
 	Target
 	Condition string // the AERGOSQL condition that selects the rows
 	Count     uint64
-	// Before is the state of the part's handover when this run began; empty if there was no handover.
+	// Before is the state that the handover of these rows had when the current attempt to split the table
+	// began. It is empty if there was no handover yet.
 	Before string
 
 	isRange bool
@@ -136,12 +138,13 @@ func (j *job) filterParts(is func(*Part) bool) []*Part {
 	return slices.DeleteFunc(slices.Clone(j.Parts), func(p *Part) bool { return !is(p) })
 }
 
-// remainingParts returns the parts that were not handed over when the split began.
+// remainingParts returns the parts of the table that had not yet been moved to their ledgers when the split
+// began.
 func (j *job) remainingParts() []*Part {
 	return j.filterParts(func(p *Part) bool { return p.Before == "" })
 }
 
-// plan determines the parts, and the progress of each from an earlier run.
+// plan determines the parts into which the table is split, and how far an earlier run has got with each part.
 func (j *job) plan(ctx context.Context) error {
 	status, err := j.readStatus(ctx)
 	if err != nil {
@@ -211,8 +214,9 @@ func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	return nil
 }
 
-// readStatus returns the old ledger's status, after sealing the batches that an earlier run has submitted. It
-// refuses a clone, because its origin would keep the rows.
+// readStatus returns the status of the ledger that is being split. It first puts into a block the batches
+// that an earlier attempt at the split has submitted. It refuses a clone, because the clone's origin would
+// keep the rows that are to be moved.
 func (j *job) readStatus(ctx context.Context) (status repo.Status, err error) {
 	if err := refuseClone(ctx, j.old, "would keep the rows"); err != nil {
 		return status, err
@@ -236,7 +240,8 @@ func refuseClone(ctx context.Context, c *links.Client, consequence string) error
 	return err
 }
 
-// loadProgress records in p the state of its handover, and the block from which its rows must be read.
+// loadProgress records in p, a set of rows that moves to a new ledger, how far its handover has got, and the
+// block from which its rows must be read.
 func (j *job) loadProgress(ctx context.Context, p *Part, current *source) error {
 	if err := link.CheckName(p.Name); err != nil {
 		return refuse("choose another folder name, since it becomes the link's name", "%s: %v", p.Name, err)
@@ -267,7 +272,8 @@ func handoverOf(ctx context.Context, c *links.Client, table, name string) (hando
 	return handover.Handover{}, err
 }
 
-// handOver deletes, in one block, the rows of all parts that are still in the old ledger.
+// handOver deletes from the old ledger, in one block, the rows of every [Part] of the split that has not been
+// handed over yet.
 func (j *job) handOver(ctx context.Context) error {
 	var calls []links.Call
 	var names []string
@@ -284,8 +290,8 @@ func (j *job) handOver(ctx context.Context) error {
 	return err
 }
 
-// takeOver commits the rows of a part in its ledger, and returns the call that confirms this to the old
-// ledger.
+// takeOver commits the rows that a split moves (p) in their new ledger, and returns the call that confirms
+// the commit to the old ledger.
 func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
 	h, err := handoverOf(ctx, p.ledger, j.Table, p.parent)
 	if err != nil {

@@ -127,8 +127,8 @@ func MayEnact(names []string) bool { return slices.Contains(names, tableEnactmen
 
 // WritesOwn returns a predicate on state keys that reports which rows the holder of k may write at the given
 // time without being an administrator. It returns nil if there are no such rows. Every identity that may read
-// has rows of its own. Candidates may also write the rows that enact an amendment, since that is done by the
-// delegate whose turn it is.
+// the repository may write its own rows (see [Identity.OwnRow]). Candidates may also write the rows that
+// enact an amendment, since that is done by the delegate whose turn it is.
 func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool {
 	who := d.Holder(k, atMillis)
 	if d.network == nil || who == nil {

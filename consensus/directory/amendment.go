@@ -58,7 +58,8 @@ const (
 // Needs returns the number of votes that adopt the amendment: more than two thirds.
 func (a *Amendment) Needs() int { return consensus.Quorum(len(a.Voters)) }
 
-// Stage returns the stage at a time. Only the difference between Open and Expired depends on the time.
+// Stage returns the amendment's stage, such as Open or Adopted, at the given time. The time only decides
+// between Open and Expired.
 func (a *Amendment) Stage(atMillis uint64) Stage {
 	switch {
 	case a.Enacted != 0:
@@ -76,7 +77,8 @@ func (a *Amendment) Stage(atMillis uint64) Stage {
 // Amendments returns all amendments, sorted by number. The caller must not modify them.
 func (v *View) Amendments() []Amendment { return v.amendments }
 
-// amendmentRows gathers the rows of amendments until all are read.
+// amendmentRows collects the Directory's rows about amendments (proposals, ballots and enactments) while the
+// Directory is being read.
 type amendmentRows struct {
 	proposed map[uint64]*Amendment
 	ballots  []Ballot // sorted by name
@@ -187,9 +189,9 @@ func (v *View) readAmendments() error {
 	return nil
 }
 
-// CheckAmendments is the part of the system contract that concerns amendments. It returns an error if the
-// next block, with the given edition and time, may not change d to after. The block must have passed Check.
-// The error wraps ErrInvalid.
+// CheckAmendments enforces the Directory's built-in rules for amendments. It returns an error if the next
+// block, with the given edition and time, may not change d into the view passed as after. The block must have
+// passed Check. The error wraps ErrInvalid.
 func (d *Directory) CheckAmendments(edition, timeMillis uint64, after *View) error {
 	if err := d.checkAmendments(edition, timeMillis, after); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -231,8 +233,9 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 	return nil
 }
 
-// proposalOf returns the version of an amendment before the block. For a new amendment it validates the
-// proposal, and returns a version without votes.
+// proposalOf returns the version of the amendment updated that the Directory had before the block that
+// changes it. If the amendment is new, proposalOf checks that it may be proposed, and returns a version
+// without votes.
 func (d *Directory) proposalOf(updated *Amendment, edition, timeMillis uint64) (*Amendment, error) {
 	if updated.Number <= uint64(len(d.amendments)) {
 		old := &d.amendments[updated.Number-1]
@@ -261,7 +264,7 @@ func (d *Directory) mayHaveGovernorSeats(edition uint64) bool {
 	return editions.Of(edition).SeatedVoters && d.network != nil && (d.network.Governor != "" || d.network.Amended != 0)
 }
 
-// mayBeVoters reports whether a new amendment may have these voters.
+// mayBeVoters reports whether names is a valid list of the identities that vote on a new amendment.
 func (d *Directory) mayBeVoters(names []string, edition uint64) bool {
 	if !d.mayHaveGovernorSeats(edition) {
 		return len(names) > 0 && slices.Equal(names, d.Voters())
@@ -304,7 +307,7 @@ func (a *Amendment) ballotOf(name string) string {
 }
 
 // checkEnactment checks that the amendment was adopted, and that the new settings match it. It does not check
-// whether the amendment is due: see package governance.
+// whether the time to put the amendment in force has come: see package governance.
 func (d *Directory) checkEnactment(old, updated *Amendment, edition uint64, after *View) error {
 	if old.Stage(0) != Adopted || updated.Enacted != d.Height+1 {
 		return fmt.Errorf("it is not adopted, or not enacted at the height of the block")

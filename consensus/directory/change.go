@@ -42,7 +42,8 @@ type Change struct {
 	Volume       *VolumeListing `json:",omitempty"`
 	FoundingFile string         `json:",omitempty"` // only in the first block after the genesis
 
-	// Found founds a network. The changes below it require a network.
+	// Found creates a network with the given specification. The changes in the fields that follow are valid
+	// only if the repository has a network.
 
 	Found     *NetworkSpec
 	Allot     *Allotment

@@ -2,9 +2,9 @@ package directory
 
 import "fmt"
 
-// Check returns an error if a Directory block may not change the view before into the view after. It is the
-// system contract; ReadView checks each view by itself. height is the block's height. The error wraps
-// ErrInvalid.
+// Check returns an error if a Directory block may not change the Directory's content from before to after.
+// Check holds the built-in rules for changes, whereas ReadView checks each [View] by itself. height is the
+// block's height. The error wraps ErrInvalid.
 //
 // A key is never removed and stays with its identity. Its state changes from current to rotated or revoked,
 // and from rotated to revoked, and its row records the height of the last change. The owner's key can be

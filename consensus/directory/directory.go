@@ -46,7 +46,7 @@ type Directory struct {
 	edition     uint64
 }
 
-// Block is the id and time of a block.
+// Block identifies a block by its ID, and holds the block's time.
 type Block struct {
 	ID         object.Hash
 	TimeMillis uint64
@@ -69,7 +69,8 @@ func Genesis(owner object.Identity, nonce [NonceSize]byte, timeMillis uint64, up
 // Roots holds the root hashes in the header of an empty block.
 type Roots struct{ State, Body, Tree, Receipts object.Hash }
 
-// Delegates returns the hash by which headers identify the delegate set that consists only of owner.
+// Delegates returns the hash that block headers state as their set of delegates when owner is the only
+// delegate.
 func Delegates(owner object.Identity) object.Hash {
 	b := object.AppendArray(nil, 1)
 	return object.Sum(object.AppendBytes(b, owner.Key[:]))
@@ -88,8 +89,8 @@ func (d *Directory) MayWrite(k Key, atMillis uint64) bool {
 	return d.Permission(k, AnyBranch, atMillis) >= Write
 }
 
-// Administers reports whether a key belongs to an administrator, here or upstream. Block execution calls it
-// without a time, so it is false for an identity whose validity is limited in time.
+// Administers reports whether a key belongs to an administrator in d or in a Directory upstream of d. Block
+// execution calls it without a time, so it is false for an identity whose validity is limited in time.
 func (d *Directory) Administers(k Key) bool {
 	for at := d; at != nil; at = at.Upstream {
 		switch {

@@ -22,7 +22,8 @@ const AutomaticEdition = editions.Edition1
 // repository.
 const editionName = "aergo.edition"
 
-// KnownEdition returns the change that publishes the newest edition that an identity is ready for.
+// KnownEdition returns the Directory change by which an identity announces the newest edition that it
+// supports.
 func KnownEdition(identity string, edition uint64) Change {
 	return Change{Name: &Name{Identity: identity, Name: editionName, Addresses: []string{addressOf(edition)}}}
 }
@@ -35,7 +36,8 @@ func (v *View) EditionOf(identity string) uint64 {
 	return editionIn(row)
 }
 
-// editionIn returns the edition that a row names, and 0 for none.
+// editionIn returns the edition that a candidate has published in row, a name registered as editionName. It
+// returns 0 if row states no edition.
 func editionIn(row Name) uint64 {
 	edition := uint64(0)
 	if len(row.Addresses) != 1 {

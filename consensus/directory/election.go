@@ -37,7 +37,7 @@ type Vote struct {
 	For   string // name of a candidate; empty for none
 }
 
-// Allotments returns the tokens of the identities, sorted by name.
+// Allotments returns the number of tokens that each identity may stake, sorted by the identity's name.
 func (v *View) Allotments() []Allotment {
 	all := make([]Allotment, 0, len(v.tokens))
 	for _, name := range slices.Sorted(maps.Keys(v.tokens)) {

@@ -69,7 +69,7 @@ func (s *GenesisSettings) Extension() object.Extension {
 	return object.Extension{ID: object.ExtensionGenesisSettings, Critical: true, Data: appendFields(b, s.Fields)}
 }
 
-// readGenesisSettings returns the settings in a genesis, and nil if it has none.
+// readGenesisSettings returns the settings in h, the header of a ledger's first block, or nil if h has none.
 func readGenesisSettings(h *object.Header) (*GenesisSettings, error) {
 	data, found := object.FindExtension(h.Extensions, object.ExtensionGenesisSettings)
 	if !found {
@@ -161,8 +161,9 @@ func (d *Directory) CheckHeaderFields(h *object.Header) error {
 	return nil
 }
 
-// Governor returns the name of the governing contract, or "" if there is none. A network takes it from its
-// settings, a clone from its source, and any other repository from its genesis.
+// Governor returns the name of the governing contract, or "" if there is none. In a network the name comes
+// from the network's settings, in a clone from the Directory of the cloned repository, and otherwise from the
+// settings in the ledger's first block.
 func (d *Directory) Governor() string {
 	switch {
 	case d.network != nil:
@@ -198,11 +199,12 @@ func (d *Directory) NextBlockAt() uint64 {
 	return d.TimeMillis + d.Settings.IntervalMillis
 }
 
-// CheckSettings returns an error if the next block, which has the given time and results in the view after,
-// breaks the settings of the genesis or changes the founding file. The error wraps ErrTooSoon or ErrInvalid.
+// CheckSettings returns an error if the Directory's next block breaks the settings of the genesis, or changes
+// the founding file. timeMillis is that block's time, and after is the Directory's content after the block.
+// The error wraps ErrTooSoon or ErrInvalid.
 //
-// A block that founds a network or enacts an amendment is exempt from the minimum interval, because no block
-// of a branch may come before it.
+// A block that founds a network or enacts an amendment is exempt from the minimum interval between blocks,
+// because no block of a branch may come before it.
 func (d *Directory) CheckSettings(timeMillis uint64, after *View) error {
 	if d.Settings == nil || d.Upstream != nil {
 		if after.foundingFile != "" {

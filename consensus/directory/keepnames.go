@@ -73,7 +73,8 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	return nil
 }
 
-// mayAdd returns an error if the name cannot be given the key k without a rotation.
+// mayAdd returns an error if an identity with this name cannot simply be added with the key k, for example
+// because the name belongs to a person whose key must be rotated instead.
 func (d *Directory) mayAdd(name string, k Key) error {
 	rotate := "to give the same person a new key, run aergo directory rotate " + name + " --key KEY; for anyone else, choose another name"
 	taken := func(hint, format string, args ...any) error {
@@ -122,9 +123,9 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 	return ""
 }
 
-// CheckEdition is the part of the system contract that differs between editions. It returns an error if the
-// next block, which has the given edition, may not change d to after. The block must have passed Check. The
-// error wraps ErrInvalid.
+// CheckEdition checks the rules for changing a Directory that differ between editions. It returns an error if
+// the Directory's next block, which has the given edition, may not change the contents of d to the view
+// after. The block must have passed Check. The error wraps ErrInvalid.
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	if !editions.Of(edition).StepLimits && after.limits != (Limits{}) {
 		return fmt.Errorf("%w: edition %d does not support step limits", ErrInvalid, edition)

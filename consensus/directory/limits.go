@@ -35,8 +35,8 @@ type Limit struct {
 	Steps uint64 // 0 removes the setting
 }
 
-// Limits returns the limits in effect. A limit that this Directory does not set comes from the source of a
-// clone, or else from the defaults.
+// Limits returns the limits in effect. A limit that this Directory does not set comes from the Directory of
+// the repository from which this repository was cloned, or else from the defaults.
 func (d *Directory) Limits() Limits {
 	above := Limits{BlockSteps: DefaultBlockSteps}
 	if source := d.Source(); source != nil {

@@ -79,7 +79,8 @@ func (n *Name) brokenRule() string {
 	return ""
 }
 
-// checkNames returns an error if a name belongs to no identity, or if an identity has too many.
+// checkNames returns an error if a name is registered for an unknown identity, or if an identity has
+// registered too many names.
 func (v *View) checkNames() error {
 	count := map[string]int{}
 	for _, n := range v.names {

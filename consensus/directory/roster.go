@@ -16,13 +16,14 @@ import (
 // Forever is the Bearer.Until of a key that has not been replaced.
 const Forever = math.MaxUint64
 
-// Bearer is the name by which contracts know a key.
+// Bearer is the identity name under which contracts see a signing key, and the time until which the key has
+// that name.
 type Bearer struct {
 	Name  string // empty for an unknown key
 	Until uint64 // last block time, in Unix milliseconds, at which the key has the name
 }
 
-// Person is the holder of a name, with the Directory that has their permissions.
+// Person is the identity that a name belongs to, together with the Directory that records its permissions.
 type Person struct {
 	*Identity
 	In *Directory
@@ -65,7 +66,8 @@ func (d *Directory) Bearer(k Key) Bearer {
 	return Bearer{Until: Forever}
 }
 
-// Person returns the holder of a name that Bearer returns, and false if there is none.
+// Person returns the person whom contracts know by the given name (see [Directory.Bearer]). It returns false
+// if nobody has that name.
 func (d *Directory) Person(name string) (Person, bool) {
 	p, known := d.roster().people[name]
 	return p, known
@@ -84,7 +86,8 @@ func (d *Directory) IsSameToContracts(other *Directory) bool {
 		(d.Upstream == nil || d.Source().ID == other.Source().ID)
 }
 
-// roster returns the Directory's roster, which it builds on first use. A nil Directory has an empty roster.
+// roster returns the Directory's maps from keys to names and from names to people, which it builds on first
+// use. For a nil Directory the maps are empty.
 func (d *Directory) roster() *roster {
 	if d == nil {
 		return &roster{}
@@ -124,7 +127,8 @@ func (d *Directory) members() []member {
 	return all
 }
 
-// nameIn returns the name that r has for one of the member's keys, or "" if r knows none of them.
+// nameIn returns the name under which the [roster] r lists one of m's keys, or "" if r lists none of these
+// keys.
 func (m *member) nameIn(r *roster) string {
 	for _, k := range m.keys {
 		if b, known := r.bearers[k.Key]; known {
@@ -134,8 +138,8 @@ func (m *member) nameIn(r *roster) string {
 	return ""
 }
 
-// assignsName reports whether a member's name here is assigned by this Directory, and not inherited from
-// upstream.
+// assignsName reports whether the name that the member m has in d is assigned by d itself, and not inherited
+// from the Directory of the upstream repository.
 func (d *Directory) assignsName(m *member) bool {
 	source := d.Source().roster()
 	switch {
@@ -153,8 +157,8 @@ func (d *Directory) makeRoster() *roster {
 	source, members := d.Source().roster(), d.members()
 	r := &roster{bearers: map[Key]Bearer{}, people: map[string]Person{}, taken: map[string]string{}}
 
-	// A name that this Directory has assigned stays with its holder, even if the source later gives it to
-	// another person.
+	// A name that this Directory has assigned stays with its holder, even if the upstream Directory later
+	// gives the name to another person.
 	assignedHere := map[string]bool{}
 	for i := range members {
 		if m := &members[i]; d.assignsName(m) {
@@ -185,7 +189,9 @@ func (d *Directory) makeRoster() *roster {
 	return r
 }
 
-// add maps all keys of a member to name. A key that the source has replaced keeps its earlier time limit.
+// add maps all keys of a member to name. A rotated key has the name only until the time that its record
+// states. A key that the upstream Directory has replaced keeps its time limit from there, if that limit is
+// earlier.
 func (r *roster) add(m *member, name string) {
 	for _, k := range m.keys {
 		until := uint64(Forever)

@@ -244,7 +244,7 @@ func CheckGrant(g Grant) error {
 	return nil
 }
 
-// brokenRule describes the rule that g breaks, or returns "" if g is valid.
+// brokenRule returns the reason why the grant g is invalid, or "" if it is valid.
 func (g *Grant) brokenRule() string {
 	if g.Subject != Anyone && CheckIdentity(strings.TrimPrefix(g.Subject, RolePrefix)) != nil {
 		return fmt.Sprintf("%q is not a valid name of a person or team", g.Subject)
@@ -350,7 +350,7 @@ func (f *fieldReader) uint(name string) uint64 {
 	return n
 }
 
-// hash returns a hash, and zero if the field is missing.
+// hash returns the hash in the named field of the row, or zero if the field is missing.
 func (f *fieldReader) hash(name string) object.Hash {
 	b := f.bytes(name)
 	f.want(name, len(b) == 0 || len(b) == object.HashSize)

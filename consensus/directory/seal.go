@@ -8,10 +8,10 @@ import (
 	"aergo/repo/store"
 )
 
-// Produces reports whether a key belongs to a delegate at the given time, so that it may seal every block
-// that cites this Directory, including the Directory's own next block. Without a network, only the owner's
-// key does. In a network, the key of any valid candidate does; the consensus engine decides which candidate
-// is elected and has its turn.
+// Produces reports whether a key belongs to a delegate at the given time. Such a key may seal every block
+// whose header refers to this Directory, including the Directory's own next block. Without a network, only
+// the owner's key counts as a delegate's. In a network, the key of any valid candidate counts; the consensus
+// engine decides which candidate is elected and has its turn.
 func (d *Directory) Produces(k Key, atMillis uint64) bool {
 	if d.network == nil {
 		return k == d.Owner.Key
@@ -28,14 +28,16 @@ func (d *Directory) Seals(k Key, edition, atMillis uint64) bool {
 	return d.Produces(k, atMillis) || editions.Of(edition).WritersSeal && d.isWriter(k, atMillis)
 }
 
-// isWriter reports whether k is a current key of a client who may write on every branch, and no network runs
-// the repository. A narrower grant is not enough, because a block does not state its branch's name.
+// isWriter reports whether two conditions hold: no network runs the repository, and k is a current key of a
+// client who may write on every branch. A grant for only some branches is not enough, because a block does
+// not state its branch's name.
 func (d *Directory) isWriter(k Key, atMillis uint64) bool {
 	who := d.Holder(k, atMillis)
 	return d.network == nil && who != nil && who.Kind == Client && d.MayWrite(k, atMillis)
 }
 
-// Sealed reports whether the producer of a branch's block, which cites this Directory, may seal it.
+// Sealed reports whether this Directory allows the producer named in h to sign that block. h is the header of
+// a branch's block that cites this Directory.
 func (d *Directory) Sealed(h *object.Header) bool {
 	return d.Seals(h.Producer.Key, editionOfHeader(h), h.TimeMillis)
 }
@@ -95,8 +97,8 @@ func (d *Directory) Outlived(cited *Directory, h *object.Header, now func() uint
 	return !d.Seals(h.Producer.Key, editionOfHeader(h), now())
 }
 
-// Unseats reports whether some client whose write permission lets it seal blocks in the earlier Directory, at
-// the given time, has lost that right in d.
+// Unseats reports whether some key has lost the right to sign blocks as a writer: it has that right at the
+// given time according to the Directory earlier, but not according to d.
 func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	for k := range earlier.keys {
 		if earlier.isWriter(k, atMillis) && !d.isWriter(k, atMillis) {
@@ -106,8 +108,8 @@ func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	return false
 }
 
-// LastCited walks back along a branch from the header h, and returns the first cited Directory whose chain
-// begins with the given genesis. It returns nil if no block cites such a Directory.
+// LastCited walks back along a branch from the header h, and looks at the Directory that each header names.
+// It returns the first such Directory whose chain begins with the given genesis, or nil if there is none.
 func (s *Set) LastCited(ctx context.Context, objects store.Reader, h *object.Header, genesis object.Hash) (*Directory, error) {
 	for {
 		cited, err := s.At(ctx, objects, h.Directory)

@@ -17,7 +17,8 @@ import (
 // ErrInvalid is wrapped by errors about Directories that break a rule.
 var ErrInvalid = problem.New("directory.invalid", "invalid directory")
 
-// maxForks bounds the number of upstream Directories.
+// maxForks bounds the length of the chain of upstream Directories that a clone of a clone of a clone, and so
+// on, can have.
 const maxForks = 64
 
 // maxCachedDirectories is the number of Directories that a Set caches.
@@ -91,8 +92,8 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	return d, err
 }
 
-// loadUpstream loads the block absorbed, a block of the upstream Directory that has been merged into d's
-// chain.
+// loadUpstream loads the Directory from which d was forked. The argument absorbed is the ID of a block of
+// that Directory which has been merged into d's chain, and selects the version to load.
 func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directory, absorbed object.Hash, forks int) (*Directory, error) {
 	if forks == 0 {
 		return nil, fmt.Errorf("%w: more than %d forks", ErrInvalid, maxForks)
@@ -104,8 +105,9 @@ func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directo
 	return source, err
 }
 
-// MayFollow reports whether the block other may be merged into d's chain. It may if it belongs to d's
-// upstream Directory.
+// MayFollow reports whether other, a version of a Directory, may be merged into d's chain. That is allowed if
+// other is a version of d's upstream Directory, the Directory of the repository from which this repository
+// was cloned.
 func (d *Directory) MayFollow(other *Directory) bool {
 	return d.Upstream != nil && d.Upstream.Genesis == other.Genesis
 }
@@ -126,7 +128,8 @@ func (s *Set) findFounding(ctx context.Context, objects store.Reader, id object.
 	return Block{id, h.TimeMillis}, nil
 }
 
-// Owner returns the owner with the current key.
+// Owner returns the repository's owner, given the identity that founded the repository. If the owner's key
+// has been rotated since, the result has the current key.
 func (v *View) Owner(founder object.Identity) object.Identity {
 	first := v.keys[founder.Key]
 	if first == nil {
@@ -136,8 +139,9 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 	return object.Identity{Key: i.Key, Name: i.Name}
 }
 
-// findBase walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
-// newest block of the upstream Directory that a block on the way has merged, or zero.
+// findBase follows the parents of a Directory block until it reaches a block whose Directory is cached, or
+// the genesis, and returns the Directory at that block. absorbed is the newest block of the upstream
+// repository's Directory that any block on this path has merged, or zero.
 func (s *Set) findBase(
 	ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int,
 ) (d *Directory, absorbed object.Hash, err error) {

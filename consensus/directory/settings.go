@@ -28,7 +28,7 @@ const (
 	SettingWindow    = "window_rounds"
 )
 
-// Bounds of amended settings.
+// Limits on the network settings that an amendment may set.
 const (
 	maxSettingBytes = 128     // applies to the name and to the value
 	maxRounds       = 1 << 20 // rounds in a term or window, so that no count of rounds overflows

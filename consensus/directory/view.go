@@ -63,7 +63,8 @@ const (
 const (
 	// Anyone is the subject of grants to everybody.
 	Anyone = "anyone"
-	// RolePrefix is the prefix of a subject that stands for all identities with a role.
+	// RolePrefix precedes a role's name in the subject of a grant. The grant then applies to all identities
+	// with that role.
 	RolePrefix = "role:"
 	// AnyBranch is a branch name that only the pattern for all branches matches.
 	AnyBranch = ""
@@ -106,7 +107,8 @@ type Grant struct {
 	May     Permission
 }
 
-// View holds the decoded rows of a Directory. The zero View is the view of a genesis.
+// View holds the decoded rows of a Directory. The zero View describes a Directory at its first block, the
+// genesis.
 type View struct {
 	identities map[string]*Identity
 	keys       map[Key]*KeyRecord

@@ -27,7 +27,7 @@ type VolumeListing struct {
 func (v *View) Volumes() []string { return slices.Clone(v.volumes) }
 
 // VolumeLister returns the Directory whose list of volumes applies to this repository. That is d, except that
-// a clone without volumes of its own uses its source's.
+// a clone without volumes of its own uses the list of the repository from which it was cloned.
 func (d *Directory) VolumeLister() *Directory {
 	if len(d.volumes) == 0 && d.Upstream != nil {
 		return d.Source().VolumeLister()

@@ -12,9 +12,9 @@ import (
 // MaxContentBytes bounds an encoded Content.
 const MaxContentBytes = 1 << 20
 
-// Content is the content of a block of the delegates' chain: the change of the tree, and hashes of
-// the tree, the engine's state and all earlier blocks. Its hash is consensus.Header.Content. Idle
-// blocks have none.
+// Content is the content of a block of the delegates' chain. It holds the block's change to the Tree of Life,
+// and three hashes: of that tree, of the consensus engine's state, and of all earlier blocks. Its own hash is
+// consensus.Header.Content. A block that is made without any work to do has no Content.
 type Content struct {
 	Tree    object.Hash // Tree.Hash after the block
 	Engine  object.Hash // hash of consensus.Engine.State after the block's parent
@@ -22,7 +22,7 @@ type Content struct {
 	Change  Change
 }
 
-// Change is the difference between two trees.
+// Change is the difference between two versions of the Tree of Life ([Tree]).
 type Change struct {
 	Service  object.Hash  // the new Directory block; zero if unchanged
 	Default  ref.Name     // the new default branch; empty if unchanged
@@ -80,8 +80,8 @@ func (t *Tree) With(c Change) *Tree {
 	return &next
 }
 
-// Apply returns the tree after a change from another node. The error wraps ErrInvalid unless the
-// change is exactly Diff of the two trees.
+// Apply returns the tree that results from applying c, a change received from another node. The error wraps
+// ErrInvalid unless c is exactly the change that [Diff] computes between the old and the new tree.
 func (t *Tree) Apply(c Change) (*Tree, error) {
 	next := t.With(c)
 	if _, known := next.Branch(next.Default); !known {
@@ -130,7 +130,7 @@ func (c *Content) Encode() []byte {
 	return b
 }
 
-// DecodeContent decodes a content. The error wraps object.ErrMalformed.
+// DecodeContent decodes the [Content] of a consensus block. The error wraps object.ErrMalformed.
 func DecodeContent(data []byte) (*Content, error) {
 	if len(data) > MaxContentBytes {
 		return nil, fmt.Errorf("%w: content of %d bytes", object.ErrMalformed, len(data))

@@ -29,7 +29,8 @@ func (h History) Append(block object.Hash) History {
 	return History{size: h.size + 1, peaks: append(h.peaks[:kept:kept], node)}
 }
 
-// Root returns the root of the tree. For no blocks it is the SHA-256 of no bytes.
+// Root returns the root hash of the Merkle tree over the history's blocks. If there are no blocks, it is the
+// SHA-256 of the empty string.
 func (h History) Root() object.Hash {
 	if len(h.peaks) == 0 {
 		return sha256.Sum256(nil)

@@ -10,8 +10,8 @@ import (
 // MaxProofBytes bounds an encoded InclusionProof.
 const MaxProofBytes = 64 << 10
 
-// maxSteps is the maximum length of a proof's path, which is reached if other names branch off at every bit
-// of a name.
+// maxSteps is the maximum number of trie nodes on the path of an inclusion proof. A path is that long only if
+// the trie branches at every bit of the name that is being proven.
 const maxSteps = 8*ref.NameMaxBytes + 2
 
 // InclusionProof proves that a branch or tag is in the Tree with a given hash. Its size grows with the
@@ -21,7 +21,7 @@ type InclusionProof struct {
 	path   []pathStep // from the record to the root
 }
 
-// pathStep is the hash of a sibling on the path.
+// pathStep is one step of a Merkle path: the hash of the sibling node, and the side that the sibling is on.
 type pathStep struct {
 	side int // 0 if the sibling is on the left, 1 if it is on the right
 	hash object.Hash
@@ -39,7 +39,8 @@ func (t *Tree) Prove(name ref.Name) (InclusionProof, bool) {
 	return InclusionProof{}, false
 }
 
-// path returns the siblings of a record from the bottom up. The record must exist.
+// path returns the Merkle path of the named record: the hashes of the sibling nodes, from the record up to
+// the root. The record must exist.
 func (t *trie[T]) path(name ref.Name) []pathStep {
 	if t.record != nil {
 		return nil

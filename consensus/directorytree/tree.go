@@ -138,7 +138,8 @@ func readBranches(r *object.Reader) []ref.Branch {
 	return list
 }
 
-// readBranch reads the elements of a branch, after the head of its array.
+// readBranch decodes a branch from the elements of its CBOR array. The caller has already read the array's
+// header.
 func readBranch(r *object.Reader) ref.Branch {
 	return ref.Branch{
 		Name: readName(r), ID: r.Hash(), Root: r.Hash(), Head: r.Hash(), Nonce: r.Uint(), Parent: readOptionalName(r), Logic: r.Hash(),

@@ -13,7 +13,7 @@ import (
 // set of delegates to Engine.Body, which appoints the set. From the first appointment on, the stakes in the
 // Ledger elect nobody.
 
-// Turn describes the turn of a block. See consensus.Engine.
+// Turn returns the [consensus.Turn] in which the block with header h was made. See consensus.Engine.
 func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	parent := e.nodes[h.Parent]
 	if parent == nil {

@@ -51,10 +51,10 @@ func (c *certifier) attestationToRepeat(slot uint64) *consensus.Attestation {
 	return c.own[slot%uint64(len(c.own))]
 }
 
-// victim returns the index of the entry to evict from a full list whose first entry has the given height.
-// That is the first entry, unless it belongs to the newest block with content. A stalled chain can finalize
-// any number of idle blocks together with that block, and proofs of the repository's rows need its
-// certificate.
+// victim returns the index of the entry to evict from a full list of attestations or incomplete certificates.
+// firstHeight is the block height of the first entry. That entry is evicted, unless it belongs to the newest
+// non-idle block. A stalled chain can finalize any number of idle blocks together with that block, and proofs
+// of the repository's rows need that block's certificate.
 func (c *certifier) victim(firstHeight uint64) int {
 	if firstHeight == c.newestWork {
 		return 1
@@ -109,7 +109,8 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if known, ok := e.certifier.attestations[a.Height][a.Signer]; ok && known.ID == a.ID {
 		return
 	}
-	// A delegate that attests a change of delegates may no longer be a delegate by now.
+	// The signer of an attestation may have lost its seat since, if the attested block has changed the
+	// delegates.
 	isAwaited := slices.ContainsFunc(e.certifier.pending, func(p *pendingCertificate) bool {
 		return p.height == a.Height && p.voters.index(a.Signer) >= 0
 	})

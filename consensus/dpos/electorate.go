@@ -11,8 +11,8 @@ func diffElectorate(c consensus.Change) []Operation {
 	return append(diffCandidates(c.Before.Candidates, c.After.Candidates), diffAccounts(c.Before.Accounts, c.After.Accounts)...)
 }
 
-// diffCandidates returns the registrations and resignations between two lists of candidates. A key that is
-// missing afterwards has been rotated, so its candidacy ends.
+// diffCandidates returns the registrations and resignations that lead from the list of candidates before to
+// the list after. A key that is missing from the later list has been rotated, so its candidacy ends.
 func diffCandidates(before, after []consensus.EligibleCandidate) []Operation {
 	var ops []Operation
 	mergeByKey(before, after, func(c consensus.EligibleCandidate) key.Public { return c.Key }, func(old, now *consensus.EligibleCandidate) {

@@ -148,7 +148,7 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 	return t
 }
 
-// set returns the delegates in the seats.
+// set returns the delegates that hold a seat in the schedule r.
 func (r *schedule) set() *Set {
 	members := make([]Delegate, len(r.seats))
 	for i, s := range r.seats {
@@ -157,7 +157,8 @@ func (r *schedule) set() *Set {
 	return NewSet(members)
 }
 
-// append writes the votes. A set that equals the set written before it is left out: see Set.append.
+// append appends the encoding of v to b. A set of delegates is omitted if it equals the set that was encoded
+// before it: see Set.append.
 func (v *voteCounter) append(b []byte, sitting *Set) []byte {
 	b = object.AppendArray(b, 8)
 	b = object.AppendUint(b, v.final)
@@ -214,7 +215,8 @@ func readVotes(r *object.Reader, sitting *Set) voteCounter {
 	return v
 }
 
-// append writes a set, or an empty array if it equals known, which the reader has already decoded.
+// append appends the encoding of the set of delegates s to b. If s equals known, a set that the decoder will
+// already have read, it appends an empty array instead.
 func (s *Set) append(b []byte, known *Set) []byte {
 	if s.equal(known) {
 		return object.AppendArray(b, 0)
@@ -249,7 +251,7 @@ func readSet(r *object.Reader, known *Set) *Set {
 	return s
 }
 
-// encode returns the canonical encoding of a ledger. It is computed once.
+// encode returns the canonical encoding of the stakes, votes and candidates in l. The encoding is cached.
 func (l *Ledger) encode() []byte {
 	if l.encoded != nil {
 		return l.encoded
@@ -289,7 +291,8 @@ func (l *Ledger) encode() []byte {
 	return b
 }
 
-// readLedger reads a ledger. An empty byte string stands for last, the previously decoded ledger.
+// readLedger decodes a [Ledger], the stakes, votes and candidates after a block. An empty byte string stands
+// for the argument last, the previously decoded Ledger.
 func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	data := outer.Bytes(maxLedgerBytes)
 	if outer.Err() != nil || last != nil && len(data) == 0 {

@@ -120,7 +120,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	return e, nil
 }
 
-// restore applies one record. It skips blocks of abandoned forks.
+// restore applies one record that the engine saved before a restart. It skips blocks of abandoned forks.
 func (e *Engine) restore(r consensus.Record) error {
 	switch r.Kind {
 	case consensus.RecordVoteState:
@@ -182,7 +182,8 @@ func (e *Engine) deferUntilSynced(action deferredAction) {
 	e.releaseSynced(e.synced)
 }
 
-// releaseSynced performs the deferred actions whose writes are synced.
+// releaseSynced performs the actions that were deferred until a write was durable, for all writes up to the
+// number synced.
 func (e *Engine) releaseSynced(synced uint64) {
 	e.synced = max(e.synced, synced)
 	waiting := e.deferred

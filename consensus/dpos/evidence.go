@@ -86,7 +86,8 @@ func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
 	}
 }
 
-// convictions returns an OpConvict for each convicted candidate that l has not jailed yet, by ascending key.
+// convictions returns an OpConvict for each candidate that is proven to have signed contradictory statements,
+// and that l does not list as jailed yet. The operations are sorted by key.
 func (c *evidencePool) convictions(l *Ledger) []Operation {
 	var ops []Operation
 	for _, k := range sortedKeys(maps.Keys(c.convicted)) {
@@ -132,9 +133,9 @@ func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byt
 	return EncodeOperations(e.filterAdmissible(parent, ops, consensus.MaxBodyBytes-consensus.MaxRiderBytes))
 }
 
-// filterAdmissible applies ops in order to the ledger after parent, and returns the operations that succeed.
-// It skips operations that would make the block invalid or their encoding larger than maxBytes. It returns
-// nil if the parent is not in the tree.
+// filterAdmissible applies ops in order to a copy of the [Ledger] after the block parent, and returns the
+// operations that succeed. It skips an operation that would make the block invalid, or would make the encoded
+// operations larger than maxBytes. It returns nil if the engine does not know the parent.
 func (e *Engine) filterAdmissible(parent object.Hash, ops []Operation, maxBytes int) []Operation {
 	n := e.nodes[parent]
 	if n == nil {

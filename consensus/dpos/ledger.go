@@ -85,7 +85,8 @@ func (l *Ledger) Apply(ops []Operation) (*Ledger, error) {
 	return next, nil
 }
 
-// setOf returns the set of the candidates with the given keys, each with the anchor that it has registered.
+// setOf returns the [Set] of the candidates with the given keys, each with the anchor of the hash chain that
+// the candidate has registered.
 func (l *Ledger) setOf(keys []key.Public) *Set {
 	var members []Delegate
 	for _, k := range slices.Compact(sortedKeys(slices.Values(keys))) {
@@ -168,7 +169,8 @@ func (l *Ledger) weights() map[key.Public]uint64 {
 	return weight
 }
 
-// ranking returns the electable candidates, by descending stake of their voters and then by ascending key.
+// ranking returns the electable candidates, sorted by the total stake of their voters, highest first, and
+// then by ascending key.
 func (l *Ledger) ranking() []Delegate {
 	weight := l.weights()
 	var ranked []Delegate
@@ -185,8 +187,8 @@ func (l *Ledger) ranking() []Delegate {
 
 // elect returns the next set of delegates. A new term fills all seats by ranking. Within a term only
 // convicted delegates are replaced, by the next candidates in the ranking. The ranking comes from the
-// argument stakes, which is the ledger of two rounds ago. Convictions come from latest, the newest ledger. If
-// nothing changes or no candidate is electable, elect returns set itself.
+// argument stakes, the stakes and votes ([Ledger]) of two rounds ago. Convictions come from latest, the
+// newest Ledger. If nothing changes or no candidate is electable, elect returns set itself.
 func elect(set *Set, newTerm bool, stakes, latest *Ledger, seats int) *Set {
 	var members []Delegate
 	if !newTerm {

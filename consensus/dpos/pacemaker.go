@@ -28,7 +28,7 @@ func (s *state) isStalled() bool {
 }
 
 // pacemaker decides how long this node keeps voting on a stalled chain. It only controls when the node makes
-// idle blocks; the validity of blocks does not depend on it.
+// idle blocks, which carry votes but no content; the validity of blocks does not depend on it.
 type pacemaker struct {
 	timeout  uint64                // last slot in which the node votes on a stalled chain
 	lastWork uint64                // slot of the newest block with content

@@ -9,7 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// maxWindowLog bounds how often the exclusion of a delegate that misses slots doubles in length.
+// maxWindowLog bounds the period for which a delegate that misses slots is left out of the schedule. The
+// period doubles with each failure, at most maxWindowLog times.
 const maxWindowLog = 16
 
 // Params are the parameters of a chain. Changing them requires a new epoch.
@@ -38,12 +39,12 @@ type Genesis struct {
 	Electorate consensus.Electorate // used instead of Candidates
 }
 
-// eraBits is the number of low bits of an era (see rank) that count the changes of delegates. The high bits
-// hold the epoch, because slots restart in each epoch and headers of two epochs must not be mistaken for a
-// conflict.
+// eraBits is the number of low bits of an era that count the changes of delegates. An era is the number in a
+// [rank] that identifies a period with one set of delegates. Its high bits hold the epoch, because slots
+// restart in each epoch, and two headers from different epochs must not be mistaken for conflicting headers.
 const eraBits = 24
 
-// Registration is a candidate at the genesis.
+// Registration describes a candidate that is registered in the chain's genesis.
 type Registration struct {
 	Key    key.Public
 	Anchor object.Hash // anchor of the candidate's hash chain

@@ -12,9 +12,10 @@ import (
 
 // seat is the scheduling record of one delegate on a chain.
 //
-// An in-value is the next preimage in the delegate's hash chain. It is fixed in advance but unknown to other
-// delegates until it is revealed. A signature here is not a cryptographic signature: it is an in-value xor
-// the previous round's signatureSum, and serves as the delegate's random number for the next round's order.
+// Its fields use two terms in a special sense. An "in-value" is the next preimage in the delegate's hash
+// chain. It is fixed in advance but unknown to other delegates until it is revealed. A "signature" is not a
+// cryptographic signature: it is the XOR of an in-value and the previous round's signatureSum, and serves as
+// the delegate's random number for ordering the next round.
 type seat struct {
 	key           key.Public
 	anchor        object.Hash // anchor of the delegate's hash chain
@@ -38,8 +39,9 @@ type schedule struct {
 	extra        int         // index in seats of the delegate with the extra block
 }
 
-// newSchedule returns the schedule of round 0. No in-value has been revealed yet, so signatures are
-// hashes of lineage, branch and key.
+// newSchedule returns the schedule of round 0. No delegate has revealed a value of its hash chain yet, so
+// each delegate's random number (seat.signature) is the hash of the lineage, the branch and the delegate's
+// key.
 func newSchedule(g *Genesis, set *Set) schedule {
 	r := schedule{}
 	for _, m := range set.members {
@@ -67,13 +69,14 @@ func (r *schedule) producerAt(position, seatsPerRound int) int {
 	return r.order[position%len(r.order)]
 }
 
-// signatureOf returns the random number that a delegate gets for the next round's order by revealing the hash
-// chain value in. It is not a cryptographic signature: see seat.
+// signatureOf returns the random number that determines a delegate's position in the next round. The
+// parameter in is the value that the delegate reveals from its hash chain. Despite the name, the result is
+// not a cryptographic signature: see [seat].
 func (r *schedule) signatureOf(in object.Hash) object.Hash { return xor(in, r.signatureSum) }
 
-// endRound computes each delegate's random number (its signature; see seat) for the round that ends. For a
-// delegate that has revealed no hash chain value in this round, its previous value is used. endRound returns
-// the number of delegates that made a block.
+// endRound computes each delegate's random number, seat.signature, for the round that ends. For a delegate
+// that has revealed no value of its hash chain in this round, the number is derived from the value that it
+// revealed last. endRound returns the number of delegates that made a block.
 func (r *schedule) endRound() (active int) {
 	all := object.Hash{}
 	for i := range r.seats {
@@ -95,10 +98,11 @@ func (r *schedule) endRound() (active int) {
 // arrange computes the order of the next round from the signatures of the last round. scheduled lists the n
 // seats that take part, and before is the last round's order.
 //
-// Delegates pick positions in the last round's order, followed by newcomers by key. Each takes position
-// signature mod n, or the next free position after it, cyclically. For example, with n = 3 and signatures 7,
-// 4 and 3, the first delegate takes position 1, the second finds 1 taken and takes 2, and the third takes 0.
-// The extra block goes to the position given by the signature of the last round's first delegate, mod n.
+// The delegates pick positions one after another: first the delegates of the last round, in that round's
+// order, and then the newcomers, sorted by key. Each takes the position given by its signature mod n, or the
+// next free position after it, cyclically. For example, with n = 3 and signatures 7, 4 and 3, the first
+// delegate takes position 1, the second finds 1 taken and takes 2, and the third takes 0. The round's extra
+// slot goes to the position given by the signature of the last round's first delegate, mod n.
 func (r *schedule) arrange(scheduled, before []int) {
 	n := len(scheduled)
 	queue := make([]int, 0, n)
@@ -130,10 +134,10 @@ func (r *schedule) arrange(scheduled, before []int) {
 	r.extra = r.order[modulo(r.seats[first].signature, n)]
 }
 
-// reseat replaces the seats with the delegates of another set. Delegates that stay keep their records. A
-// newcomer, or a delegate that has registered a new hash chain, starts revealing values from that chain's
-// anchor (see seat). Newcomers chose their anchor at least two rounds ago. reseat returns order translated
-// from old to new seat indices, without the delegates that left.
+// reseat gives the seats to the delegates in set. Delegates that stay keep their records. A newcomer, or a
+// delegate that has registered a new hash chain, starts revealing values from that chain's anchor (see seat).
+// Newcomers chose their anchor at least two rounds ago. The argument order is a list of old seat indices.
+// reseat returns that list with the new indices, without the delegates that left.
 func (r *schedule) reseat(set *Set, order []int) []int {
 	old := r.seats
 	r.seats = make([]seat, 0, set.Len())

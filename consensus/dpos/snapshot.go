@@ -30,7 +30,8 @@ func (e *Engine) Records() []consensus.Record {
 		add(b)
 	}
 
-	// The fork whose votes finalized the root goes first, so that New arrives at the same final block.
+	// Record first the fork whose votes made the last final block (e.root) final, so that New arrives at the
+	// same final block when it replays the records.
 	first := map[*node]bool{}
 	for n := e.finalizer; n != nil; n = n.parent {
 		first[n] = true

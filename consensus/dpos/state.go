@@ -182,7 +182,8 @@ func (s *state) scheduledSeats(active int) []int {
 	return scheduled
 }
 
-// excludedSeats returns the seats of excluded delegates, by descending end of the exclusion, then by key.
+// excludedSeats returns the seats of the delegates that are currently excluded from the schedule. The seat
+// whose exclusion ends last comes first, and ties are ordered by key.
 func (s *state) excludedSeats() []int {
 	var list []int
 	for i, seat := range s.schedule.seats {
@@ -264,9 +265,9 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 	return n, nil
 }
 
-// checkReveal checks the hash chain value in a header and the random number derived from it (the in-value and
-// signature; see seat), and records them in the producer's seat. A producer reveals them in its first block
-// of each round.
+// checkReveal checks two values in a header, and records them in the producer's [seat]: the next value of the
+// producer's hash chain (the in-value), and the random number derived from it (the signature). A producer
+// reveals both in its first block of each round.
 func (s *state) checkReveal(b *consensus.Block, x Extra) error {
 	seat := &s.schedule.seats[findSeat(s.schedule.seats, b.Producer)]
 	var in, signature object.Hash

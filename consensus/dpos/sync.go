@@ -212,7 +212,7 @@ func (o *orphanPool) add(b *consensus.Block) bool {
 	return true
 }
 
-// take removes and returns the children of a block in order of arrival.
+// take removes and returns the blocks in the pool that have the given parent, in order of arrival.
 func (o *orphanPool) take(parent object.Hash) []*consensus.Block {
 	var children []*consensus.Block
 	o.queue = slices.DeleteFunc(o.queue, func(id object.Hash) bool {

@@ -17,12 +17,13 @@ type tally struct {
 	nextPrevotes voterBits // prevotes by the delegates of voteCounter.next; only above the barrier
 }
 
-// tallyRun is the number of tallies in a run, the piece of a tallyList that is copied when a tally in it
-// changes.
+// tallyRun is the number of vote counts ([tally]) in each piece of a [tallyList]. When a count changes, only
+// its piece is copied.
 const tallyRun = 32
 
-// tallyList is a copy-on-write list of tallies, lowest block first. Every block has its own list, and a chain
-// may grow for weeks without a final block, so lists share the runs that they have not modified.
+// tallyList is a copy-on-write list of the vote counts (tallies) of blocks that are not final yet, lowest
+// block first. Every block has its own list, and a chain may grow for weeks without a final block. So a list
+// is stored in sections, called runs, and lists share the runs that they have not modified.
 type tallyList struct {
 	runs  [][]tally // tallyRun tallies each, except for the last run
 	owned []bool    // per run: private to this list, and so safe to modify
@@ -38,13 +39,14 @@ func (l *tallyList) clone() tallyList {
 	return c
 }
 
-// at returns a tally for reading.
+// at returns the tally at index i, which the caller must not modify.
 func (l *tallyList) at(i int) *tally {
 	i += l.first
 	return &l.runs[i/tallyRun][i%tallyRun]
 }
 
-// edit returns a tally for writing.
+// edit returns a pointer to the i-th [tally], the votes for one block. The caller may modify the tally
+// without affecting clones of the list.
 func (l *tallyList) edit(i int) *tally {
 	l.copyRun((l.first + i) / tallyRun)
 	return l.at(i)
@@ -56,7 +58,7 @@ func (l *tallyList) copyRun(i int) {
 	}
 }
 
-// add appends a tally.
+// add appends t, the vote count of one block, to the list.
 func (l *tallyList) add(t tally) {
 	i := (l.first + l.count) / tallyRun
 	if i == len(l.runs) {
@@ -68,7 +70,7 @@ func (l *tallyList) add(t tally) {
 	l.count++
 }
 
-// cut removes the n lowest tallies.
+// cut removes the vote counts of the n lowest blocks.
 func (l *tallyList) cut(n int) {
 	l.first += n
 	l.count -= n

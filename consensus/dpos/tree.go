@@ -83,8 +83,8 @@ func (e *Engine) addWithDescendants(b *consensus.Block) {
 	}
 }
 
-// requestExecution asks the driver to validate a block's content, once the parent's content is known to be
-// valid.
+// requestExecution asks the driver, the node that runs this engine, to validate the content of n's block. It
+// does so only once, and only after the content of the parent block is known to be valid.
 func (e *Engine) requestExecution(n *node) {
 	if n.parent.executed && !n.requested {
 		n.requested = true
@@ -103,7 +103,8 @@ func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
 	e.adopt(n)
 }
 
-// adopt marks a block's content as valid, considers the block for the head, and continues with its children.
+// adopt marks a block's content as valid, and makes the block the head if it is the best choice. It then
+// processes the block's children that have been waiting for it.
 func (e *Engine) adopt(n *node) {
 	n.executed = true
 	e.updateHead(n)
@@ -146,8 +147,9 @@ func (e *Engine) updateHead(n *node) {
 	}
 }
 
-// reselectHead reruns the fork choice over blocks that are more than one slot old. Punctuality no longer
-// counts for them, so all nodes that know the same blocks converge on the same head.
+// reselectHead reruns the fork choice over blocks that are more than one slot old. For these blocks it no
+// longer matters whether they reached this node on time, so all nodes that know the same blocks converge on
+// the same head.
 func (e *Engine) reselectHead() {
 	best := e.head
 	for _, n := range e.nodes {

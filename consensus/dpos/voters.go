@@ -20,7 +20,8 @@ func (v voterBits) union(other voterBits) voterBits {
 	return v
 }
 
-// bit returns the subset that has only k, or the empty subset if k is not in s.
+// bit returns a bit set of delegates that contains only the delegate with the key k. The bit set is empty if
+// k is not in s.
 func (s *Set) bit(k key.Public) (v voterBits) {
 	if i := s.index(k); i >= 0 {
 		v[i/wordBits] = 1 << (i % wordBits)
@@ -37,7 +38,8 @@ func (s *Set) hasQuorum(v voterBits) bool {
 	return count >= s.Quorum()
 }
 
-// appendVoters appends a subset of s: one number, or an array of all words if s needs more than one.
+// appendVoters encodes v, a bitmap with one bit for each delegate in s. If one word has enough bits for all
+// these delegates, it appends that word as a number. Otherwise it appends an array of all words.
 func (s *Set) appendVoters(b []byte, v voterBits) []byte {
 	if s.Len() <= wordBits {
 		return object.AppendUint(b, v[0])

@@ -6,9 +6,10 @@ import (
 	"aergo/repo/key"
 )
 
-// rank orders forks by their prevotes: first by era, the number of completed handovers, then by the slot of
-// the highest block with a quorum of prevotes. A delegate never builds on a chain of lower rank than it has
-// built on before, which is this protocol's equivalent of a lock.
+// rank orders forks by their prevotes. It compares first the era, which is the number of completed changes of
+// the set of delegates, and then the slot of the highest block with a quorum of prevotes. A delegate never
+// builds on a chain of lower rank than a chain that it has built on before. That rule is this protocol's
+// equivalent of a lock.
 type rank struct {
 	era      uint64
 	prevoted uint64
@@ -46,17 +47,17 @@ type voteCounter struct {
 	tallies   tallyList // votes for the blocks above the last final block
 }
 
-// startHandover begins the handover to the next set. The block at the barrier height is the last block that
+// startHandover begins the change to the next set of delegates. barrier is the height of the last block that
 // the current set decides.
 func (v voteCounter) startHandover(next *Set, barrier uint64) voteCounter {
 	v.next, v.barrier = next, barrier
 	return v
 }
 
-// inHandover reports whether a handover is under way.
+// inHandover reports whether the chain is in the middle of changing from one set of delegates to the next.
 func (v *voteCounter) inHandover() bool { return v.next != v.set }
 
-// voters returns the set whose votes make the block at a height final.
+// voters returns the set of delegates whose votes make the block at a height final.
 func (v *voteCounter) voters(height uint64) *Set {
 	if v.inHandover() && height > v.barrier {
 		return v.next
@@ -92,7 +93,8 @@ func (v voteCounter) add(block tally) voteCounter {
 	return v.finalize().updateRank()
 }
 
-// updateRank raises the rank to the slot of the highest block with a quorum of prevotes.
+// updateRank returns v with rank.prevoted raised to the slot of the highest block that has a quorum of
+// prevotes.
 func (v voteCounter) updateRank() voteCounter {
 	for i := range v.tallies.count {
 		t := v.tallies.at(i)
@@ -103,9 +105,10 @@ func (v voteCounter) updateRank() voteCounter {
 	return v
 }
 
-// finalize makes the highest block with a quorum of precommits final, along with its ancestors. During a
-// handover the current set can finalize blocks only up to the barrier. Finalizing the barrier completes the
-// handover: from then on the next set decides, and the prevotes that it has already cast count.
+// finalize makes the highest block with a quorum of precommits final, along with its ancestors. While one set
+// of delegates hands over to the next, the current set can finalize blocks only up to the height v.barrier.
+// Finalizing the block at that height completes the handover: from then on the next set decides, and the
+// prevotes that it has already cast count.
 func (v voteCounter) finalize() voteCounter {
 	for i := v.tallies.count - 1; i >= 0; i-- {
 		if !v.set.hasQuorum(v.tallies.at(i).precommits) {
@@ -129,7 +132,8 @@ func (v voteCounter) finalize() voteCounter {
 	return v
 }
 
-// finalizeLowest makes the n lowest tallied blocks final, and drops their tallies.
+// finalizeLowest makes the n lowest blocks above the last final block final, and drops the votes that were
+// counted for them.
 func (v voteCounter) finalizeLowest(n int) voteCounter {
 	v.final += uint64(n)
 	v.finalSlot = v.tallies.at(n - 1).slot

@@ -5,10 +5,10 @@ import (
 	"aergo/repo/object"
 )
 
-// VoteState records a delegate's latest block, so that even after a crash it produces no block in that slot
-// or an earlier slot, and none on a chain of lower rank. It is synced before the block is sent. The block is
-// part of the same record, because a vote state without its block would bind the delegate to a rank that no
-// chain has.
+// VoteState records a delegate's latest block. It ensures that even after a crash, the delegate produces no
+// block in that slot or an earlier slot, and none on a chain that ranks lower in the fork choice. It is
+// synced to disk before the block is sent. The block is part of the same record, because if the block were
+// lost, the delegate would be bound to a rank that no existing chain has.
 type VoteState struct {
 	Slot     uint64 // highest slot in which the delegate made a block
 	Era      uint64 // Extra.Era of that block

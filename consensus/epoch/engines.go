@@ -63,8 +63,8 @@ func NewProtocol(n directory.Network, g consensus.Genesis, e consensus.Electorat
 	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
 }
 
-// VerifyEvidence returns the delegate that e convicts. It tries the rules of every engine, because a network
-// may have run several. founded is as for FoundingProtocol.
+// VerifyEvidence returns the delegate that e convicts. It tries the rules of every consensus engine, because
+// a network may have run several. founded is the Directory at the block that founded the network.
 func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
 	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
 	var refusals []error

@@ -36,13 +36,14 @@ type Terms struct {
 	Directory object.Hash  // Directory block that enacted the epoch's parameters
 	Convicted []key.Public // convicted in earlier epochs; never elected again
 	Denied    []key.Public // denied by the governing contract; not among the first delegates
-	// Seated lists the first delegates if package term has elected them. In that case it determines the
-	// delegates, regardless of the votes in the Directory and of the fields Convicted and Denied.
+	// Seated lists the epoch's first delegates if package term has elected them. The list then overrides the
+	// votes in the Directory, and the fields Convicted and Denied.
 	Seated []key.Public
 }
 
-// NewOpening returns the opening block that follows last, the final header of an epoch. id is the ID of last,
-// content the hash of the opening's content, and d the Directory that t names.
+// NewOpening returns the first block of the next epoch. last is the header of the last block of the current
+// epoch, and id is that block's ID. content is the hash of the new block's content, and d is the Directory
+// that t names.
 func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*OpeningBlock, error) {
 	t.Convicted, t.Denied = sortedKeySet(t.Convicted), sortedKeySet(t.Denied)
 	body := t.encode()
@@ -71,7 +72,8 @@ func sortedKeySet(keys []key.Public) []key.Public {
 	return keys[:min(len(keys), maxBarredKeys)]
 }
 
-// Protocol returns the protocol of the epoch. d is the Directory that the terms name.
+// Protocol returns the consensus protocol of the epoch that o opens. d must be the Directory at the block
+// o.Directory.
 func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 	n := d.Network()
 	if n == nil || d.ID != o.Directory || n.Amended != d.Height {

@@ -9,7 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Vote is a delegate's signature on an opening block. A quorum of votes forms the block's certificate.
+// Vote is a delegate's signature on the first block of an epoch. A quorum of votes forms the block's
+// certificate.
 type Vote struct {
 	consensus.DelegateSignature
 	Set []key.Public // certifying delegates, ascending, for nodes that know only their hash
@@ -49,13 +50,13 @@ type Tally struct {
 	signed map[key.Public]key.Signature
 }
 
-// NewTally returns a tally without votes.
+// NewTally returns an empty [Tally] for collecting the delegates' votes for o, the first block of an epoch.
 func NewTally(o *OpeningBlock) *Tally {
 	return &Tally{OpeningBlock: o, signed: map[key.Public]key.Signature{}}
 }
 
-// SetDelegates gives the tally the keys of the delegates that certify the opening. It ignores a list that
-// does not match the opening's hash of them.
+// SetDelegates gives the tally the keys of the delegates who certify the epoch's first block. It ignores the
+// list if it does not match the hash of the delegates in that block.
 func (t *Tally) SetDelegates(set []key.Public) {
 	if quorum, is := consensus.QuorumOf(t.Delegates, set); is && t.set == nil {
 		t.set, t.quorum = set, quorum
@@ -66,8 +67,8 @@ func (t *Tally) statement() object.Hash {
 	return consensus.AttestationHash(t.Branch, t.Height, t.ID, t.Delegates)
 }
 
-// Sign signs the opening block, counts the vote and returns it. It returns nil unless the signer is known to
-// be among the certifying delegates.
+// Sign signs the first block of the new epoch, counts that signature as a vote, and returns the vote. It
+// returns nil unless the signer is known to be among the delegates who certify that block.
 func (t *Tally) Sign(by consensus.Signer) *Vote {
 	if by == nil || !slices.Contains(t.set, by.Public()) {
 		return nil
@@ -90,8 +91,8 @@ func (t *Tally) Add(v *Vote) bool {
 	return true
 }
 
-// Certificate returns the certificate of the opening block and the keys of its delegates, or nil until a
-// quorum has voted.
+// Certificate returns the certificate of the new epoch's first block and the keys of the delegates, or nil
+// until a quorum has voted.
 func (t *Tally) Certificate() (*consensus.Certificate, []key.Public) {
 	if t.set == nil || len(t.signed) < t.quorum {
 		return nil, nil

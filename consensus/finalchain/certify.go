@@ -13,8 +13,8 @@ import (
 // Decision is a final block with the attestations for its certificate.
 type Decision struct {
 	Block *consensus.Block
-	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an
-	// engine whose nodes rely on the attestations instead.
+	// Proof is encoded data that convinces other nodes that the block is final. It is empty for an engine
+	// whose nodes rely on the delegates' signatures in Attested instead.
 	Proof     []byte
 	Delegates Set                           // delegates at the block's height
 	Attested  []consensus.DelegateSignature // sorted by key
@@ -33,7 +33,8 @@ func (d *Decision) Add(a consensus.Attestation) {
 	}
 }
 
-// Attestation returns a signature as an attestation of this block.
+// Attestation returns the message in which a delegate attests the decided block, given that delegate's
+// signature s.
 func (d *Decision) Attestation(s consensus.DelegateSignature) consensus.Attestation {
 	b := d.Block
 	return consensus.Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: s.Key, Signature: s.Signature}
@@ -41,7 +42,8 @@ func (d *Decision) Attestation(s consensus.DelegateSignature) consensus.Attestat
 
 func (d *Decision) changesDelegates() bool { return d.Block.Delegates != d.Block.NextDelegates }
 
-// Attest adds this node's attestation to a block that has just become final, and sends it to everyone.
+// Attest adds this node's signature (its attestation) to a block that has just become final, and sends the
+// signature to all nodes.
 func (n *Node[S]) Attest(d *Decision) {
 	if a, ok := n.addOwnAttestation(d); ok {
 		n.Send(consensus.Everyone, a)

@@ -54,7 +54,7 @@ func (c *Chain) NewVerifier() consensus.Verifier {
 	return key.NewCache(1 << 8)
 }
 
-// Origin returns the tip before the first block.
+// Origin returns the chain's [Tip] before the first block.
 func (c *Chain) Origin() Tip {
 	return Tip{chain: c, ID: c.genesis.ID, Height: c.genesis.Height, Delegates: c.first, Next: c.first}
 }
@@ -89,8 +89,8 @@ func readSet(r *object.Reader) Set {
 	return s
 }
 
-// maxBlockBytes bounds the size of a valid block's header and body. The body holds at most a rider and a set
-// of delegates.
+// maxBlockBytes bounds the size of a valid block's header and body. The body holds at most a set of delegates
+// and a prefix of extra data, the rider (see [consensus.JoinBody]).
 const maxBlockBytes = 512 + consensus.MaxRiderBytes + consensus.MaxDelegates*(key.PublicSize+2)
 
 // CopyBlock returns a deep copy of a received block, or nil if the block cannot be valid. Retaining the

@@ -48,7 +48,7 @@ type Candidate[S any] struct {
 // Verdict is the result of executing a block.
 type Verdict uint8
 
-// The verdicts.
+// The values of [Verdict]: a candidate block is still being executed, or has been found valid or invalid.
 const (
 	Executing Verdict = iota
 	Valid
@@ -95,8 +95,8 @@ func (n *Node[S]) IsSealed(b *consensus.Block) bool {
 	return n.Verifier.Verify(b.Producer, key.DomainBlock, n.Genesis.Lineage, b.ID, b.Seal) == nil
 }
 
-// Admit records b as a candidate with the verdict v. It returns false if b is not a valid successor of the
-// head.
+// Admit records b as a candidate for the next block, with v as the result of executing it. It returns false
+// if b is not a valid successor of the head.
 func (n *Node[S]) Admit(b *consensus.Block, v Verdict) bool {
 	after, err := n.Head.Apply(b)
 	if err == nil {
@@ -105,8 +105,8 @@ func (n *Node[S]) Admit(b *consensus.Block, v Verdict) bool {
 	return err == nil
 }
 
-// Examine returns the verdict on b, a sealed child of the head. The first call asks the driver to execute the
-// block.
+// Examine returns the [Verdict] on b, a sealed child of the head. The first call for a block asks the
+// engine's driver to execute it.
 func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	if c := n.Candidates[b.ID]; c != nil {
 		return c.verdict
@@ -118,7 +118,8 @@ func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	return Executing
 }
 
-// HandleExecuted records the driver's verdict on a candidate.
+// HandleExecuted records whether a candidate block was found valid when the code that drives the engine
+// executed it.
 func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 	c := n.Candidates[in.ID]
 	if c == nil || c.verdict != Executing {
@@ -161,7 +162,8 @@ func (n *Node[S]) Announce(d *Decision) {
 	n.Emit(consensus.FinalityEvent{ID: d.Block.ID, Height: d.Block.Height})
 }
 
-// DecisionAt returns the decision at a height, and nil if it is not in the history.
+// DecisionAt returns the final block at a height together with its signatures, or nil if that block is not in
+// n.History.
 func (n *Node[S]) DecisionAt(height uint64) *Decision {
 	base := n.base.tip().Height
 	if height <= base || height >= n.Height() {
@@ -202,14 +204,15 @@ func (n *Node[S]) Body(parent object.Hash, _ []byte, c consensus.Change) []byte 
 	return consensus.AppendKeys(nil, elected)
 }
 
-// Turn describes the turn in which a child of the head was made. It reports no missed turns. See
-// consensus.Engine.
+// Turn returns the delegates and the elected keys for the block with the header h, which must be a child of
+// the head. It never reports that a delegate has missed its turn. See consensus.Engine.
 func (n *Node[S]) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	head := n.Head.tip()
 	return consensus.Turn{Delegates: head.Delegates, Elected: head.Next}, h.Parent == head.ID
 }
 
-// BaseView returns the fields of a view that follow from the head and the clock.
+// BaseView returns a [consensus.View] in which only the fields that depend on the head block and the clock
+// are set.
 func (n *Node[S]) BaseView() consensus.View {
 	s := n.Head.tip()
 	v := consensus.View{Now: n.Genesis.SlotAt(n.NowMillis), Slot: s.Slot, FinalHeight: s.Height, Quorum: s.Quorum()}

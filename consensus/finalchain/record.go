@@ -7,8 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// decisionItems is the number of elements in the record of a decision without a proof: version, attestations
-// and block. A proof comes after the version.
+// decisionItems is the number of elements in the stored record of a decided block, if the record has no
+// proof: the version, the delegates' signatures (attestations) and the block. In a record with a proof, the
+// proof follows the version.
 const decisionItems = 3
 
 func (d *Decision) record() consensus.Record {

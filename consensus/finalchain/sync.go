@@ -104,8 +104,9 @@ func (n *Node[S]) Serve(to consensus.Peer, w consensus.Want) {
 	}
 }
 
-// serveBlocks sends the final blocks that follow the block after, in an unsigned note. The note's data has
-// one element per block: its proof, or its attestations if it has no proof.
+// serveBlocks sends a peer the final blocks that follow the block with the ID after, in an unsigned
+// [consensus.Note]. The note's data has one element per block: the proof that the block is final or, if there
+// is no proof, the delegates' signatures on the block.
 func (n *Node[S]) serveBlocks(to consensus.Peer, after object.Hash) {
 	at := slices.IndexFunc(n.History, func(d *Decision) bool { return d.Block.Parent == after })
 	if at < 0 {

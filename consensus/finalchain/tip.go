@@ -48,8 +48,9 @@ func (t Tip) Template(producer key.Public, slot uint64, extra []byte) consensus.
 	}
 }
 
-// After returns the tip after b, the next block. It fails unless a delegate has made b from Template with the
-// given extra data, and the body of b is empty or holds the next set of delegates.
+// After returns the tip of the chain once b, the next block, has been added. It fails unless b's producer is
+// a delegate, and b's header matches the header that [Tip.Template] gives for the argument extra. It also
+// fails unless the body of b is empty or holds the next set of delegates.
 func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	due := t.Template(b.Producer, b.Slot, extra)
 	due.Content, due.Operations = b.Content, b.Operations
@@ -68,8 +69,8 @@ func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	return after, nil
 }
 
-// BeginState encodes the first eight elements of a state that has items elements in all. The engine appends
-// the rest.
+// BeginState starts the encoding of a consensus engine's saved state, an array whose length is the argument
+// items. It writes the first eight elements, and the engine appends the rest.
 func (t Tip) BeginState(items int) []byte {
 	b := object.AppendUint(t.chain.genesis.BeginState(items, t.ID, t.Height), t.Slot)
 	return consensus.AppendKeys(consensus.AppendKeys(b, t.Delegates), t.Next)

@@ -9,13 +9,15 @@ package hashchain
 
 import "aergo/repo/object"
 
-// Length is the number of values of a delegate's chain, without the anchor.
+// Length is the number of secret values in a delegate's hash chain. It does not count the first value, which
+// is public (the anchor).
 const Length = 1 << 20
 
 // step is the distance between values that a Chain keeps in memory.
 const step = 1024
 
-// Chain is one sequence of values. It is immutable. All values that are not revealed yet are secret.
+// Chain is a sequence of values, each of which is the SHA-256 of the next. It is immutable. A value is secret
+// until the delegate reveals it.
 type Chain struct {
 	seed   object.Hash         // last value
 	length int                 // index of the seed; the anchor has index 0
@@ -37,7 +39,8 @@ func New(seed object.Hash, length int) *Chain {
 	return c
 }
 
-// Anchor returns the hash that the delegate registers.
+// Anchor returns the public end of the hash chain. The delegate registers it, so that others can verify the
+// values that it reveals later.
 func (c *Chain) Anchor() object.Hash { return c.kept[0] }
 
 // Remaining returns the number of values after known, which is the anchor or the value revealed last. It

@@ -9,23 +9,24 @@ import (
 	"aergo/repo/object"
 )
 
-// Domain is the domain of the signatures from which seeds are made.
+// Domain labels the signatures from which the seeds of hash chains are derived, so that they cannot be
+// confused with signatures for any other purpose.
 const Domain key.Domain = "aergo/onion/v1"
 
-// maxChains bounds the number of chains of one key.
+// maxChains bounds the number of hash chains that are derived from one key.
 const maxChains = 32
 
-// Seed returns the seed of a delegate's chain with the given number, counted from 0. It is the SHA-256 of the
-// signer's signature over Domain, the lineage and the SHA-256 of the number as 8 bytes, big-endian.
-// Signatures are deterministic, so the holder of the key can always compute the seed again, and nobody else
-// can.
+// Seed returns the seed of one of a delegate's hash chains, which are numbered from 0. The seed is the
+// SHA-256 of the signer's signature over three values: Domain, the lineage, and the SHA-256 of number,
+// encoded as 8 big-endian bytes. Signatures are deterministic, so the holder of the key can always compute
+// the seed again, and nobody else can.
 func Seed(signer consensus.Signer, lineage object.Hash, number uint64) object.Hash {
 	sig := signer.Sign(Domain, lineage, object.Sum(binary.BigEndian.AppendUint64(nil, number)))
 	return object.Sum(sig[:])
 }
 
-// AnchorOf returns the anchor of a delegate's chain with the given number. It computes Length hashes, which
-// takes about a tenth of a second.
+// AnchorOf returns the anchor of a delegate's hash chain with the given number: the hash that results from
+// hashing the chain's seed Length times. That takes about a tenth of a second.
 func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) object.Hash {
 	at := Seed(signer, lineage, number)
 	for range Length {
@@ -34,7 +35,8 @@ func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) objec
 	return at
 }
 
-// IsOwn reports whether an anchor belongs to a chain of a signer's key.
+// IsOwn reports whether anchor, the published end of a hash chain, belongs to one of the hash chains that are
+// derived from the signer's key.
 func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
 	if AnchorOf(signer, object.Hash{}, 0) == anchor {
 		return true
@@ -47,12 +49,12 @@ func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
 	return false
 }
 
-// Chains holds the chains of one delegate, by number. It is not safe for concurrent use.
+// Chains holds the hash chains of one delegate, by number. It is not safe for concurrent use.
 type Chains struct {
 	all  []*Chain
 	make func(number int) *Chain // computes a chain; nil if the list is fixed
-	// spare returns the variant of chain 0 that is derived from the zero lineage; see NewChains. It is nil if
-	// the chains come from FixedChains.
+	// spare returns an alternative first chain, derived from the zero hash instead of the repository's
+	// lineage; see NewChains. It is nil if the chains come from FixedChains.
 	spare func() *Chain
 }
 
@@ -68,7 +70,7 @@ func NewChains(signer consensus.Signer, lineage object.Hash, length int) *Chains
 	}
 }
 
-// FixedChains returns a fixed list of chains.
+// FixedChains returns a [Chains] that consists of exactly the given hash chains.
 func FixedChains(all ...*Chain) *Chains { return &Chains{all: all} }
 
 // At returns chain number n, counted from 0, or nil if there is no such chain.

@@ -137,7 +137,8 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 	return true
 }
 
-// handleVote stores a verified vote or other statement. It drops a proposal that lacks its sealed block.
+// handleVote stores a verified vote or other consensus message. It drops a proposal that does not come with
+// the sealed block that it proposes.
 func (e *engine) handleVote(s statement, n consensus.Note) {
 	signed := signedStatement{statement: s, signature: n.Signature}
 	if s.kind == proposal {
@@ -180,7 +181,8 @@ func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
 	e.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 }
 
-// votesAt returns the statements received for a height above the head.
+// votesAt returns the signed votes, proposals and other [statement] values that have been received for a
+// height above the head.
 func (e *engine) votesAt(height uint64) voteSet {
 	if e.received[height] == nil {
 		e.received[height] = voteSet{}
@@ -188,7 +190,7 @@ func (e *engine) votesAt(height uint64) voteSet {
 	return e.received[height]
 }
 
-// currentVotes returns the statements received for the height being decided.
+// currentVotes returns the votes and other signed consensus messages received for the height being decided.
 func (e *engine) currentVotes() voteSet { return e.votesAt(e.Height()) }
 
 // isDelegate reports whether k is a delegate at the height being decided or at the next height.

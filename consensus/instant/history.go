@@ -46,8 +46,8 @@ func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.startRound(0)
 }
 
-// Records returns a record of each recent final block, preceded by the state before these blocks and followed
-// by the vote state. See consensus.Engine.
+// Records returns the data from which the engine can be restored: the state before the recent final blocks,
+// one record for each of these blocks, and the state of this node's voting. See consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	records := e.HistoryRecords()
 	if e.voteState.height > e.Head.Height {

@@ -45,12 +45,14 @@ func readProof(r *object.Reader) *proof {
 	return &proof{kind: kind(r.UintMax(uint64(precommit))), round: r.Uint(), signed: consensus.ReadSigned(r)}
 }
 
-// note returns a note that relays p. The note is unsigned, because the signatures in p authenticate it.
+// note returns a message that passes p on to other nodes. The message is unsigned, because the signatures in
+// p authenticate it.
 func (p *proof) note() consensus.Note {
 	return consensus.Note{Data: p.appendTo(object.AppendArray(nil, 1)), Blocks: []*consensus.Block{p.block}}
 }
 
-// decodeProofs returns the proofs in a note without verifying them, or nil if the note is malformed.
+// decodeProofs returns the proofs in the message n without verifying them, or nil if the message is
+// malformed.
 func decodeProofs(n consensus.Note) []*proof {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(min(len(n.Blocks), consensus.MaxRun))

@@ -45,8 +45,9 @@ func (e *engine) roundTimeout() uint64 { return e.Genesis.SlotMillis * (2 + e.ro
 // elapsed returns the duration of the current round so far, in milliseconds.
 func (e *engine) elapsed() uint64 { return e.Clock - e.began }
 
-// needsBlock reports whether this height must be decided, if only by an idle block. That is the case once any
-// delegate has signed a statement, because that delegate waits for the decision.
+// needsBlock reports whether a block must be agreed at this height, even if it has no content. That is the
+// case once any delegate has signed a [statement] at this height, because that delegate waits for the
+// decision.
 func (e *engine) needsBlock() bool {
 	return e.round > 0 || e.polka != nil || e.Head.HandsOver() || !e.currentVotes().isEmpty(e.Head.Delegates)
 }
@@ -81,8 +82,9 @@ func (e *engine) changeRound() {
 }
 
 // roundHasFailed reports whether this node has waited long enough for a quorum to precommit a block. If the
-// round had a proposal, it waits for the timer even after a nil quorum, so that the next leader can learn of
-// a polka that only some delegates have seen.
+// round had a proposal, the node waits for the timer even after a quorum has precommitted nil. That gives the
+// next leader time to learn of a quorum of prevotes for the block (a polka) that only some delegates have
+// seen.
 func (e *engine) roundHasFailed() bool {
 	if !e.hasTurnout(precommit) {
 		return false
@@ -90,7 +92,8 @@ func (e *engine) roundHasFailed() bool {
 	return e.precommitTimer.hasExpired(e.roundTimeout()/2, e.Clock) || e.proposal() == nil && e.hasNilQuorum(precommit)
 }
 
-// hasTurnout reports whether a quorum has cast a vote of kind k in the current round, or has left the round.
+// hasTurnout reports whether the delegates that have cast a vote of kind k in the current round, or have
+// moved on to a later round, form a quorum.
 func (e *engine) hasTurnout(k kind) bool {
 	return e.currentVotes().turnout(e.Head.Delegates, k, e.round) >= e.Head.Quorum()
 }
@@ -100,7 +103,8 @@ func (e *engine) hasNilQuorum(k kind) bool {
 	return len(e.currentVotes().signatures(e.Head.Delegates, e.newStatement(k, object.Hash{}))) >= e.Head.Quorum()
 }
 
-// newStatement returns a statement for the current height and round.
+// newStatement returns an unsigned consensus message of kind k, such as a vote, for the current height and
+// round.
 func (e *engine) newStatement(k kind, subject object.Hash) statement {
 	return statement{kind: k, height: e.Height(), round: e.round, subject: subject}
 }
@@ -129,8 +133,9 @@ func (e *engine) isTimely(b *consensus.Block) bool {
 	return b.Slot <= e.Genesis.SlotAt(e.NowMillis+e.Genesis.SlotMillis/2)
 }
 
-// lockAllows reports whether this node's lock allows a prevote for b. The locked block may already be final
-// on another node, and only a later polka for b proves that it is not. See the package comment.
+// lockAllows reports whether this node may prevote for b, given the block on which the node is locked. The
+// locked block may already be final on another node. Only a quorum of prevotes for b (a polka) in a later
+// round proves that it is not. See the package comment.
 func (e *engine) lockAllows(b *consensus.Block) bool {
 	vs := &e.voteState
 	if vs.height != e.Height() || vs.locked.IsZero() || vs.locked == b.ID {
@@ -139,8 +144,8 @@ func (e *engine) lockAllows(b *consensus.Block) bool {
 	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > vs.lockedRound
 }
 
-// precommit precommits the block that has a polka in the current round, or nil once a polka is no longer
-// expected.
+// precommit casts this node's precommit vote. It votes for the block that has a polka (a quorum of prevotes)
+// in the current round. Once a polka is no longer expected, it votes for nil, which means no block.
 func (e *engine) precommit() {
 	if !e.canVote() || e.hasSigned(precommit) {
 		return
@@ -155,7 +160,8 @@ func (e *engine) precommit() {
 	}
 }
 
-// updatePolka adopts the latest polka among the received prevotes.
+// updatePolka adopts the latest polka, a quorum of prevotes for one block in one round, among the received
+// prevotes.
 func (e *engine) updatePolka() {
 	if e.polka != nil && e.polka.round == e.round {
 		return // a polka of a later round would move this node to that round
@@ -165,7 +171,8 @@ func (e *engine) updatePolka() {
 	}
 }
 
-// adoptPolka stores p if it is later than the known polka, and starts the execution of its block.
+// adoptPolka stores p, a quorum of prevotes for one block (a polka), if it is from a later round than the
+// stored polka. It then starts the execution of p's block.
 func (e *engine) adoptPolka(p *proof) {
 	if e.polka == nil || p.round > e.polka.round {
 		e.polka = p

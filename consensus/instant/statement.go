@@ -32,9 +32,9 @@ type statement struct {
 	subject       object.Hash // ID of the block; zero for a nil vote or a wish
 }
 
-// encode returns the note data that a delegate signs to make s. The data has the form of a header, so that
-// two conflicting statements fit into a consensus.Evidence. Notes have their own signature domain, so a
-// statement never passes for a block.
+// encode returns the bytes that a delegate signs in order to send the message s as a [consensus.Note]. The
+// bytes have the form of a block header, so that two conflicting messages fit into a consensus.Evidence.
+// Notes have their own signature domain, so a message is never mistaken for a block.
 func (s statement) encode(g *consensus.Genesis, by key.Public) []byte {
 	h := consensus.Header{
 		Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: s.height, Slot: s.round, Content: s.subject, Producer: by,
@@ -43,7 +43,8 @@ func (s statement) encode(g *consensus.Genesis, by key.Public) []byte {
 	return h.Encode()
 }
 
-// decodeStatement decodes note data, and returns the statement and the header that encodes it.
+// decodeStatement decodes a delegate's statement, such as a vote, which is sent in the form of a block
+// header. It returns both the statement and that header.
 func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 	h, err := consensus.DecodeHeader(data)
 	if err != nil {
@@ -57,9 +58,9 @@ func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 	return statement{kind: kind(h.Extra[0]), height: h.Height, round: h.Slot, subject: h.Content}, h, nil
 }
 
-// verifyEvidence checks that e holds two binding statements of the same kind, height, round and signer for
-// different blocks, and returns the signer. The error wraps consensus.ErrInvalid, object.ErrMalformed or
-// key.ErrBadSignature.
+// verifyEvidence checks that e proves double signing, and returns the signer. It must hold two statements for
+// different blocks with the same kind, height, round and signer, of a kind that a delegate may sign only once
+// per round. The error wraps consensus.ErrInvalid, object.ErrMalformed or key.ErrBadSignature.
 func verifyEvidence(e consensus.Evidence, lineage object.Hash, v consensus.Verifier) (key.Public, error) {
 	a, first, err := decodeStatement(e.A.Raw)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"aergo/consensus/finalchain"
 )
 
-// receiveProofs verifies and stores the proofs that a peer has relayed. It stops at the first proof that is
-// invalid or whose delegates are not known yet.
+// receiveProofs verifies and stores the proofs that a peer has relayed. Each [proof] is a quorum of votes for
+// one block. It stops at the first proof that is invalid or whose delegates are not known yet.
 func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	for _, p := range proofs {
 		height := p.block.Height
@@ -26,7 +26,8 @@ func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	}
 }
 
-// verifyProof reports whether p is valid for the delegates and its block is sealed.
+// verifyProof reports whether p holds a valid quorum of votes by the given delegates, and whether the block
+// that they vote for has a valid seal.
 func (e *engine) verifyProof(p *proof, delegates finalchain.Set) bool {
 	return len(delegates) > 0 && p.isValid(e.Genesis, delegates, e.Verifier) && e.IsSealed(p.block)
 }

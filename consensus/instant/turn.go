@@ -21,7 +21,7 @@ func (e *engine) proposer() key.Public {
 }
 
 // proposal returns the block proposed in the current round, or nil. A proposal counts only if the proposer
-// made the block for this round, or if the block has the latest polka.
+// made the block for this round, or if the block has the latest polka (a quorum of prevotes in one round).
 func (e *engine) proposal() *consensus.Block {
 	proposer := e.proposer()
 	s := e.currentVotes()[proposer].find(proposal, e.round)
@@ -41,8 +41,8 @@ func (e *engine) mayPropose() bool {
 	return e.canVote() && e.proposer() == e.Self && !e.hasSigned(proposal) && !e.hasSigned(prevote) && !e.hasSigned(precommit)
 }
 
-// takeTurn acts as the proposer. It proposes the block of the latest polka again, yields to another delegate,
-// or asks the driver for a new block.
+// takeTurn acts as the proposer. If a block has had a quorum of prevotes (a polka), it proposes the latest
+// such block again. Otherwise it yields to another delegate, or asks the driver for a new block.
 func (e *engine) takeTurn() {
 	if e.blockRequested || e.isIdle() || !e.mayPropose() {
 		return
@@ -108,9 +108,10 @@ func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	}
 }
 
-// askForTurn broadcasts a wish, a request to propose, if this node has work for a block. If only this node
-// has the work, it asks at once, and for the next height if the turn at this height is taken. If the work was
-// sent to all delegates, it asks only after half a timeout without a proposal.
+// askForTurn broadcasts a request to propose a block (a wish), if this node has work for a block. If no other
+// node has the work, this node asks at once: for the current height, or for the next height if the turn to
+// propose at the current height is taken. If the work was sent to all delegates, this node asks only after
+// half a timeout has passed without a proposal.
 func (e *engine) askForTurn() {
 	if !e.work.Waits || !e.canVote() {
 		return

@@ -16,7 +16,8 @@ type missCount struct {
 	consecutive uint64 // misses since the delegate's last statement
 }
 
-// countMisses counts a miss for the leader of each round before the round of the final block.
+// countMisses takes the round in which a block became final, and counts a missed turn for the leader of each
+// earlier round at that height.
 func (e *engine) countMisses(round uint64, after *state) {
 	for r := range min(round, uint64(len(e.Head.Delegates))) {
 		k := e.Head.leader(r)

@@ -9,24 +9,27 @@ import (
 	"aergo/repo/object"
 )
 
-// maxStatements bounds the statements stored per delegate and height. Statements of the lowest rounds are
-// evicted first, so a delegate that floods a node displaces only its own.
+// maxStatements bounds the signed consensus messages, such as votes, that are stored per delegate and height.
+// Messages of the lowest rounds are evicted first, so a delegate that floods a node displaces only its own
+// messages.
 const maxStatements = 12
 
-// signedStatement is a received statement with its verified signature.
+// signedStatement is a received consensus message, such as a vote or a proposal, with its verified signature.
 type signedStatement struct {
 	statement
 	signature key.Signature
 	block     *consensus.Block // set for a proposal
 }
 
-// delegateLog holds the statements and the attestation of one delegate at one height.
+// delegateLog holds the messages that one delegate has signed at one height: its statements, such as votes
+// and proposals, and its [consensus.Attestation] of the final block.
 type delegateLog struct {
 	statements  []signedStatement // by ascending round
 	attestation *consensus.Attestation
 }
 
-// find returns the statement of kind k in a round, or nil. v may be nil.
+// find returns the delegate's signed message of kind k, such as a proposal or a vote, in the given round, or
+// nil if there is none. v may be nil.
 func (v *delegateLog) find(k kind, round uint64) *signedStatement {
 	if v == nil {
 		return nil
@@ -57,11 +60,13 @@ func (v *delegateLog) add(s signedStatement) {
 	}
 }
 
-// voteSet holds the statements of all signers at one height. Its methods take the delegates to count as an
-// argument, because statements may arrive before the delegates of their height are known.
+// voteSet holds the signed votes, proposals and other [statement] values of all signers at one height. Each
+// method is told by an argument which delegates to count, because these messages may arrive before the
+// delegates of their height are known.
 type voteSet map[key.Public]*delegateLog
 
-// logOf returns the log of a delegate, creating it if necessary.
+// logOf returns the record of the messages that the delegate k has signed at this height, creating the record
+// if necessary.
 func (b voteSet) logOf(k key.Public) *delegateLog {
 	if b[k] == nil {
 		b[k] = &delegateLog{}
@@ -69,7 +74,7 @@ func (b voteSet) logOf(k key.Public) *delegateLog {
 	return b[k]
 }
 
-// isEmpty reports whether none of the delegates has signed a statement.
+// isEmpty reports whether b holds no [statement] from any of the given delegates.
 func (b voteSet) isEmpty(delegates []key.Public) bool {
 	return !slices.ContainsFunc(delegates, func(k key.Public) bool { return b[k] != nil && len(b[k].statements) > 0 })
 }

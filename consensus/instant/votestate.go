@@ -19,14 +19,16 @@ type voteState struct {
 	polka         *proof               // latest polka for a valid block; if all nodes crash, it survives only here
 }
 
-// ownStatement is a statement that this node has signed, with the note that carries it.
+// ownStatement is a statement that this node has signed, with the message ([consensus.Note]) in which it is
+// sent.
 type ownStatement struct {
 	statement
 	note  consensus.Note
 	write uint64 // number of the write that must be synced before the note is sent
 }
 
-// hasSigned reports whether this node has signed a binding statement of kind k in the current round.
+// hasSigned reports whether this node has already signed a statement of kind k in the current round. k is one
+// of the kinds that a delegate may sign only once per round.
 func (e *engine) hasSigned(k kind) bool {
 	_, signed := e.voteState.signed[k]
 	return signed && e.voteState.height == e.Height() && e.voteState.round == e.round
@@ -89,8 +91,8 @@ func (e *engine) isCurrent(s statement) bool {
 	return s.height > e.Height() || s.height == e.Height() && s.round == e.round
 }
 
-// rebroadcast sends this node's current statements and the latest polka again every half slot, because
-// messages may be lost.
+// rebroadcast resends this node's current votes and other signed messages, and the latest quorum of prevotes
+// (polka). It does so every half slot, because messages may be lost.
 func (e *engine) rebroadcast() {
 	if e.Clock-max(e.began, e.rebroadcastAt) < e.Genesis.SlotMillis/2 {
 		return

@@ -18,7 +18,8 @@ import (
 const (
 	// MaxCheckpointBytes bounds a checkpoint with all its signatures.
 	MaxCheckpointBytes = 1 << 20
-	// maxDelegateLineBytes bounds the delegates' signature line, since readers expect notes to be small.
+	// maxDelegateLineBytes bounds the line of a checkpoint that holds the delegates' signatures, since
+	// programs that read the checkpoint's text format (signed notes) expect small texts.
 	maxDelegateLineBytes = 256 << 10
 	originPrefix         = "aergo/"
 )
@@ -40,8 +41,9 @@ type Checkpoint struct {
 	// Witnesses are the known witnesses with a valid signature.
 	Witnesses []Cosignature
 	Unknown   int // number of signatures by unknown keys
-	// Claim holds the lineage and delegates that a verifier would have to trust to accept the checkpoint's
-	// line with the delegates' certificate. It is zero if there is no such line.
+	// Claim describes the line of the checkpoint that holds the delegates' certificate: it has the lineage
+	// and the delegates that a verifier would have to trust to accept that line. It is zero if there is no
+	// such line.
 	Claim Trust
 }
 
@@ -180,7 +182,7 @@ func ReadCheckpoint(data []byte) (*Checkpoint, error) {
 	return c, nil
 }
 
-// Signature types of notes.
+// The identifiers of the signature algorithms in a signed note, which is the text format of a checkpoint.
 const (
 	algorithmEd25519     = "\x01"
 	algorithmCosignature = "\x04"
@@ -218,13 +220,15 @@ func nodeVerifier(name string, k key.Public) (note.Verifier, error) {
 	return note.NewVerifier(text)
 }
 
-// VerifierKey returns the key of a node in the form that witnesses are configured with.
+// VerifierKey formats a node's key for the configuration of transparency log witnesses, the programs that
+// countersign checkpoints.
 func VerifierKey(lineage object.Hash, k key.Public) (string, error) {
 	return note.NewEd25519VerifierKey(Origin(lineage), k[:])
 }
 
-// delegateSigner signs and verifies the delegates' signature line. The line holds a Finality without its
-// tree, which proves the log size and root in the note.
+// delegateSigner signs and verifies the signature line that stands for the delegates in a checkpoint. In
+// place of a plain signature, that line holds a [Finality] without its tree. The Finality proves the size and
+// the root hash of the log that the checkpoint states.
 type delegateSigner struct {
 	name      string
 	record    []byte

@@ -176,8 +176,9 @@ func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, er
 	return g.Delegates, nil
 }
 
-// checkContent checks content, history and tree against the header. The height must be the number
-// of blocks, so that the size of the log is proven, too.
+// checkContent checks f.Content, f.History and f.Tree against the header h. The header's height must be one
+// more than the number of blocks in f.History, so that the header also proves the size of the log of final
+// blocks.
 func (f *Finality) checkContent(h *consensus.Header) error {
 	switch {
 	case object.Sum(f.Content.Encode()) != h.Content:
@@ -196,7 +197,8 @@ func (f *Finality) ID() object.Hash { return object.Sum(f.Last.Raw) }
 // Height returns the height of the final block.
 func (f *Finality) Height() uint64 { return f.History.Size() + 1 }
 
-// Log returns the log of all blocks up to and including the final block.
+// Log returns the number of all blocks up to and including the final block, and the root of the Merkle tree
+// over their IDs.
 func (f *Finality) Log() LogHead {
 	all := f.History.Append(f.ID())
 	return LogHead{Size: all.Size(), Root: all.Root()}
@@ -226,8 +228,8 @@ func (f *Finality) Changed() []CertifiedHeader {
 	return all
 }
 
-// Follow returns the trust with which to verify later records: trust in the delegates that certified the last
-// block. f must have been verified, and must have all changes of delegates; see After.
+// Follow returns the [Trust] with which to verify later proofs. It names the delegates that certified f's
+// last block. f must have been verified, and must include all changes of delegates; see After.
 func (f *Finality) Follow() Trust {
 	t := f.Claim()
 	t.Delegates, t.Chain = f.Last.Certificate.Delegates, f.Last.Certificate.Branch // the first change may not have been verified
@@ -247,8 +249,9 @@ func (f *Finality) Since(height uint64) *Finality {
 	return &out
 }
 
-// After returns f with the changes of delegates that f omits filled in from earlier. Both records must have
-// been verified, and f must have been verified with the [Trust] that results from earlier.
+// After returns a copy of f that also lists the older changes of delegates, which it takes from the proof
+// earlier. Both proofs must have been verified, and f must have been verified with the [Trust] that results
+// from earlier.
 func (f *Finality) After(earlier *Finality) *Finality {
 	out := *f
 	first := f.Last.Certificate.Height
@@ -268,7 +271,7 @@ func (f *Finality) After(earlier *Finality) *Finality {
 	return &out
 }
 
-// WithoutTree returns f without its tree.
+// WithoutTree returns a copy of f whose field Tree is nil.
 func (f *Finality) WithoutTree() *Finality {
 	out := *f
 	out.Tree = nil

@@ -13,8 +13,8 @@ import (
 var (
 	// ErrRolledBack is returned if a log is shorter than it was before.
 	ErrRolledBack = problem.New("witness.rolled-back", "history was rolled back")
-	// ErrSplit is returned if two logs contradict each other, which means that different readers were shown
-	// different histories.
+	// ErrSplit is returned if two logs of blocks contradict each other, which means that different clients
+	// were shown different histories.
 	ErrSplit = problem.New("witness.split", "history is split")
 )
 
@@ -57,7 +57,8 @@ func ProveConsistency(blocks []object.Hash, size uint64) (Consistency, error) {
 	return c, nil
 }
 
-// Verify verifies that the log with head now extends c.Then. The error wraps ErrUnproven.
+// Verify verifies that the log of final blocks whose head is the argument now extends the earlier log whose
+// head is c.Then. The error wraps ErrUnproven.
 func (c Consistency) Verify(now LogHead) error {
 	if c.Then.Size < 1 || c.Then.Size > now.Size || now.Size > 1<<62 || len(c.Path) > maxPath {
 		return inconsistent(fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven))
@@ -87,8 +88,9 @@ func (c *Contradiction) Error() string {
 // Unwrap returns Kind.
 func (c *Contradiction) Unwrap() error { return c.Kind }
 
-// Compare returns nil if the log with head now extends the log with head old, and a *Contradiction if it does
-// not. c proves the root that the longer log had at the size of the shorter log. c may be zero if the log has
+// Compare checks two heads of the log of final blocks, an earlier head (old) and a later head (now). It
+// returns nil if the later log extends the earlier log, and a *Contradiction if it does not. c is a proof of
+// the root hash that the longer log had when it was as long as the shorter log. c may be zero if the log has
 // become shorter. Otherwise a missing or invalid c gives an error that wraps ErrUnproven, which is no
 // evidence of misbehavior.
 func Compare(old, now LogHead, c Consistency) error {

@@ -29,8 +29,8 @@ const (
 type Proof struct {
 	Finality *Finality // nil if the owner has sealed the block
 	Owner    *Ownership
-	// Name is the branch or tag in the tree that contains the block. In a repository without a network it
-	// is the original name of the branch, or empty if that is unknown.
+	// Name is the branch or tag whose history contains the block, as listed in the Tree of Life. In a
+	// repository without a network it is the original name of the branch, or empty if that name is unknown.
 	Name      ref.Name
 	Inclusion directorytree.InclusionProof // inclusion proof of Name in the tree; empty without a Finality
 	Headers   [][]byte                     // encoded object.Headers from the head of Name down to the block of the row
@@ -38,11 +38,11 @@ type Proof struct {
 	Key       []byte // encoded tuple: see repo/state/key
 	State     state.Proof
 	Call      *CallProof // set for a call instead of a row; Table, Key and State are then empty
-	// Selection may hold a range of keys that replaces Key, and a [Statement]: signatures of the owner or the
-	// delegates on the root of the tree that State proves.
+	// Selection has two optional parts. One is a range of keys, which is used instead of Key. The other is a
+	// [Statement], in which the owner or the delegates have signed the root of the tree that State proves.
 	Selection
-	// Trail holds the encoded headers below the last of Headers. Only linked ledgers read them, to check that
-	// the block continues the history that they know.
+	// Trail holds encoded headers of ancestors of the last block in Headers. Only linked ledgers read them,
+	// to check that the block continues the history that these ledgers know.
 	Trail [][]byte
 }
 
@@ -72,7 +72,8 @@ type ProofResult struct {
 	Range      *KeyRange     // the proven range; nil for a single row or a call
 	Rows       []ProvenRow   // all rows in Range
 	Signers    int           // number of signatures on the statement; 0 if the rows are proven in the block's state
-	// Final is set if delegates have proven the block, Owner if the owner has.
+	// Final is set if the proof rests on the delegates' signatures, and Owner is set if it rests on the
+	// owner's signature.
 	Final *Final
 	Owner object.Identity
 }
@@ -356,7 +357,8 @@ func (p *Proof) Encode() []byte {
 	return b
 }
 
-// The number of elements in an encoded proof: without and with a selection and a trail.
+// The lengths of the array that encodes a proof. The longer form also holds a [Selection] and a trail of
+// headers.
 const (
 	basicElements = 8
 	allElements   = 11
@@ -400,8 +402,9 @@ func (p *Proof) Neighbours() [][]byte {
 	})
 }
 
-// NeighboursIn returns the state keys that the proof p reveals in its leaves, in ascending order. It leaves
-// out the schema of table, and each row of table for whose encoded key isOwn returns true.
+// NeighboursIn returns the state keys that the proof p reveals besides the keys that it is about, in
+// ascending order. These are all keys in its leaves, except for the schema of the named table and the rows of
+// that table whose encoded keys satisfy isOwn.
 func NeighboursIn(p state.Proof, table string, isOwn func(tuple []byte) bool) (keys [][]byte) {
 	for k := range p.Keys() {
 		kind, name, tuple, err := rowkey.Split(k)

@@ -33,8 +33,8 @@ func (f *Finality) Encode() []byte {
 	return object.AppendBytes(b, f.Tree.Encode())
 }
 
-// DecodeFinality decodes a finality without verifying it. The result retains data. The error wraps
-// object.ErrMalformed.
+// DecodeFinality decodes a [Finality], the proof that a block is final, without verifying it. The result
+// retains data. The error wraps object.ErrMalformed.
 func DecodeFinality(data []byte) (*Finality, error) {
 	if len(data) > MaxFinalityBytes {
 		return nil, fmt.Errorf("%w: finality of %d bytes", object.ErrMalformed, len(data))
@@ -182,8 +182,8 @@ func DecodeProof(data []byte) (*Proof, error) {
 	return p, nil
 }
 
-// readSelectionAndTrail reads the optional last elements of a proof. The selection and the trail may not both
-// be empty.
+// readSelectionAndTrail decodes the optional last elements of a proof into p.Selection and p.Trail. At least
+// one of the two must be non-empty.
 func (p *Proof) readSelectionAndTrail(r *object.Reader) {
 	if len(p.Key) == 0 {
 		p.Selection = ReadSelection(r)

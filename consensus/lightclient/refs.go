@@ -17,13 +17,14 @@ import (
 )
 
 // A repository without a network has no delegates to certify its branches and tags, so its owner signs them.
-// The file has one inclusion proof for each name, followed by a signed note with the hash of the tree that
-// delegates would agree on.
+// The resulting checkpoint file has an inclusion proof for each branch and tag. These proofs are followed by
+// a signed text with the hash of the Tree of Life that delegates would agree on.
 
 const (
 	refsMark = "refs\n"
-	// refsText is the format of the signed note: the origin, the number of names, the tree, the time, the
-	// signer and the genesis. The origin differs from that of a log, so that neither kind of note can be
+	// refsText is the format of the signed note. Its lines are the origin (a name for the subject of the
+	// note), the number of branches and tags, the hash of their tree, the time, the signer and the genesis.
+	// The origin differs from the origin in a note about a log of blocks, so that neither kind of note can be
 	// mistaken for the other.
 	refsText = "%s\n%d\n%s\n%d\n%s\n%s\n"
 )
@@ -53,7 +54,8 @@ func IsRefsCheckpoint(data []byte) bool { return bytes.HasPrefix(data, []byte(re
 
 func refsOrigin(lineage object.Hash) string { return Origin(lineage) + "/refs" }
 
-// SignRefs returns a checkpoint of a tree. genesis is the encoded header whose hash is the lineage.
+// SignRefs returns a signed checkpoint of the branches and tags in the Tree of Life t. genesis is the encoded
+// header whose hash is the lineage.
 func SignRefs(t *directorytree.Tree, genesis []byte, timeMillis uint64, s Signer) ([]byte, error) {
 	var names []ref.Name
 	for b := range t.Branches() {

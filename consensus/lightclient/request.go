@@ -20,7 +20,8 @@ type Request struct {
 
 const requestPrefix = "old "
 
-// Encode returns the request, or the checkpoint alone if there is no earlier log.
+// Encode returns the encoding of the request. If there is no earlier log for the checkpoint's log to extend,
+// it returns only the checkpoint.
 func (q *Request) Encode() []byte {
 	if q.Size == 0 {
 		return q.Checkpoint
@@ -65,7 +66,8 @@ func DecodeRequest(data []byte) (*Request, error) {
 	return q, nil
 }
 
-// After compares now, the log of the request's checkpoint, with the earlier log old. See Compare.
+// After compares two heads of the log of final history, as [Compare] does: the argument now, which the
+// request's checkpoint states, and the earlier head old.
 func (q *Request) After(old, now LogHead) error {
 	var c Consistency
 	if q.Size == old.Size {

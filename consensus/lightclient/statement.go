@@ -40,7 +40,7 @@ func (r KeyRange) Covers(other KeyRange) bool {
 	return bytes.Compare(r.From, other.From) <= 0 && bytes.Compare(other.To, r.To) <= 0
 }
 
-// StateKeys returns the ends of r as state keys of a table.
+// StateKeys returns the two bounds of the key range r as state keys of the given table.
 func (r KeyRange) StateKeys(table string) (from, to []byte) {
 	return rowkey.RowFromEncoded(table, r.From), rowkey.RowFromEncoded(table, r.To)
 }
@@ -104,7 +104,8 @@ type Signers struct {
 	Quorum int
 }
 
-// OwnerAlone returns the signers of a repository without a network.
+// OwnerAlone returns the [Signers] for a repository that no network runs: the owner's signature alone is a
+// quorum.
 func OwnerAlone(owner key.Public) Signers { return Signers{Keys: []key.Public{owner}, Quorum: 1} }
 
 // DelegatesOf returns the signers of a set of delegates, given its hash and its ascending keys. If the keys
@@ -154,7 +155,8 @@ type Selection struct {
 // IsZero reports whether s has neither a range nor a statement.
 func (s Selection) IsZero() bool { return s.Range == nil && s.Statement == nil }
 
-// Append appends two elements: the range and the statement, each an empty byte string if there is none.
+// Append appends the encodings of s.Range and s.Statement to b. If either is nil, an empty byte string takes
+// its place.
 func (s Selection) Append(b []byte) []byte {
 	if s.Range == nil {
 		b = object.AppendBytes(b, nil)
@@ -168,8 +170,9 @@ func (s Selection) Append(b []byte) []byte {
 }
 
 // ReadSelection decodes the output of Selection.Append. tuples are the encoded keys that the proof is about.
-// A proof has either keys or a range, and its statement must cover them, because other rows are missing from
-// the signed tree.
+// A proof may have either such keys or a key range, but not both. If it has a signed [Statement], the
+// statement must cover the keys or the range, because rows outside the statement are missing from the tree
+// that it signs.
 func ReadSelection(r *object.Reader, tuples ...[]byte) (s Selection) {
 	if r.Peek() == object.ItemArray {
 		s.Range = new(ReadKeyRange(r))

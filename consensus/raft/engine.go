@@ -85,7 +85,8 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 	}
 }
 
-// stepDelegate performs the delegate's due actions, and reports whether the group may have new output.
+// stepDelegate performs the actions that are due for this delegate as leader or follower, and reports whether
+// the Raft state machine (e.group) may have new output.
 func (e *engine) stepDelegate() bool {
 	switch g := e.group; {
 	case g == nil || g.isSyncing():

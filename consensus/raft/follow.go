@@ -124,8 +124,8 @@ func (e *engine) receiveFromLeader(from consensus.Peer, l *message) {
 	e.group.step(l)
 }
 
-// queueAppend queues an append until its blocks have been executed. Blocks in it that the leader has already
-// committed are marked final immediately.
+// queueAppend queues the leader's append message l until the blocks in it have been executed. The blocks that
+// the leader has already committed are marked final immediately.
 func (e *engine) queueAppend(from consensus.Peer, l *message) {
 	blocks := l.blocks()
 	if slices.ContainsFunc(blocks, func(b *consensus.Block) bool { return !e.IsSealed(b) }) {
@@ -143,9 +143,9 @@ func (e *engine) queueAppend(from consensus.Peer, l *message) {
 	e.appends = append(e.appends[max(len(e.appends)+1-maxAppends, 0):], l)
 }
 
-// applyNextAppend passes the oldest queued append to the library once its blocks have been executed, so that
-// a follower acknowledges only valid blocks. To the library the wait looks like a slow network. It reports
-// whether an append has left the queue.
+// applyNextAppend passes the oldest queued append message to the Raft library once the blocks in the message
+// have been executed, so that a follower acknowledges only valid blocks. To the library the wait looks like a
+// slow network. applyNextAppend reports whether a message has left the queue.
 func (e *engine) applyNextAppend() bool {
 	if len(e.appends) == 0 || e.group == nil || e.group.isSyncing() {
 		return false
@@ -164,7 +164,8 @@ func (e *engine) applyNextAppend() bool {
 	return true
 }
 
-// validateEntries returns the verdict on the entries of an append.
+// validateEntries validates the blocks in the log entries of a Raft append message. The result says whether
+// they are valid, invalid, or cannot be judged yet.
 func (e *engine) validateEntries(l *message) finalchain.Verdict {
 	if l.term < e.group.term() {
 		return finalchain.Valid // the library rejects the stale append, and only sends an answer
@@ -193,8 +194,8 @@ func (e *engine) validateEntries(l *message) finalchain.Verdict {
 	return finalchain.Valid
 }
 
-// stepFollower makes a follower with work ask its leader for a heartbeat or for leadership, and start an
-// election if there is no answer. It reports whether it has acted.
+// stepFollower acts for a follower that is not idle: it asks the leader for a heartbeat or for the
+// leadership, and starts an election if there is no answer. It reports whether it has acted.
 func (e *engine) stepFollower() bool {
 	if e.isIdle() {
 		return false
@@ -229,7 +230,7 @@ func (e *engine) stepFollower() bool {
 	return true
 }
 
-// maxBackoff bounds the half slots by which failed campaigns prolong the timeout.
+// maxBackoff is the maximum time, in half slots, by which failed election campaigns prolong the timeout.
 const maxBackoff = 6
 
 // timeout returns how long a follower with work waits for a leader. The wait grows with the number of places

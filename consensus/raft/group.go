@@ -16,8 +16,9 @@ const (
 	// because the library adds a random amount to it, which would make the engine nondeterministic. Only
 	// leaders get ticks, one for each heartbeat.
 	neverTicks = 1 << 29
-	// keptEntries is the number of entries up to the head that the log retains for followers that are
-	// slightly behind. It is small enough that all blocks of a log fit into one note.
+	// keptEntries is how many of the newest entries, up to the head, the Raft log retains for followers that
+	// are slightly behind. It is small enough that the blocks of all these entries fit into one message
+	// between nodes.
 	keptEntries = consensus.MaxRun / 2
 )
 
@@ -34,14 +35,14 @@ type group struct {
 	pendingReady *etcd.Ready // last output of nextReady, until the next call confirms it
 }
 
-// storage holds the log entries that nextReady has taken from the library.
+// storage holds the log entries that nextReady has taken from etcd's Raft library.
 type storage struct {
 	*etcd.MemoryStorage
 	final logPosition // position of the head
 }
 
-// Snapshot returns an empty snapshot at the head. For a follower that is behind the log, the library resumes
-// replication from there.
+// Snapshot returns a snapshot without data, positioned at the last final entry. If a follower needs entries
+// that the log no longer has, the Raft library resumes replication from that position.
 func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 	return &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{Term: new(s.final.term), Index: new(s.final.index)}}, nil
 }
@@ -66,15 +67,16 @@ func newGroup(self uint64, delegates int, p durableState) *group {
 	return &group{self: self, node: node, log: s}
 }
 
-// readyBatch is the output of a group: state to sync, messages to send, and committed blocks.
+// readyBatch is the output of the Raft library (see [group]): state to sync to disk, messages to send, and
+// committed blocks.
 type readyBatch struct {
 	mustSync  bool // the term, vote or log has changed, and must be synced before the messages are sent
 	messages  []message
 	committed []*consensus.Block
 }
 
-// nextReady returns the group's next output, if there is any. Calling it confirms that the previous output
-// has been synced.
+// nextReady returns the Raft library's next messages to send and newly committed blocks, if it has any
+// output. Calling nextReady confirms that the previous output has been synced to disk.
 func (g *group) nextReady() (readyBatch, bool) {
 	if g.pendingReady != nil {
 		g.node.Advance(*g.pendingReady)
@@ -106,7 +108,7 @@ func (g *group) nextReady() (readyBatch, bool) {
 // then.
 func (g *group) isSyncing() bool { return g.pendingReady != nil }
 
-// step passes a message to the library.
+// step passes a message to the underlying Raft library.
 func (g *group) step(l *message) {
 	_ = g.node.Step(&raftpb.Message{
 		Type: l.kind.Enum(), From: new(l.from), To: new(l.to), Term: new(l.term), LogTerm: new(l.at.term), Index: new(l.at.index),
@@ -121,7 +123,8 @@ func (g *group) isLeader() bool { return g.node.BasicStatus().RaftState == etcd.
 // isTransferring reports whether this leader is transferring its leadership.
 func (g *group) isTransferring() bool { return g.node.BasicStatus().LeadTransferee != etcd.None }
 
-// transferTo starts to transfer leadership to a delegate. The leader's own number aborts a transfer.
+// transferTo starts to transfer leadership to the delegate with the given number. Passing the leader's own
+// number aborts a transfer that is in progress.
 func (g *group) transferTo(number uint64) { g.node.TransferLeader(number) }
 
 func (g *group) campaign() { _ = g.node.Campaign() }

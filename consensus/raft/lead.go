@@ -54,7 +54,8 @@ func (e *engine) receiveFromFollower(l *message) {
 	}
 }
 
-// stepLeader performs the leader's next action, and reports whether the group may have new output.
+// stepLeader performs the leader's next action, and reports whether the Raft state machine, e.group, may have
+// new output to process.
 func (e *engine) stepLeader() bool {
 	e.becomeLeader()
 	g, t := e.group, &e.leading
@@ -102,8 +103,8 @@ func (e *engine) transferLeadership() {
 	t.leadRequests, t.yieldAt, t.hadTurn = t.leadRequests[1:], e.Clock, false
 }
 
-// produce asks the driver for a block. The log must have no block above the head, so that the head is the
-// last final block.
+// produce asks the code that drives the engine to build a block. The Raft log must have no block above the
+// head, so that the head is the last final block.
 func (e *engine) produce() {
 	e.leading.blockRequested, e.leading.hadTurn = true, true
 	e.work.startTurn(e.Clock)
@@ -115,8 +116,8 @@ func (e *engine) nextLogPosition() logPosition {
 	return logPosition{term: e.group.term(), index: e.group.lastIndex() + 1}
 }
 
-// proposeBuilt seals the block that answers a Produce and appends it to the log, unless this node has lost
-// its leadership.
+// proposeBuilt signs the block that the driver has built in answer to a [consensus.Produce] request, and
+// appends the block to the Raft log. It does nothing if this node has lost its leadership.
 func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	g, t := e.group, &e.leading
 	if g == nil || !g.isLeader() || !t.blockRequested || t.term != g.term() {

@@ -82,8 +82,8 @@ func (l *message) encode(g *consensus.Genesis) []byte {
 	return appendEntries(b, l.entries)
 }
 
-// readMessage decodes the message in a note. It returns nil if the message is malformed or belongs to another
-// chain. It verifies no signature.
+// readMessage decodes the Raft message that n carries. It returns nil if the message is malformed or belongs
+// to another chain. It verifies no signature.
 func readMessage(g *consensus.Genesis, n consensus.Note) *message {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(messageItems)
@@ -114,8 +114,9 @@ func appendEntries(b []byte, entries []entry) []byte {
 	return b
 }
 
-// readEntries reads the entries that follow the position at, whose terms may not exceed term. The entries
-// must name exactly the given blocks, each at the log position that the block was made for.
+// readEntries decodes the Raft log entries that follow the log position at. No entry may have a later term
+// than the argument term. The entries must name exactly the given blocks, each at the log position that the
+// block was made for.
 func readEntries(r *object.Reader, at logPosition, term uint64, blocks []*consensus.Block) []entry {
 	var entries []entry
 	for range r.Array(maxMessageEntries) {

@@ -16,8 +16,8 @@ type durableState struct {
 	entries   []entry // entries after base; at most one holds a block
 }
 
-// trimTo returns the part of the durable state that lies above the head s. It returns false if the durable
-// state was written after a later block than s.
+// trimTo returns p without the log entries up to the final block whose state is s. It returns false if p was
+// written when a later block was already final.
 func (p durableState) trimTo(s *state) (durableState, bool) {
 	rest := durableState{era: s.era, term: s.term, base: s.logPosition}
 	switch {
@@ -80,8 +80,8 @@ func decodeDurableState(record consensus.Record) (durableState, error) {
 	return p, r.End()
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the durable state. See
-// consensus.Engine.
+// Records returns the records from which the engine can be restored: the chain's state before the newest
+// final blocks, these blocks, and Raft's durable state. See consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	p, fits := e.durable.trimTo(&e.Head)
 	if !fits {

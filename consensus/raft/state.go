@@ -14,7 +14,7 @@ type logPosition struct{ term, index uint64 }
 // origin returns the position before the first entry of every log.
 func origin() logPosition { return logPosition{term: 1, index: 1} }
 
-// maxCount bounds terms and indexes, so that nothing overflows.
+// maxCount bounds Raft's term numbers and log indexes, so that no arithmetic on them overflows.
 const maxCount = 1 << 62
 
 func (m logPosition) appendTo(b []byte) []byte {
@@ -36,8 +36,9 @@ type state struct {
 	logPosition        // position of the block in its era's log
 }
 
-// distance returns how many delegates lie between from and to, counting upwards and wrapping around.
-// Delegates are numbered by finalchain.Set.Number, as in the library; 0 comes before the first.
+// distance returns how many delegates lie between the delegates numbered from and to, counting upwards and
+// wrapping around. Delegates are numbered by finalchain.Set.Number, and the Raft library uses the same
+// numbers. The number 0 comes before the first delegate.
 func (s state) distance(from, to uint64) uint64 {
 	n := uint64(len(s.Delegates))
 	return (to + n - from - 1) % n

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// receiveAttestation counts an attestation of a final block. An attestation that arrives before its block is
-// final on this node is buffered.
+// receiveAttestation counts a delegate's signature on a final block (a [consensus.Attestation]). A signature
+// that arrives before its block is final on this node is buffered.
 func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation) {
 	if a.Height <= e.Head.Height {
 		e.Collect(a)

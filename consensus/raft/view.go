@@ -8,7 +8,8 @@ import (
 // stuckAfter is the number of failed campaigns after which View reports that a majority is missing.
 const stuckAfter = 2
 
-// firstInLine returns the number of the last leader that this node knows of, or of the first delegate.
+// firstInLine returns the position, among the delegates and counted from 1, of the last leader that this node
+// knows of. It returns 1 if the node knows of none.
 func (e *engine) firstInLine() uint64 {
 	if e.leader > 0 {
 		return e.leader
@@ -19,8 +20,8 @@ func (e *engine) firstInLine() uint64 {
 	return 1
 }
 
-// View lists the delegates, ranked from the leader through its successors. The view's round is Raft's term.
-// See consensus.Engine.
+// View lists the delegates, ranked with the leader first and the others in their order of succession. The
+// view's round is Raft's term. See consensus.Engine.
 func (e *engine) View() consensus.View {
 	s, v := &e.Head, e.BaseView()
 	v.Round, v.Rests = s.term, e.isIdle()

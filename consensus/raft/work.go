@@ -6,8 +6,9 @@ const (
 	// maxBlankEntries is the number of entries without a block after which a leader makes a block, so that
 	// the log can be compacted.
 	maxBlankEntries = 16
-	// longWait is the number of quarter slots after which a follower with waiting work asks to lead, although
-	// the leader is making blocks: the leader may never have received that work.
+	// longWait is the time, in quarters of a slot, after which a follower asks to become the leader if its
+	// work is still waiting for a block. The follower asks even though the leader is making blocks, because
+	// the leader may never have received that work.
 	longWait = 64
 )
 
@@ -27,21 +28,25 @@ func (b *backlog) update(w consensus.Work, clock uint64) {
 	b.Work, b.pending = w, w.Waits
 }
 
-// startTurn clears the waiting work when this node begins to build a block.
+// startTurn clears the record that work is waiting for a block. It is called when this node begins to build a
+// block.
 func (b *backlog) startTurn(clock uint64) { b.Work, b.since = consensus.Work{}, clock }
 
-// blockFinalized resets the backlog for the next height.
+// blockFinalized forgets that anything was waiting for a block, and the attempts to propose that block,
+// because a new height begins.
 func (b *backlog) blockFinalized() {
 	b.Work, b.foundNothing, b.proposed = consensus.Work{}, false, false
 }
 
-// needsBlock reports whether a delegate needs a block even without work.
+// needsBlock reports whether a delegate needs a block to be made even if there are no changes of the
+// repository to put into that block.
 func (e *engine) needsBlock() bool {
 	return e.Head.HandsOver() || e.work.proposed || e.group.lastIndex()-e.Head.index >= maxBlankEntries
 }
 
-// wantsLeadership reports whether a follower has work for a block that only this node can make, or that its
-// leader seems not to have received. isLate means that the leader has been silent for half a slot.
+// wantsLeadership reports whether this follower should become the leader, because it has work to put into a
+// block. Either only this node can make that block, or the leader seems not to have received the work. isLate
+// means that the leader has been silent for half a slot.
 func (e *engine) wantsLeadership(isLate bool) bool {
 	w := &e.work
 	return w.Own || w.proposed && isLate || w.Waits && (isLate && !w.foundNothing || e.Clock-w.since >= e.quarterSlots(longWait))

@@ -95,7 +95,8 @@ func (e *Engine) Status() consensus.Status {
 	return consensus.Status{Head: s.id, HeadHeight: s.height, HeadSlot: s.slot, Final: s.id, FinalHeight: s.height}
 }
 
-// Records returns the state before the newest blocks, and the blocks. See consensus.Engine.
+// Records returns a record of the engine's state before its most recent blocks, followed by a record of each
+// of these blocks. See consensus.Engine.
 func (e *Engine) Records() []consensus.Record {
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: e.base.encode(&e.Genesis)}}
 	for _, b := range e.history {
@@ -128,18 +129,20 @@ func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	return encodeBody(to)
 }
 
-// Turn describes the turn in which a child of the head was made. The leader misses no turns. See
-// consensus.Engine.
+// Turn implements [consensus.Engine]. It returns the delegates in office for the block h, which must be a
+// child of the head. It never reports a missed turn, because in this engine only the leader makes blocks.
 func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	return consensus.Turn{Delegates: []key.Public{e.head.leader}, Elected: []key.Public{e.head.next}}, h.Parent == e.head.id
 }
 
-// Producers returns the leader n times, since only a block can change it. See consensus.Engine.
+// Producers returns a list that repeats the leader's key n times, since only a new block can change the
+// leader. See consensus.Engine.
 func (e *Engine) Producers(_ uint64, n int) []key.Public {
 	return slices.Repeat([]key.Public{e.head.leader}, n)
 }
 
-// View returns the leader and, during a handover, its successor. See consensus.Engine.
+// View returns the leader and, while the leadership is passing to another node, the leader's successor. See
+// consensus.Engine.
 func (e *Engine) View() consensus.View {
 	v := consensus.View{
 		Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
@@ -197,7 +200,8 @@ func (e *Engine) tick(nowMillis uint64) {
 	e.out.Emit(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // only a handover needs an idle block
 }
 
-// sealBuilt seals the block that answers a Produce. The block is sent once it is synced.
+// sealBuilt seals the block that was built in answer to a [consensus.Produce] request. The block is sent to
+// peers once it is synced to disk.
 func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	due := e.proposal
 	e.proposal = nil
@@ -243,7 +247,8 @@ func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
 	e.extend(b)
 }
 
-// executeNext asks the driver to check a waiting child of the head.
+// executeNext asks the code that drives the engine to check a received block whose parent is the head, if
+// there is such a block.
 func (e *Engine) executeNext() {
 	b := e.ahead[e.head.id]
 	if b == nil || e.executing != nil || e.unsynced != nil {

@@ -67,9 +67,9 @@ func (r *Roll) Standing(e *Election) (ranked []key.Public, seats int) {
 }
 
 // rankLast returns ranking with the given names moved to its end. A delegate that is moved loses its seat
-// only if another candidate is online to replace it, so a governor that names too many cannot shrink the set
-// of delegates. The names keep their order, so that the same names from the governor in the next block change
-// nothing.
+// only if another candidate is online to replace it, so a governor that names too many delegates cannot
+// shrink the set of delegates. The moved names keep their relative order, so nothing changes if the governor
+// names them again in the next block.
 func rankLast(ranking, names []string) []string {
 	var first, last []string
 	for _, name := range ranking {

@@ -5,7 +5,7 @@ import (
 	"aergo/repo/object"
 )
 
-// MaxRollBytes bounds an encoded roll.
+// MaxRollBytes is the maximum size of an encoded [Roll], the record of terms and seats.
 const MaxRollBytes = 8 << 20
 
 const (
@@ -95,8 +95,8 @@ func readRecords(r *object.Reader) []Record {
 	return all
 }
 
-// Commit returns the hash by which a block's content commits to the engine's state and the roll after its
-// parent. Without a roll that is the hash of the state alone.
+// Commit returns the hash that a block's content carries. The hash covers the consensus engine's state and
+// the [Roll] r, both as they are after the block's parent. If r is nil, it is the hash of the state alone.
 func Commit(state []byte, r *Roll) object.Hash {
 	if r == nil {
 		return object.Sum(state)

@@ -22,8 +22,8 @@ func NewPool(p consensus.Protocol, v consensus.Verifier) *Pool {
 	return &Pool{protocol: p, verifier: v, presences: map[key.Public]Presence{}, evidence: map[key.Public]consensus.Evidence{}}
 }
 
-// AddPresence stores a presence if it is valid, fresh, and the candidate's newest. It reports whether the
-// candidate has newly become present.
+// AddPresence stores a candidate's signed heartbeat if it is valid, recent, and the candidate's newest. It
+// returns true if it stores the heartbeat and the candidate had no recent heartbeat before.
 func (p *Pool) AddPresence(presence Presence, e *Election, nowMillis uint64) bool {
 	g := p.protocol.Genesis()
 	old, known := p.presences[presence.Key]
@@ -38,7 +38,8 @@ func (p *Pool) AddPresence(presence Presence, e *Election, nowMillis uint64) boo
 	return !wasPresent
 }
 
-// AddEvidence stores the evidence of a consensus.ConvictionEvent, if it is valid and fits into a rider.
+// AddEvidence stores the evidence of a consensus.ConvictionEvent, if the evidence is valid and small enough
+// to be attached to a block (maxEvidenceBytes).
 func (p *Pool) AddEvidence(e consensus.Evidence) {
 	k, err := p.protocol.VerifyEvidence(e)
 	if err == nil && len(consensus.EncodeEvidence(e)) <= maxEvidenceBytes {
@@ -46,7 +47,8 @@ func (p *Pool) AddEvidence(e consensus.Evidence) {
 	}
 }
 
-// Present returns the candidates that count as present at a time, ascending.
+// Present returns the keys, in ascending order, of the candidates whose signed heartbeat is recent enough at
+// the given time.
 func (p *Pool) Present(atMillis uint64) []key.Public {
 	g := p.protocol.Genesis()
 	var present []key.Public
@@ -59,16 +61,18 @@ func (p *Pool) Present(atMillis uint64) []key.Public {
 	return present
 }
 
-// accused returns the delegates that the next block can convict.
+// accused returns the delegates against whom the pool has evidence of double signing that the next block can
+// use to convict them.
 func (p *Pool) accused(r *Roll, e *Election) []key.Public {
 	keys := slices.SortedFunc(maps.Keys(p.evidence), consensus.CompareKeys)
 	keys = slices.DeleteFunc(keys, func(k key.Public) bool { return !r.mayConvict(e, k) })
 	return keys[:min(len(keys), maxEvidence)]
 }
 
-// HasWork reports whether the chain needs a block with content after r: to convict a delegate, to notify the
-// governor of a conviction, or to change the seats. The end of a term does not count as work, so that an idle
-// network stays idle. It returns false if r is nil.
+// HasWork reports whether the chain needs a block with content, given r, its current record of terms and
+// seats. Such a block is needed to convict a delegate, to notify the governor of a conviction, or to change
+// the seats. The end of a term does not count as work, so that an idle network stays idle. It returns false
+// if r is nil.
 func (p *Pool) HasWork(r *Roll, e *Election, nowMillis uint64) bool {
 	if r == nil {
 		return false
@@ -83,7 +87,8 @@ func (p *Pool) Propose(r *Roll, h *consensus.Header, o Outcome) (after *Roll, ri
 	claims := Claims{Present: p.Present(h.TimeMillis), Convicted: p.accused(r, o.Election)}
 	after = r.Apply(o, claims)
 
-	// The rider omits the presences of candidates without a seat, because they had no effect on the result.
+	// The rider omits the [Presence] of each candidate without a seat, because it had no effect on the
+	// result.
 	var presences []Presence
 	for _, k := range claims.Present {
 		if slices.Contains(after.Seated, k) && !slices.Equal(after.Seated, r.Seated) {

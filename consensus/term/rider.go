@@ -8,14 +8,14 @@ import (
 	"aergo/repo/object"
 )
 
-// DomainPresence is the signature domain of presences.
+// DomainPresence is the signature domain of a [Presence], a candidate's signed heartbeat.
 const DomainPresence key.Domain = "aergo/presence/v1"
 
 const (
-	// PresenceSlots is the number of slots between two presences that a candidate's node signs.
+	// PresenceSlots is the number of slots between two heartbeats ([Presence]) that a candidate's node signs.
 	PresenceSlots = 4
-	// freshSlots is the greatest distance, in slots, between the time of a presence and the time of a block
-	// that uses it.
+	// freshSlots is the greatest distance, in slots, between the time of a candidate's heartbeat ([Presence])
+	// and the time of a block that uses the heartbeat.
 	freshSlots = 4 * PresenceSlots
 )
 
@@ -34,7 +34,7 @@ type Presence struct {
 	Signature  key.Signature
 }
 
-// SignPresence returns a presence of the signer.
+// SignPresence returns a [Presence], a signed heartbeat which shows that the signer was online at nowMillis.
 func SignPresence(by consensus.Signer, lineage object.Hash, nowMillis uint64) Presence {
 	p := Presence{Key: by.Public(), TimeMillis: nowMillis}
 	p.Signature = by.Sign(DomainPresence, lineage, p.statement())
@@ -43,7 +43,7 @@ func SignPresence(by consensus.Signer, lineage object.Hash, nowMillis uint64) Pr
 
 func (p *Presence) statement() object.Hash { return object.Sum(object.AppendUint(nil, p.TimeMillis)) }
 
-// isFresh reports whether the presence is within freshSlots of the time atMillis.
+// isFresh reports whether the time of the heartbeat p is within freshSlots slots of atMillis.
 func (p *Presence) isFresh(g consensus.Genesis, atMillis uint64) bool {
 	return max(p.TimeMillis, atMillis)-min(p.TimeMillis, atMillis) <= freshSlots*g.SlotMillis
 }
@@ -58,7 +58,7 @@ func (p *Presence) Append(b []byte) []byte {
 	return object.AppendBytes(object.AppendUint(b, p.TimeMillis), p.Signature[:])
 }
 
-// ReadPresence reads a presence without verifying it.
+// ReadPresence decodes a candidate's signed heartbeat without verifying its signature.
 func ReadPresence(r *object.Reader) Presence {
 	r.ArrayOf(3)
 	return Presence{Key: consensus.ReadKey(r), TimeMillis: r.Uint(), Signature: consensus.ReadSignature(r)}
@@ -71,7 +71,8 @@ type Claims struct {
 	Convicted []key.Public
 }
 
-// encodeRider returns a rider that holds the presences and the evidence, or nil if both are empty.
+// encodeRider encodes candidates' signed heartbeats (presences) and evidence of double signing as a rider,
+// the part of a block's body that carries them. It returns nil if both lists are empty.
 func encodeRider(presences []Presence, evidence []consensus.Evidence) []byte {
 	if len(presences)+len(evidence) == 0 {
 		return nil
@@ -89,8 +90,8 @@ func encodeRider(presences []Presence, evidence []consensus.Evidence) []byte {
 	return b
 }
 
-// ReadRider verifies the rider of the block with header h, and returns the claims that it proves. An error
-// wraps consensus.ErrInvalid, and means that the block is invalid.
+// ReadRider verifies the rider (see [consensus.JoinBody]) of the block with header h, and returns the
+// [Claims] that it proves. An error wraps consensus.ErrInvalid, and means that the block is invalid.
 func ReadRider(rider []byte, h *consensus.Header, p consensus.Protocol, v consensus.Verifier) (Claims, error) {
 	if len(rider) == 0 {
 		return Claims{}, nil

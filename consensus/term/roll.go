@@ -8,13 +8,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Bounds of a roll. Further records and convictions are ignored.
+// The maximum numbers of delegates' records and of convicted keys in a [Roll]. Further records and
+// convictions are ignored.
 const (
 	maxRecords   = 1 << 10
 	maxConvicted = 1 << 16
 )
 
-// maxConvictCalls bounds the number of convictions reported to the governor in one turn.
+// maxConvictCalls bounds the number of convictions for double signing that one block reports to the governor.
 const maxConvictCalls = 8
 
 // Schedule is the length of a network's terms.
@@ -23,7 +24,7 @@ type Schedule struct {
 	BySlot bool   // Length counts slots instead of blocks
 }
 
-// position returns the slot or the height, whichever measures terms.
+// position returns slot if the length of terms is measured in slots, and otherwise height.
 func (s Schedule) position(slot, height uint64) uint64 {
 	if s.BySlot {
 		return slot
@@ -31,7 +32,7 @@ func (s Schedule) position(slot, height uint64) uint64 {
 	return height
 }
 
-// Record is the conduct of one delegate in a term.
+// Record describes how one delegate has performed in a term.
 type Record struct {
 	Key        key.Public
 	Made       uint64 // blocks of the delegates' chain, including idle ones
@@ -49,7 +50,7 @@ func (r Record) Plus(more Record) Record {
 	return r
 }
 
-// Report describes the terms that have ended since the last report.
+// Report describes how the delegates have performed in the terms that have ended since the previous Report.
 type Report struct {
 	Term    uint64      // last term covered; 0 if no term has ended
 	Seed    object.Hash // ID of the last block before that term ended
@@ -88,7 +89,9 @@ func (r *Roll) clone() *Roll {
 	return &c
 }
 
-// Count returns the roll after the header of the next block. It returns nil if r is nil.
+// Count returns a copy of r that has been updated with h, the header of the next block. The copy credits that
+// block to its producer, and records a miss for each delegate that has missed its turn before that block.
+// Count returns nil if r is nil.
 func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
 	if r == nil {
 		return nil
@@ -138,7 +141,8 @@ func (r *Roll) advanceTo(position uint64, last object.Hash) {
 	r.End += passed * r.Length
 }
 
-// endTerms ends the current term and the n-1 terms after it, and folds them into the report.
+// endTerms ends the current term and the n-1 terms after it. It adds the records of the delegates' conduct,
+// such as their missed blocks, to r.Ended, the [Report] on ended terms.
 func (r *Roll) endTerms(n uint64, last object.Hash) {
 	records := slices.Clone(r.Ended.Records)
 	for _, record := range r.Records {
@@ -151,7 +155,8 @@ func (r *Roll) endTerms(n uint64, last object.Hash) {
 
 func (r *Roll) add(record Record) { r.Records = addRecord(r.Records, record) }
 
-// addRecord adds the counts of more to its delegate's entry in the sorted list all, which it may modify.
+// addRecord adds the counts in the record more to the same delegate's record in the list all, and returns the
+// list. The list is sorted, and may be modified in place.
 func addRecord(all []Record, more Record) []Record {
 	i, found := findRecord(all, more.Key)
 	if found {
@@ -184,14 +189,15 @@ func (r *Roll) convict(k key.Public) {
 	r.add(Record{Key: k, Convicted: true})
 }
 
-// Calls lists the calls to the governor that a block has to make, in the order of the fields.
+// Calls lists the calls to the governor that a block has to make. The block makes them in the order in which
+// this struct's fields are declared.
 type Calls struct {
 	Convict []key.Public
 	EndTerm *Report // nil if no term has ended
 }
 
-// Due returns the governor calls that are due in the block that r has just counted. There are none if r is
-// nil.
+// Due returns the calls to the governor contract that must be made in the newest block that r includes. There
+// are none if r is nil.
 func (r *Roll) Due() Calls {
 	if r == nil {
 		return Calls{}
@@ -203,14 +209,14 @@ func (r *Roll) Due() Calls {
 	return calls
 }
 
-// Outcome is the result of executing a block with content.
+// Outcome holds the results that [Roll.Apply] needs from the execution of a block that is not idle.
 type Outcome struct {
 	Election *Election // read from the state after the block
-	// Called is set if the block has made the calls of Roll.Due, skipping functions that the governor lacks.
-	// Otherwise the calls stay due.
+	// Called is set if the block has made the calls of the governor that [Roll.Due] lists, apart from calls
+	// of functions that the governor lacks. Otherwise a later block must still make these calls.
 	Called bool
-	// Closing is set if the block enacts an amendment. The governor may have changed, so its ranking is read
-	// immediately.
+	// Closing is set if the block enacts an amendment. The governor may have changed, so the governor's
+	// ranking of the candidates is read immediately.
 	Closing    bool
 	Originated map[key.Public]uint64 // number of batches, by the node that their authors named
 	Unseated   []string              // delegates whose seats the governor offers to the backups
@@ -222,7 +228,8 @@ func (r *Roll) NeedsRanking(o Outcome) bool {
 	return o.Called && r.Ended.Term > 0 || o.Closing || !r.Elected
 }
 
-// Apply returns the roll after a block with content. r must have counted the block's header.
+// Apply returns the [Roll], the state of terms and seats, after a block with content. r must be the result of
+// calling Count with that block's header.
 func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 	next := r.clone()
 	for i, record := range next.Records {
@@ -256,8 +263,9 @@ func (r *Roll) mayConvict(e *Election, k key.Public) bool {
 	return !r.IsConvicted(k) && len(r.Convicted) < maxConvicted && (sat || e.IsCandidate(k))
 }
 
-// Reopen returns the roll at the opening of the next epoch. r is the roll after the last block of this epoch,
-// whose ID and height are given. The term ends with that block, however short it was.
+// Reopen returns the [Roll] with which the next epoch begins. r is the Roll after the last block of the
+// current epoch, and last and height identify that block. The election term ends with that block, however
+// short the term was.
 func (r *Roll) Reopen(s Schedule, last object.Hash, height uint64) *Roll {
 	next := r.clone()
 	next.endTerms(1, last)

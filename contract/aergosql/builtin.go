@@ -12,8 +12,8 @@ import (
 // builtin implements a built-in function of the language. syntax.SignatureOf describes its parameters.
 type builtin func(m *machine, args []lang.Value) (lang.Value, error)
 
-// takesNull reports whether the named built-in function is called with NULL arguments. All others return NULL
-// if an argument is NULL.
+// takesNull reports whether the named built-in function handles NULL arguments itself. Every other built-in
+// function returns NULL if an argument is NULL.
 func takesNull(name string) bool { return name == "ifnull" || name == "nullif" }
 
 // builtinOf returns the built-in function with the given lower-case name, or nil. coalesce is not among them,

@@ -166,8 +166,8 @@ type call struct {
 	local *function // nil for a function of another contract
 }
 
-// query is the plan of a SELECT. The embedded tree gives its shape, and the fields hold the routines of its
-// expressions.
+// query is the plan of a SELECT. The embedded syntax tree gives its structure, and the other fields hold the
+// compiled code of its expressions.
 type query struct {
 	*syntax.Query
 	items         []routine // the zero routine for a star
@@ -194,8 +194,8 @@ type condition struct {
 	test  routine
 	sides [2]routine // a comparison's operands, or the bounds of BETWEEN
 
-	// planned caches the planner's last decision about the condition, if that decision depends on only one
-	// table.
+	// planned caches the query planner's last decision on how a search can use the condition, if that
+	// decision depends on only one table.
 	planned atomic.Pointer[usage]
 }
 

@@ -156,7 +156,7 @@ func typeNamed(name string) valueType {
 	return valueType{kind, name == "integer"}
 }
 
-// accepts reports whether a value certainly needs no conversion.
+// accepts reports whether v is known to have the type t already, and so needs no conversion.
 func (t valueType) accepts(v *lang.Value) bool {
 	if t.isInteger {
 		_, ok := v.AsSmallInt()

@@ -35,7 +35,8 @@ func compileFunction(p *Program, f *syntax.Function) *code {
 	return c.code
 }
 
-// add appends an entry to a table of the code, and returns its index.
+// add appends entry to table, one of the slices that make up the compiled code, and returns the entry's
+// index.
 func add[T any](table *[]T, entry T) int32 {
 	*table = append(*table, entry)
 	return int32(len(*table) - 1)

@@ -6,8 +6,8 @@ import (
 )
 
 // compileExpr compiles an expression, and returns the operand that has its value. A literal or a variable
-// needs no instruction. Any other expression is recorded as a [region], and its result goes to the first free
-// register, which stays allocated.
+// needs no instruction. For any other expression, the extent of its instructions is recorded as a [region],
+// and its result goes to the first free register, which stays allocated.
 func (c *compiler) compileExpr(x syntax.Expr) operand {
 	switch x := x.(type) {
 	case *syntax.Literal:
@@ -52,8 +52,9 @@ func (c *compiler) compileList(list []syntax.Expr) int32 {
 	return add(&c.lists, operands)
 }
 
-// compileOperation compiles an expression into the register a, which is still free. An operation that writes
-// to a before it has evaluated all its operands must allocate it first.
+// compileOperation compiles an expression so that its result goes into register a, which is not allocated
+// yet. If an operation writes to that register before it has evaluated all its operands, it must allocate the
+// register first.
 func (c *compiler) compileOperation(x syntax.Expr, a int32) {
 	switch x := x.(type) {
 	case *syntax.Column:
@@ -167,8 +168,9 @@ func (c *compiler) compileIn(x *syntax.In, a int32) {
 	c.patch(ends...)
 }
 
-// compileCase compiles a CASE expression. Its result register holds NULL until a branch is chosen, and
-// becomes unknown once a prediction meets an unknown condition.
+// compileCase compiles a CASE expression. The result register holds NULL until a branch is chosen. In a run
+// that only predicts a call's accesses, the register becomes unknown as soon as the value of a condition is
+// unknown.
 func (c *compiler) compileCase(x *syntax.Case) {
 	c.pending++
 	a := c.allocate()

@@ -2,7 +2,8 @@ package aergosql
 
 import "aergo/contract/aergosql/syntax"
 
-// compileSubquery emits an instruction that runs a query, followed by the query's routines.
+// compileSubquery emits an instruction that runs a query. It is followed by the code of the expressions that
+// the query evaluates on demand ([routine]), such as its condition.
 func (c *compiler) compileSubquery(in instruction, q *syntax.Query) {
 	at := c.emit(in)
 	index := add(&c.queries, c.compileQuery(q))
@@ -71,7 +72,8 @@ func (c *compiler) compileConditions(terms []syntax.Expr) []*condition {
 	return conditions
 }
 
-// compileShared compiles x as a routine, such that a later expression which contains x can reuse the code.
+// compileShared compiles the expression x to a [routine], which an instruction evaluates on demand. A later
+// expression that contains x can reuse that code.
 func (c *compiler) compileShared(x syntax.Expr) routine {
 	c.share(x)
 	if at, ok := c.shared[x]; ok {

@@ -149,7 +149,7 @@ const (
 	exitFunction                // return from the function
 )
 
-// jumpIf returns the jump target of in if jumps is true, and otherwise nextInstruction.
+// jumpIf returns the jump target of the given instruction if jumps is true, and otherwise nextInstruction.
 func jumpIf(jumps bool, in *instruction) int32 {
 	if jumps {
 		return in.jump
@@ -211,7 +211,7 @@ func (m *machine) attachLine(err error, pc int) error {
 	return err
 }
 
-// eval runs a routine, and returns its value.
+// eval evaluates the compiled expression r, and returns its value.
 func (m *machine) eval(r *routine) (lang.Value, error) {
 	if r.from < r.to {
 		if _, err := m.execute(r.span); err != nil {
@@ -225,7 +225,7 @@ func (m *machine) eval(r *routine) (lang.Value, error) {
 	return *m.at(r.result), nil
 }
 
-// evalAll runs routines in their order, and returns their values.
+// evalAll evaluates compiled expressions in their order, and returns their values.
 func (m *machine) evalAll(routines []routine) (values []lang.Value, err error) {
 	values = make([]lang.Value, len(routines))
 	for i := 0; i < len(routines) && err == nil; i++ {
@@ -234,8 +234,9 @@ func (m *machine) evalAll(routines []routine) (values []lang.Value, err error) {
 	return values, err
 }
 
-// evalCondition runs a routine whose value must be a bool or NULL. If uncertain is set, the real run may not
-// reach the routine, so the kind of the value is not checked.
+// evalCondition runs a routine whose value must be a bool or NULL. uncertain is set if the call's accesses
+// are only being predicted and its actual execution may not reach the routine. The kind of the value is then
+// not checked.
 func (m *machine) evalCondition(r *routine, uncertain bool) (lang.Value, error) {
 	v, err := m.evalSpeculative(r, uncertain)
 	if err == nil && !uncertain {

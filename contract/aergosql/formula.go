@@ -22,7 +22,8 @@ type FormulaName struct{ Of, Name string }
 // Vocabulary defines the names and functions that one kind of formula may use in addition to the built-in
 // functions of the language.
 type Vocabulary struct {
-	// Knows reports whether n names a value. If it does not, help may suggest a replacement.
+	// Knows reports whether n names a value. If n names no value, the result help may suggest another name to
+	// use.
 	Knows func(n FormulaName) (help string, ok bool)
 	// Functions holds the additional functions, by name.
 	Functions map[string]FormulaFunction
@@ -30,8 +31,9 @@ type Vocabulary struct {
 	Instead map[string]string
 }
 
-// FormulaFunction is a function that a Vocabulary adds to the language. Its Run receives the value that was
-// passed to [Formula.Run] in the parameter named given. An error from Run ends the evaluation of the formula.
+// FormulaFunction is a function that a Vocabulary adds to the language. The first argument of its field Run
+// is the value that the caller passed to [Formula.Run]. An error from the function ends the evaluation of the
+// formula.
 type FormulaFunction struct {
 	Arguments int
 	Run       func(given any, args []lang.Value) (lang.Value, error)

@@ -77,7 +77,8 @@ func (l *linkedFunction) noteEvent(s *syntax.Emit) {
 	l.Emits = lang.AddEvent(l.Emits, e)
 }
 
-// describe returns the name of a value, if it has one, and its type where that is certain without running.
+// describe returns the name of the expression x, if x is a variable or a column. It also returns the type of
+// x, or "any" if the type cannot be known without running the code.
 func (l *linkedFunction) describe(x syntax.Expr) (name, typ string) {
 	switch x := x.(type) {
 	case *syntax.Variable:
@@ -104,9 +105,9 @@ func (l *linkedFunction) describe(x syntax.Expr) (name, typ string) {
 func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	switch {
 	case c.Through != nil:
-		// The second edition reads this call as going through a variable, while the first edition reads the
-		// same text as the name of a contract. The suffix changes the function's digest, so that a call
-		// signed for one meaning cannot run with the other.
+		// In the second edition of the language, this call goes to the contract whose name a variable holds.
+		// The first edition reads the same text as the name of a contract itself. The suffix changes the
+		// function's digest, so that a call signed for one meaning cannot run with the other.
 		l.CallsAny, l.text = true, l.text+"\x00through"
 		return nil
 	case c.Contract != "":

@@ -24,7 +24,7 @@ const (
 // maxCallDepth is the maximum depth of nested function calls.
 const maxCallDepth = 16
 
-// machine executes code.
+// machine is the interpreter that executes the compiled bytecode of a contract.
 type machine struct {
 	settings
 	*frame
@@ -72,7 +72,7 @@ func (f *frame) at(x operand) *lang.Value {
 	return &f.registers[x]
 }
 
-// machines holds idle machines.
+// machines holds idle bytecode interpreters for reuse.
 var machines = sync.Pool{New: func() any {
 	m := new(machine)
 	for i := range m.stack {
@@ -81,7 +81,8 @@ var machines = sync.Pool{New: func() any {
 	return m
 }}
 
-// newMachine returns a machine that runs no function yet. The caller releases it.
+// newMachine returns a bytecode interpreter ([machine]) that is not running any function yet. The caller must
+// release it.
 func newMachine(s settings) *machine {
 	m := machines.Get().(*machine)
 	m.settings, m.steps = s, 0

@@ -219,7 +219,7 @@ func (m *machine) compare(a, b lang.Value) (int, error) {
 	return compare(a, b)
 }
 
-// checkOrdered refuses a file, which can only be compared for equality.
+// checkOrdered returns an error if v is a file, because files can only be compared for equality.
 func checkOrdered(v lang.Value) error {
 	if v.Kind() == lang.File {
 		return lang.Refuse("files have no order: compare them by = or <>, or compare their sizes")

@@ -29,8 +29,8 @@ func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps 
 	return true, m.steps, err
 }
 
-// ignoresRefusal reports whether err is a refusal that the run ignores, which only a prediction with
-// m.cautious set does. If so, it charges the steps for continuing after the refusal.
+// ignoresRefusal reports whether err is a refusal after which execution continues. That happens only while
+// accesses are being predicted with m.cautious set. If so, it charges the steps for continuing.
 func (m *machine) ignoresRefusal(err error) bool {
 	if err == nil || !m.cautious || m.endsPrediction(err) {
 		return false
@@ -39,7 +39,8 @@ func (m *machine) ignoresRefusal(err error) bool {
 	return true
 }
 
-// unlessIgnored returns err, or nil if it is a refusal that the machine ignores.
+// unlessIgnored returns nil if err is a refusal that the machine ignores (see ignoresRefusal), and otherwise
+// err.
 func (m *machine) unlessIgnored(err error) error {
 	if m.ignoresRefusal(err) {
 		return nil
@@ -59,8 +60,8 @@ func refusalOf(err error) *lang.Refusal {
 	return r
 }
 
-// evalSpeculative runs a routine that the real run may not reach. If uncertain is set, prediction
-// treats a refusal as an unknown value.
+// evalSpeculative evaluates r. uncertain is set if a call's accesses are only being predicted, and the real
+// call might never reach r. A refusal in r then yields an unknown value, and the prediction continues.
 func (m *machine) evalSpeculative(r *routine, uncertain bool) (lang.Value, error) {
 	v, err := m.eval(r)
 	if uncertain && err != nil && !m.endsPrediction(err) {
@@ -74,7 +75,8 @@ func (m *machine) predictQuery(q *query) (lang.Value, error) {
 	return lang.OfUnknown(), m.eachResult(q, 0, func([]lang.Value) (bool, error) { return true, nil })
 }
 
-// speculate predicts statements that may or may not run, and then restores the variables.
+// speculate predicts the row accesses of statements that may or may not run, and then restores the variables
+// to their earlier values.
 func (m *machine) speculate(body span) error {
 	var few [8]lang.Value
 	variables := append(few[:0], m.variables()...)
@@ -86,8 +88,8 @@ func (m *machine) speculate(body span) error {
 	return err
 }
 
-// markUnknown sets the given variables to the unknown value, because speculated statements may have assigned
-// to them.
+// markUnknown sets the given variables to the unknown value, because they are assigned by statements that the
+// real call may or may not run.
 func (m *machine) markUnknown(variables []int) {
 	for _, at := range variables {
 		m.registers[at] = lang.OfUnknown()
@@ -118,9 +120,10 @@ func (m *machine) predictBranches(b *block, first int) error {
 	return err
 }
 
-// predictLoop predicts the bodies of b, which may run any number of times. The variables that the bodies
-// assign become unknown. The argument variable is the register of a variable that the statement itself sets,
-// or the constant none; that variable becomes unknown too.
+// predictLoop predicts the rows that the statements in b's bodies access, given that they may run any number
+// of times. The variables that these statements assign become unknown. The first argument is the register of
+// a variable that the enclosing statement itself sets, or the constant none. That variable becomes unknown
+// too.
 func (m *machine) predictLoop(variable int, b *block) error {
 	if variable != none {
 		m.registers[variable] = lang.OfUnknown()

@@ -231,7 +231,8 @@ func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 	return values, nil
 }
 
-// expandStar returns an iterator over the scopes whose columns a * or table.* item selects.
+// expandStar returns an iterator over the tables in FROM ([scope]) whose columns are selected by a * or
+// table.* in the select list.
 func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
 	return func(yield func(*scope) bool) {
 		for i := len(m.scopes) - len(q.From); i < len(m.scopes); i++ {
@@ -265,8 +266,9 @@ func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	return out, nil
 }
 
-// join calls fn for each combination of rows of the tables q.From[i:] that meets their ON conditions and
-// where, the terms of WHERE that no search has applied yet.
+// join calls fn for each combination of rows of the tables q.From[i:] that meets the tables' ON conditions
+// and the conditions in the argument where. That argument holds the terms of the WHERE clause that no search
+// has applied yet.
 func (m *machine) join(q selectRun, i int, where []*condition, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
 		fits, err := m.mayMatch(where)

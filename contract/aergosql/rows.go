@@ -13,9 +13,11 @@ type tableScan struct {
 	table          *lang.Table
 	search         lang.Search
 	matchesNothing bool // no row can meet the conditions
-	// on and where are the conditions that the search does not apply, and that must be tested on each row.
+	// on and where are the conditions of the ON and WHERE clauses that are not part of the field search, and
+	// so must be tested on each row.
 	on, where []*condition
-	// isJoined is set once a row has met ON, and isStopped if no further rows are wanted.
+	// isJoined is set once a row has satisfied the join's ON condition. isStopped is set if no further rows
+	// are wanted.
 	isJoined, isStopped bool
 
 	// planner and changes are stored here so that later scans reuse their memory.
@@ -90,7 +92,8 @@ func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) err
 	return m.unlessIgnored(err)
 }
 
-// visitRow moves a scope to a row that a search has found, and calls fn.
+// visitRow makes row, which a search has found, the current row of the query's table with the index scope,
+// and calls fn.
 func (m *machine) visitRow(scope int, row lang.Row, fn func() (bool, error)) (bool, error) {
 	if err := m.charge(stepsRow); err != nil {
 		return false, err

@@ -26,7 +26,7 @@ type planner struct {
 	opensTables bool // a condition has a subquery
 }
 
-// usage says how a search uses a condition.
+// usage says how a search for a table's rows uses one of the query's conditions.
 type usage struct {
 	kind     usageKind
 	column   int
@@ -46,7 +46,8 @@ const (
 	boundsColumn
 )
 
-// planSearch moves as many conditions as possible into the search of the table from[i].
+// planSearch builds the [lang.Search] that reads the table from[i], and moves as many of the statement's
+// conditions as possible into that Search.
 func (m *machine) planSearch(r *tableScan, from []source, i int) (err error) {
 	p := &r.planner
 	*p = planner{machine: m, tableScan: r, tables: p.tables[:0], tableIndex: i, parts: len(from), isAlone: len(from) == 1}
@@ -99,9 +100,9 @@ func (p *planner) pushDownAll(conditions []*condition) (left []*condition, err e
 	return left, err
 }
 
-// usageOf returns how the search uses a condition. Table definitions are immutable, so a decision that
-// depends on one table alone is cached for as long as the ledger returns the same definition. The steps for
-// making the decision are charged even if it is cached.
+// usageOf decides how the search can use the condition c. Table definitions are immutable, so a decision that
+// depends on one table alone is cached for as long as the ledger returns the same definition of that table.
+// The steps that the decision costs are charged even if the decision is cached.
 func (p *planner) usageOf(c *condition) usage {
 	if had := c.planned.Load(); had != nil && had.table == p.table {
 		p.parts += had.parts
@@ -249,7 +250,7 @@ func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	return known
 }
 
-// isKnownQuery is isKnown for one SELECT.
+// isKnownQuery reports whether isKnown is true for every expression in the subquery q.
 func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	p.opensTables = true
 	p.parts += len(q.From)

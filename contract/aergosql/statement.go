@@ -65,7 +65,8 @@ func (m *machine) require(v lang.Value, b *block) error {
 	return &lang.Refusal{Words: words}
 }
 
-// chooseBranch executes an opIf whose condition is not a bool: it is NULL, unknown, or of a wrong kind.
+// chooseBranch executes the conditional jump opIf when its condition is not a bool. The condition is then
+// NULL, a value of a wrong kind, or a value that is not known while the call's accesses are being predicted.
 func (m *machine) chooseBranch(in *instruction) (next int32, err error) {
 	if v := *m.at(in.b); v.IsKnown() {
 		return in.jump, checkCondition(v)
@@ -74,7 +75,7 @@ func (m *machine) chooseBranch(in *instruction) (next int32, err error) {
 	return b.bodies[len(b.conditions)].to, m.predictBranches(b, int(in.a))
 }
 
-// startRange checks the bounds of a loop over numbers, and jumps to its opNext.
+// startRange checks the bounds of a loop over numbers, and jumps to the loop's opNext instruction.
 func (m *machine) startRange(in *instruction) (next int32, err error) {
 	first, last := m.registers[in.b], m.registers[in.b+1]
 	if !first.IsKnown() || !last.IsKnown() {

@@ -79,8 +79,8 @@ func New(name, comment string, parts ...Part) *Contract {
 	return c
 }
 
-// GuardOf returns the guard for reads of a table that a function of the contract defines. It returns nil for
-// the contract's fixed tables, and if the contract has no guard.
+// GuardOf returns the [Guard] that checks other contracts' reads of a table, for a table that a function of c
+// creates at run time. It returns nil for the tables in c.Tables, and if c has no guard.
 func (c *Contract) GuardOf(table string) Guard {
 	if slices.ContainsFunc(c.Tables, func(t *lang.Table) bool { return t.Name == table }) {
 		return nil

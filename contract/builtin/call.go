@@ -68,8 +68,8 @@ func (c *Call) Pay(steps int) error {
 // StepsLeft returns how many steps the call may still take.
 func (c *Call) StepsLeft() int { return c.limit - c.steps }
 
-// Open returns a table of the contract. It refuses if the table does not exist, which happens when another
-// contract calls before any transaction has.
+// Open returns a table of the built-in contract. It refuses if the table does not exist. That happens when
+// another contract calls the built-in contract before any transaction has called it directly.
 func (c *Call) Open(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
 	if err == nil && t == nil {

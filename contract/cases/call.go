@@ -160,7 +160,8 @@ func matchesAnswer(answer []byte, want string) bool {
 // equalValues reports whether two values are equal. Numbers are compared by value, so 5 equals 5.00.
 func equalValues(a, b lang.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
 
-// call runs any pending upgrades and then the call c, and applies its effects.
+// call runs the contract call c, and applies its changes to the test ledger. Unless c itself calls an upgrade
+// function, call first runs the upgrade functions that have not run yet.
 func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
 	if c.contract == "" {
 		c.contract = w.tested
@@ -215,9 +216,9 @@ func argumentsOf(f *lang.Function, values []lang.Value) ([][]byte, error) {
 	return args, nil
 }
 
-// upgradeAll runs the pending upgrades that no directive has called. An upgrade may depend on that of another
-// contract, so it retries until none succeeds. An upgrade that never succeeds is reported when its contract
-// is called.
+// upgradeAll runs the pending upgrade functions that the test case has not called explicitly. One contract's
+// upgrade may depend on another contract's, so upgradeAll repeats its pass over the contracts until no
+// further upgrade succeeds. An upgrade that never succeeds is reported when its contract is called.
 func (w *testLedger) upgradeAll() error {
 	for again := true; again; {
 		again = false

@@ -40,7 +40,8 @@ type Environment struct {
 	Schema func(table string) (*table.Schema, error)
 }
 
-// LineResult is the result of one directive of a case.
+// LineResult is the result of one line of a test case: a call, or a check that begins with "emits", "has" or
+// "lacks".
 type LineResult struct {
 	Line      int    // 1-based line in the source
 	Case      string // the call with its caller and time, or "emits", "has" or "lacks"

@@ -75,8 +75,8 @@ func formatEvent(e execution.Event) string {
 	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-// expectRow checks that a table has a row with the given values or, if wanted is false, that it has none. Got
-// in the result describes the closest match.
+// expectRow checks that a table has a row with the given values or, if wanted is false, that it has no such
+// row. The result's field Got describes the closest match.
 func (w *testLedger) expectRow(text string, wanted bool) (LineResult, error) {
 	name, object, _ := strings.Cut(text, " ")
 	columns, values, err := parseFields(strings.TrimSpace(object))

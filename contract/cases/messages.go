@@ -10,12 +10,14 @@ import (
 	"aergo/contract/link"
 )
 
-// callBack is the function of fakeLinks through which a case calls a message handler.
+// callBack names the function of the fake links contract (fakeLinks) through which a test case calls a
+// contract's message handler.
 const callBack = "call_back"
 
-// fakeLinks returns the substitute for the contract aergo.links in cases, where no other ledger exists. Its
-// send, forward and reject only emit events, and a directive with "by aergo.links" calls a function as the
-// outcome of a message would. Links to repositories are added and frozen as in a real ledger.
+// fakeLinks returns the substitute for the contract aergo.links that is used in a contract's test cases,
+// where no other ledger exists. Its functions send, forward and reject only emit events. A line of a test
+// case with "by aergo.links" calls a function in the way that the outcome of a message would. Links to
+// repositories are added and frozen as in a real ledger.
 func fakeLinks() languages.Builtin {
 	function := func(name string, parameters int, run func(*builtin.Call) (lang.Value, error)) builtin.Function {
 		untyped := slices.Repeat([]lang.Column{{Type: "any"}}, parameters)
@@ -41,7 +43,8 @@ func fakeLinks() languages.Builtin {
 	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part, kinds.Part()) }}
 }
 
-// callbackCall wraps c in a call of the callBack function of fakeLinks.
+// callbackCall returns a call that makes the fake links contract (fakeLinks) perform the call c, through its
+// function callBack.
 func callbackCall(c call) (call, error) {
 	args, err := lang.OfList(c.args)
 	return call{syntax.Links, callBack, []lang.Value{lang.OfText(c.contract), lang.OfText(c.name), args}}, err

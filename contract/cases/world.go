@@ -115,7 +115,7 @@ func (w *testLedger) clone() *testLedger {
 	return &c
 }
 
-// apply applies effects to the ledger's rows.
+// apply applies a transaction's row changes to the ledger's rows.
 func (w *testLedger) apply(effects []execution.Effect) error {
 	for i := range effects {
 		k := string(effects[i].Key)

@@ -41,8 +41,8 @@ func readRequest(input []byte) (*request, error) {
 	return r, err
 }
 
-// encodeResult encodes v, the result of the called function, as the bridge's output. If the signature has
-// several results, v must be a list.
+// encodeResult encodes v, the result of a function that EVM code has called in a contract of another
+// language, as the output for that EVM code. If the signature has several results, v must be a list.
 func (r *request) encodeResult(v lang.Value) (output []byte, err error) {
 	var results []lang.Value
 	switch r.inner.Returns.Len() {

@@ -17,7 +17,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// Name is the contract's name.
+// Name is the name of the built-in contract that runs the Ethereum Virtual Machine.
 const Name = "aergo.evm"
 
 // The tables of the contract.
@@ -30,7 +30,7 @@ const (
 	SettingsTable    = "evm_settings"
 )
 
-// The events of the contract.
+// The names of the events that the built-in EVM contract emits.
 const (
 	LogEvent = "log"
 	RanEvent = "ran"
@@ -48,11 +48,12 @@ func ChainID(lineage [32]byte) uint64 {
 	return 1<<50 | binary.BigEndian.Uint64(hash[:])>>14
 }
 
-// receipt lists the values in a receipt, which is the result of the functions that run a transaction and the
-// content of RanEvent.
+// receipt lists the names and types of the values in the receipt of an Ethereum transaction. The contract
+// functions that run such a transaction return its receipt, and RanEvent contains it.
 const receipt = "hash text, sender text, recipient text, nonce integer, status integer, gas_used integer, created text, output bytes, failure text"
 
-// New returns the contract.
+// New returns the built-in contract that provides Ethereum's accounts and virtual machine, under the given
+// name.
 func New(name string) *builtin.Contract {
 	tables := []*lang.Table{
 		defineTable(AccountTable, 1, "address text, balance integer, nonce integer, code_hash text, owner text"),
@@ -76,7 +77,7 @@ func New(name string) *builtin.Contract {
 	return builtin.New(name, about, part)
 }
 
-// executionFunctions returns the functions that run the machine.
+// executionFunctions returns the contract's functions that run the EVM.
 func executionFunctions() []function {
 	const message = "(sender text, recipient any, data any, wei integer, gas integer) list"
 	const invocation = "(address text, signature text, arguments list"
@@ -133,7 +134,7 @@ func priceOf(c *builtin.Call) int {
 	return stepsPerCall + size/bytesPerStep
 }
 
-// function is a function of the contract with its implementation.
+// function pairs the declaration of one of the EVM contract's functions with the Go code that implements it.
 type function struct {
 	lang.Function
 	run func(ledger) (lang.Value, error)

@@ -14,7 +14,7 @@ import (
 // keep the key that signed the claim. Every other caller has an address that is derived from their name, and
 // for which no private key is known.
 
-// namePrefix begins the caller name of an unclaimed address.
+// namePrefix begins the name by which contracts know an Ethereum address that no person has claimed.
 const namePrefix = "evm:"
 
 // stepsPerSignature is the cost of recovering the signer from a signature.
@@ -99,8 +99,9 @@ func claimStatement(l ledger) (lang.Value, error) {
 	return lang.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
 }
 
-// nextClaim returns the caller's name and the number of their next claim. The number makes each signature
-// single-use, so that an old claim cannot be replayed after the address has been transferred.
+// nextClaim returns the caller's name and the sequence number of their next claim, a signature by which they
+// prove that they own an Ethereum address. The number makes each signature single-use, so that an old claim
+// cannot be replayed after the address has been transferred.
 func (l ledger) nextClaim() (name lang.Value, number uint64, err error) {
 	if name, err = l.signerName(); err != nil {
 		return name, 0, err
@@ -151,7 +152,8 @@ func release(l ledger) (none lang.Value, err error) {
 	return none, l.dropClaim(name)
 }
 
-// dropClaim removes the address claim of the named person, if there is one.
+// dropClaim removes the tie between the named person and the Ethereum address that they have claimed, if they
+// have claimed any.
 func (l ledger) dropClaim(name lang.Value) error {
 	c, err := l.get(PeopleTable, name)
 	if err != nil || c.at(personAddress).Kind() == lang.Null {

@@ -8,8 +8,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// ledger is a running call, with access to the contract's rows as Ethereum accounts. A table that does not
-// exist yet counts as empty.
+// ledger presents the EVM contract's rows as Ethereum accounts, during one running call. A table that does
+// not exist yet counts as empty.
 type ledger struct {
 	*builtin.Call
 	*machines

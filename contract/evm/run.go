@@ -17,11 +17,11 @@ const (
 	stepsToSpare = 100 // kept for the result when a job takes all available gas
 )
 
-// minJobGas is the gas charged for a job that is refused before it starts. It equals the cost of the cheapest
-// job that runs.
+// minJobGas is the gas charged for an EVM transaction or call ([ipc.Job]) that is refused before it starts.
+// It equals the cost of the cheapest transaction that runs.
 const minJobGas = 21_000
 
-// run is a running job. It implements ipc.Host.
+// run is one execution of an EVM message ([ipc.Job]) that is in progress. It implements ipc.Host.
 type run struct {
 	ledger
 	job     ipc.Job
@@ -36,8 +36,9 @@ type run struct {
 // machines holds the EVM processes, and the runs in progress on them, that all calls in one repository share.
 type machines struct {
 	pool *ipc.Pool
-	// waiting maps the builtin.Host of a transaction to its run that is waiting for a contract in another
-	// language. If that contract calls back, the inner run uses the same machine.
+	// waiting holds the EVM runs that have called a contract in another language and are waiting for its
+	// result. The key is the builtin.Host of the run's transaction. If that contract calls back into the EVM,
+	// the inner run uses the same EVM process.
 	waiting sync.Map
 }
 
@@ -57,8 +58,8 @@ func (l ledger) newRun(m ipc.Message) (*run, error) {
 	return r, err
 }
 
-// finish runs the job and charges for its gas. Unless dryRun is set, it applies the job's changes; a failed
-// job changes only the nonce and pays the fee.
+// finish runs the Ethereum message in r.job and charges for its gas. Unless dryRun is set, it applies the
+// message's changes. A failed message changes only the sender's nonce, and still costs its fee.
 func (r *run) finish(dryRun bool) (*ipc.Result, error) {
 	if !r.job.IsInner {
 		var err error

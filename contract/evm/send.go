@@ -88,7 +88,8 @@ func simulate(l ledger) (lang.Value, error) {
 	return lang.OfList(r.receipt(result, maxSimulatedOutput))
 }
 
-// runOfArguments prepares a run of the message in the arguments of send_as or simulate.
+// runOfArguments prepares the execution of the Ethereum message that is given in the arguments of the
+// contract function send_as or simulate.
 func (l ledger) runOfArguments() (*run, error) {
 	var r valueReader
 	m := ipc.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
@@ -142,8 +143,9 @@ func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 // FailedBefore is the failure in the receipt of a merged transaction that had failed on the source.
 const FailedBefore = "it failed on the branch where it first ran"
 
-// finishOrKeepFailure runs a transaction, unless a merge brings it from a branch where it has failed. Its
-// sender has seen that failure and may have sent it again, so it must not take effect now.
+// finishOrKeepFailure runs an Ethereum transaction, unless a merge brings it from a branch where it has
+// failed. In that case it keeps the failure. The sender has seen that failure and may have sent the
+// transaction again, so the original must not take effect now.
 func (r *run) finishOrKeepFailure(transactions *lang.Table) (*ipc.Result, error) {
 	row, err := r.SourceRow(transactions, []lang.Value{r.hash})
 	if err != nil {
@@ -164,9 +166,10 @@ func (r *run) finishOrKeepFailure(transactions *lang.Table) (*ipc.Result, error)
 	return result, err
 }
 
-// keepFailure uses up the nonce of a transaction that has failed on the source of a merge, given its row on
-// the source. The failure is recorded rather than refused, because a refused call can be tried again, and its
-// nonce would still be free.
+// keepFailure handles an Ethereum transaction that has failed on the source of a merge: it uses up the
+// transaction's nonce. sourceRow is the row that records the transaction on the source. keepFailure records
+// the failure and does not refuse the call, because a refused call can be tried again, and its nonce would
+// still be free.
 func (r *run) keepFailure(sourceRow cells) (*ipc.Result, error) {
 	// Only the EVM process can decode a signed transaction, so do a dry run to learn the sender and the
 	// nonce. Both are known once Admit has accepted the transaction, so a later refusal is harmless.
@@ -180,8 +183,8 @@ func (r *run) keepFailure(sourceRow cells) (*ipc.Result, error) {
 	return result, cmp.Or(read.err, err)
 }
 
-// receipt returns the values of the job's receipt, in the order of the constant receipt. The output is cut to
-// outputBytes.
+// receipt returns the values of the Ethereum transaction's receipt. Their order is given by the package-level
+// constant that is also named receipt. The transaction's output is cut to outputBytes.
 func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	m, hasFailed := &r.admitted, result.Failure != ""
 	status, output := int64(1), result.Output
@@ -198,7 +201,7 @@ func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	}
 }
 
-// refusalFor converts the failure of a message to a refusal.
+// refusalFor converts the result of a failed EVM call to a [lang.Refusal].
 func refusalFor(result *ipc.Result) error {
 	if result.Failure == ipc.Reverted && len(result.Output) > 0 {
 		return lang.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))

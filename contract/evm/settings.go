@@ -11,7 +11,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// Default settings, which apply until an administrator changes them. The results of blocks depend on both.
+// Default settings, which apply until an administrator changes them. The results of blocks depend on both
+// constants.
 const (
 	DefaultFork     = "prague"
 	DefaultGasLimit = 30_000_000 // per transaction

@@ -49,8 +49,8 @@ type Refusal struct {
 	// only for diagnostics, and are not recorded in blocks.
 	Line     int
 	Contract string
-	// ShownBytes is the size of the values that were formatted into Words. A caller that catches the refusal
-	// is charged for it.
+	// ShownBytes is the size of the values that were formatted into Words, the refusal's message. A caller
+	// that catches the refusal is charged for these bytes.
 	ShownBytes int
 }
 

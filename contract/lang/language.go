@@ -33,7 +33,8 @@ type Program interface {
 	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
 }
 
-// TableNamer is a Program whose tables are named after its contract, and not in its source.
+// TableNamer is a [Program] whose source does not name its tables. Their names are derived from the name of
+// the contract that runs the program.
 type TableNamer interface {
 	// As returns the program with its tables named for the given contract.
 	As(contract string) Program
@@ -69,9 +70,11 @@ type Invocation struct {
 	Args     []Value
 	Steps    int // the step limit
 	Depth    int // number of calling contracts
-	// Edition is the block's edition. It may change a prediction, but never the result of a run.
+	// Edition is the block's edition. It may change the prediction of which rows a call accesses, but never
+	// the result of running the call.
 	Edition uint64
-	// SkipsLines is set if the run is not traced, so that it need not call Ledger.Reach.
+	// SkipsLines is set if the call is not being traced, so that the program need not report the source lines
+	// that it reaches to Ledger.Reach.
 	SkipsLines bool
 }
 
@@ -122,8 +125,9 @@ type Function struct {
 	// Upgrade is set if the function runs once, when the contract is deployed. Until it has run, the contract
 	// accepts no other call.
 	Upgrade bool
-	// Version, if set, makes an upgrade function run whenever the contract's last upgrade had another
-	// version. A contract without an earlier upgrade is new, and does not run the function.
+	// Version, if set, makes this upgrade function run whenever the version recorded by the contract's last
+	// upgrade differs from Version. A contract that has no earlier upgrade counts as new, and does not run
+	// the function.
 	Version string
 
 	// Emits are the events that the function emits directly.
@@ -148,10 +152,11 @@ type Function struct {
 type Event struct {
 	Name   string
 	Values int
-	// Names has an entry for each value: the name of its variable or column, or "".
+	// Names has an entry for each of the event's values: the name of the variable or column that supplies the
+	// value, or "".
 	Names []string
-	// Types has an entry for each value, as in Column.Type. It is "any" unless the source determines the
-	// type.
+	// Types has the type of each of the event's values, written as in Column.Type. An entry is "any" unless
+	// the contract's source determines the type.
 	Types []string
 }
 

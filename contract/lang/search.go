@@ -3,9 +3,9 @@ package lang
 // Search selects and orders rows of a table. A program is charged for the rows that it receives, so a search
 // costs as much as it would with the best index. How the ledger finds the rows is not recorded in blocks.
 type Search struct {
-	// Key is the prefix that the keys of all rows must have.
+	// Key restricts the search to rows whose keys begin with these values.
 	Key []Value
-	// Where are conditions that each row meets.
+	// Where lists the conditions that a row must meet to be selected.
 	Where []Condition
 	// Order sorts the rows, as Compare does. Ties are broken by key.
 	Order []SortKey
@@ -14,7 +14,7 @@ type Search struct {
 // Relation is a comparison operator between a column and a value.
 type Relation uint8
 
-// The relations.
+// The operators by which a search compares a column with a value.
 const (
 	Equal Relation = iota
 	Less

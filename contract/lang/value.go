@@ -40,10 +40,10 @@ type Value struct {
 // OfText returns a text.
 func OfText(s string) Value { return Value{kind: Text, text: s} }
 
-// OfInt returns an integer.
+// OfInt returns a [Value] that holds the number n.
 func OfInt(n int64) Value { return Value{kind: Number, number: decimal.Int(n)} }
 
-// OfBool returns a bool.
+// OfBool returns a [Value] that holds the boolean b.
 func OfBool(b bool) Value {
 	if b {
 		return Value{kind: Bool, number: decimal.Int(1)}
@@ -51,7 +51,7 @@ func OfBool(b bool) Value {
 	return Value{kind: Bool}
 }
 
-// OfNumber returns a number. It refuses one with too many digits.
+// OfNumber returns n as a Value. It refuses a number with too many digits.
 func OfNumber(n decimal.Number) (Value, error) {
 	if n.IsTooLong() {
 		return Value{}, Refuse("a number has more than %d digits", decimal.MaxDigits)
@@ -62,10 +62,11 @@ func OfNumber(n decimal.Number) (Value, error) {
 // OfExact returns a number, however many digits it has.
 func OfExact(n decimal.Number) Value { return Value{kind: Number, number: n} }
 
-// OfBytes returns bytes.
+// OfBytes returns a [Value] of the kind Bytes with the content b.
 func OfBytes(b string) Value { return Value{kind: Bytes, text: b} }
 
-// OfUnknown returns the placeholder for a value that is unknown during prediction.
+// OfUnknown returns the placeholder for a value that is not known while predicting which rows a call will
+// access.
 func OfUnknown() Value { return Value{kind: Unknown} }
 
 // Kind returns the kind of v.

@@ -11,7 +11,7 @@ import (
 // Calls is the built-in contract through which a contract calls a function whose name it gets at run time.
 const Calls = syntax.Calls
 
-// The cost of a call by name, in addition to the steps of the callee.
+// The cost of calling a function whose name is given at run time, in addition to the steps of that function.
 const (
 	stepsCallByName = 20
 	bytesPerStep    = 8 // bytes of arguments

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// linksContract assembles the contract aergo.links from the kinds of link and the parts that the edition's
-// rules enable.
+// linksContract assembles the contract aergo.links. The edition's rules decide which kinds of link, and which
+// groups of tables and functions, it has.
 func linksContract(name string, rules editions.Rules) *builtin.Contract {
 	ledger := link.Ledger{RefusesParts: !rules.SchemaCells, Rules: rules}
 	kinds := link.Kinds{}

@@ -14,17 +14,20 @@ import (
 )
 
 // A signature shows that a block was made, not that it is still part of its branch. So from edition 3 on, all
-// blocks that a link accepts lie on one chain of parents. A proof of a later block has a trail of headers
-// down to the link's block, and a proof of an earlier one begins at or above a block that the link knows.
+// blocks that a link accepts lie on one chain of parents. The link's block is the latest block that the link
+// has accepted. A proof about a later block has a trail: the headers that lead from that block down to the
+// link's block. A proof about an earlier block begins at or above a block that the link knows.
 //
-// The link may have moved between the making of a proof and its execution, as it does in a merge:
+// The link may have advanced between the making of a proof and its execution, as happens in a merge. Here
+// acme is the other ledger, and master and side are local branches:
 //
 //	acme:    1 - 2 - 3 - 4 - 5
 //	master:  follows 1 -> 4
 //	side:    quotes at 3 with a trail to 1, then at 5 with a trail to 3
 //
-// On master the first quote is of an earlier block. It holds because the link has remembered the blocks of
-// its own trail, 3 among them. The second holds because its trail passes through 4.
+// When side is merged into master, the first quote is of a block before the link's block, 4. It is valid
+// because the link has remembered the blocks of the trail from 4 to 1, including 3. The second quote is valid
+// because its trail passes through 4.
 
 // HeadsTable is the table that records the recent blocks of each link's chain.
 const HeadsTable = "aergo.heads"
@@ -33,12 +36,13 @@ const (
 	// headSlots is the number of blocks that a link remembers. A block replaces the block headSlots heights
 	// below it.
 	headSlots = 1024
-	// approachSlot is the slot in HeadsTable for the highest block that the contract's function approach has
-	// shown to descend from the link's latest verified block.
+	// approachSlot is a special slot in HeadsTable. It holds the highest block that is proven, by calls of
+	// the contract function named approach, to descend from the link's latest verified block.
 	approachSlot = -1
 )
 
-// NotContinuous is part of the refusal of a block that is not known to be on the link's chain.
+// NotContinuous is part of the error message that refuses a block which is not known to be on the chain that
+// the link follows.
 const NotContinuous = "is not shown to be on one chain with"
 
 // ChainPart returns the table and the function by which links check that their blocks form a chain.
@@ -52,13 +56,14 @@ func ChainPart() builtin.Part {
 	}}
 }
 
-// HeadKey returns the key in HeadsTable of the slot for the named link's block at the given height.
+// HeadKey returns the key of the row in HeadsTable that records the named link's block at the given height.
+// Heights that differ by a multiple of headSlots share a row.
 func HeadKey(name string, height uint64) []lang.Value {
 	return []lang.Value{Text(name), Number(height % headSlots)}
 }
 
-// NamedBlocks returns the earlier blocks of its chain that a header names, by their heights: its parent, and
-// the ends of its shortcuts.
+// NamedBlocks returns, by height, the IDs of the earlier blocks to which h refers: its parent, and the older
+// ancestors that it links to directly (see [object.ExtensionShortcuts]).
 func NamedBlocks(h *object.Header) map[uint64]object.Hash {
 	named := map[uint64]object.Hash{}
 	if h.Height > 0 {
@@ -80,8 +85,8 @@ type Chain struct {
 	last  *object.Header
 }
 
-// Add decodes a header and appends it to the chain. It refuses unless the header has the given lineage and
-// the previous header names it.
+// Add decodes a header and appends it to the chain. It refuses unless the header has the given lineage, and
+// the header that was added before it, if any, refers to it as an ancestor.
 func (ch *Chain) Add(raw []byte, lineage object.Hash) (*object.Header, error) {
 	id := object.Sum(raw)
 	h, err := object.DecodeHeader(raw)
@@ -118,9 +123,9 @@ func errNoChain(lineage object.Hash) error {
 	return lang.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
 }
 
-// Descend checks that the headers of p, which must not be empty, form a chain of the given lineage. It
-// returns the first header, and the header of the block that p is about. The chain is nil if the edition does
-// not check continuity.
+// Descend checks that p.Headers, which must not be empty, form a chain of the given lineage. It returns the
+// first header, and the header of the block that p is about. ch collects the headers for the check that the
+// proof continues the history that the link has followed; it is nil if the edition has no such check.
 func (p *Proof) Descend(lineage object.Hash) (top, last *object.Header, ch *Chain, err error) {
 	if !p.kind.Rules.ContinuousHeads {
 		top, last, err = descendParents(p.Headers, lineage)
@@ -159,10 +164,10 @@ func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.He
 	return top, last, nil
 }
 
-// checkContinuity checks that the block of f is on one chain with the link's latest verified block. If the
-// proof shows that the two are on different chains, it returns a description of the contradiction. If the
-// proof leaves the question open, it refuses. An earlier block on an abandoned fork is only refused, because
-// the link has not relied on it.
+// checkContinuity checks that the block that f describes is on the same chain as the link's latest verified
+// block. If the proof shows that the two blocks are on different chains, it returns a description of the
+// contradiction. If the proof leaves the question open, it refuses the call. An earlier block on an abandoned
+// fork is refused but is no contradiction, because the link has not relied on that block.
 func checkContinuity(c *builtin.Call, l *Link, f *Facts) (contradiction string, err error) {
 	if l.ID.IsZero() || f.ID == l.ID {
 		return "", nil
@@ -185,8 +190,9 @@ func errNotContinuous(l *Link, height uint64) error {
 	return lang.Refuse("block %d %s link %s at height %d", height, NotContinuous, l.Name, l.Height)
 }
 
-// isBelowKnownBlock reports whether the proof's block, or one of the proof's headers above it, is the link's
-// block or a block that the link remembers.
+// isBelowKnownBlock reports whether l already knows the block that a proof is about, or a later block whose
+// header is in the proof. l knows its current block, and the earlier blocks that are recorded for it in
+// HeadsTable.
 func isBelowKnownBlock(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	for _, height := range ch.above {
 		if height == l.Height && ch.Has(l.Block) {
@@ -200,7 +206,8 @@ func isBelowKnownBlock(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	return false, nil
 }
 
-// reachesLink reports whether ch contains the link's block, or the block that approach has recorded.
+// reachesLink reports whether the chain of headers ch contains the latest block that the link has verified,
+// or the descendant of that block that the function [approach] has recorded.
 func reachesLink(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	if ch.Has(l.Block) {
 		return true, nil
@@ -209,9 +216,9 @@ func reachesLink(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	return ch.Has(Block{Height: near.Number("height"), ID: near.Hash("block")}), err
 }
 
-// approach records a header that descends from the link's latest verified block. The header is not
-// authenticated and need not be genuine: it has an effect only once the chain of headers in a later proof
-// leads down to it.
+// approach records a block header that descends from the link's latest verified block. The header is not
+// authenticated and need not be genuine. It has an effect only if a later proof contains a chain of headers
+// that leads back to it.
 func approach(c *builtin.Call) error {
 	l, err := Get(c, c.Args[0].Text())
 	if err != nil {
@@ -249,10 +256,12 @@ func approach(c *builtin.Call) error {
 	return Write(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot), Number(top.Height), Hex(top.ID))
 }
 
-// EncodeTrail combines encoded headers into the argument trail of the contract's function approach.
+// EncodeTrail combines encoded headers into one value, to be passed as the argument "trail" to the function
+// "approach" of the links contract.
 func EncodeTrail(headers [][]byte) []byte { return appendHeaders(nil, headers) }
 
-// rememberChain records the blocks of a chain from the link's block up to the one that the link moves to.
+// rememberChain records in HeadsTable the IDs of the other ledger's blocks, from the block that the link has
+// accepted so far up to the block that the link accepts now.
 func rememberChain(c *builtin.Call, l *Link, f *Facts) error {
 	for _, height := range slices.Sorted(maps.Keys(f.Chain.ids)) {
 		if height < l.Height || height > f.Height || f.Height-height >= headSlots {
@@ -282,8 +291,9 @@ func forgetChain(c *builtin.Call, name string) error {
 // proofs that other branches have made meanwhile.
 const fullTrail = 64
 
-// FindTrail returns the encoded headers below from, down to the first header that names the block at the
-// given height, and the ID of that block. read returns the encoded header of a block. height must be less
+// FindTrail walks back from the header from to the ancestor at the given height. It returns the encoded
+// headers that it passes, and the ID of that ancestor. The walk ends at the first header that refers to the
+// ancestor, as its parent or by a shortcut. read returns the encoded header of a block. height must be less
 // than from.Height.
 func FindTrail(
 	ctx context.Context, read func(context.Context, object.Hash) ([]byte, error), from *object.Header, height uint64,

@@ -22,8 +22,8 @@ import (
 const (
 	MaxRows  = 1000
 	MaxCells = 1 << 16 // rows times columns
-	// MaxFields bounds the number of columns, rules and indexes of the table, because the schema is parsed
-	// before the call has been charged any step.
+	// MaxFields bounds the total number of columns, rules and indexes of the proven table, because its schema
+	// is parsed before the call that receives the proof has been charged any step.
 	MaxFields = 1 << 10
 )
 
@@ -35,8 +35,8 @@ type Contents struct {
 	Keys  [][]byte    // encoded tuples, ascending
 	State state.Proof // proves the table's schema and the rows
 	Call  *lightclient.CallProof
-	// Selection may hold a range that replaces Keys, or a signed statement. With a statement, State is a
-	// proof in the statement's tree.
+	// Selection may hold a range of keys, which is then used instead of Keys. It may also hold a signed
+	// [lightclient.Statement], and State is then a proof against the tree whose root the statement signs.
 	lightclient.Selection
 
 	// schema repeats the table's schema from State, so that the table can be described without the cost of
@@ -54,7 +54,8 @@ func (p *Contents) Append(b []byte) []byte {
 	return p.Selection.Append(p.appendElements(object.AppendArray(b, 6)))
 }
 
-// appendElements appends the four elements that every encoding of Contents has.
+// appendElements appends the four elements that every encoding of Contents has: the table's name, the keys,
+// the schema, and the proof of the rows or of the call.
 func (p *Contents) appendElements(b []byte) []byte {
 	b = object.AppendArray(object.AppendText(b, p.Table), len(p.Keys))
 	for _, k := range p.Keys {
@@ -195,8 +196,8 @@ func (p *Contents) tuples(rows state.Tree) (tuples [][]byte, err error) {
 // Edition is the first edition of aergo's rules that has the contract aergo.links.
 const Edition = editions.Edition2
 
-// isBuiltIn reports whether a table of the other ledger belongs to that ledger's aergo.links contract, as of
-// the block h.
+// isBuiltIn reports whether a table of the other ledger belongs to that ledger's built-in contract
+// aergo.links, as of the block with the header h.
 func isBuiltIn(remote *relation.Table, h *object.Header) bool {
 	edition, _ := object.FindExtension(h.Extensions, object.ExtensionEdition)
 	rules := rule.Of(remote.Name, remote.Schema)
@@ -308,8 +309,8 @@ func rowOf(rows state.Tree, remote *relation.Table, tuple []byte) (Row, error) {
 	return out, nil
 }
 
-// QuotedValue returns the form in which v is quoted: a file becomes the text HASH/SIZE, and other values are
-// unchanged.
+// QuotedValue returns v as it is stored when its row is copied from another ledger: a file becomes the text
+// HASH/SIZE, and other values are unchanged.
 func QuotedValue(v lang.Value) lang.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
 		return lang.OfText(object.Hash([]byte(hash)).String() + "/" + lang.OfInt(size).Plain())

@@ -11,7 +11,7 @@ import (
 // Comment is the description of the contract aergo.links.
 const Comment = "Links to other ledgers, and the rows quoted from them."
 
-// Part returns the tables and functions of links and quotes.
+// Part returns the built-in tables and functions that manage links and quotes.
 func (k Kinds) Part() builtin.Part {
 	policy := []string{"depth integer", "delay integer", "max_age integer"}
 	quote := Function("quote", "Copies the rows in a proof into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
@@ -41,8 +41,9 @@ func (k Kinds) Part() builtin.Part {
 	}
 }
 
-// Function declares a function of the contract that returns no value. Parameters are written as for Columns.
-// The function is declared to change any table, since the tables depend on the kind of the link.
+// Function declares a function of the built-in contract for links. The function returns no value. Its
+// parameters are given in the syntax that [Columns] parses. It is declared as able to change any table, since
+// the tables that it changes depend on the kind of the link.
 func Function(name, comment string, run func(*builtin.Call) error, parameters ...string) builtin.Function {
 	return builtin.Function{
 		Function: lang.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
@@ -148,7 +149,7 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 	return Put(c, l)
 }
 
-// Bounds of a policy.
+// Upper limits for a link's settings: its depth in blocks, and its times in milliseconds.
 const (
 	MaxDepth  = 500 // so that the headers fit into a proof
 	maxMillis = 1 << 50

@@ -35,9 +35,9 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	return ""
 }
 
-// guardQuotes refuses a read of a quoted table unless a valid quote covers it. So a function that finds no
-// row knows that the other ledger has none, and not merely that the row was never quoted. A table that was
-// created by hand under such a name has no quotes, so all its rows are refused.
+// guardQuotes refuses a read of a quoted table unless a valid quote covers the read. So a function that finds
+// no row knows that the other ledger has none, and not merely that the row was never quoted. A table that was
+// created by hand with the name of a quoted table (LINK.TABLE) has no quotes, so all its rows are refused.
 func (k Kinds) guardQuotes(in builtin.Host, read builtin.Read) error {
 	name, table, _ := strings.Cut(read.Table.Name, ".")
 	linked, err := Read(in, Table, lang.OfText(name))
@@ -92,7 +92,8 @@ func rowFlaw(in builtin.Host, name, table string, read builtin.Read, flawOf func
 		return flaw, nil
 	}
 
-	// A quoted range proves the absence of all keys that it lacks, and renews the age of the rows in it.
+	// If a range of keys was quoted as a whole, every key in the range that has no quoted row is proven
+	// absent. The quoted rows in the range also count as being at least as recent as the quote of the range.
 	ofRange, err := rangeFlaw(in, name, table, lightclient.RangeOfKey(read.From), flawOf)
 	if ofRange == Incomplete {
 		return flaw, err
@@ -108,8 +109,8 @@ type Need struct {
 	IsSearch    bool
 }
 
-// NeedOf returns the quote whose absence caused a refusal, given the refusal's text, and reports whether
-// there is one.
+// NeedOf parses the text of a call's refusal. If the call was refused because a quote was missing or
+// unusable, it returns the quote that is needed, and true.
 func NeedOf(message string) (n Need, ok bool) {
 	_, table, ok := strings.Cut(message, ": there is no table ")
 	for _, flaw := range []string{NotQuoted, Incomplete, TooOld, Dropped, OtherColumns} {
@@ -160,7 +161,7 @@ func Hint(message string) string {
 	return "run " + n.Command() + " to fetch it, or aergo call --quote to fetch everything that the call needs"
 }
 
-// Command returns the command that fetches the quote.
+// Command returns the aergo quote command line that fetches the data that n identifies.
 func (n Need) Command() string {
 	typed := slices.Concat([]string{n.Link, n.Table}, n.Keys)
 	for i, word := range typed {
@@ -178,7 +179,8 @@ func (n Need) Command() string {
 	return "aergo quote " + strings.Join(typed, " ")
 }
 
-// beforeStart is part of the refusal of a proof whose block predates the adding or resuming of its link.
+// beforeStart is part of the error message that refuses a proof because its block is from before the link was
+// added or resumed.
 const beforeStart = "was added or resumed"
 
 // IsVoidQuote reports whether message is the refusal of a quote that its link will never accept, because the

@@ -12,11 +12,12 @@ import (
 // Kind is a method of verifying facts about another ledger. Its methods are pure functions, and return
 // complete refusal messages.
 type Kind interface {
-	// CheckTrust validates l.Trust when the link is added or resumed. It may write the kind's own tables, and
-	// change l.Trust.
+	// CheckTrust validates l.Trust when the link is added or resumed. It may write the tables that belong to
+	// this [Kind] of link, and change l.Trust.
 	CheckTrust(c *builtin.Call, l *Link) error
-	// Check verifies a proof and returns its facts, or a refusal. It charges for signatures, and enforces
-	// l.Depth. It may write the kind's own tables, and change l.Trust; the caller stores l.
+	// Check verifies a proof and returns the proven [Facts], or a refusal. It charges the call for verifying
+	// signatures, and enforces l.Depth. It may write the tables that belong to this Kind, and change l.Trust;
+	// the caller stores l.
 	Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error)
 	// Table returns the table that Check would return in Facts.Table, without verifying the proof. It returns
 	// nil for a proof that has no table or is of another kind.
@@ -25,7 +26,7 @@ type Kind interface {
 
 // Indirect is a Kind whose links rely on other links of their own ledger.
 type Indirect interface {
-	// CheckRelied refuses if the links that l relies on can no longer be trusted.
+	// CheckRelied returns a refusal if l relies on other links that can no longer be trusted.
 	CheckRelied(in builtin.Host, l *Link) error
 }
 
@@ -33,7 +34,7 @@ type Indirect interface {
 type Facts struct {
 	Block
 	// Table is the proven table, with its name in the other ledger and without rules. It is nil if the proof
-	// has no table, and has no key if the proof shows that the table does not exist.
+	// has no table. If the proof shows that the table does not exist, Table has no key columns.
 	Table *lang.Table
 	Rows  []Row                     // rows of Table
 	Call  *lightclient.VerifiedCall // a call's result and events; nil for none
@@ -41,8 +42,8 @@ type Facts struct {
 	Range *Range
 	// Splits describes the rows of the table that have moved to other ledgers.
 	Splits []Split
-	// Chain has the blocks before and after the proven block, if the kind proves them and the edition checks
-	// them.
+	// Chain has the blocks before and after the proven block. It is set only if this kind of link proves
+	// these blocks, and the edition checks them.
 	Chain *Chain
 	// IsBuiltIn is set if the table belongs to aergo.links in the other ledger, so that it cannot have been
 	// written by hand.
@@ -96,7 +97,8 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 	return l, f, advanceLink(c, l, f)
 }
 
-// check verifies a proof by the kind and the policy of l, and returns its facts.
+// check verifies a proof with the [Kind] of the link l, enforces the link's own settings such as its delay,
+// and returns the facts that the proof establishes.
 func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if l.Frozen != "" {
 		return nil, errFrozen(l)
@@ -123,12 +125,14 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	return f, err
 }
 
-// IsFrozen is part of the refusal for a frozen link.
+// IsFrozen is the phrase in a refusal message which says that a link is frozen: it has stopped following the
+// other ledger.
 const IsFrozen = "is frozen"
 
 func errFrozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
 
-// advanceLink moves l to the block of to, if that block is later than its own, and stores l.
+// advanceLink moves the link l forward to the block to.Block, if that block is later than l's current block.
+// It stores l in either case.
 func advanceLink(c *builtin.Call, l *Link, to *Facts) error {
 	if to.Height < l.Height || to.Height == l.Height && !l.ID.IsZero() {
 		return Put(c, l)
@@ -143,7 +147,8 @@ func advanceLink(c *builtin.Call, l *Link, to *Facts) error {
 	return Put(c, l)
 }
 
-// table returns the table that a proof of any kind is about, nil for none.
+// table returns the table that a proof is about, or nil if there is none. It tries each kind of link in k,
+// since the proof may be for any of them.
 func (k Kinds) table(proof []byte) *lang.Table {
 	for _, name := range slices.Sorted(maps.Keys(k)) {
 		if t := k[name].Table(proof); t != nil {

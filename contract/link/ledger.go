@@ -16,20 +16,22 @@ import (
 	"aergo/repo/object"
 )
 
-// Aergo is the name under which the kind Ledger is registered.
+// Aergo is the name of the kind of link that leads to another aergo ledger; [Ledger] implements that kind.
 const Aergo = "aergo"
 
-// Ledger is the kind of a link to another repository, whose owner or delegates vouch for its blocks.
+// Ledger is the [Kind] for links to another aergo repository. That repository's owner or delegates vouch for
+// its blocks.
 type Ledger struct {
-	// RefusesParts is set for blocks of edition 2. Their rules cannot read the fields that edition 3 has
-	// added to schemas (see table.Part), so they reject the proof of a table that has such fields.
+	// RefusesParts is set for blocks of edition 2. The rules of edition 2 cannot read the fields that edition
+	// 3 has added to schemas (see table.Part), so these blocks reject the proof of a table that has such
+	// fields.
 	RefusesParts bool
 	// Rules determines which of the newer forms of proof the block accepts.
 	Rules editions.Rules
 }
 
-// DecodeProof is like the function DecodeProof, but rejects forms that k.Rules do not allow, and the result
-// is verified by the rules of k.
+// DecodeProof is like the function DecodeProof, but rejects a proof that uses features which k.Rules do not
+// allow. The returned proof remembers k, and is later verified by k's rules.
 func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	p, err := DecodeProof(data)
 	p.kind = k
@@ -41,7 +43,8 @@ func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	return p, err
 }
 
-// allowsDelegates reports whether rules allow as many delegates as f has. f may be nil.
+// allowsDelegates reports whether the edition's rules permit the number of delegates in each certificate of
+// the finality proof f. f may be nil.
 func allowsDelegates(rules editions.Rules, f *lightclient.Finality) bool {
 	isLarge := func(c lightclient.CertifiedHeader) bool {
 		return max(len(c.Keys), len(c.Certificate.Signed)) > consensus.MaxDelegatesEdition2
@@ -85,12 +88,15 @@ func ParseTrust(text string) (t Trust, err error) {
 
 func errNoTrust() error { return lang.Refuse("the link names neither an owner nor delegates to trust") }
 
-// Of converts t to the trust of a light client of the given lineage.
+// Of converts t to a [lightclient.Trust], with which a light client verifies proofs from the ledger of the
+// given lineage.
 func (t Trust) Of(lineage object.Hash) lightclient.Trust {
 	return lightclient.Trust{Lineage: lineage, Delegates: t.Delegates, Owner: t.Key, Chain: t.Chain, Height: t.Changed}
 }
 
-// After returns t updated with the delegates and the log of f, which must already be verified against t.
+// After returns a copy of t that has the delegates named by the finality proof f. The copy also has the size
+// and root hash of f's log of final blocks, if that log is longer than t's. f must already be verified
+// against t.
 func (t Trust) After(f *lightclient.Finality) Trust {
 	next := f.Follow()
 	t.Directory = object.Hash{}
@@ -133,7 +139,8 @@ func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 		return nil, err
 	}
 
-	// Verifying rows costs more than verifying a signature, so an untrusted proof is refused first.
+	// Verify the signatures before the rows. Rows cost more to verify, so a proof from an untrusted signer is
+	// refused cheaply.
 	b := BlockOf(object.Sum(p.Headers[len(p.Headers)-1]), last)
 	contradiction, err := checkVoucher(c, l, p, top, b)
 	if err != nil {
@@ -179,8 +186,9 @@ func (p *Proof) CheckStatement(c *builtin.Call, l *Link, block object.Hash) erro
 // checkVoucher refuses unless the owner or the delegates that l trusts vouch for top, the first header of the
 // proof. b is the block that the proof is about.
 func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Block) (contradiction string, err error) {
-	// The link's current block is already trusted, so the check is skipped for that block, unless the proof's
-	// certificate is for a different log of the delegates than the link has recorded.
+	// The link's current block is already trusted, so the check is skipped for that block. The exception is a
+	// proof whose certificate covers a different log of the delegates' final blocks than the log that the
+	// link has recorded.
 	t, err := ParseTrust(l.Trust)
 	if err != nil || b.ID == l.ID && (p.Finality == nil || p.Finality.Log() == t.log()) {
 		return "", err
@@ -260,7 +268,8 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 	return "", nil
 }
 
-// checkFinality charges for the certificates of f, and refuses unless they verify against t.
+// checkFinality charges the call for verifying the certificates in the finality proof f, and refuses the call
+// unless f verifies against t.
 func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) error {
 	if err := payForCertificates(c, append(slices.Clip(f.Since(t.Changed).Changes), f.Last)); err != nil {
 		return err
@@ -287,8 +296,8 @@ func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) erro
 	return c.Pay(StepsSignature * signatures)
 }
 
-// Handover returns t updated with the changes of delegates in f, which need not include every change up to
-// the last block of f. The error wraps lightclient.ErrUnproven.
+// Handover returns t with the delegates that result from the changes of delegates that f proves. f need not
+// prove every such change up to its last block. The error wraps lightclient.ErrUnproven.
 func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
 	next, err := f.Handover(t.Of(lineage))
 	t.Directory = object.Hash{}

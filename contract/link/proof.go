@@ -13,19 +13,21 @@ const proofMark = "aergo/link/v1"
 // MaxProofBytes bounds a proof of any kind: it is one argument of a call.
 const MaxProofBytes = value.MaxBytes - 1<<10
 
-// Proof is a proof for a link of the kind Aergo.
+// Proof proves data of another aergo ledger to which there is a direct link (the kind Aergo).
 type Proof struct {
-	// Finality is the delegates' certificate. It omits the tree that the certificate covers, and the changes
-	// of delegates that the link already knows. It is nil if the owner's signature vouches for the block
-	// instead.
+	// Finality is the delegates' certificate. It omits the Tree of Life that the certificate covers, and the
+	// changes of delegates that the link already knows. It is nil if the owner's signature vouches for the
+	// block instead.
 	Finality  *lightclient.Finality
 	Inclusion directorytree.InclusionProof // proves the branch's head in the tree of Finality
 	Then      lightclient.Consistency      // the log at the size that the link knows; zero unless it has split
 	Seal      key.Signature                // signature of the first header, if the owner vouches
 	Sealers   *Sealers                     // the keys that may seal; nil unless the link trusts writers
-	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
+	// Headers holds encoded block headers, newest first. They lead from the block that a signature or
+	// certificate vouches for back to the block that the proof is about.
 	Headers [][]byte
-	// Trail continues Headers, down to a header that names the link's block.
+	// Trail holds further encoded headers, older than the last of Headers. It ends with a header that refers
+	// to the block that the link has already accepted.
 	Trail [][]byte
 	Contents
 }

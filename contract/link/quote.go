@@ -72,7 +72,8 @@ func columnsDigest(t *lang.Table) string {
 	return object.Sum(all).String()[:16]
 }
 
-// quoteTable returns the table into which a call of quote puts its rows.
+// quoteTable returns the table in which the contract function "quote", when called with args, stores the
+// quoted rows.
 func (k Kinds) quoteTable(args []lang.Value) []*lang.Table {
 	remote := k.table([]byte(args[1].Text()))
 	if remote == nil || CheckName(args[0].Text()) != nil {
@@ -137,8 +138,9 @@ func recordColumns(c *builtin.Call, q Quote) error {
 		return lang.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
 	}
 
-	// Invalidate the table's ranges. Even if the old columns come back, a range may by then contain rows that
-	// were quoted with other columns.
+	// The table's columns have changed, so invalidate the records of the key ranges that were quoted in full.
+	// Even if the old columns come back, a range may by then contain rows that were quoted with other
+	// columns.
 	err = changeRanges(c, q.Link, func(r *QuotedRange) bool {
 		r.Columns = ""
 		return r.Table == q.Table
@@ -186,8 +188,8 @@ func quoteRows(c *builtin.Call, l *Link, t *lang.Table, from Quote, rows []Row) 
 	return deleteUnreferenced(c, t.Name, gone)
 }
 
-// deleteUnreferenced deletes the rows with the given keys, except rows that other rows refer to. It finds
-// these by bisection.
+// deleteUnreferenced deletes the rows with the given keys, except rows that other rows refer to. To find the
+// referenced rows, it splits the keys in half whenever a deletion is refused, and tries each half.
 func deleteUnreferenced(c *builtin.Call, table string, keys [][]lang.Value) error {
 	if len(keys) == 0 {
 		return nil
@@ -290,7 +292,8 @@ func forget(c *builtin.Call) error {
 	return Delete(c, TablesTable, c.Args...)
 }
 
-// tableToForget returns the table that a call of forget drops, as a definition without a key.
+// tableToForget returns the table that the contract function forget drops when it is called with args. The
+// table is returned as a definition without a key.
 func tableToForget(args []lang.Value) []*lang.Table {
 	if CheckName(args[0].Text()) != nil {
 		return nil

@@ -9,17 +9,19 @@ import (
 	"aergo/contract/lang"
 )
 
-// A quoted range asserts that a quoted table has all rows with keys in that range. The invariant is that for
-// each key of a range that is not dropped, the table shows the row or its absence as of the range's block, or
-// as of a later quote of that key. It holds because a range brings all its rows and deletes all others,
-// because no quote from an earlier block changes a key within it, and because it is dropped as soon as any
-// quote of its table is. The ranges of a table do not overlap, so each is keyed by its upper end.
+// A quoted range asserts that a quoted table has all the other ledger's rows with keys in that range. The
+// invariant holds for each key of a range that has not been dropped: the table shows the row or its absence
+// as of the range's block, or as of a later quote of that key. There are three reasons. Quoting a range
+// brings all its rows, and deletes all other rows in the range. No quote from an earlier block changes a key
+// within the range. And a range is dropped as soon as any quote of its table is dropped. The ranges of a
+// table do not overlap, so each is keyed by its upper end.
 
 // RangesTable lists the key ranges of another ledger's tables for which every row has been copied (quoted).
 const RangesTable = "aergo.ranges"
 
-// maxSearchedRanges is the maximum number of ranges that one search may span, since a guard is charged no
-// steps. Quoting the ranges again joins them.
+// maxSearchedRanges is the maximum number of separately quoted key ranges that one search may span. The limit
+// is needed because the check of such a read is charged no steps. Quoting adjacent ranges again joins them
+// into a single range.
 const maxSearchedRanges = 64
 
 // Range is a range of encoded keys of a table.
@@ -84,8 +86,8 @@ func eachRange(in builtin.Host, name, table string, from []byte, fn func(QuotedR
 	})
 }
 
-// rangeFlaw returns the reason why a call may not rely on having all rows in the range wanted, or "" if it
-// may.
+// rangeFlaw checks whether a call may assume that all of the other ledger's rows in the key range wanted have
+// been quoted. It returns "" if so, and otherwise the reason why not.
 func rangeFlaw(in builtin.Host, name, table string, wanted Range, flawOf func(*Quote) string) (flaw string, err error) {
 	flaw, next, count := Incomplete, wanted.From, 0
 	err = eachRange(in, name, table, wanted.From, func(q QuotedRange) (bool, error) {
@@ -215,7 +217,8 @@ func overlay(stored []QuotedRange, fresh QuotedRange) (out []QuotedRange) {
 	return out
 }
 
-// changeRanges rewrites the ranges of a link for which change returns true.
+// changeRanges calls change for each quoted key range of the named link, and stores the modified range if
+// change returns true.
 func changeRanges(c *builtin.Call, name string, change func(*QuotedRange) bool) error {
 	if !c.Rules().CompleteQuotes {
 		return nil

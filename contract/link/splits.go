@@ -25,11 +25,12 @@ import (
 // SplitsTable has a row for each ledger to which a linked ledger has handed over rows of a quoted table.
 const SplitsTable = "aergo.splits"
 
-// HandedOver is part of the refusal of a read that may miss rows which have moved to another ledger.
+// HandedOver is part of the error message that refuses a read because the read may miss rows which have moved
+// to another ledger.
 const HandedOver = "may have been handed over"
 
-// maxConditionBytes is the maximum length of a condition that the guard evaluates, since a guard is charged
-// no steps.
+// maxConditionBytes is the maximum length of a [Split]'s condition that is evaluated to check a read. The
+// limit is needed because a [builtin.Guard] is charged no steps.
 const maxConditionBytes = 1 << 10
 
 // Split records that a linked ledger has moved some rows of a table to another ledger, with aergo split.
@@ -38,7 +39,7 @@ type Split struct {
 	Condition string // selects the moved rows; empty if it is too long
 }
 
-// SplitsOf returns the splits of a table.
+// SplitsOf returns a [Split] for each time that rows of the table were moved to another ledger.
 func SplitsOf(t *relation.Table) (all []Split) {
 	rules := rule.Of(t.Name, t.Schema)
 	if rules == nil {
@@ -67,7 +68,8 @@ func (s Split) Describe(table string) string {
 	return "rows of " + table + " have been handed over to " + s.Ledger
 }
 
-// MayHave reports whether the split may have moved a row of t whose key has the prefix key.
+// MayHave reports whether the split may have moved a row of t whose key begins with the values in the
+// argument key.
 func (s Split) MayHave(t *lang.Table, key []lang.Value) bool {
 	condition, err := aergosql.CompileCheck(s.Condition)
 	if err != nil {
@@ -81,7 +83,8 @@ func (s Split) MayHave(t *lang.Table, key []lang.Value) bool {
 	return isMet || err != nil
 }
 
-// SplitsPart returns the table of splits, and the function that accepts one.
+// SplitsPart returns the part of the links contract that handles splits: the table that lists the splits of
+// linked tables, and the function accept_split.
 func SplitsPart() builtin.Part {
 	splits := &lang.Table{Name: SplitsTable, Key: []string{"link", "table_name", "ledger"}, Columns: Columns(
 		"link text", "table_name text", "ledger text", "condition text", "height integer", "accepted bool",
@@ -96,9 +99,10 @@ func writeSplit(c *builtin.Call, r Record) error {
 	return Write(c, SplitsTable, r["link"], r["table_name"], r["ledger"], r["condition"], r["height"], r["accepted"])
 }
 
-// recordSplits records the splits that the proof of a quote shows. Each split keeps the lowest height at
-// which it was seen. Resuming a link discards everything above some height, so the split's record then
-// survives if any quote from after the split survives.
+// recordSplits records the splits of a quoted table that the quote's proof shows. The record of each split
+// keeps the lowest height of the other ledger at which the split was seen. The reason is that resuming a
+// stopped link discards all records above some height. The split's record then survives if any quote from
+// after the split survives.
 func recordSplits(c *builtin.Call, q Quote, splits []Split) error {
 	if !c.Rules().GuardedSplits {
 		return nil
@@ -155,7 +159,8 @@ func acceptSplit(c *builtin.Call) error {
 	return writeSplit(c, r)
 }
 
-// checkSplits refuses a search, or the lookup of an absent row, if it may miss rows that were handed over.
+// checkSplits refuses a search of a quoted table, or the lookup of an absent row, if it may miss rows that a
+// split has moved from the linked ledger to other ledgers.
 func checkSplits(in builtin.Host, name, table string, read builtin.Read) error {
 	if read.Exists || !in.Rules().GuardedSplits {
 		return nil

@@ -28,9 +28,9 @@ import (
 
 // Sealers is the part of a proof that shows who may seal its first block.
 type Sealers struct {
-	// Headers are encoded headers of Directory blocks, each followed by its parent. They begin with the
-	// Directory block that the proof's first header names, and include the Directory block that the link
-	// knows.
+	// Headers are encoded headers of the other ledger's Directory blocks, each followed by its parent. The
+	// first is the Directory block named in the first header of the enclosing proof. The list goes back far
+	// enough to include the Directory block that the link already knows.
 	Headers [][]byte
 	Seal    key.Signature // the owner's signature of the first header
 	Rows    state.Proof   // proves the rows that directory.ReadWriter reads; zero if the owner sealed the block
@@ -100,8 +100,9 @@ func (t Trust) findSealer(c *builtin.Call, l *Link, p *Proof, top *object.Header
 	return top.Producer.Key, nil
 }
 
-// checkDirectory returns the header of the Directory block that top names. It refuses unless that is the
-// Directory block that the link knows, or a descendant that the owner has sealed.
+// checkDirectory returns the header of the Directory block that the header top refers to. It refuses that
+// block unless it is the Directory block that the link has recorded, or a descendant of it that the owner has
+// signed.
 func (t Trust) checkDirectory(c *builtin.Call, l *Link, s *Sealers, top *object.Header) (*object.Header, error) {
 	if s == nil || len(s.Headers) == 0 {
 		return nil, lang.Refuse("link %s trusts writers, and the proof does not show who they are", l.Name)

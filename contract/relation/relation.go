@@ -141,9 +141,9 @@ func (t *Table) OrderedKeyColumn(position int) int {
 	return column
 }
 
-// SortsByValue reports whether rest, the part of an encoded key that starts at a column from
-// OrderedKeyColumn, begins with a component of the column's type. Such keys are sorted by their values in
-// that column.
+// SortsByValue reports whether rest, the part of an encoded key from the given column on, begins with a value
+// of that column's type. Keys for which this is true are sorted by their values in that column. column must
+// be a result of OrderedKeyColumn.
 func (t *Table) SortsByValue(column int, rest []byte) bool {
 	comps, err := key.Decode(rest)
 	if err != nil || len(comps) == 0 {

@@ -57,7 +57,8 @@ func builtinOf(source []byte, body []token) builtin {
 // builtinSteps is the cost of a built-in rule.
 const builtinSteps = 10
 
-// resolve returns the merged value for a case, or an error if the rule does not apply to its values.
+// resolve returns the merged value of the conflicting cell c, or an error if the built-in rule b does not
+// apply to the cell's values.
 func (b builtin) resolve(c *Case) ([]byte, error) {
 	base, _ := table.Lookup(c.Base, c.Field)
 	ours, _ := table.Lookup(c.Ours, c.Field)

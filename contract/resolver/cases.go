@@ -30,7 +30,8 @@ type CaseResult struct {
 	Steps     int
 }
 
-// Holds reports whether the answer is the one that the case states.
+// Holds reports whether the test case has passed: the resolver's answer, t.Got, matches the expected answer,
+// t.Want.
 func (t CaseResult) Holds() bool {
 	if part, isError := strings.CutPrefix(t.Want, "error: "); isError {
 		return strings.HasPrefix(t.Got, "error: ") && strings.Contains(t.Got, part)
@@ -38,7 +39,7 @@ func (t CaseResult) Holds() bool {
 	return t.Got == t.Want
 }
 
-// caseForm returns the pattern of a test case.
+// caseForm returns the regular expression that parses a resolver's test case.
 func caseForm() *regexp.Regexp {
 	return regexp.MustCompile(`^(\w+)\.([\w.]+)\s+(broken|base\s+(?:none|{.*?}))\s+ours\s+(none|{.*?})\s+theirs\s+(none|{.*?})` +
 		`(?:\s+by\s+(\w+)\s+\((\w+)\))?(?:\s+at\s+(\d+)/(\d+))?\s+answers\s+(.*)$`)
@@ -72,7 +73,7 @@ func (r *Resolver) Try(ctx context.Context) ([]CaseResult, error) {
 	return out, nil
 }
 
-// runCase runs one case.
+// runCase parses and runs one of a resolver's test cases.
 func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string) (CaseResult, error) {
 	m := form.FindStringSubmatch(text)
 	if m == nil {

@@ -96,8 +96,9 @@ func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error)
 	return convertDatum(d, value.KindNull, sides)
 }
 
-// nullAnswer returns the cell's value for a NULL result: the first of ours and theirs that is null or
-// missing.
+// nullAnswer returns the value that a conflicting cell gets when the resolver's rule returns NULL: our side's
+// value if that is null or missing, or else their side's value if that is null or missing. Otherwise it
+// fails.
 func nullAnswer(sides [3][]byte) ([]byte, error) {
 	for _, side := range sides[:2] {
 		if absentOrNull(side) {
@@ -191,8 +192,9 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	return enc, nil
 }
 
-// convertList parses a list from JSON. SQLite's JSON functions treat numbers with a point as floats, which
-// may change their digits, so such numbers are accepted only if they occur in one of the sides.
+// convertList parses a list from JSON. SQLite's JSON functions treat numbers with a decimal point as floats,
+// which may change their digits. So such a number is accepted only if it occurs in one of sides, the three
+// versions of the list that are being merged.
 func convertList(d datum, sides [3][]byte) ([]byte, error) {
 	enc, err := value.ParseJSON(d.bytes)
 	if err != nil || value.KindOf(enc) != value.KindList {

@@ -21,8 +21,8 @@ var (
 // ErrNoRule is returned by Session.Resolve if no rule applies to the cell.
 var ErrNoRule = errors.New("no rule for this cell")
 
-// Error is a failure of a resolver, with its position in the source. Every verifier gets the same Error for
-// the same source and case.
+// Error is a failure of a resolver, with its position in the source. Every clone that verifies a merge gets
+// the same Error for the same source code and the same conflict.
 type Error struct {
 	Line, Column int    // 1-based; Column counts characters
 	Rule         string // the rule's target; empty if the error precedes any rule

@@ -153,7 +153,7 @@ func withReason(v lang.Value, e earlyAnswer) error {
 	return &e
 }
 
-// runFormula runs a rule in the language of contracts.
+// runFormula runs a resolver's rule that is written in the same language as contracts.
 func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	rows := [...][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
 	var sides [3][]byte // ours, theirs, base: the order that encodedAnswer expects
@@ -219,7 +219,8 @@ func ruleValue(enc []byte) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// contextValue returns a value that a rule reads from author, tx or cell, and not from a row.
+// contextValue returns the value of a rule's reference, such as author.name, that begins with author, tx or
+// cell and so names no field of a row.
 func contextValue(c *Case, r ref) lang.Value {
 	list := func(texts []string) lang.Value {
 		elements := make([][]byte, len(texts))

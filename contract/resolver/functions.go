@@ -21,8 +21,9 @@ type function struct {
 	flags    sqlite3.FunctionFlag
 }
 
-// ownFunctions lists this package's SQL functions. A function that ends the run or reads the case must not be
-// flagged as deterministic, or SQLite would call it even in a branch that is not taken.
+// ownFunctions lists this package's SQL functions. A function that ends the run, or reads data about the
+// conflict being resolved, must not be flagged as deterministic. Otherwise SQLite would call it even in a
+// part of a conditional expression that is not taken.
 var ownFunctions = [...]function{
 	{name: "exclude", from: 1, to: 1, run: runExclude},
 	{name: "fail", from: 1, to: 1, run: runFail},
@@ -139,7 +140,8 @@ func runHasRole(s *Session, ctx sqlite3.Context, args []datum) {
 	ctx.ResultBool(args[0].typ == sqlite3.TEXT && slices.Contains(s.current.Author.Roles, string(args[0].bytes)))
 }
 
-// alignedNumbers returns the coefficients of the first two arguments at their common scale.
+// alignedNumbers scales the first two arguments to the same number of decimal places, and returns their
+// digits as integers: 1.5 and 2.25 give 150 and 225, with the scale 2.
 func (s *Session) alignedNumbers(ctx sqlite3.Context, args []datum) (a, b *big.Int, scale int, ok bool) {
 	x, okX := numberOf(args[0])
 	y, okY := numberOf(args[1])
@@ -169,8 +171,9 @@ type arithmeticFunc func(a, b *big.Int, scale int) (*big.Int, int)
 func addNumbers(a, b *big.Int, scale int) (*big.Int, int)      { return a.Add(a, b), scale }
 func subtractNumbers(a, b *big.Int, scale int) (*big.Int, int) { return a.Sub(a, b), scale }
 
-// multiplyNumbers multiplies two coefficients, and drops trailing zeros from the product until its scale is
-// back at scale.
+// multiplyNumbers multiplies two decimals, each given as an integer with scale implied decimal places. It
+// returns the product in the same form, and its number of decimal places. Trailing zeros are dropped from the
+// product as long as it has more than scale decimal places.
 func multiplyNumbers(a, b *big.Int, scale int) (*big.Int, int) {
 	product, to := a.Mul(a, b), scale
 	scale *= 2

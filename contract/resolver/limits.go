@@ -14,8 +14,8 @@ const (
 	maxCompound    = 16   // SELECTs in one UNION
 	maxColumns     = 100
 	maxArguments   = 16
-	// maxTextBytes keeps a string literal within the length limit of every case, because SQLite checks a
-	// literal's length only on its first use.
+	// maxTextBytes is the maximum length of a string literal. It is no larger than the length limit of any
+	// run of a rule, because SQLite checks a literal's length only on its first use.
 	maxTextBytes = spareBytes
 )
 

@@ -37,7 +37,7 @@ func (r *Resolver) ForMerge() *Logic {
 	return &Logic{resolver: r, maxSteps: MaxMergeSteps}
 }
 
-// acquire returns an idle session, or a new one.
+// acquire returns a [Session] for running the resolver. It reuses an idle Session if there is one.
 func (l *Logic) acquire() *Session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,7 +62,7 @@ func (r *Resolver) NeedsTimes() bool {
 	return slices.ContainsFunc(r.rules, func(rule *Rule) bool { return rule.builtin == builtinNewest })
 }
 
-// NeedsTimes is Resolver.NeedsTimes.
+// NeedsTimes reports whether any rule needs the time at which the target last changed a field.
 func (l *Logic) NeedsTimes() bool { return l.resolver.NeedsTimes() }
 
 // Looks implements execution.Resolver.
@@ -79,8 +79,8 @@ func (l *Logic) Mends(table string) bool {
 	return slices.ContainsFunc(l.resolver.rules, func(rule *Rule) bool { return rule.broken && (rule.table == "" || rule.table == table) })
 }
 
-// Resolve implements execution.Resolver. The total of all steps does not depend on how conflicts are divided
-// among workers, so every node refuses a merge that takes too many.
+// Resolve implements execution.Resolver. The total number of execution steps does not depend on how the
+// conflicts are divided among workers, so all nodes agree on whether a merge exceeds the step limit.
 func (l *Logic) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	components, err := key.Decode(c.Tuple)
 	if err != nil {

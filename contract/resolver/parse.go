@@ -7,8 +7,8 @@ import (
 	"aergo/table/value"
 )
 
-// Rule resolves the cells of one field of one table, of one field in every table, of one table, or of all
-// tables.
+// Rule is one rule of a resolver. It resolves the conflicts in its scope, which is one field of one table,
+// one field name in every table, one whole table, or all tables.
 type Rule struct {
 	table, field string // empty for all
 	broken       bool   // the rule handles violations of a table's rules, not conflicts
@@ -41,8 +41,8 @@ func (r *Rule) Target() string { return r.target }
 // Line returns the line of the source on which the rule's body begins, from 1.
 func (r *Rule) Line() int { return r.line }
 
-// Columns returns the fields of the row that the rule reads by name, ascending. The field that it resolves is
-// not among them unless it is named.
+// Columns returns the sorted names of the row's fields that the rule refers to by name. The field whose
+// conflict the rule resolves is included only if the rule names it too.
 func (r *Rule) Columns() []string { return append([]string(nil), r.columns...) }
 
 // parser reads a source into rules.

@@ -15,8 +15,9 @@ type Resolver struct {
 	byName map[ruleTarget]*Rule
 }
 
-// Compile compiles a source in SQLite's language. It validates every rule by having SQLite prepare its
-// statement under the allow-list. It fails with an *Error that wraps ErrProgram.
+// Compile compiles merge logic that is written in SQLite's SQL. It validates every rule by having SQLite
+// prepare the rule's statement, with only the operations and functions on the allow-list permitted. It fails
+// with an *Error that wraps ErrProgram.
 func Compile(source []byte) (*Resolver, error) {
 	source = append([]byte(nil), source...)
 	if err := checkText(source); err != nil {

@@ -21,7 +21,8 @@ const (
 
 var originNames = [originCount]string{"base", "ours", "theirs", "author", "tx", "cell"}
 
-// originColumns are the columns of the origins that are not rows.
+// originColumns lists the columns that a rule can read from author, tx and cell, the three sources of values
+// that are not table rows.
 var originColumns = [originCount][]string{
 	fromAuthor: {"name", "key", "roles"},
 	fromTx:     {"time"},
@@ -205,7 +206,8 @@ func (w *rewriter) integerOperator(first, last int) (int, string) {
 	return -1, ""
 }
 
-// findTables marks the words of the body that name base, ours or another origin as a table.
+// findTables sets w.isTable for each token in the rule's body that uses one of the rule's inputs, such as
+// base or ours (see [origin]), as a table in a FROM clause.
 func (w *rewriter) findTables() {
 	w.isTable = make([]bool, len(w.rule.body))
 	inFrom := []bool{false} // one entry per open parenthesis

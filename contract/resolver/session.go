@@ -15,7 +15,7 @@ import (
 	"aergo/table"
 )
 
-// Author is the author of the transaction that a merge brings.
+// Author is the author of the incoming transaction in a merge.
 type Author struct {
 	Key   string // hex
 	Name  string
@@ -29,26 +29,27 @@ type Case struct {
 	Field string   // the field's name in stored rows
 	// Schema maps the stored fields of the rows to the names that rules use. It may be nil.
 	Schema *table.Schema
-	// Base, Ours and Theirs are the encoded rows (see table), nil for none.
+	// Base, Ours and Theirs are the row in the merge base, on the target and on the source, in the encoding
+	// of package table. Each is nil if the row is absent there.
 	Base, Ours, Theirs []byte
 	Author             Author
 	TimeMillis         int64 // time of the incoming transaction
 	OursMillis         int64 // time of the last change to ours, or 0
-	// Broken is set if the case is not a conflict, but a change by theirs that would break a rule of the
-	// table.
+	// Broken is set if the resolver is asked not about a conflict, but about a change from the source branch
+	// that would break a rule of the table.
 	Broken bool
 }
 
 // AnswerKind is the kind of a rule's answer.
 type AnswerKind uint8
 
-// The answers.
+// The ways in which a resolver's rule can decide a conflict.
 const (
 	AnswerValue   AnswerKind = iota // the cell takes Value
 	AnswerExclude                   // the transaction is excluded, for Reason
 )
 
-// Answer is a rule's result for a case.
+// Answer is a rule's result for a [Case].
 type Answer struct {
 	Kind   AnswerKind
 	Value  []byte // for AnswerValue: the encoded value, or absent to remove the field
@@ -65,7 +66,7 @@ type Session struct {
 	statements  []*sqlite3.Stmt
 	fuel        fuel
 
-	// The state of the current case.
+	// The state for the [Case], usually a conflict, that is currently being resolved.
 	current     *Case
 	maxSteps    int // the step limit
 	spent       int // steps charged by this package's functions
@@ -112,7 +113,8 @@ func (f *fuel) Err() error {
 	return nil
 }
 
-// end ends the run with an answer.
+// end aborts the running SQL statement of a rule, and records e as the rule's answer unless an answer is
+// already recorded.
 func (s *Session) end(ctx sqlite3.Context, e earlyAnswer) {
 	if s.early == nil {
 		s.early = &e
@@ -194,7 +196,8 @@ func (s *Session) open(ctx context.Context) error {
 		err = s.register()
 	}
 	if err == nil {
-		// Set the authorizer only once, because SQLite prepares every statement again when it changes.
+		// Set the authorizer only once, because SQLite prepares every statement again whenever the authorizer
+		// changes.
 		err = conn.SetAuthorizer(s.authorise)
 	}
 	if err != nil {
@@ -287,9 +290,9 @@ func (s *Session) setLengthLimit(lengthBytes int) {
 	}
 }
 
-// Resolve answers a case by the rule for its cell. It fails with ErrNoRule if no rule applies, with an *Error
-// if the rule fails, and with the context's error if ctx is done. The answer depends only on the resolver and
-// the case.
+// Resolve decides the [Case] c by the resolver's rule for its cell. It fails with ErrNoRule if no rule
+// applies, with an *Error if the rule fails, and with the context's error if ctx is done. The answer depends
+// only on the resolver and on c.
 func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err error) {
 	tables := []string{c.Table}
 	if c.Schema != nil && c.Schema.Name != "" {
@@ -331,7 +334,8 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 	return answer, err
 }
 
-// run executes a bound statement and reads its answer.
+// run executes the SQL statement of a rule, whose parameters are already bound, and returns the rule's
+// [Answer].
 func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides cells) (Answer, error) {
 	row := st.Step()
 	err := st.Err()

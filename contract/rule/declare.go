@@ -11,11 +11,11 @@ import (
 	"aergo/table/value"
 )
 
-// This file declares the accesses that enforcing rules adds to the accesses of an operation. A row of a table
-// with rules is accessed as a whole. Unique and references rules also store index entries beside the rows.
-// The entries of a new row follow from the operation. But the entries to remove for an existing row depend on
-// its stored values, so a transaction that changes a column of such a rule, or deletes the row, cannot run in
-// parallel with others.
+// Enforcing a table's rules reads and writes more than the operation itself does, and this file declares
+// these additional accesses. A row of a table with rules is accessed as a whole. Unique keys and references
+// also store index entries beside the rows. The entries of a new row follow from the operation. But the
+// entries to remove for an existing row depend on its stored values, so a transaction that changes a column
+// of such a rule, or deletes the row, cannot run in parallel with others.
 
 // Declare calls add for each access that the table's rules need when op runs. It returns false if the
 // accesses cannot be derived from op alone.
@@ -81,7 +81,8 @@ func declareRowWrite(k []byte, add func(execution.Access)) {
 	add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write})
 }
 
-// opAffectsEntries reports whether op may change the entries that rules store beside its row.
+// opAffectsEntries reports whether op may change the extra state entries that the table's rules keep for op's
+// row, such as the entry for a unique value.
 func (s *Set) opAffectsEntries(op *table.Op, isNew bool) bool {
 	if isNew || op.Code.IsWholeRow() {
 		return s.AffectsEntries(nil)

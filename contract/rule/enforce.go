@@ -26,7 +26,7 @@ type Violation struct {
 	Words   string // the message, which names the table and the rule
 }
 
-// OnlyFunctions is part of the message for a direct change to the rows of a closed table.
+// OnlyFunctions is part of the error message that refuses a direct change to the rows of a closed table.
 const OnlyFunctions = "only functions of contract"
 
 // Anyone can be passed to [Enforcer.Enforce] in place of a contract's name. It allows changes to every table
@@ -81,8 +81,8 @@ type rowChange struct {
 	table              string
 	tuple              []byte
 	op                 uint64
-	// sets holds the rules before and after a schema change, once they have been read. The Enforcer caches
-	// only one of the two.
+	// sets holds the table's rules before and after a schema change, once they have been read. The Enforcer
+	// caches only one of these two sets of rules.
 	sets *[2]*Set
 }
 
@@ -104,7 +104,7 @@ type checker struct {
 	byKey      map[string]*rowChange // built on first use
 }
 
-// uniqueClaim records how a transaction changes one entry of a unique rule.
+// uniqueClaim records how a transaction changes which row holds one value of a unique key.
 type uniqueClaim struct {
 	isReleased bool   // a row has given up the entry
 	tuple      []byte // key of the row that claims the entry; nil if none does
@@ -122,9 +122,10 @@ type refCountDelta struct {
 	at    *rowChange
 }
 
-// Enforce checks that an outcome satisfies the rules of all tables, and adds the changes of the rules'
-// entries to it. by names the contract that made the outcome, and is empty if none did. Enforce returns the
-// violation, or nil.
+// Enforce checks that the row changes in out, a transaction's outcome, satisfy the rules of all tables. It
+// also adds to out the updates of the extra state entries that are stored to enforce the rules. The argument
+// by names the contract that made the row changes, and is empty if none did. Enforce returns the violation,
+// or nil.
 func (b *Enforcer) Enforce(view execution.View, out *execution.Outcome, by string) (*Violation, error) {
 	h := &checker{enforcer: b, view: view, by: by, changes: make([]rowChange, 0, len(out.Effects))}
 	if err := h.collectChanges(out); err != nil {
@@ -260,7 +261,7 @@ func truncateReason(s string) string {
 	return strings.ToValidUTF8(s[:object.MaxReasonBytes-3], "") + "..."
 }
 
-// rowOf wraps data as a row of the set's table. It returns nil if set or data is nil.
+// rowOf wraps data as a row of the table whose rules are in set. It returns nil if set or data is nil.
 func rowOf(set *Set, c *rowChange, data []byte) *relation.Row {
 	if set == nil || data == nil {
 		return nil

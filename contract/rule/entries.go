@@ -14,8 +14,8 @@ import (
 	"aergo/table/execution"
 )
 
-// entriesOf returns the entries that rules store beside row, which may be nil. It records a refusal as a
-// violation.
+// entriesOf returns the extra state entries that are stored for row to enforce unique keys and references.
+// row may be nil. If computing the entries is refused, it records that as a violation of the table's rules.
 func (h *checker) entriesOf(set *Set, row *relation.Row, c *rowChange, only func(*Rule) bool) (list ruleEntries, err error) {
 	if row == nil {
 		return list, nil
@@ -41,7 +41,8 @@ func without(list, others ruleEntries) ruleEntries {
 	}
 }
 
-// recordEntries records that a row gains the entries in list or, if isRemoval is set, loses them.
+// recordEntries records that a row gains the entries in list, which are its values of unique keys and its
+// references to other rows. If isRemoval is set, it records that the row loses these entries instead.
 func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemoval bool) {
 	for _, e := range list.unique {
 		at := h.uniqueClaims[string(e.key)]
@@ -94,7 +95,7 @@ func (h *checker) adjustRefCount(k []byte, by int64, about *refCountDelta) {
 }
 
 // flushEntries compares the index entries that the checker has collected for unique, references and handover
-// rules with the stored entries, and adds the differences to out as effects.
+// rules with the stored entries, and adds the differences to the row changes in out.
 func (h *checker) flushEntries(out *execution.Outcome) error {
 	put := func(k string, at *rowChange, data []byte) {
 		kind := execution.EffectPut

@@ -20,7 +20,7 @@ import (
 // Only a built-in function can add the rule to a table, and it can never be removed.
 const HandedOver lang.RuleKind = table.HandedOverRule
 
-// HasGone is part of the message for a change to a row that has moved to another ledger.
+// HasGone is part of the error message that refuses a change to a row that has moved to another ledger.
 const HasGone = "handed over to"
 
 const gonePrefix = string(byte(key.KindSystem)) + "gone"
@@ -46,7 +46,7 @@ func (h Handover) Matches(row *relation.Row) (bool, error) {
 	return h.Condition.IsTrue(columnReader(row))
 }
 
-// Describe returns the condition with the columns' current names.
+// Describe returns the handover's condition on rows as text, using the names that the columns have in s.
 func (h Handover) Describe(s *table.Schema) string {
 	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
 }
@@ -102,8 +102,9 @@ func goneKey(row []byte) []byte {
 	return append([]byte(gonePrefix), id[:]...)
 }
 
-// FindRecipient returns the ledger to which the row with the given state key has been handed over, or "" if
-// neither a stored entry nor the key shows one.
+// FindRecipient returns the ledger to which the row with the given state key has been handed over. It finds
+// the ledger from a stored record of the row's handover, or from a handover whose condition on the key
+// matches. It returns "" if neither exists.
 func (s *Set) FindRecipient(view execution.Reader, row []byte) (string, error) {
 	entry, isGone, err := view.Row(goneKey(row))
 	if err != nil || isGone {

@@ -12,7 +12,8 @@ type Reference struct {
 	Row  []byte // state key of the row that is referred to
 }
 
-// References returns the references of a row, given its encoded key and fields.
+// References returns the rows that a row refers to by foreign keys, each with its rule, given the row's
+// encoded key and fields.
 func (s *Set) References(tuple, fields []byte) ([]Reference, error) {
 	row := &relation.Row{Table: s.Table, Tuple: tuple, Data: fields}
 	entries, err := s.entriesOf(row, func(r *Rule) bool { return r.Kind == lang.RuleReferences })

@@ -61,7 +61,8 @@ type Rule struct {
 	Handovers []Handover
 }
 
-// maxID leaves room for "rule." in a field's name.
+// maxID is the maximum length of a rule's ID in bytes. It leaves room for the prefix "rule." in the name of
+// the field that stores the rule.
 const maxID = value.MaxNameBytes - 8
 
 // New builds a rule of t from its definition d. The error is a *lang.Error or wraps table.ErrNoColumn.
@@ -307,13 +308,14 @@ func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
 	return out, true, nil
 }
 
-// ruleEntries are the entries that rules store beside one row.
+// ruleEntries are the entries that unique-key and reference rules store in the state for one row.
 type ruleEntries struct {
 	unique []ruleEntry
 	refers []ruleEntry
 }
 
-// ruleEntry is the state key of an entry that a rule stores for a row.
+// ruleEntry identifies, by its state key, an extra entry that is stored for a row to enforce a unique key or
+// a reference.
 type ruleEntry struct {
 	key  []byte
 	rule *Rule
@@ -325,8 +327,8 @@ const (
 	refersPrefix = string(byte(key.KindSystem)) + "refs"
 )
 
-// entriesOf returns the entries that unique and references rules store beside row. If only is not nil, it
-// selects the rules to consider.
+// entriesOf returns the extra state entries that are stored for row to enforce the table's unique keys and
+// references. If the function only is not nil, it selects the rules to consider.
 func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntries, err error) {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || only != nil && !only(r) {
@@ -356,7 +358,8 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntri
 	return out, nil
 }
 
-// uniqueKey returns the key of the entry for values of a unique rule.
+// uniqueKey returns the state key of the entry which records that the given values are in use under the
+// uniqueness rule r.
 func (s *Set) uniqueKey(r *Rule, values []lang.Value) []byte {
 	b := object.AppendText(object.AppendText(nil, s.Name), r.ID)
 	for _, v := range values {
@@ -377,8 +380,8 @@ func referredKey(values []lang.Value) ([]byte, bool, error) {
 	return t.Tuple(values)
 }
 
-// WithDefaults appends to the fields of a new row the defaults of the columns that are neither in fields nor
-// listed in named.
+// WithDefaults appends default values to fields, the fields of a new row. It skips the columns that are
+// already in fields, and the columns that the argument named lists.
 func (s *Set) WithDefaults(fields []value.Field, named []string) []value.Field {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {

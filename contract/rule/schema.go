@@ -10,8 +10,8 @@ import (
 	"aergo/table"
 )
 
-// checkSchema checks a schema change. All rows of the table must satisfy the added rules, and the entries of
-// removed rules are deleted.
+// checkSchema checks a schema change. All rows of the table must satisfy the added rules. The extra state
+// entries that the removed rules kept, such as for unique keys, are deleted.
 func (h *checker) checkSchema(c *rowChange) error {
 	before, after, err := h.ruleSets(c.table)
 	if err != nil {
@@ -78,8 +78,9 @@ func (h *checker) checkUnreferenced(c *rowChange) error {
 	})
 }
 
-// checkUnchangedRows checks the rows that the transaction does not change against the added rules, and
-// updates their entries for the added and removed rules.
+// checkUnchangedRows handles the rows that a transaction leaves unchanged while it changes their table's
+// rules. It checks these rows against the added rules. It also updates the entries that the added and removed
+// rules store beside each row.
 func (h *checker) checkUnchangedRows(c *rowChange, before, after *Set, added, removed []*Rule) error {
 	isOne := func(list []*Rule) func(*Rule) bool {
 		return func(r *Rule) bool { return slices.ContainsFunc(list, func(o *Rule) bool { return o.ID == r.ID }) }

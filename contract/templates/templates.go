@@ -54,7 +54,8 @@ func HasFixedName(template string) bool {
 	return slices.Contains([]string{"governor", "puzzles", "reputation", "stake", "treasury"}, template)
 }
 
-// expandParts replaces the lines that name a part, or the template token, with that code.
+// expandParts replaces each line of the form {{NAME}} with the code in parts/NAME.sql. The line {{token}} is
+// replaced with the body of the template token.sql instead.
 func expandParts(text string) string {
 	var whole strings.Builder
 	for line := range strings.Lines(text) {

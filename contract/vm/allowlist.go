@@ -25,12 +25,13 @@ const MaySet = "may_set"
 // maySetSteps is the step limit for one call of MaySet.
 const maySetSteps = 20_000
 
-// NotAllowed is part of the message for a contract that the governor does not allow.
+// NotAllowed is part of the error message for a contract that the governor does not allow.
 const NotAllowed = "does not allow contract"
 
-// checkAllowed returns the reason why the governor forbids an effect on a contract's row, or "" if it allows
-// it. The governor is consulted only for a new source, so a contract can always be closed, opened or dropped.
-// If its function is refused, nothing is allowed: an administrator can drop such a governor.
+// checkAllowed returns the reason why the governor forbids e, a change to the row that stores a contract, or
+// "" if the governor allows the change. The governor is consulted only if the contract's source code changes,
+// so a contract can always be closed, opened or dropped. If the call to the governor's function MaySet is
+// itself refused, no new source is allowed; an administrator can drop such a governor.
 func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.Effect, out *execution.Outcome) (string, error) {
 	if !editions.Of(rt.Edition()).FoundingFiles || view.Block().Governor == "" {
 		return "", nil

@@ -18,7 +18,7 @@ import (
 // A built-in contract has no row. Its tables are created only by the transactions that call it, so all their
 // rows have been written by its functions.
 
-// BuiltIn is part of the message for a direct change to a built-in contract or its tables.
+// BuiltIn is part of the error message that refuses a direct change to a built-in contract or to its tables.
 const BuiltIn = "is built in"
 
 // IsBuiltin reports whether a name belongs to a built-in contract.
@@ -72,8 +72,8 @@ func schemasOf(tables []*lang.Table, by string) (all []tableDefinition, err erro
 	return all, nil
 }
 
-// missingTables returns the tables that a transaction's call needs, and whose schemas in state are absent or
-// different.
+// missingTables returns the tables that a transaction's call of the built-in contract c needs, and that state
+// lacks or defines with a different schema.
 func (c *Contract) missingTables(state execution.Reader, f *lang.Function, args []lang.Value) (missing []tableDefinition, err error) {
 	if c.builtin == nil {
 		return nil, nil
@@ -127,8 +127,8 @@ func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Valu
 	return toDrop, nil
 }
 
-// dropTables drops the tables that a call has emptied. It checks the rules first, because they disappear with
-// the schemas.
+// dropTables drops the tables that a call has emptied. It first checks the call's changes against the tables'
+// rules, because dropping a table's schema also removes its rules.
 func (w *callState) dropTables(toDrop []*stagedRow) error {
 	if len(toDrop) == 0 {
 		return nil
@@ -172,9 +172,9 @@ func (c *Contract) isForged(t *openTable) bool {
 	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d tableDefinition) bool { return d.Name == t.Name })
 }
 
-// checkBuiltinTable returns the reason why an effect on a schema is not allowed, or "". It forbids changing a
-// table of a built-in contract, and marking any other table as owned by a built-in contract. The argument by
-// names the contract that currently owns the table.
+// checkBuiltinTable returns the reason why e, a change of a table's schema, is not allowed, or "" if it is
+// allowed. It forbids changing a table of a built-in contract, and marking any other table as owned by a
+// built-in contract. The argument by names the contract that currently owns the table.
 func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) string {
 	if rt.IsBuiltin(by) {
 		return fmt.Sprintf("%s: contract %s %s, and nobody else changes its tables", name, by, BuiltIn)
@@ -192,8 +192,8 @@ func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) strin
 	return ""
 }
 
-// BuiltinTables returns the tables in view that built-in contracts have created, or have handed over rows
-// from.
+// BuiltinTables returns the tables in view that a built-in contract has created, and the tables from which a
+// split has moved rows to other ledgers.
 func (rt *Runtime) BuiltinTables(view execution.View) (tables []string, err error) {
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
 		_, isSplit := table.Lookup(row, handoverField())

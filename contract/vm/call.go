@@ -18,8 +18,9 @@ import (
 //
 //	[1, contract, function, digest, caller, time, [argument, ...]]
 //
-// where 1 is the version of this form, and contract to caller are indices of names in the chunk's dictionary,
-// digest and caller in hexadecimal digits. The transaction's cost limit bounds the call's steps.
+// The 1 is the version of this encoding. The elements contract, function, digest and caller are indices into
+// the chunk's dictionary of names, where the digest and the caller are written in hexadecimal. The
+// transaction's cost limit bounds the call's steps.
 type Call struct {
 	Contract, Function string
 	// Digest identifies the version of the function that the caller saw.
@@ -54,9 +55,9 @@ func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	return dst
 }
 
-// Chunk returns an encoded chunk with a single transaction that is equivalent to tx, from which ReadCall has
-// decoded c. It returns nil if a file argument is missing from the dictionary of tx, because the new
-// dictionary would name the file.
+// Chunk returns an encoded chunk with a single transaction that is equivalent to tx. c must be the call that
+// ReadCall has decoded from tx. Chunk returns nil if a file argument is missing from the list of names (the
+// dictionary) of tx's chunk: the new chunk would list the file, and so would not be equivalent.
 func (c *Call) Chunk(tx *object.Transaction) []byte {
 	if c.hasStrayFile {
 		return nil

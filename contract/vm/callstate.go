@@ -26,7 +26,8 @@ const (
 	maxBuiltinEventBytes = 512 << 10
 )
 
-// callState is the state of a running call, whose changes overlay the view. It implements lang.Ledger.
+// callState is the state of a running call. It holds the call's changes in memory, on top of the rows of an
+// execution.View. It implements lang.Ledger.
 type callState struct {
 	callStack
 	view       execution.View
@@ -120,9 +121,9 @@ func (w *callState) Table(name string) (*lang.Table, error) {
 		w.cacheTable(t)
 	}
 
-	// Check here that a table with the name of a built-in contract's table was created by that contract. Any
-	// writer can create a table under a name that is still free, and createTables checks only when a
-	// transaction calls the contract directly.
+	// If a built-in contract uses a table under one of its own table names, check that this contract has
+	// created the table. Any writer can create a table under a name that is still free, and createTables
+	// makes this check only when a transaction calls the contract directly.
 	if len(w.frames) > 0 && w.top().isForged(t) {
 		return nil, errTableTaken(t.Name, w.top().Contract)
 	}
@@ -170,8 +171,8 @@ func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) 
 	return t.lastRow, nil
 }
 
-// change sets the encoded fields of r to now, or deletes r if now is nil. It refuses if the running contract
-// may not change the table.
+// change replaces the fields of the row r with the encoded fields in the argument now. If that argument is
+// nil, it deletes r. It refuses if the running contract may not change the table.
 func (w *callState) change(t *openTable, r *stagedRow, now []byte) error {
 	if t.Name == ContractTable && editions.Of(w.rt.Edition()).GuardedContracts {
 		return refuse("no function changes contracts")
@@ -344,7 +345,7 @@ func (w *callState) callAs(caller lang.Value, name, fn string, args []lang.Value
 	return answer, steps, err
 }
 
-// run runs a function of the topmost contract.
+// run runs a function of the contract at the top of the call stack.
 func (w *callState) run(f *lang.Function, args []lang.Value, limit int) (lang.Value, int, error) {
 	w.tracer.traceCall(&w.callStack, f, args)
 	in := w.invocation(f, args, limit)

@@ -32,8 +32,8 @@ type changeSet struct {
 // fewRows is the number of changed rows up to which a list is faster to search than a tree.
 const fewRows = 8
 
-// sorted returns the changed rows by state key. Most calls change few rows and search no range, so rows are
-// added to the tree only here.
+// sorted returns the changed rows in a B-tree, ordered by state key. Most calls change few rows and search no
+// range, so rows are added to the B-tree only when sorted is called.
 func (c *changeSet) sorted() *btree.Map[string, *stagedRow] {
 	for _, r := range c.order[c.inTree:] {
 		c.tree.Set(string(r.key), r)
@@ -50,7 +50,8 @@ type undoEntry struct {
 	isFirst bool // this was the row's first change
 }
 
-// set sets the encoded fields of r to now, or deletes r if now is nil.
+// set replaces the fields of the row r with the encoded fields in the argument now. If that argument is nil,
+// it deletes r.
 func (c *changeSet) set(r *stagedRow, now []byte) {
 	if c.log == nil {
 		c.order, c.log = make([]*stagedRow, 0, fewRows/2), make([]undoEntry, 0, fewRows/2)
@@ -63,7 +64,7 @@ func (c *changeSet) set(r *stagedRow, now []byte) {
 	r.now, r.exists = now, now != nil
 }
 
-// revert undoes the latest changes, until the length of the undo log equals kept.
+// revert undoes the latest changes, until the undo log has only the given number of entries left.
 func (c *changeSet) revert(kept int) {
 	for _, u := range slices.Backward(c.log[kept:]) {
 		u.row.now, u.row.exists = u.was, u.existed
@@ -143,7 +144,7 @@ func (c *changeSet) rowsAt(first int) []*stagedRow {
 	return rows
 }
 
-// addEffects adds to out the net effects of the changes to rows.
+// addEffects adds to out the net change of each row in rows: a deletion, a new row, or changed fields.
 func addEffects(out *execution.Outcome, rows []*stagedRow) {
 	for _, r := range rows {
 		switch {

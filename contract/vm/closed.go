@@ -122,7 +122,8 @@ func closedBy(enc []byte) string {
 	return r.By
 }
 
-// checkClosedTable returns the reason why the effect e on a table's schema is not allowed, or "" if it is.
+// checkClosedTable returns the reason why e, a transaction's change to a table's schema, is not allowed
+// because the table is closed or built in. It returns "" if the change is allowed.
 func (rt *Runtime) checkClosedTable(view execution.View, name string, e *execution.Effect) (string, error) {
 	closed := closedField()
 	enc, _, err := view.Field(e.Key, closed)
@@ -147,8 +148,8 @@ func (rt *Runtime) checkClosedTable(view execution.View, name string, e *executi
 	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
 }
 
-// checkContractRow returns the reason why an effect on a contract's row is invalid, or "". It is invalid if
-// it leaves a row that is marked as a program but does not compile.
+// checkContractRow returns the reason why e, a change to the row that stores a contract, is invalid, or "".
+// The change is invalid if the resulting row is marked as a program but does not compile.
 func (rt *Runtime) checkContractRow(view execution.View, e *execution.Effect) (string, error) {
 	before, exists, err := view.Row(e.Key)
 	if err != nil {

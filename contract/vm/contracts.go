@@ -29,8 +29,8 @@ const (
 	LanguageField = "language"
 	// ClosedField is true if only an administrator may change the contract, even if it has closed no table.
 	ClosedField = "closed"
-	// ChecksumField holds the SHA-256 of a packed source, in hexadecimal, so that a diff can identify the
-	// source.
+	// ChecksumField holds the SHA-256 of a source that is stored as bytes rather than as text (a packed
+	// source). It is in hexadecimal, and lets a diff identify the source.
 	ChecksumField = "checksum"
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
@@ -41,7 +41,7 @@ type Contract struct {
 	*lang.Interface
 	Name     string
 	Language languages.Language
-	// Waits are the upgrade functions that have not run yet, in their order.
+	// Waits lists the upgrade functions that have not run yet, in the order in which they are to run.
 	Waits []*lang.Function
 
 	program lang.Program // nil if the row has no program that compiles
@@ -110,9 +110,10 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	return c
 }
 
-// stillCompiles reports whether row, the new version of the row before, compiles. A packed source is slow to
-// read and costs no steps, so it is read only when a transaction supplies it. A change that keeps the packed
-// source must also keep its kind, language and checksum.
+// stillCompiles reports whether a contract still compiles after its row has changed from before to row. A
+// compressed source is slow to read, and reading it costs no steps, so it is read only if the change sets a
+// new source. A change that keeps the compressed source must also keep the contract's kind, language and
+// checksum.
 func (rt *Runtime) stillCompiles(before, row []byte) bool {
 	isKept := func(field string) bool {
 		was, _ := table.Lookup(before, field)

@@ -15,7 +15,8 @@ import (
 	"aergo/table/execution"
 )
 
-// keyName returns the caller name for a key that belongs to no member.
+// keyName returns the name that contracts see as their caller if the call is signed with a key that belongs
+// to no member of the Directory.
 func keyName(k [object.PublicSize]byte) string { return "key:" + hex.EncodeToString(k[:]) }
 
 // declarer derives the accesses of transactions from the state before their block.
@@ -27,13 +28,14 @@ type declarer struct {
 	ruled map[string]*rule.Set // by the state key of the schema; nil for a table without rules
 }
 
-// Declarer returns the declarer of accesses for the transactions of a block. base is the state before the
-// block.
+// Declarer returns the [execution.Declarer] that lists the rows which each transaction of a block reads and
+// writes. base is the state before the block.
 func (rt *Runtime) Declarer(base execution.View) execution.Declarer {
 	return &declarer{rt: rt, base: base, ruled: map[string]*rule.Set{}}
 }
 
-// ruleSet returns the rules that a table had before the block, by the state key of its schema.
+// ruleSet returns the rules that a table had before the block. The argument schema is the key of the table's
+// schema row in the state.
 func (d *declarer) ruleSet(schema []byte) (*rule.Set, error) {
 	d.mu.RLock()
 	s, known := d.ruled[string(schema)]
@@ -106,8 +108,9 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 	return err
 }
 
-// DeclareRuled implements execution.Declarer. If both sides of a merge have changed a row, neither its values
-// nor the entries that rules store beside it follow from the transaction, so such a transaction runs alone.
+// DeclareRuled implements execution.Declarer. If both sides of a merge have changed a row, the transaction
+// alone determines neither the row's values nor the extra entries that the table's rules store for the row.
+// So such a transaction does not run in parallel with any other.
 func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Access)) error {
 	for i := range ruling.Effects {
 		_, name, _, err := key.Split(ruling.Effects[i].Key)

@@ -36,9 +36,9 @@ func (s *callStack) guardOf(t *openTable) (*Contract, error) {
 	return by, nil
 }
 
-// askGuard runs the guard of the built-in contract that is passed as by. From edition 3 on, the guard reads
-// tables on behalf of that contract, and so cannot be misled by a table that a writer has created under one
-// of the contract's table names.
+// askGuard runs the function with which a built-in contract, the argument by, checks the read r (see
+// [builtin.Guard]). From edition 3 on, that function reads tables on behalf of the contract, and so cannot be
+// misled by a table that a writer has created under one of the contract's table names.
 func (w *callState) askGuard(by *Contract, r builtin.Read) error {
 	if w.Rules().CompleteQuotes {
 		w.frames = append(w.frames, frame{Contract: by})
@@ -47,7 +47,8 @@ func (w *callState) askGuard(by *Contract, r builtin.Read) error {
 	return by.builtin.GuardOf(r.Table.Name)(w, r)
 }
 
-// checkRead runs the guard of t, if it has one, for the row with the encoded key tuple.
+// checkRead runs the check that guards reads of the table t, if t has such a check, for the row whose encoded
+// key is the argument tuple.
 func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
 	by, err := w.guardOf(t)
 	if by == nil {
@@ -66,8 +67,9 @@ func (w *callState) checkRow(by *Contract, t *openTable, tuple []byte, exists bo
 	return w.askGuard(by, builtin.Read{Table: t.Table.Table, Key: k, From: tuple, Exists: exists})
 }
 
-// checkSearch runs the guard of t, if it has one, for a search whose key is encoded as prefix. It returns fn
-// wrapped so that the guard also checks each row.
+// checkSearch asks the contract that guards reads of t, if t has such a guard, whether the search s is
+// allowed. prefix is the encoding of the search's key. checkSearch returns fn, wrapped so that the guard also
+// checks each row that is found.
 func (w *callState) checkSearch(t *openTable, prefix []byte, s lang.Search, fn rowFunc) (rowFunc, error) {
 	by, err := w.guardOf(t)
 	if by == nil {
@@ -92,8 +94,8 @@ func (w *callState) checkSearch(t *openTable, prefix []byte, s lang.Search, fn r
 
 type rowFunc = func(lang.Row) (more bool, err error)
 
-// checkReference implements rule.Enforcer.CheckReference: it refuses a reference to a quoted row that a
-// function could not read.
+// checkReference implements rule.Enforcer.CheckReference: it refuses a reference to a quoted row if a
+// contract function would not be allowed to read that row.
 func (rt *Runtime) checkReference(view execution.View, row []byte, out *execution.Outcome) (why string, err error) {
 	_, name, tuple, err := key.Split(row)
 	if err != nil || !strings.Contains(name, ".") {
@@ -114,8 +116,8 @@ func (rt *Runtime) checkReference(view execution.View, row []byte, out *executio
 	return splitRefusal(err)
 }
 
-// guardOfReferences returns the named table, and the built-in contract that owns and guards it. Both are nil
-// if the table has no guard.
+// guardOfReferences returns the built-in contract that owns the named table and checks reads of it with a
+// [builtin.Guard], and the table itself. Both are nil if the table has no such guard.
 func (rt *Runtime) guardOfReferences(view execution.Reader, name string) (*Contract, *openTable, error) {
 	t, err := rt.open(view, name)
 	if errors.As(err, new(*lang.Refusal)) {
@@ -149,7 +151,8 @@ func (rt *Runtime) refersToGuarded(view execution.Reader, set *rule.Set) (bool, 
 	return false, nil
 }
 
-// traceReferences traces the guarded rows that the call's new and changed rows refer to.
+// traceReferences records in the call's trace the new references from its changed rows to tables whose reads
+// a [builtin.Guard] checks, such as tables of quotes.
 func (w *callState) traceReferences() {
 	if w.tracer == nil {
 		return
@@ -176,15 +179,16 @@ func (w *callState) traceReferences() {
 	}
 }
 
-// TableGuard runs the guard of a table for reads from outside contracts, such as an SQL query. It is not safe
-// for concurrent use.
+// TableGuard runs a table's [builtin.Guard] for reads from outside contracts, such as an SQL query. It is not
+// safe for concurrent use.
 type TableGuard struct {
 	state *callState
 	by    *Contract
 	table *openTable
 }
 
-// GuardOf returns the guard of a table that a built-in contract has created, or nil if it has none.
+// GuardOf returns the [TableGuard] that checks reads of a table that a built-in contract has created, or nil
+// if the table has no such check.
 func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error) {
 	by, t, err := rt.guardOfReferences(view, name)
 	if by == nil {
@@ -193,7 +197,8 @@ func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error
 	return &TableGuard{state: rt.newCallState(view, nil), by: by, table: t}, nil
 }
 
-// CheckRow returns why a function could not read the row of an encoded key, or "" if it could.
+// CheckRow returns the reason why a contract's function would be refused if it read the row with the encoded
+// key tuple, or "" if the read is allowed.
 func (g *TableGuard) CheckRow(tuple []byte) (why string, err error) {
 	exists, err := g.state.view.Exists(key.RowFromEncoded(g.table.Name, tuple))
 	if err != nil {
@@ -202,7 +207,8 @@ func (g *TableGuard) CheckRow(tuple []byte) (why string, err error) {
 	return splitRefusal(g.state.checkRow(g.by, g.table, tuple, exists))
 }
 
-// CheckSearch returns why a function could not search the encoded keys from <= key < to, or "" if it could.
+// CheckSearch returns the reason why a contract's function would be refused if it searched the encoded keys
+// with from <= key < to, or "" if the search is allowed.
 func (g *TableGuard) CheckSearch(from, to []byte) (why string, err error) {
 	return splitRefusal(g.state.askGuard(g.by, searchOf(g.table, from, to)))
 }

@@ -80,8 +80,8 @@ func (w *callState) setRule(name string, r *rule.Rule) error {
 	return nil
 }
 
-// checkHandovers returns the reason why an effect on a schema is not allowed, or "". It forbids changes that
-// would let handed-over rows come back.
+// checkHandovers returns the reason why e, a change to a table's schema row, is not allowed, or "" if it is
+// allowed. It forbids changes that would let rows come back that were moved to other ledgers.
 func (rt *Runtime) checkHandovers(view execution.View, name string, e *execution.Effect) (string, error) {
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })

@@ -27,9 +27,10 @@ type index struct {
 	entries  []indexEntry
 }
 
-// addWaste records rows that a search read without finding a match, although it used a stored index of the
-// table. Once they add up to the rows of a whole scan, they count as a scan. So a call that repeats the
-// search eventually builds its index in memory, which bounds the call's time.
+// addWaste counts the rows that a search read through a stored index of the table, but that did not match.
+// Each time the count reaches scanRows, the size of a whole scan, it is recorded as one scan of the table. So
+// a call that keeps repeating the search eventually builds its own index in memory, which bounds the call's
+// time.
 func (x *index) addWaste(rows, scanRows int) {
 	x.wasted += rows
 	if x.wasted >= scanRows {
@@ -53,7 +54,8 @@ type indexCache struct {
 // maxIndexEntries is the number of entries above which a call discards its indexes before it builds another.
 const maxIndexEntries = 1 << 21
 
-// get returns the index for the form of the search s under prefix. A new index is not filled yet.
+// get returns the index for the searches under prefix that have the same form as s: they compare the same
+// columns for equality, and have the same order or the same range column. A new index is not filled yet.
 func (all *indexCache) get(prefix []byte, s lang.Search) *index {
 	x := &index{}
 	for _, c := range s.Where {
@@ -79,7 +81,7 @@ func (all *indexCache) get(prefix []byte, s lang.Search) *index {
 
 func isRange(c lang.Condition) bool { return c.Relation != lang.Equal }
 
-// fill loads and sorts the rows of x, unless it is already filled.
+// fill reads the table's rows into the in-memory index x and sorts them, unless x is already filled.
 func (all *indexCache) fill(x *index, view execution.View, t *openTable, prefix []byte) error {
 	if x.isFilled {
 		return nil
@@ -131,7 +133,8 @@ func (x *index) compareAt(column int, a, b lang.Value) int {
 
 func byKey(a, b indexEntry) int { return bytes.Compare(a.key, b.key) }
 
-// find returns a superset of the entries that match s, which must have the index's form.
+// find returns a superset of the entries that match s. The search must filter and sort by the columns for
+// which the index was built.
 func (x *index) find(s lang.Search) []indexEntry {
 	found, column := x.entries, 0
 	for _, c := range s.Where {

@@ -17,11 +17,12 @@ type Input struct {
 	// variable, since that can be any contract.
 	Name    string
 	IsTable bool
-	// IsOpen is set if every writer can change or create the input.
+	// IsOpen is set if every writer can change or create the contract or table.
 	IsOpen bool
 }
 
-// Prefixes returns the prefixes of the state keys that hold the input.
+// Prefixes returns the prefixes of the state keys under which the table or contract that the [Input] names is
+// stored.
 func (in Input) Prefixes() [][]byte {
 	if in.IsTable {
 		schema, err := key.Schema(in.Name)
@@ -40,7 +41,7 @@ func (in Input) Prefixes() [][]byte {
 	return [][]byte{row}
 }
 
-// Holds reports whether a state key belongs to the input.
+// Holds reports whether a state key belongs to the contract or table that the [Input] names.
 func (in Input) Holds(stateKey []byte) bool {
 	return slices.ContainsFunc(in.Prefixes(), func(prefix []byte) bool { return bytes.HasPrefix(stateKey, prefix) })
 }
@@ -51,7 +52,8 @@ func (rt *Runtime) Inputs(view rowReader, contractName string, functions []strin
 	return (&inputSearch{rt: rt, view: view, followsVariables: true}).run(contractName, functions)
 }
 
-// NamedInputs is Inputs without the contracts that are called through a variable.
+// NamedInputs is like [Runtime.Inputs]: it returns the contracts and tables that the given functions can use.
+// But it leaves out the contracts that are called through a variable.
 func (rt *Runtime) NamedInputs(view rowReader, contractName string, functions []string) ([]Input, error) {
 	return (&inputSearch{rt: rt, view: view}).run(contractName, functions)
 }
@@ -83,7 +85,7 @@ func (s *inputSearch) addCall(call lang.ExternalFunction) {
 	}
 }
 
-// addInput adds an input, and reports whether it is new.
+// addInput adds a contract or table to the inputs found so far, and reports whether it is new.
 func (s *inputSearch) addInput(in Input) bool {
 	if slices.Contains(s.inputs, in) {
 		return false

@@ -18,9 +18,9 @@ func (w *callState) Mark() lang.Mark {
 	return lang.Mark(len(w.marks) - 1)
 }
 
-// Keep implements lang.Ledger. Rules such as UNIQUE involve several rows, so it checks all of the call's
-// changes. A rule that was already broken before the mark may still be satisfied later, and is left to the
-// end of the call.
+// Keep implements lang.Ledger: it keeps the changes made since the savepoint m. Rules such as UNIQUE involve
+// several rows, so Keep checks them against all of the call's changes. A rule that was already broken before
+// the savepoint may still be satisfied later, so it is checked only at the end of the call.
 func (w *callState) Keep(m lang.Mark) (steps int, err error) {
 	if since := w.marks[m].changes; since < len(w.changes.log) {
 		if steps, err = w.enforceRulesSince(since); err != nil {
@@ -39,7 +39,8 @@ func (w *callState) enforceRulesSince(since int) (steps int, err error) {
 		return steps, err
 	}
 
-	// If two rows conflict, the violation may name the row that was changed before the mark.
+	// If two rows break a rule together, the violation may name the row that was changed before the
+	// savepoint.
 	if !w.changes.hasChanged(broken.Key, since) {
 		steps *= 2
 		if before, err := w.firstViolation(w.changes.rowsAt(since)); before != nil || err != nil {

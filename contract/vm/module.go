@@ -51,7 +51,8 @@ func (w *callState) EachContract(fn func(name string, callable *lang.Interface) 
 	return nil
 }
 
-// callableInterface returns the interface of a contract, nil if the topmost contract may not call it.
+// callableInterface returns the interface of the named contract, or nil if the contract at the top of the
+// call stack may not call it.
 func (w *callState) callableInterface(name string) (*lang.Interface, error) {
 	c, err := w.rt.Find(w.view, name)
 	if c == nil {
@@ -93,8 +94,8 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 		return nil, 0, err
 	}
 
-	// A row that the call has changed takes precedence, unless the stored row with the key k comes first in
-	// the direction of the search.
+	// A row that the call has changed is the result, unless k, the key of the stored row found above, comes
+	// first in the direction of the search.
 	walk, start := w.changes.sorted().Ascend, s.from
 	if last {
 		walk, start = w.changes.sorted().Descend, s.to
@@ -125,7 +126,8 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 type keyRange struct {
 	from, to     []byte
 	isDescending bool
-	// narrow, if not nil, is passed to the view as execution.Seek.Narrow.
+	// narrow, if not nil, returns the only stored keys that the search needs, so that other rows can be
+	// skipped. It is passed on as execution.Seek.Narrow.
 	narrow func(context.Context, state.Tree) ([][]byte, bool)
 }
 
@@ -160,7 +162,8 @@ func (s keyRange) commonPrefix() []byte {
 	return s.from[:common]
 }
 
-// eachBelow calls fn for the rows of a view in the range, until it returns false. prefix is declared as read.
+// eachBelow calls fn for each row of view in the key range s, until fn returns false. The scan counts as a
+// read of all keys that begin with prefix.
 func (s keyRange) eachBelow(view execution.View, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	seek := &execution.Seek{Key: s.from, Narrow: s.narrow}
 	if s.isDescending {

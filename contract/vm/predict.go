@@ -21,8 +21,8 @@ type accessRecorder struct {
 	last   *lang.Table // the most recent result of Table
 }
 
-// dependencyReader reads the state before the block, and declares each row that it reads as a dependency of
-// the prediction.
+// dependencyReader reads the state before the block while a transaction's accesses are being predicted. It
+// declares each row that it reads as a row on which that prediction depends.
 type dependencyReader struct {
 	execution.Reader
 	f *accessRecorder
@@ -75,7 +75,7 @@ func (d *declarer) predict(f *accessRecorder, call *Call) error {
 	return f.run(fn, args)
 }
 
-// run predicts a function of the topmost contract.
+// run predicts the accesses of a call of fn, a function of the contract at the top of the call stack.
 func (f *accessRecorder) run(fn *lang.Function, args []lang.Value) error {
 	p, ok := f.top().program.(lang.Predictor)
 	if !ok {

@@ -23,8 +23,8 @@ type Reach struct {
 	MayAnswer bool
 }
 
-// OnlyAnswers reports whether a call with this reach and the outcome out is a read-only query, which needs no
-// block.
+// OnlyAnswers reports whether a call is a read-only query, which needs no block. r describes the call's
+// possible effects, and out is its actual outcome.
 func (r Reach) OnlyAnswers(out *execution.Outcome) bool {
 	return r.MayAnswer && !r.Emits && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
 }

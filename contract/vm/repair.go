@@ -52,8 +52,8 @@ func (rt *Runtime) enforceRules(view execution.View, m *execution.MergeContext, 
 	}
 }
 
-// repairField asks merge logic for a value to replace the one that effect e gives a field, and updates e. It
-// reports false if the logic has no rule for the field.
+// repairField asks merge logic for a value to replace the value that the row change e writes to a field, and
+// updates e. It reports false if the logic has no rule for the field.
 func (rt *Runtime) repairField(
 	view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect,
 ) (bool, error) {

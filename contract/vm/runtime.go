@@ -25,9 +25,10 @@ type Runtime struct {
 	builtins     []languages.Builtin
 	compiled     contractCache
 	contractRows []byte // prefix of the state keys of contracts
-	// builtinCache holds the built-in contracts, as *Contract by name. An entry is never dropped or replaced.
-	// Each instance of the EVM contract tracks its runs that wait for another contract, so a callback that
-	// reached a different instance would have a different outcome.
+	// builtinCache holds the built-in contracts, as *Contract by name. An entry is never dropped or replaced,
+	// because an instance of the EVM contract keeps track of its executions that are waiting for another
+	// contract. If that other contract called back into a different instance, the call would have a different
+	// outcome.
 	builtinCache sync.Map
 	runner       CallRunner // may be nil
 	indexes      Indexes    // may be nil
@@ -45,7 +46,7 @@ func (rt *Runtime) SetCallRunner(r CallRunner) { rt.runner = r }
 // New returns a runtime by the rules of the newest edition.
 func New() *Runtime { return newRuntime(table.NewRuntime()) }
 
-// Of returns a runtime by the rules of an edition, 1 or later.
+// Of returns a runtime that follows the rules of the given edition, which must be 1 or later.
 func Of(edition uint64) *Runtime { return newRuntime(table.RuntimeOf(edition)) }
 
 func newRuntime(tables *table.Runtime) *Runtime {
@@ -61,7 +62,8 @@ func newRuntime(tables *table.Runtime) *Runtime {
 	return rt
 }
 
-// WithDeferredReferences returns a runtime for a draft: see rule.Enforcer.DefersReferences.
+// WithDeferredReferences returns a runtime that accepts writes that violate references between tables, for
+// use in a draft: see rule.Enforcer.DefersReferences.
 func (rt *Runtime) WithDeferredReferences() *Runtime {
 	out := newRuntime(rt.Runtime)
 	out.enforcer.DefersReferences = true
@@ -114,7 +116,8 @@ func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View
 	return w.decide(tx, dict, out)
 }
 
-// Trace executes a call as Run does, and passes each of its steps to emit, unless that is nil.
+// Trace executes a call as Run does, and passes each event of the call's trace ([Step]) to emit, unless emit
+// is nil.
 func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, emit func(Step)) error {
 	if emit == nil {
 		return rt.newCallState(view, nil).decide(tx, dict, out)
@@ -136,7 +139,8 @@ func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outc
 	return w.decideCall(c, w.rt.stepLimit(tx, w.view), out)
 }
 
-// decideCall runs a call for at most limit steps, and excludes it if it is refused.
+// decideCall runs a call for at most limit steps. If the call is refused, it records in out that the
+// transaction is excluded.
 func (w *callState) decideCall(c *Call, limit int, out *execution.Outcome) error {
 	err := w.call(c, limit, out)
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {

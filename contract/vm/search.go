@@ -14,14 +14,16 @@ import (
 // are read by the table's key (keysearch.go) and by its indexes (tableindex.go) where those help. A call that
 // sorts by other columns, or repeats a costly search, builds an index in memory (index.go).
 
-// scansBeforeIndex is how often a call reads all rows for searches of one form before it builds an index for
-// them. A search by keys that reads wastedRows in vain counts as such a scan.
+// scansBeforeIndex is the number of full scans of a table after which a call builds an index in memory. The
+// scans are counted separately for each form of search. A search by keys also counts as a full scan if it
+// reads wastedRows rows that do not match.
 const (
 	scansBeforeIndex = 2
 	wastedRows       = 64
 )
 
-// searcher runs one search over the rows of the view, overlaid with the rows that the call has changed.
+// searcher runs one search over a table's rows as a call sees them: the rows of the execution.View, with the
+// call's own changes applied.
 type searcher struct {
 	lang.Search
 	w      *callState
@@ -57,7 +59,8 @@ func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool,
 	return q.run(w.indexes.get(below, s))
 }
 
-// run chooses how to search. x is the call's index for searches of this form, which may not be filled yet.
+// run chooses how to search, and searches. x is the in-memory index that the running call keeps for searches
+// like q. That index may not be filled yet.
 func (q *searcher) run(x *index) (err error) {
 	if x.scans >= scansBeforeIndex {
 		return q.w.searchIndex(q.t, q.below, x, q.Search, q.fn)
@@ -156,8 +159,8 @@ func meetsAll(r *relation.Row, conditions []lang.Condition) (bool, error) {
 	return true, nil
 }
 
-// searchIndex calls fn for the rows that a search finds. It merges the index x of the stored rows with the
-// rows that the call has changed.
+// searchIndex calls fn for the rows that a search finds. It combines the stored rows, which it looks up in
+// the index x, with the rows that the running call has changed.
 func (w *callState) searchIndex(t *openTable, prefix []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	if err := w.indexes.fill(x, w.view, t, prefix); err != nil {
 		return err
@@ -230,8 +233,9 @@ func (w *callState) decodeRows(t *openTable, fn func(*relation.Row) (bool, error
 	return func(tuple, data []byte) (bool, error) { return fn(w.row(t, bytes.Clone(tuple), data)) }
 }
 
-// mergeRows calls fn for the rows that stored visits, overlaid with own, the rows that the call has changed.
-// Both are sorted by isBefore. stored yields keys of the state tree, and fn receives encoded tuples.
+// mergeRows merges two sequences of rows, and calls fn for each row of the result. The function stored yields
+// the stored rows. The argument own holds the rows that the call has changed, which take precedence. Both are
+// sorted by isBefore. stored yields keys of the state tree, and fn receives encoded tuples.
 func (t *openTable) mergeRows(own []*stagedRow, isBefore func(a, b []byte) bool, stored func(visitFunc) error, fn visitFunc) error {
 	// ownUntil passes to fn the changed rows that come before the key k, or all of them if k is nil.
 	ownUntil := func(k []byte) (bool, error) {

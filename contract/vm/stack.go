@@ -31,14 +31,14 @@ type frame struct {
 
 func (s *callStack) top() *frame { return &s.frames[len(s.frames)-1] }
 
-// begin pushes the contract that a transaction calls.
+// begin starts the call stack of a transaction with c, the contract that the transaction calls.
 func (s *callStack) begin(c *Contract, caller string, call *Call) {
 	s.frames = append(s.frames, frame{Contract: c, caller: lang.OfText(caller)})
 	s.signedAt = lang.OfInt(int64(call.TimeMillis))
 }
 
-// enter pushes the contract that the topmost contract calls, and returns the called function. It refuses if
-// the call is not allowed.
+// enter records that the running contract calls the named function of a contract: it pushes the called
+// contract on the stack, and returns the function. It refuses if the call is not allowed.
 func (s *callStack) enter(caller lang.Value, contractName, name string) (*lang.Function, error) {
 	isOwn := s.top().builtin != nil && caller.Text() == "contract:"+contractName // a callback from a built-in contract
 	c, f, err := s.rt.findFunctionFor(s.reader, contractName, name, isOwn)
@@ -69,9 +69,9 @@ func (s *callStack) enter(caller lang.Value, contractName, name string) (*lang.F
 	return f, nil
 }
 
-// checkClosedCaller refuses a call from a closed contract to an open one, through which any writer could
-// influence the contents of closed tables. It returns the name of the closed contract that restricts the
-// call, or "".
+// checkClosedCaller refuses a call from a closed contract to a contract that is not closed. Any writer can
+// change the latter, and could thereby influence the contents of closed tables. It returns the name of the
+// closed contract that restricts the call, or "".
 func (s *callStack) checkClosedCaller(called *Contract) (string, error) {
 	from := s.top()
 	guard := from.closedCaller
@@ -93,7 +93,7 @@ func (s *callStack) checkClosedCaller(called *Contract) (string, error) {
 	return guard, err
 }
 
-// leave pops the topmost contract.
+// leave removes the innermost running contract from the call stack.
 func (s *callStack) leave() { s.frames = s.frames[:len(s.frames)-1] }
 
 // invocation returns the lang.Invocation with which the topmost contract runs f.

@@ -11,7 +11,8 @@ import (
 // networkName is the caller that a contract sees in a system call. No identity's name has a colon.
 const networkName = "network:"
 
-// isSystemCall reports whether a call is in a system batch, and names the network as its caller.
+// isSystemCall reports whether a call names the network as its caller, and is in a batch of the network's own
+// calls (a system batch).
 func (rt *Runtime) isSystemCall(view execution.View, c *Call) bool {
 	if c.Caller != object.NetworkKey || !editions.Of(rt.Edition()).SystemCalls {
 		return false

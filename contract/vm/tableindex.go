@@ -38,15 +38,16 @@ type IndexLookup func(ctx context.Context, tree state.Tree, most int) (tuples []
 func (rt *Runtime) SetIndexes(x Indexes) { rt.indexes = x }
 
 const (
-	// minIndexedRows is the number of rows that a range must have before an index is used for it.
+	// minIndexedRows is the number of rows that a searched key range must have before an index is used for
+	// the search.
 	minIndexedRows = 512
 	// An index is used only if it selects at most one in indexShare rows. Beyond that a scan is as fast.
 	indexShare = 16
 )
 
 // hasLookup reports whether an index of the table can serve the search. The table of contracts never uses an
-// index: an upgrade function sees its own row there without a key, and that row's position depends on how the
-// rows are sorted.
+// index, because an upgrade function sees its contract's row in that table without a key, so the position of
+// that row depends on how the rows are sorted.
 func (q *searcher) hasLookup() bool {
 	if !q.isPlanned && q.w.rt.indexes != nil && q.t.Name != ContractTable {
 		q.lookup = q.w.rt.indexes.Plan(q.t.Table, q.prefix, q.Where)
@@ -55,7 +56,8 @@ func (q *searcher) hasLookup() bool {
 	return q.lookup != nil
 }
 
-// eachStored calls visit for the rows of the view in a range. It may skip rows that fail the conditions.
+// eachStored calls visit for the rows of the execution.View whose keys are in span. It may skip rows that
+// fail the search's conditions.
 func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
 	var rest *keyRange
 	err := span.eachBelow(q.w.view, q.below, func(k, row []byte) (bool, error) {

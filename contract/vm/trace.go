@@ -8,10 +8,10 @@ import (
 	"aergo/repo/state/key"
 )
 
-// StepKind is the kind of a Step.
+// StepKind is the kind of an event ([Step]) in the trace of a call.
 type StepKind string
 
-// The kinds of step.
+// The kinds of [Step] in the trace of a contract call.
 const (
 	StepCall   StepKind = "call"   // a function of a contract begins
 	StepLine   StepKind = "line"   // the function reaches a source line
@@ -37,7 +37,8 @@ type Step struct {
 	Read *GuardedRead `json:",omitempty"` // for StepRead
 }
 
-// GuardedRead is a lookup or a search in a table that may be quoted.
+// GuardedRead is a lookup or a search in a table that may hold quotes, the proven copies of another ledger's
+// rows.
 type GuardedRead struct {
 	Table string
 	// From is the encoded key of a row. For a search, To is set too, and [From, To) is the range of keys.

@@ -40,9 +40,9 @@ func upgradeMarker(f *lang.Function) string {
 	return f.Name + "@" + f.Version
 }
 
-// upgradesAfter returns the list of completed upgrades for the contract's row, once the given upgrade
-// function has run. Whichever function has run, the list records each upgrade function that has a Version as
-// done at its current version.
+// upgradesAfter returns the list of completed upgrades to store in the contract's row. The argument ran is
+// the upgrade function that has just finished. The list also marks every other upgrade function that has a
+// Version as done at its current version.
 func (c *Contract) upgradesAfter(ran *lang.Function) []string {
 	notes := c.upgrades()
 	if ran.Version == "" {
@@ -59,7 +59,8 @@ func (c *Contract) upgradesAfter(ran *lang.Function) []string {
 // HasRun reports whether f is an upgrade function of the contract that is no longer pending.
 func (c *Contract) HasRun(f *lang.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
 
-// checkUpgradeOrder refuses every function except the next pending upgrade, if there is one.
+// checkUpgradeOrder refuses a call of f while the contract has upgrade functions that have not run yet,
+// unless f is the next of these.
 func (c *Contract) checkUpgradeOrder(f *lang.Function) error {
 	if len(c.Waits) == 0 || c.Waits[0] == f {
 		return nil

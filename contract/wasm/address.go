@@ -31,7 +31,8 @@ func canonicalize(address []byte) ([]byte, bool) {
 	return address, len(address) > 0 && len(address) <= maxCanonicalBytes && utf8.Valid(address) && !bytes.ContainsFunc(address, isBlank)
 }
 
-// humanize is the inverse of canonicalize.
+// humanize converts an address from CosmWasm's canonical binary form to its text form, and reports whether
+// the address is valid. It is the inverse of canonicalize.
 func humanize(canonical []byte) ([]byte, bool) {
 	if len(canonical) == 1+strangerBytes && canonical[0] == 0 {
 		return hex.AppendEncode([]byte(strangerPrefix), canonical[1:]), true
@@ -40,8 +41,9 @@ func humanize(canonical []byte) ([]byte, bool) {
 	return canonical, ok
 }
 
-// addressImport returns a host function that converts an address and, if it has a second argument, writes the
-// result to that region. The host function returns 0 on success, or a region with an error message.
+// addressImport returns a host function that converts an address. If the host function has a second argument,
+// it writes the result to the buffer in the module's memory (a region) that this argument points to. The host
+// function returns 0 on success, or a pointer to a region with an error message.
 func addressImport(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		from, err := in.readRegion(args[0], maxAddressBytes, "an address")

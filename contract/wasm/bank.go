@@ -44,7 +44,8 @@ func (c *call) queryBank(kind string, text []byte) (data []byte, ok bool, err er
 	return data, true, err
 }
 
-// queryAmount is like queryCoin, but answers with an amount of zero if no contract is named denom.
+// queryAmount is like queryCoin, but answers with an amount of zero if there is no contract with the name
+// given in denom.
 func (c *call) queryAmount(denom, function string, addresses ...string) ([]byte, error) {
 	token, err := c.Offers(denom)
 	if err != nil {

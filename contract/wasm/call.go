@@ -29,7 +29,8 @@ type Ledger interface {
 	EachContract(fn func(name string, callable *lang.Interface) error) error
 	// Rules returns the rules of the block's edition.
 	Rules() editions.Rules
-	// Emitted returns the events since a mark. The caller must not change them.
+	// Emitted returns the events that have been emitted since the given savepoint. The caller must not change
+	// them.
 	Emitted(since lang.Mark) []execution.Event
 	// First returns the first row of t whose key is in [from, to), or the last such row if last is set. It
 	// returns nil if the range is empty. The table's key must be a single text column. passed is the number
@@ -37,7 +38,7 @@ type Ledger interface {
 	First(t *lang.Table, from, to string, last bool) (row lang.Row, passed int, err error)
 }
 
-// Session records the modules that a transaction has paid to load.
+// Session records the WebAssembly modules for which a transaction has already paid the cost of loading.
 type Session = engine.Session
 
 // StepFuel is the fuel that one step buys. A plain instruction costs one unit of fuel.
@@ -123,7 +124,8 @@ func (c *call) run(f *lang.Function, args []lang.Value) (lang.Value, error) {
 	return valueOf(data), nil
 }
 
-// inputs returns the arguments of a function's entry point that follow the environment.
+// inputs returns the arguments for the module's entry point of the given function, except for the first
+// argument, CosmWasm's env.
 func (c *call) inputs(function string, args []lang.Value) ([][]byte, error) {
 	caller, err := c.Caller()
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// checkShape refuses a memory, a table or a type that cosmwasm-check refuses.
+// checkShape refuses a module whose memory, function table or function types the CosmWasm tool cosmwasm-check
+// would refuse.
 func checkShape(m *meter.Module) error {
 	switch {
 	case m.Memory == nil || m.Memory.HasMax:

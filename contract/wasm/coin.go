@@ -71,13 +71,14 @@ func (c *call) transferCoins(coins []coin, function string, addresses ...string)
 	return nil
 }
 
-// queryCoin returns the result of coinOf as the answer to a query of the bank.
+// queryCoin answers a module's query to CosmWasm's bank with the amount of tokens that coinOf returns.
 func (c *call) queryCoin(denom, function string, addresses ...string) ([]byte, error) {
 	k, err := c.coinOf(denom, function, addresses...)
 	return encode(object{"amount": k}), err
 }
 
-// coinOf calls function on the contract denom and returns the resulting amount as a coin.
+// coinOf calls the given function of the token contract named denom, and returns the resulting amount as a
+// coin of that token.
 func (c *call) coinOf(denom, function string, addresses ...string) (coin, error) {
 	answer, err := c.invoke(denom, function, textsOf(addresses)...)
 	if err != nil {

@@ -25,7 +25,7 @@ const (
 	maxTypeBytes = 128
 )
 
-// emit emits the attributes and the events of a response.
+// emit turns the attributes and events in a WebAssembly module's response into events of the contract call.
 func (c *call) emit(r *response) error {
 	if len(r.Attributes) > 0 {
 		if err := c.emitOne(eventName, r.Attributes); err != nil {
@@ -57,8 +57,9 @@ func (c *call) emitOne(name string, attributes []attribute) (err error) {
 	return c.Emit(name, values)
 }
 
-// eventsOf converts ledger events to the form that a reply receives. The values of events from other
-// languages get their positions, counted from 1, as keys.
+// eventsOf converts ledger events to the form in which a module receives them in the reply to a message. If
+// an event comes from a contract that is not a WebAssembly module, each of its values becomes an attribute
+// whose key is the value's position, counted from 1.
 func eventsOf(emitted []execution.Event) []event {
 	all := make([]event, len(emitted))
 	for i, e := range emitted {

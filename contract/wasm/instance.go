@@ -20,7 +20,8 @@ type instance struct {
 
 const regionBytes = 12
 
-// runEntryPoint runs an entry point in a new instance and returns the contents of its result region.
+// runEntryPoint runs an entry point in a new instance of the module, and returns the bytes of the result
+// buffer that the entry point returns.
 func (c *call) runEntryPoint(entry string, inputs [][]byte) ([]byte, error) {
 	in := &instance{call: c, isQuery: entry == query}
 	var err error
@@ -42,8 +43,9 @@ func (c *call) runEntryPoint(entry string, inputs [][]byte) ([]byte, error) {
 	return in.readRegion(results[0], maxResultBytes, "a result")
 }
 
-// region returns a region's buffer at its full capacity, and the bytes that hold its length. Both are valid
-// until the module runs again.
+// region reads the CosmWasm Region at pointer, a structure that describes a buffer in the module's memory. It
+// returns the buffer at its full capacity, and the bytes that hold the buffer's length. Both are valid until
+// the module runs again.
 func (in *instance) region(pointer uint64) (buffer, length []byte, err error) {
 	memory := in.running.Memory()
 	if pointer == 0 || pointer+regionBytes > uint64(len(memory)) {
@@ -61,7 +63,8 @@ func errBadRegion() error {
 	return lang.Refuse("the module names a region that is not in its memory, or too small")
 }
 
-// readRegion returns a copy of a region's contents. It refuses a region of more than limit bytes.
+// readRegion returns a copy of the bytes in a CosmWasm region, a buffer in the module's memory. It refuses a
+// region of more than limit bytes.
 func (in *instance) readRegion(pointer uint64, limit int, what string) ([]byte, error) {
 	buffer, length, err := in.region(pointer)
 	if err != nil {
@@ -77,7 +80,8 @@ func (in *instance) readRegion(pointer uint64, limit int, what string) ([]byte, 
 	return bytes.Clone(buffer[:n]), nil
 }
 
-// writeRegion puts bytes into a region.
+// writeRegion copies data into a buffer in the module's memory, and records the length. pointer is the
+// address of the buffer's descriptor (a region).
 func (in *instance) writeRegion(pointer uint64, data []byte) error {
 	buffer, length, err := in.region(pointer)
 	if err != nil || len(data) > len(buffer) {
@@ -87,7 +91,8 @@ func (in *instance) writeRegion(pointer uint64, data []byte) error {
 	return nil
 }
 
-// allocateRegion has the module allocate a region, copies data into it, and returns the region's pointer.
+// allocateRegion asks the WebAssembly module to allocate a region of its memory, copies data into the region,
+// and returns the region's pointer.
 func (in *instance) allocateRegion(data []byte) (uint64, error) {
 	if err := in.charge(len(data) / bytesPerStep); err != nil {
 		return 0, err
@@ -108,8 +113,9 @@ func appendSection(dst, section []byte) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, section...), uint32(len(section)))
 }
 
-// splitSections returns the sections of data in reverse order. It returns false if data is malformed or has
-// more than limit sections.
+// splitSections splits data, a sequence of byte strings (sections) that are each followed by their 32-bit
+// length. It returns the sections last first. It returns false if data is malformed or has more than limit
+// sections.
 func splitSections(data []byte, limit int) (sections [][]byte, ok bool) {
 	for len(data) >= 4 && len(sections) < limit {
 		end := len(data) - 4

@@ -59,8 +59,8 @@ func (in *instance) advance(number uint64) (at storageSlot, err error) {
 	return at, err
 }
 
-// next implements db_next. It returns the next key and value as two sections, which are empty if the iterator
-// is exhausted.
+// next implements db_next. It returns the next key and value, each followed by its length (see
+// appendSection). Both are empty if the iterator is exhausted.
 func (in *instance) next(args []uint64) (uint64, error) {
 	at, err := in.advance(args[0])
 	var value []byte

@@ -15,7 +15,8 @@ type response struct {
 	Data       []byte       `json:"data"`
 }
 
-// submessage is a message, with the cases in which its sender wants a reply.
+// submessage is a message that a contract sends. ReplyOn says after which outcomes of the message the
+// contract wants a reply.
 type submessage struct {
 	ID       uint64  `json:"id"`
 	Message  request `json:"msg"`
@@ -24,7 +25,8 @@ type submessage struct {
 	ReplyOn  string  `json:"reply_on"`
 }
 
-// maxReplies limits the nesting depth of replies.
+// maxReplies limits how deeply calls of a module's reply entry point, which receives the results of the
+// module's messages, may be nested.
 const maxReplies = 32
 
 // runAndDispatch runs an entry point that may change state, then emits its events and sends its messages. It
@@ -50,7 +52,8 @@ func (c *call) runAndDispatch(entry string, inputs ...[]byte) ([]byte, error) {
 	return r.Data, nil
 }
 
-// dispatch sends a message, and returns the data of the reply if there is one.
+// dispatch sends a CosmWasm submessage. If m.ReplyOn asks for it, dispatch then passes the result to the
+// module's reply entry point, and returns the data of that call.
 func (c *call) dispatch(m *submessage) ([]byte, error) {
 	if !slices.Contains([]string{"never", "success", "error", "always"}, m.ReplyOn) {
 		return nil, lang.Refuse("%+.40q is not a valid reply_on", m.ReplyOn)
@@ -81,8 +84,9 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 	return nil, err
 }
 
-// commitMark keeps the changes made since mark and charges for checking them. It reverts the changes if they
-// break a rule, and returns engine.ErrFuel if the fuel runs out.
+// commitMark keeps the changes made since the savepoint mark, and charges for checking them against the
+// tables' rules. It reverts the changes if they break a rule, and returns engine.ErrFuel if the fuel runs
+// out.
 func (c *call) commitMark(mark lang.Mark) error {
 	steps, err := c.Keep(mark)
 	if err != nil {
@@ -94,8 +98,9 @@ func (c *call) commitMark(mark lang.Mark) error {
 	return err
 }
 
-// successResult returns the result that a reply receives for a message that has succeeded. The data of a
-// contract are wrapped in a message of Protocol Buffers, from which cw-utils takes them.
+// successResult returns the result that is passed to a module's reply entry point after a message has
+// succeeded. The data that a called contract returns is wrapped in a Protocol Buffers message, as the library
+// cw-utils expects.
 func successResult(sent request, data []byte, events []event) object {
 	payload := object{"events": events, "data": nil, "msg_responses": []object{}}
 	if sent["wasm"] == nil {
@@ -112,8 +117,8 @@ func successResult(sent request, data []byte, events []event) object {
 	return payload
 }
 
-// reply passes the result of a message to the module. before is the number of steps that were left when the
-// message was sent.
+// reply calls the module's reply function with the result of m, a message that the module has sent. The
+// parameter before is the number of steps that were left when the message was sent.
 func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	if _, has := c.module.Exports[reply]; !has {
 		return nil, lang.Refuse("a message asks for a reply, and the module does not export one")
@@ -168,9 +173,9 @@ func (c *call) send(r request) ([]byte, error) {
 	return nil, lang.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
-// execute sends a message to a contract. If the receiver's function execute has the single parameter msg, as
-// in a WebAssembly module, the funds are approved for the receiver to collect in its function pay. Otherwise
-// the funds are transferred before the call.
+// execute sends a message, and any funds, to a contract. If the receiving contract has a function named
+// "execute" with the single parameter msg, as a WebAssembly module does, the receiver is authorized to
+// collect the funds in its function named "pay". Otherwise the funds are transferred before the call.
 func (c *call) execute(f requestFields) ([]byte, error) {
 	to, err := c.contractAt(f.Contract)
 	switch {

@@ -26,8 +26,8 @@ func (c *call) contractAt(address string) (to peerContract, err error) {
 	return to, err
 }
 
-// takesMessages reports whether the contract, in any language, declares function as a module does: with the
-// single parameter msg.
+// takesMessages reports whether the contract declares the named function with the single parameter msg, as a
+// WebAssembly module does. The contract may be written in any language.
 func (o peerContract) takesMessages(function string) bool {
 	f := o.Function(function)
 	return f != nil && len(f.Parameters) == 1 && f.Parameters[0].Name == messageParameter
@@ -73,8 +73,8 @@ func (c *call) deliver(to peerContract, function string, message []byte) ([]byte
 	return c.encodeAnswer(answer)
 }
 
-// dataOf converts the result of a function with the single parameter msg to bytes: nil for NULL, a text
-// unchanged, and any other value as JSON.
+// dataOf converts a contract function's result to bytes. NULL becomes nil, a text stays unchanged, and any
+// other value becomes JSON. It is used for functions whose only parameter is named msg.
 func (c *call) dataOf(answer lang.Value, err error) ([]byte, error) {
 	if err != nil || answer.Kind() == lang.Null {
 		return nil, err

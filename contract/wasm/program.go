@@ -10,7 +10,7 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// The entry points.
+// The names of the entry points, the functions that a WebAssembly module exports.
 const (
 	instantiate = "instantiate"
 	migrate     = "migrate"
@@ -65,7 +65,8 @@ func (p *program) As(name string) lang.Program {
 	return &named
 }
 
-// messageParameter is the name of the parameter that takes a message.
+// messageParameter is the name of the parameter through which a module's function receives its CosmWasm
+// message.
 const messageParameter = "msg"
 
 // entryOf returns the entry point that a function of the contract runs.

@@ -24,9 +24,10 @@ type requestFields struct {
 // malformed is the kind of a request that names no module, or whose fields have the wrong types.
 const malformed = "malformed"
 
-// parse returns the request's kind, such as bank.send, or only the module's name if the module's value has
-// another form. It decodes fields only for wasm and bank. After a decoding error it returns no fields,
-// because the partial results of package json may differ between Go versions.
+// parse returns the request's kind, which is MODULE.KIND for a request of the form
+// {"MODULE":{"KIND":{FIELDS}}}, such as bank.send. If the value under MODULE has another form, the kind is
+// only the module's name. parse decodes the fields only for the modules wasm and bank. After a decoding error
+// it returns no fields, because the partial results of package json may differ between Go versions.
 func (r request) parse() (kind string, f requestFields) {
 	module, text, ok := r.singleMember()
 	if !ok || strings.Contains(module, ".") {

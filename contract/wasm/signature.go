@@ -31,7 +31,8 @@ const (
 	stepsEd25519 = 1500
 )
 
-// Sizes, in bytes.
+// Sizes in bytes of a scalar, a signature and an uncompressed curve point, and the size limit of a signed
+// message.
 const (
 	scalarBytes     = 32
 	signatureBytes  = 2 * scalarBytes
@@ -42,8 +43,8 @@ const (
 // maxBatch bounds the signatures that are verified together.
 const maxBatch = 256
 
-// readRegions returns the contents of the first len(limits) regions. Region i may hold at most limits[i]
-// bytes.
+// readRegions returns the contents of the regions of the module's memory that the first len(limits) pointers
+// refer to. Region i may hold at most limits[i] bytes.
 func (in *instance) readRegions(pointers []uint64, limits ...int) (all [][]byte, err error) {
 	all = make([][]byte, len(limits))
 	for i := 0; i < len(limits) && err == nil; i++ {
@@ -70,7 +71,8 @@ func checkSignatureSizes(hash, signature []byte) uint64 {
 	return 0
 }
 
-// verifyImport returns the import that verifies ECDSA on a curve.
+// verifyImport returns the host function that a module imports to verify an ECDSA signature. The argument
+// verify does the check for one particular curve.
 func verifyImport(verify func(hash, signature, key []byte) uint64) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		all, err := in.readRegions(args, scalarBytes, signatureBytes, pointBytes)
@@ -89,8 +91,9 @@ func verifyImport(verify func(hash, signature, key []byte) uint64) func(*instanc
 	}
 }
 
-// recoverImport returns the import that recovers the public key from a signature on a curve. The import
-// returns the key's region, or an error code in the upper 32 bits.
+// recoverImport returns the host function that a module imports to recover the public key from a signature on
+// a curve. That function returns the address of a buffer with the key in the module's memory (a CosmWasm
+// region), or an error code in the upper 32 bits.
 func recoverImport(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		all, err := in.readRegions(args, scalarBytes, signatureBytes)
@@ -130,7 +133,8 @@ func recoverK1(hash, signature []byte, parity byte) []byte {
 	return public.SerializeUncompressed()
 }
 
-// scalarsR1 returns r and s, and whether they are in their range.
+// scalarsR1 returns the numbers r and s of an ECDSA signature on the curve secp256r1, and reports whether
+// both are positive and less than the curve's order.
 func scalarsR1(signature []byte) (r, s *big.Int, ok bool) {
 	n := elliptic.P256().Params().N
 	r, s = new(big.Int).SetBytes(signature[:scalarBytes]), new(big.Int).SetBytes(signature[scalarBytes:])
@@ -202,8 +206,8 @@ func (in *instance) verifyBatch(args []uint64) (uint64, error) {
 	return in.verifyEach(lists[0], lists[1], lists[2])
 }
 
-// verifyEach verifies Ed25519 signatures. A single message or a single key applies to all signatures. The
-// lists are in reverse order.
+// verifyEach verifies Ed25519 signatures. If there is only one message, or only one key, it is used for all
+// signatures. The three lists hold their elements last first.
 func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, error) {
 	n := len(signatures)
 	if (len(messages) != n || len(keys) != n && len(keys) != 1) && (len(messages) != 1 || len(keys) != n) {

@@ -26,8 +26,8 @@ func storeOf(contract string) *lang.Table {
 	}
 }
 
-// A key is stored as a text that people can read, and that sorts as its bytes do: bytes up to % are written
-// as % and two digits, and those from ~ on as ~ and two digits.
+// A module's storage key is stored as a readable text that sorts in the same order as the key's bytes. Each
+// byte at or below '%' is escaped as '%' and two digits, and each byte at or above '~' as '~' and two digits.
 const (
 	escapeLow, escapeHigh = '%', '~'
 	aboveAllKeys          = "\x7f"
@@ -90,7 +90,7 @@ type storageSlot struct {
 	row   lang.Row // nil if the key is absent
 }
 
-// findSlot looks for a key in a module's table.
+// findSlot looks up a key in the named table, in which a module keeps its key-value storage.
 func (c *call) findSlot(table string, key []byte) (at storageSlot, err error) {
 	text, err := c.keyOf(key)
 	if err != nil {
@@ -104,13 +104,14 @@ func (c *call) findSlot(table string, key []byte) (at storageSlot, err error) {
 	return at, err
 }
 
-// value returns the value in a slot that has a row.
+// value returns the value that a module has stored under the key at.key. The row for that key must exist.
 func (at storageSlot) value() ([]byte, error) {
 	v, err := at.row.Value(at.table.ColumnIndex(valueColumn))
 	return []byte(v.Text()), err
 }
 
-// findOwnSlot reads a key from a region and looks it up in the contract's own storage table.
+// findOwnSlot reads a key from the region of the module's memory that pointer refers to, and looks the key up
+// in the contract's own storage table.
 func (in *instance) findOwnSlot(pointer uint64, toChange bool) (storageSlot, error) {
 	if toChange && in.isQuery {
 		return storageSlot{}, lang.Refuse("a query cannot write")

@@ -6,7 +6,8 @@ import (
 	"aergo/dtt"
 )
 
-// accessLog holds one entry for each unit that an execution touched, in the order of first access.
+// accessLog holds one entry for each piece of state ([dtt.Unit]) that an execution of a transaction touched,
+// in the order of first access.
 type accessLog[T any] struct {
 	entries []T
 	units   []dtt.Unit
@@ -17,14 +18,15 @@ type accessLog[T any] struct {
 	stamp uint32
 }
 
-// bucket maps a unit to the index of its entry.
+// bucket is a hash table slot. It maps a [dtt.Unit], such as a field, to the index of that unit's entry in
+// the access log.
 type bucket struct {
 	unit  dtt.Unit
 	entry uint32
 	stamp uint32
 }
 
-// maxLinear is the number of units up to which linear search is faster than hashing.
+// maxLinear is the number of entries in an [accessLog] up to which linear search is faster than hashing.
 const maxLinear = 16
 
 func (t *accessLog[T]) reset() {
@@ -37,7 +39,7 @@ func (t *accessLog[T]) reset() {
 	}
 }
 
-// find returns the index of a unit's entry, or -1.
+// find returns the index of u in t.units, or -1 if the log has no access to u.
 func (t *accessLog[T]) find(u dtt.Unit) int {
 	if len(t.units) > maxLinear {
 		if p := t.probe(u); p.stamp == t.stamp {
@@ -53,7 +55,7 @@ func (t *accessLog[T]) find(u dtt.Unit) int {
 	return -1
 }
 
-// add appends the entry of a unit that has none.
+// add appends an entry for the piece of state u, which must not have an entry yet.
 func (t *accessLog[T]) add(u dtt.Unit, entry T) {
 	t.entries, t.units = append(t.entries, entry), append(t.units, u)
 	n := len(t.units)
@@ -77,7 +79,8 @@ func (t *accessLog[T]) rebuild(n int) {
 	}
 }
 
-// probe returns the bucket of u, or the empty bucket where u belongs.
+// probe returns the bucket of the hash table that holds the [dtt.Unit] u, or the empty bucket where u
+// belongs.
 func (t *accessLog[T]) probe(u dtt.Unit) *bucket {
 	mask := uint32(len(t.table) - 1)
 	for i := uint32(uint64(u)*0x9e3779b97f4a7c15>>32) & mask; ; i = (i + 1) & mask {

@@ -6,12 +6,14 @@ import (
 	"aergo/dtt"
 )
 
-// State is like Ledger, but addressed by key. Its methods are called concurrently, and must be pure functions
-// while a block runs.
+// State gives the engine the values that a block's transactions access. It is like [Ledger], but identifies
+// each value by a key of type K. Its methods are called concurrently, and must be pure functions while a
+// block runs.
 type State[K comparable, V any] interface {
 	// Load returns the value of a key before the block. The engine never modifies the value.
 	Load(key K) (V, error)
-	// Add applies a delta to a value, or combines two deltas; see Ledger.
+	// Add returns the result of applying delta, a relative change such as an increment, to value. If value is
+	// itself a delta, the result is the two deltas combined. See [Ledger].
 	Add(value, delta V) V
 	// Equal reports whether a and b are indistinguishable to every transaction.
 	Equal(a, b V) bool
@@ -34,18 +36,21 @@ type paddedKeyView[K comparable, V any] struct {
 	_ [48]byte
 }
 
-// Discovery is the result of a block. It is valid until the Discoverer's next run.
+// Discovery holds the accesses and the changes that a [Discoverer] has found by running a block. It is valid
+// until the Discoverer's next run.
 type Discovery[K comparable, V any] struct {
-	// Lists are the exact access lists of the transactions. Units are numbered in the order in which a serial
-	// run first touches them, regardless of scheduling.
+	// Lists are the exact access lists of the transactions. The pieces of state ([dtt.Unit]) in them are
+	// numbered in the order in which a serial run first touches them, regardless of scheduling.
 	Lists *dtt.Lists
-	// Keys are the keys by unit.
+	// Keys holds the key of each piece of state, indexed by its [dtt.Unit] number in Lists.
 	Keys []K
-	// Changes holds the final value of each changed unit, in the order of the first change.
+	// Changes holds the final value of each piece of state ([dtt.Unit]) that the block has changed, in the
+	// order of the first change.
 	Changes []Change[V]
 }
 
-// Change is the value that a unit has after a block. The unit is numbered as in [Discovery].Lists.
+// Change is the value that a piece of state, such as a field, has after a block. The piece is identified by
+// its [dtt.Unit] number in [Discovery].Lists.
 type Change[V any] struct {
 	Unit  dtt.Unit
 	Value V
@@ -128,7 +133,8 @@ func (d *Discoverer[K, V]) Run(
 // Stats returns the statistics of the last run.
 func (d *Discoverer[K, V]) Stats() Stats { return d.engine.Stats() }
 
-// unnumbered marks a unit that no final execution has touched so far.
+// unnumbered marks a [dtt.Unit] that has no number in the [Discovery] yet, because no final execution of a
+// transaction has touched it so far.
 const unnumbered = dtt.Unit(dtt.MaxUnits)
 
 // result collects the result of a successful run.

@@ -19,10 +19,11 @@ var ErrNoResult = errors.New("no block has run to its end")
 // that is merely rejected should change nothing and return nil.
 type Execute[V any] func(ctx context.Context, tx int, view *View[V]) error
 
-// Engine runs one block at a time. It reuses its memory: about 140 bytes per transaction and 32 per unit,
-// allocated in pages, plus the values read and written.
+// Engine runs one block at a time. It reuses its memory: about 140 bytes per transaction and 32 per piece of
+// state ([dtt.Unit]), allocated in pages, plus the values read and written.
 //
-// Reading a unit takes time proportional to the number of deltas on it since the last write.
+// Reading a piece of state takes time proportional to the number of deltas, such as increments, that were
+// applied to it since the last write.
 type Engine[V any] struct {
 	ledger    Ledger[V]
 	memory    memory[V]
@@ -151,7 +152,8 @@ func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) 
 	return nil
 }
 
-// execute runs an incarnation and returns the worker's next task, which may be idle.
+// execute makes one attempt to run a transaction (an incarnation, in Block-STM's terms). It returns the
+// worker's next task, or the zero task if there is none.
 func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute Execute[V]) task {
 	v := &w.view
 	for {
@@ -185,9 +187,9 @@ func newPanicError(tx uint32, value any) error {
 	return &dtt.PanicError{First: int(tx), Count: 1, Value: value, Stack: debug.Stack()}
 }
 
-// publish replaces the versions and the record of the previous incarnation of t with those of the current
-// incarnation. It reports whether the current incarnation changed a unit that its predecessor did not. A
-// failed incarnation publishes no changes.
+// publish makes the results of the current execution (incarnation) of t's transaction visible, in place of
+// the values and the record from its previous execution. It reports whether the current execution changed a
+// [dtt.Unit] that the previous execution did not. A failed execution publishes no changes.
 func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 	v := &w.view
 	if v.err != nil {
@@ -208,8 +210,8 @@ func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 	return wroteNew
 }
 
-// validate aborts an incarnation if its reads would now return other values. It returns the worker's next
-// task, which may be idle.
+// validate aborts one execution of a transaction (an incarnation) if its reads would now return other values.
+// It returns the worker's next task, which may be the idle task.
 func (e *Engine[V]) validate(w *worker[V], t task) task {
 	w.stats.Validations++
 	r := e.records[t.tx].Load()

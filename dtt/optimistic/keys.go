@@ -10,9 +10,9 @@ import (
 
 const keyShards = 64
 
-// Keys assigns units to keys on first use, counting from 0. It is safe for concurrent use. The numbering
-// depends on scheduling, and may include keys that only aborted executions touched; Engine.Renumbered removes
-// both effects.
+// Keys assigns a number ([dtt.Unit]) to each key on first use, counting from 0. It is safe for concurrent
+// use. The numbering depends on scheduling, and may include keys that only aborted executions touched.
+// Engine.Renumbered gives a numbering that has neither problem.
 type Keys[K comparable] struct {
 	seed   maphash.Seed
 	shards [keyShards]keyShard[K]
@@ -27,7 +27,7 @@ type keyShard[K comparable] struct {
 	_     [32]byte
 }
 
-// NewKeys returns an empty numbering.
+// NewKeys returns a [Keys] in which no key has been assigned a [dtt.Unit] yet.
 func NewKeys[K comparable]() *Keys[K] {
 	k := &Keys[K]{seed: maphash.MakeSeed()}
 	for i := range k.shards {
@@ -45,8 +45,8 @@ func (k *Keys[K]) Reset() {
 	k.keys = k.keys[:0]
 }
 
-// Unit returns the unit of a key, assigning one if necessary. It fails with dtt.ErrAccess if all dtt.MaxUnits
-// units are taken.
+// Unit returns the number (a [dtt.Unit]) that stands for key, and assigns the next number if key has none
+// yet. It fails with dtt.ErrAccess if all dtt.MaxUnits numbers are taken.
 func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
 	shard := &k.shards[maphash.Comparable(k.seed, key)%keyShards]
 	shard.mu.RLock()
@@ -71,7 +71,7 @@ func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
 	return u, nil
 }
 
-// Key returns the key of a unit, or false if there is none.
+// Key returns the key to which k has assigned the number u, or false if there is no such key.
 func (k *Keys[K]) Key(u dtt.Unit) (key K, ok bool) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()

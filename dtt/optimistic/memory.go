@@ -9,7 +9,8 @@ import (
 	"aergo/dtt"
 )
 
-// versionKind says how a version of a unit relates to the versions that earlier transactions wrote.
+// versionKind says how the value that one transaction wrote to a piece of state ([dtt.Unit]) relates to the
+// values that earlier transactions wrote there.
 type versionKind uint8
 
 const (
@@ -18,7 +19,7 @@ const (
 	kindEstimate                    // unknown: its transaction is about to run again
 )
 
-// version is one transaction's change to a unit.
+// version is one transaction's change to a piece of state ([dtt.Unit]).
 type version[V any] struct {
 	tx          uint32
 	incarnation uint32 // the incarnation of tx that made the change
@@ -26,15 +27,16 @@ type version[V any] struct {
 	value       V // the written value, or the delta
 }
 
-// cell holds the versions of a unit.
+// cell holds the values that the block's transactions have written to one [dtt.Unit], at most one version for
+// each transaction.
 type cell[V any] struct {
 	mu       sync.Mutex
 	touched  atomic.Bool  // set once there are versions, so that most reads need no lock
 	versions []version[V] // sorted by transaction, at most one each
 }
 
-// linearProbes is the number of versions that countBelow tries from the end before it uses binary search.
-// Execution is nearly always close to the last versions of a unit.
+// linearProbes is the number of versions of a value that countBelow tries from the end before it uses binary
+// search. A running transaction nearly always needs one of the last versions.
 const linearProbes = 8
 
 // countBelow returns the number of versions that were written by transactions before tx in the block. c.mu
@@ -50,7 +52,8 @@ func (c *cell[V]) countBelow(tx uint32) int {
 	return sort.Search(n, func(i int) bool { return c.versions[i].tx >= tx })
 }
 
-// lookup is the state of a unit as one transaction sees it.
+// lookup is the result of reading a [dtt.Unit] on behalf of one transaction: the latest value written before
+// that transaction, and the deltas to apply to that value.
 type lookup[V any] struct {
 	value    V      // valid only if found
 	found    bool   // if false, the base is the value before the block
@@ -61,7 +64,9 @@ type lookup[V any] struct {
 // noTx is the position that means "no transaction".
 const noTx = ^uint32(0)
 
-// read returns the unit as transaction tx sees it. It collects the deltas in buf.
+// read returns the value of c's piece of state ([dtt.Unit]) as transaction tx sees it: the latest write by an
+// earlier transaction, and the deltas, such as increments, made since that write. It collects the deltas in
+// buf.
 func (c *cell[V]) read(tx uint32, buf []V) lookup[V] {
 	s := lookup[V]{deltas: buf[:0], blocking: noTx}
 	if !c.touched.Load() {
@@ -85,7 +90,8 @@ func (c *cell[V]) read(tx uint32, buf []V) lookup[V] {
 	return s
 }
 
-// put sets the version of a transaction and reports whether it is the transaction's first in this cell.
+// put stores v, the value that one transaction has written to this cell, replacing any earlier version by the
+// same transaction. It reports whether there was no earlier version.
 func (c *cell[V]) put(v version[V]) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,8 +105,8 @@ func (c *cell[V]) put(v version[V]) bool {
 	return true
 }
 
-// estimate marks the version of a transaction as an estimate: the transaction will run again and probably
-// rewrite it, so readers must wait.
+// estimate marks the version of the cell that the transaction tx has written as an estimate: the transaction
+// will run again and probably rewrite that version, so readers must wait.
 func (c *cell[V]) estimate(tx uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,7 +115,8 @@ func (c *cell[V]) estimate(tx uint32) {
 	}
 }
 
-// drop removes the version of a transaction unless it is from the given incarnation.
+// drop removes the version of the cell that the transaction tx has written, unless it was written by the
+// given incarnation, that is, by that execution of tx.
 func (c *cell[V]) drop(tx, incarnation uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,12 +140,13 @@ const (
 	pageCells = 1 << pageBits
 )
 
-// memory is the multi-version memory: a cell for each unit, in pages that are allocated on first use.
+// memory is the multi-version store of the values that a block's transactions write. It has a [cell] for each
+// [dtt.Unit] of data, in pages that are allocated on first use.
 type memory[V any] struct {
 	pages [dtt.MaxUnits / pageCells]atomic.Pointer[[pageCells]cell[V]]
 }
 
-// cell returns the cell of a unit, which must be below dtt.MaxUnits.
+// cell returns the [cell] that holds the versions of u, which must be below dtt.MaxUnits.
 func (m *memory[V]) cell(u dtt.Unit) *cell[V] {
 	at := &m.pages[u>>pageBits]
 	page := at.Load()

@@ -2,14 +2,14 @@ package optimistic
 
 import "aergo/dtt"
 
-// Lists resets b and uses it to build the access lists of the last block.
+// Lists resets b, and uses it to build the access lists of the block that e has run most recently.
 func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
 	return e.lists(b, func(u dtt.Unit) dtt.Unit { return u })
 }
 
-// Renumbered is like Lists, but numbers the units densely from 0 in the order in which the block first
-// touches them, which is independent of the numbering by Keys. It also returns the original unit of each
-// number.
+// Renumbered is like Lists, but gives new numbers to the accessed pieces of state ([dtt.Unit]). It numbers
+// them densely from 0 in the order in which the block first touches them, which is independent of the
+// numbering by Keys. It also returns the original Unit of each new number.
 func (e *Engine[V]) Renumbered(b *dtt.ListBuilder) (*dtt.Lists, []dtt.Unit, error) {
 	var units []dtt.Unit
 	numbers := map[dtt.Unit]dtt.Unit{}
@@ -47,9 +47,9 @@ func (e *Engine[V]) lists(b *dtt.ListBuilder, number func(dtt.Unit) dtt.Unit) (*
 	return b.Lists()
 }
 
-// Changes calls fn for every unit that the last block changed, with its value after the
-// block, in the order in which the block first changes them. It fails with the errors of
-// Ledger.Load and of fn.
+// Changes calls fn for every piece of state ([dtt.Unit]) that the last block changed, with its value after
+// the block, in the order in which the block first changes them. It fails with the errors of Ledger.Load and
+// of fn.
 func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
 	if !e.complete {
 		return ErrNoResult

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// phase is the status of a transaction's current incarnation.
+// phase is the status of the current attempt to execute a transaction. Each attempt is called an incarnation.
 type phase uint64
 
 const (
@@ -16,7 +16,8 @@ const (
 	aborting               // is being aborted, or waits for a lower transaction to be executed
 )
 
-// progress packs an incarnation number and its phase into one word, for compare-and-swap.
+// progress packs two numbers into one word, for compare-and-swap: which attempt (incarnation) at executing a
+// transaction is current, and that attempt's phase.
 type progress uint64
 
 func newProgress(p phase, incarnation uint32) progress {
@@ -26,7 +27,7 @@ func newProgress(p phase, incarnation uint32) progress {
 func (p progress) phase() phase        { return phase(p & 3) }
 func (p progress) incarnation() uint32 { return uint32(p >> 2) }
 
-// task is the execution or validation of one incarnation of a transaction.
+// task is the execution or validation of one incarnation of a transaction, that is, of one attempt to run it.
 type task struct {
 	job         job
 	tx          uint32
@@ -178,8 +179,9 @@ func (s *scheduler) incarnate(tx uint32) task {
 	return task{}
 }
 
-// addDependency suspends an execution that read an estimate until the blocking transaction has run again, and
-// releases the worker's task. It returns false if the blocking transaction has already done so.
+// addDependency suspends an execution that has read an estimate, the placeholder for a value that the aborted
+// transaction blocking is expected to write again. The execution waits until that transaction has run again,
+// and the worker's task is released. addDependency returns false if that transaction has already run again.
 func (s *scheduler) addDependency(t task, blocking uint32) bool {
 	b := &s.slots[blocking]
 	b.mu.Lock()
@@ -196,8 +198,9 @@ func (s *scheduler) addDependency(t task, blocking uint32) bool {
 }
 
 // finishExecution marks one execution (incarnation) of a transaction as finished, and resumes the
-// transactions that wait for it. It returns the worker's next task, which may be idle. If the execution
-// changed a unit that the previous execution did not, all later transactions must be validated again.
+// transactions that wait for it. It returns the worker's next task, which is the zero task if there is none.
+// wroteNew is set if the execution changed a value (a [dtt.Unit]) that the transaction's previous execution
+// did not change. All later transactions must then be validated again.
 func (s *scheduler) finishExecution(t task, wroteNew bool) task {
 	x := &s.slots[t.tx]
 	x.mu.Lock()
@@ -217,8 +220,9 @@ func (s *scheduler) finishExecution(t task, wroteNew bool) task {
 	return task{}
 }
 
-// raiseFloor advances s.floor, the start of the window in which transactions may run speculatively, past the
-// executed transactions. It widens the window by one for each of them.
+// raiseFloor advances s.floor past the transactions that have been executed. s.floor is the start of the
+// window in which transactions may run speculatively. The window grows by one for each transaction that
+// s.floor passes.
 func (s *scheduler) raiseFloor() {
 	raised := false
 	for {
@@ -256,7 +260,8 @@ func (s *scheduler) resume(tx uint32) {
 	}
 }
 
-// setReady makes an aborting transaction ready for its next incarnation.
+// setReady marks a transaction whose execution is being aborted as ready to run again, and increments its
+// attempt number (incarnation).
 func (s *scheduler) setReady(tx uint32) {
 	s.set(tx, newProgress(ready, s.progress(tx).incarnation()+1))
 }
@@ -282,7 +287,7 @@ func (s *scheduler) finishValidation(t task, aborted bool) task {
 	return task{}
 }
 
-// rewind lowers a counter to tx if it is higher.
+// rewind lowers c, the index of the next transaction to execute or to validate, to tx if c is higher.
 func (s *scheduler) rewind(c *counter, tx uint32) {
 	for {
 		have := c.Load()

@@ -15,23 +15,26 @@ var ErrBlocked = errors.New("value is about to change")
 // Ledger provides the state before the block and the operations on values. Its methods are called
 // concurrently, and must be pure functions while the block runs.
 type Ledger[V any] interface {
-	// Load returns the value of a unit before the block. The engine never modifies the value.
+	// Load returns the value that the piece of state u has before the block. The engine never modifies the
+	// value.
 	Load(u dtt.Unit) (V, error)
-	// Add applies a delta to a value, or combines two deltas. It must be associative, and the deltas of a
-	// unit must commute.
+	// Add applies a delta, such as an increment, to a value, or combines two deltas. Add must be associative,
+	// and deltas to the same [dtt.Unit] must commute.
 	Add(value, delta V) V
 	// Equal reports whether a and b are indistinguishable to every transaction.
 	Equal(a, b V) bool
 }
 
-// read records the value that an execution read from a unit, before the execution's own changes are applied.
+// read records the value that one execution of a transaction read from a piece of state ([dtt.Unit]), before
+// the execution's own changes are applied.
 type read[V any] struct {
 	unit  dtt.Unit
 	fresh bool // no lower transaction had changed the unit
 	value V
 }
 
-// change records a write or a delta of an execution.
+// change records that one execution of a transaction has written a piece of state ([dtt.Unit]), or applied a
+// delta such as an increment to it.
 type change[V any] struct {
 	unit  dtt.Unit
 	kind  versionKind
@@ -67,8 +70,8 @@ func (v *View[V]) begin(tx uint32) {
 // number, so it can index scratch memory.
 func (v *View[V]) Worker() int { return v.worker }
 
-// Read returns the value of a unit. It fails with ErrBlocked, an error from Ledger.Load, or the view's
-// earlier error.
+// Read returns the value of u, a piece of state such as a field of a row. It fails with ErrBlocked, an error
+// from Ledger.Load, or the view's earlier error.
 func (v *View[V]) Read(u dtt.Unit) (V, error) {
 	i := v.changes.find(u)
 	if i >= 0 && v.changes.entries[i].kind == kindWrite && v.err == nil {
@@ -81,8 +84,8 @@ func (v *View[V]) Read(u dtt.Unit) (V, error) {
 	return value, err
 }
 
-// readBelow returns the value that the earlier transactions of the block left in a unit, and records the
-// read.
+// readBelow returns the value that the piece of state u has after the earlier transactions of the block, and
+// records the read.
 func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
 	if !v.valid(u) {
 		return value, v.err
@@ -103,11 +106,12 @@ func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
 	return value, nil
 }
 
-// fresh reports whether no earlier transaction of the block has changed the unit.
+// fresh reports whether the value that was looked up is unchanged by all earlier transactions of the block.
 func (s *lookup[V]) fresh() bool { return !s.found && len(s.deltas) == 0 }
 
-// resolve computes the value of unit u from s, by applying the deltas in s to the base value. It retains the
-// buffer of deltas for reuse.
+// resolve computes the value of u from the lookup result s. It starts from the value that s has found, or
+// else from the value before the block, and applies the commutative updates (deltas) that s lists. It retains
+// the buffer of deltas for reuse.
 func (v *View[V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
 	value = s.value
 	if !s.found {
@@ -122,11 +126,12 @@ func (v *View[V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
 	return value, nil
 }
 
-// Write sets the value of a unit. A unit out of range makes the transaction fail.
+// Write sets the value of u, a piece of state such as a field. If the number u is out of range, the
+// transaction fails.
 func (v *View[V]) Write(u dtt.Unit, value V) { v.change(u, kindWrite, value) }
 
-// Delta changes a unit by a delta, without reading it. A unit out of range makes the
-// transaction fail.
+// Delta applies a relative change, such as an increment, to the unit u without reading its value. If u is out
+// of range, the transaction fails.
 func (v *View[V]) Delta(u dtt.Unit, delta V) { v.change(u, kindDelta, delta) }
 
 func (v *View[V]) change(u dtt.Unit, k versionKind, value V) {
@@ -153,8 +158,8 @@ func (v *View[V]) fail(err error) {
 	}
 }
 
-// valid makes the transaction fail if u is out of range, and reports whether the transaction is still without
-// error.
+// valid makes the transaction fail if the number u is not below dtt.MaxUnits. It reports whether the
+// transaction is still without error.
 func (v *View[V]) valid(u dtt.Unit) bool {
 	if u >= dtt.MaxUnits {
 		v.fail(fmt.Errorf("unit %d is above the limit of %d: %w", u, dtt.MaxUnits-1, dtt.ErrAccess))

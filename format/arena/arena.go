@@ -24,8 +24,8 @@ type Rows struct {
 	spill  *spill
 }
 
-// Ref locates a row: the number of a slab and, in the low bits, an offset in it. Earlier rows have lower
-// refs.
+// Ref locates a row. It holds the number of the buffer (slab) that contains the row and, in the low bits, the
+// row's offset in that buffer. Earlier rows have lower refs.
 type Ref uint64
 
 // Reserve returns an empty slice with a capacity of at least n, to which the caller appends the next row. The
@@ -78,8 +78,8 @@ func (a *Rows) Commit(row []byte) {
 	a.slabs[last] = a.slabs[last][:from+len(row)]
 }
 
-// At returns the bytes from the start of a row to the end of its slab. They are valid as long as a is
-// reachable.
+// At returns the bytes from the start of a row to the end of the buffer (slab) that holds the row. They are
+// valid as long as the receiver is reachable.
 func (a *Rows) At(ref Ref) []byte { return a.slabs[ref>>offsetBits][ref&(slabBytes-1):] }
 
 // Bytes returns how much memory or disk the rows take.

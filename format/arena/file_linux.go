@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is an unlinked temporary file whose regions are mapped into memory. They are unmapped when the spill
-// that owns the file is garbage collected.
+// file is an unlinked temporary file whose regions are mapped into memory. They are unmapped when the
+// allocator that owns the file ([spill]) is garbage collected.
 type file struct {
 	fd      *os.File
 	bytes   int64

@@ -72,7 +72,7 @@ func commonPrefix(a, b []byte) int {
 	return n
 }
 
-// keyOrder is the sort entry of a row.
+// keyOrder represents a row while the rows are being sorted by key.
 type keyOrder struct {
 	prefix uint64 // first 8 bytes of the key after the common prefix, zero-padded
 	from   uint64 // offset of the length-prefixed key in the key buffer

@@ -5,9 +5,9 @@ import "aergo/repo/crypt"
 // regionBytes is the step by which the temporary file grows.
 const regionBytes = 64 << 20
 
-// spill allocates slabs from a memory-mapped temporary file. The file is unlinked, so it disappears when the
-// process exits or the spill is garbage collected. Allocation is not safe for concurrent use, but reading the
-// slabs is.
+// spill allocates slabs, the large buffers that hold rows, from a memory-mapped temporary file. The file is
+// unlinked, so it disappears when the process exits or the spill is garbage collected. Allocation is not safe
+// for concurrent use, but reading the slabs is.
 type spill struct {
 	file *file
 	free []byte
@@ -22,8 +22,8 @@ func newSpill() *spill {
 	return s
 }
 
-// allocSlab returns an empty slice with a capacity of n bytes, or nil if the disk is full or the system does
-// not support spilling.
+// allocSlab returns an empty slice with a capacity of n bytes whose memory is backed by a temporary file. It
+// returns nil if the disk is full or the system does not support such memory.
 func (s *spill) allocSlab(n int) []byte {
 	if len(s.free) < n && !s.full {
 		s.free = s.file.grow(max(regionBytes, n))

@@ -17,7 +17,7 @@ import (
 // Conversion is the way in which a spreadsheet reinterprets a text.
 type Conversion uint8
 
-// The conversions.
+// The ways in which a spreadsheet program can change a text when it opens and saves a file.
 const (
 	AsIs        Conversion = iota
 	LongNumber             // 9783161484100 as 9.78316E+12
@@ -77,9 +77,11 @@ func Classify(text string) Conversion {
 	return AsIs
 }
 
-// Conversions returns all conversions that a spreadsheet may apply to a text. These are the result of
-// [Classify] unless it is AsIs, the conversions that would destroy the text, Code if the text is a code with
-// leading zeros, and Date if it is a date like 2024-01-13.
+// Conversions returns all conversions that a spreadsheet may apply to a text:
+//   - the result of [Classify], unless it is AsIs;
+//   - the conversions that would destroy the text;
+//   - Code, if the text is a code with leading zeros;
+//   - Date, if the text is a date like 2024-01-13.
 func Conversions(text string) (all []Conversion) {
 	if m := Classify(text); m != AsIs {
 		all = append(all, m)
@@ -213,7 +215,8 @@ func lacksParts(before, after string) bool {
 // IsDate reports whether a text is a date like 2024-01-13.
 func IsDate(text string) bool { _, err := time.Parse(time.DateOnly, text); return err == nil }
 
-// IsOtherDate reports whether a text is a date in one of the layouts in Dates, rather than like 2024-01-13.
+// IsOtherDate reports whether a text is a date in one of the layouts in Dates, as opposed to an ISO 8601 date
+// such as 2024-01-13.
 func IsOtherDate(text string) bool {
 	return slices.ContainsFunc(Dates, func(layout string) bool { _, err := time.Parse(layout, text); return err == nil })
 }
@@ -232,7 +235,7 @@ func parseClock(text string) (time.Time, bool) {
 // dateParts holds the parts of a date that a text specifies. Unspecified parts are 0.
 type dateParts struct{ year, month, day int }
 
-// matches reports whether other agrees with every part that d specifies.
+// matches reports whether the date other has d's month, and also d's year and day where d specifies them.
 func (d dateParts) matches(other dateParts) bool {
 	return (d.year == 0 || d.year == other.year) && d.month == other.month && (d.day == 0 || d.day == other.day)
 }

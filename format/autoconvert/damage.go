@@ -9,7 +9,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// damageTo returns the ways in which a spreadsheet may destroy text, besides the result of Classify.
+// damageTo returns the ways in which a spreadsheet may corrupt text, other than the conversion that Classify
+// returns for it.
 func damageTo(text string) (all []Conversion) {
 	if utf8.RuneCountInString(text) < len(text) {
 		return []Conversion{Letters}
@@ -49,7 +50,8 @@ func lostLetters(before, after string) bool {
 	return false
 }
 
-// isMojibake reports whether after is the UTF-8 of before, read in a code page once or twice.
+// isMojibake reports whether the text after results from decoding the UTF-8 bytes of the text before as a
+// single-byte code page, such as Windows-1252, once or twice.
 func isMojibake(before, after string) bool {
 	if len(after) <= len(before) {
 		return false
@@ -131,8 +133,8 @@ func dayInName(text string) (month, number int, ok bool) {
 	return month, number, month > 0
 }
 
-// becameDate reports whether after is the date that a spreadsheet finds in a name: 2-Sep, Sep-02, 02. Sep or
-// 2026-09-02 for SEPT2.
+// becameDate reports whether after is the date into which a spreadsheet converts the name before. For
+// example, SEPT2 becomes 2-Sep, Sep-02, 02. Sep or 2026-09-02.
 func becameDate(before, after string) bool {
 	month, number, _ := dayInName(before)
 	words := strings.FieldsFunc(after, func(r rune) bool { return strings.ContainsRune("-. ", r) })

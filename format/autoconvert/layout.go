@@ -18,7 +18,8 @@ const inDays = "days"
 
 func firstDay() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
-// IsCodes reports whether a layout describes codes rather than dates.
+// IsCodes reports whether a layout, such as 00000, describes fixed-width numbers with leading zeros rather
+// than dates.
 func IsCodes(layout string) bool { return layout != "" && strings.Trim(layout, "0") == "" }
 
 // Plain converts a text in a layout to the form that tables store, such as 2024-01-13 or 00150. It returns
@@ -36,7 +37,9 @@ func Plain(layout, text string) (string, bool) {
 	return at.Format(time.DateOnly), err == nil
 }
 
-// Format returns a date or a code in a layout, and any other text as it is.
+// Format writes the text plain as a spreadsheet would: a date in the given date layout or, if the layout
+// describes codes such as postal codes, a code without its leading zeros. Any other text is returned
+// unchanged.
 func Format(layout, plain string) string {
 	at, err := time.Parse(time.DateOnly, plain)
 	switch {
@@ -54,7 +57,8 @@ func Format(layout, plain string) string {
 // Width is the number of digits that a column's codes have: 0 before any is seen, and -1 if they differ.
 type Width int
 
-// Observe updates the width with text, if text is a code.
+// Observe records the length of text in w, if text is a numeric code such as 00150. w becomes -1 once it has
+// seen codes of different lengths.
 func (w *Width) Observe(text string) {
 	switch {
 	case !normalize.IsCode(text):
@@ -65,7 +69,8 @@ func (w *Width) Observe(text string) {
 	}
 }
 
-// Layout returns the layout of the codes, or "" if they have no common width that a layout can describe.
+// Layout returns a number format with one zero for each digit of a column's codes, such as 00000 for postal
+// codes. It returns "" if the codes have no common width that such a format can describe.
 func (w Width) Layout() string {
 	if w < 2 || int(w) > locale.MaxZeros {
 		return ""

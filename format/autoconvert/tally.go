@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// Kind identifies the texts of one column that are subject to one conversion.
+// Kind pairs a column with a [Conversion]. It stands for the texts in that column that a spreadsheet may
+// convert in that way.
 type Kind struct {
 	Column     string
 	Conversion Conversion
 }
 
-// Count summarizes the changes to the texts of one Kind.
+// Count summarizes the changes to the cells of one [Kind], that is, the cells in one column that a
+// spreadsheet may convert in the same way.
 type Count struct {
 	Touched       int    // cells that were changed or removed
 	Same          int    // changed cells that the conversion explains
@@ -25,7 +27,7 @@ type Count struct {
 // Tally counts the changed cells of a file that may be due to a spreadsheet's conversions.
 type Tally map[Kind]*Count
 
-// sampleDates is the number of dates from which a column's layout is inferred.
+// sampleDates is the number of dates from which a column's date format is inferred.
 const sampleDates = 100
 
 // Observe counts a changed cell. after is empty if the cell was removed.
@@ -52,7 +54,8 @@ func (t Tally) Observe(column, before, after string) {
 	}
 }
 
-// Kinds returns the kinds whose conversion explains at least one change, sorted by column.
+// Kinds returns each [Kind], a pair of a column and a spreadsheet's automatic conversion, for which the
+// conversion accounts for at least one changed cell. The result is sorted by column.
 func (t Tally) Kinds() []Kind {
 	kinds := slices.DeleteFunc(slices.Collect(maps.Keys(t)), func(k Kind) bool { return t[k].Same == 0 })
 	slices.SortFunc(kinds, func(a, b Kind) int {
@@ -61,7 +64,8 @@ func (t Tally) Kinds() []Kind {
 	return kinds
 }
 
-// Layout returns the layout that most of the changed dates are in; empty if there is none.
+// Layout returns the date format in which most of the changed dates are written, or "" if no format has a
+// majority.
 func (c *Count) Layout() string {
 	best, most := "", min(c.Touched, sampleDates)/2
 	for _, layout := range append(slices.Clone(Dates), inDays) {

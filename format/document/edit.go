@@ -53,7 +53,8 @@ func Edit(syntax Syntax, text []byte, rows *format.Table, changes []format.Chang
 	return f.patch(f.placeNewRows(targets, added))
 }
 
-// targets returns a [target] for each of the file's rows, which asks for the row to stay as it is.
+// targets returns a [target], the desired content of a row, for each of the file's rows. Initially each
+// target equals its row, so it requests no change.
 func (f *file) targets() []*target {
 	targets := make([]*target, len(f.rows.entries))
 	for i, e := range f.rows.entries {
@@ -90,7 +91,8 @@ func memberAt(n *node, path []string) (e *entry) {
 	return e
 }
 
-// newTarget returns a target for a new row, and the fields that hold its key.
+// newTarget returns a [target] that describes a new row to write, with the encoded key tuple. It also returns
+// the fields that hold the key.
 func (f *file) newTarget(tuple []byte) (t *target, fields []value.Field, err error) {
 	if len(f.key) == 0 {
 		return &target{isNew: true}, nil, nil

@@ -122,8 +122,9 @@ func HasIDs(text []byte, opt format.Options) bool {
 	if opt.Sheet != "" {
 		return true
 	}
-	// A mapping may look like rows only because it shares a name with the table's columns. An array of
-	// objects with the key is better evidence, as in {"all": {"towns": {"type": ..., "rows": [{"id": ...
+	// The entries of a mapping may look like rows only because they share a member name with the table's
+	// columns. If the file also has an array of objects that contain the key column, that array is more
+	// likely to be the rows, as in {"all": {"towns": {"type": ..., "rows": [{"id": ...
 	isEnvelope := !isTable(f.rows, format.Options{}) && hasRowList(s.root, opt)
 	return len(f.rows.entries) > 0 && !isRow && !isEnvelope && s.root.member("fields") == nil
 }

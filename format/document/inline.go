@@ -8,8 +8,8 @@ import (
 // Bracketed lists and mappings are similar in all three syntaxes. A new entry copies its layout from a model:
 // a neighbouring entry, or the same member of a neighbour. A model may be nil.
 
-// modelFor returns the entry whose layout e should copy, or nil. The entry is taken from like, a list or a
-// mapping.
+// modelFor returns the entry whose layout e should copy, or nil. If the node like is a list, that is its
+// first entry; if it is a mapping, that is its member with e's name.
 func modelFor(like *node, e *entry) *entry {
 	switch {
 	case like == nil || like.isOpaque || len(like.entries) == 0:
@@ -27,8 +27,8 @@ func valueOf(model *entry) *node {
 	return model.value
 }
 
-// orderedEntries returns the entries of v. If v is a mapping, the members that also occur in the model node,
-// like, come first and in the model's order.
+// orderedEntries returns the entries of v. If v is a mapping, the node like serves as a model for their
+// order: the members that like also has come first, in the order that they have there.
 func orderedEntries(v, like *node) []*entry {
 	if v.kind != mapping || like == nil {
 		return v.entries
@@ -90,7 +90,8 @@ func (s *source) writeInlineEntry(in kind, e, model *entry) string {
 	return s.writeName(e.name, model) + colon + text
 }
 
-// separator returns the text between the entries of an inline container.
+// separator returns the text between the entries of a list or mapping that is written in brackets or braces,
+// as in [1, 2].
 func (s *source) separator(own []*entry) string {
 	switch last := len(own) - 1; {
 	case s.beginsLine(own[last].from):
@@ -113,9 +114,9 @@ func withoutComments(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// insertEntry returns the splices that insert e into a container before the entry with the index at, or at
-// the end if that index equals the number of entries. Entries inherited through a YAML merge key are not
-// counted.
+// insertEntry returns the text edits that insert e into a list or mapping, before the entry with the index
+// at, or at the end if that index equals the number of entries. Entries inherited through a YAML merge key
+// are not counted.
 func (s *source) insertEntry(in *node, at int, e *entry) []splice {
 	own := in.ownEntries()
 	switch {

@@ -54,7 +54,7 @@ func (n *node) member(name string) *entry {
 	return nil
 }
 
-// byName returns the members of a mapping, for many look-ups.
+// byName returns the members of a mapping node as a Go map by name, for callers that look up many members.
 func (n *node) byName() map[string]*entry {
 	members := make(map[string]*entry, len(n.entries))
 	for _, e := range n.entries {

@@ -18,7 +18,8 @@ import (
 // that b should still cost 3, and replaces the alias. An alias is replaced only when no other step is left,
 // since its anchor may be about to get the wanted value.
 
-// maxRounds ends a patch that does not converge.
+// maxRounds limits how often the method patch compares the file with the wanted rows and edits it, in case
+// the file never comes to match them.
 const maxRounds = 4 * maxDepth
 
 // target is the wanted state of a row.
@@ -28,21 +29,22 @@ type target struct {
 	isNew bool   // the row is not in the file at present
 }
 
-// step is a group of splices that must be applied together.
+// step is a group of text replacements ([splice]) that must be applied together.
 type step struct {
 	splices []splice
 	done    func() // called if the step is selected; may be nil
 	isLate  bool   // the step overrides an alias or a merge key, so other steps go first
 }
 
-// round collects the steps that bring a file closer to its targets.
+// round collects the text edits of one pass over a file, which bring the file's rows closer to their wanted
+// values.
 type round struct {
 	*file
 	steps []step
 }
 
-// patch returns the file's text, edited to match targets. targets must list all existing rows and the new
-// rows, in file order.
+// patch returns the file's text, edited so that its rows have the values that targets asks for. targets must
+// list all existing rows and the new rows, in file order.
 func (f *file) patch(targets []*target) ([]byte, error) {
 	for range maxRounds {
 		r := round{file: f}
@@ -68,14 +70,15 @@ func (f *file) patch(targets []*target) ([]byte, error) {
 	return nil, format.NewError(format.ErrRefused, "the change cannot be written into the file without changing other values")
 }
 
-// hasRowsOf reports whether the file has exactly one row for each element of targets that is not marked as
-// new. If the rows have ids, the ids must match too.
+// hasRowsOf reports whether the file has exactly one row for each of the wanted rows in targets, not counting
+// the wanted rows that are marked as new. If the rows have ids, the ids must match too.
 func (f *file) hasRowsOf(targets []*target) bool {
 	old := slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.isNew })
 	return slices.EqualFunc(f.rows.entries, old, func(e *entry, t *target) bool { return !f.hasIDs() || e.name == t.id })
 }
 
-// selectSplices returns the splices of the steps that overlap no earlier step.
+// selectSplices returns the text replacements to apply in this round. It takes each [step], a group of
+// replacements, whole, and skips a step that overlaps a step taken earlier.
 func (r *round) selectSplices() (all []splice) {
 	isReplaced := make([]bool, len(r.text)+1) // indexed by byte offset
 	hasInsertion := make([]bool, len(r.text)+1)
@@ -110,8 +113,9 @@ func (r *round) addLateIf(isLate bool, splices ...splice) {
 	r.steps = append(r.steps, step{splices: splices, isLate: isLate})
 }
 
-// compareRows collects the steps of one round. Rows are added first, changed in a later round, and removed
-// last, so that each step finds its neighbours in place.
+// compareRows collects, for one round of patching, the text edits that bring the file's rows closer to
+// targets. Rows are added first, changed in a later round, and removed last, so that the rows next to each
+// edit are still where the edit expects them.
 func (r *round) compareRows(targets []*target) {
 	r.insertRows(targets)
 	if len(r.steps) > 0 {
@@ -186,9 +190,9 @@ func (r *round) gapAtEnd() string {
 	return "\n"
 }
 
-// compare adds the steps that turn n, the value of an entry of parent, into want. It returns false if the
-// entry must be removed and rewritten. If isInRow is set, as it is for a row and its nested mappings but not
-// inside lists, an empty member equals a missing member.
+// compare adds to r the text edits that turn the node n, the value of an entry of parent, into the node want.
+// It returns false if the entry must be removed and rewritten. If isInRow is set, an empty member counts as
+// equal to a missing member. isInRow is set for a row and its nested mappings, but not inside lists.
 func (r *round) compare(n, want, parent *node, isInRow bool) bool {
 	switch {
 	case equal(n, want) || isInRow && n.isOpaque && n.kind == mapping && equal(withoutEmpty(n), want):
@@ -232,8 +236,8 @@ func (r *round) replace(n, want, parent *node) splice {
 	return splice{n.span, text}
 }
 
-// compareMembers adds members in one round and removes others in a later round, so that the mapping is never
-// empty in between.
+// compareMembers plans the edits that give the mapping n the members of want. It adds members in one pass
+// over the file and removes members in a later pass, so that the mapping is never empty in between.
 func (r *round) compareMembers(n, want *node, isInRow bool) {
 	has, wanted, own := n.byName(), want.byName(), n.ownEntries()
 	before := len(r.steps)

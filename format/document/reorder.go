@@ -23,7 +23,8 @@ func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt fo
 		return f.reorder(sources)
 	}
 
-	// A template identifies keyless rows by position, so move only their values.
+	// The stored template of a document identifies rows without keys by their position. So leave the rows in
+	// place, and move only their values.
 	targets, err := f.targetsFromFields()
 	if err != nil {
 		return nil, err
@@ -116,7 +117,8 @@ func (f *file) slots() []slot {
 		commented += min(above.to-above.from, 1)
 	}
 
-	// A comment at the top is about the file, unless most rows have one.
+	// A comment above the first row describes the whole file, not that row, unless most rows have a comment
+	// above them.
 	if first := &slots[0][0]; first.from == f.start && commented <= max(len(slots)/2, 1) {
 		first.from = first.to
 	}

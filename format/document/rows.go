@@ -70,7 +70,7 @@ func open(syntax Syntax, text []byte, opt format.Options) (*file, error) {
 	return f, nil
 }
 
-// hasIDs reports whether the rows are the members of a mapping.
+// hasIDs reports whether the file holds its rows in a mapping from IDs to rows, rather than in a list.
 func (f *file) hasIDs() bool { return f.rows.kind == mapping }
 
 func (f *file) hasMember(name string) bool {
@@ -168,7 +168,8 @@ func isTable(n *node, opt format.Options) bool {
 			uses[e.name]++
 		}
 	}
-	// Numeric names do not count: pandas writes one object per column, with row numbers as names.
+	// Member names that are numbers are no evidence that the objects are rows: pandas writes one object per
+	// column, with row numbers as names.
 	isShared := func(e *entry) bool { return uses[e.name] > 1 && strings.Trim(e.name, "0123456789") != "" }
 	alike, filled := 0, 0
 	for _, row := range n.entries {
@@ -237,7 +238,8 @@ func (f *file) read(opt format.Options) (*format.Table, error) {
 	return rows.Table()
 }
 
-// appendNames appends the names of the unseen columns below n, in file order.
+// appendNames appends to names the column names that occur in the node n and its descendants, in file order.
+// It skips the names that are already in seen, and adds the others to seen.
 func appendNames(names []string, seen map[string]bool, n *node, path []string) []string {
 	if n.kind == mapping && len(n.entries) > 0 {
 		for _, e := range n.entries {

@@ -18,10 +18,12 @@ type Syntax interface {
 	parse(text []byte, start int) (*node, error)
 	// scalar formats a value, in the same style as the text like if that style can express it.
 	scalar(v *node, like string, isInline bool) string
-	// name formats a member's name in the style of like, and colon returns the separator that follows a name.
+	// name formats a member's name in the same style as the example text in the parameter like. colon returns
+	// the separator that follows a name.
 	name(name, like string) string
 	colon() string
-	// insertBlock and removeBlock change the entries of a container that is not inline.
+	// insertBlock and removeBlock add and remove an entry of a list or mapping that is written in block
+	// style, with its entries on separate lines, rather than inline.
 	insertBlock(s *source, in *node, at int, e *entry) splice
 	removeBlock(s *source, in *node, at int) []splice
 }
@@ -160,7 +162,7 @@ func compareSplices(a, b splice) int {
 	return a.to - b.to
 }
 
-// quote returns text as a double-quoted string that is valid in all three syntaxes.
+// quote returns text as a double-quoted string that is valid in YAML, TOML and JSON.
 func quote(text string) string {
 	var b strings.Builder
 	b.WriteByte('"')

@@ -22,10 +22,12 @@ import (
 // from the value that it spells. A template therefore reveals no value, and retains no value that has been
 // erased from the table.
 
-// notesMark separates the text of a template from its notes. It occurs in no document.
+// notesMark separates the text of a template from the notes appended to it, which record how values were
+// originally written. No valid document contains this character.
 const notesMark = "\x00"
 
-// Template returns the template of a file, and the sheet name of its rows.
+// Template returns the text of a file with placeholders for its table's values. It also returns the name that
+// selects the file's rows, as a sheet name does in a workbook.
 func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, sheet string, err error) {
 	f, err := open(syntax, text, opt)
 	if err != nil {
@@ -83,11 +85,13 @@ func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
 	}
 }
 
-// noteCounts counts the occurrences of each value in each row, so that equal values can have different notes.
+// noteCounts counts the occurrences of each value in each row, so that a different spelling can be recorded
+// for each of several equal values in one row.
 type noteCounts map[string]int
 
-// next counts n as the next value in the row with the given id, and returns the [spelling.Place] under which
-// the original text of n is noted. The text of a note begins with notesMark.
+// next counts one more occurrence of the value n in the row with the given id, and returns the
+// [spelling.Place] under which the original text of this occurrence is recorded. Such a recorded text begins
+// with notesMark.
 func (c noteCounts) next(n *node, id string) spelling.Place {
 	enc := n.enc
 	if n.kind != scalar {
@@ -97,7 +101,8 @@ func (c noteCounts) next(n *node, id string) spelling.Place {
 	return spelling.Place{Name: id, Usual: fmt.Appendf(nil, "%d %s", c[id+string(enc)], enc)}
 }
 
-// template is a template whose rows have been located.
+// template is a parsed file that has placeholders instead of its table's values, and in which the table's
+// rows have been located.
 type template struct {
 	*file
 	notes []byte
@@ -150,8 +155,8 @@ func (f template) fill(rows []*target) ([]byte, error) {
 	return f.respell(text), nil
 }
 
-// respell replaces the values in a filled template with their original texts, as recorded in the template's
-// notes. It returns text unchanged if that would alter any value.
+// respell rewrites each value in text, a file made from the template, in the spelling that the original file
+// used, as recorded in f.notes. It returns text unchanged if that would alter any value.
 func (f template) respell(text []byte) []byte {
 	notes, counts := spelling.New(), noteCounts{}
 	filled, ok := f.reopen(text)
@@ -172,8 +177,9 @@ func (f template) respell(text []byte) []byte {
 	return text
 }
 
-// targetsFromFields is like targets, but returns the rows as they would come from a table, which does not
-// keep the order of members.
+// targetsFromFields is like targets, which returns the file's rows, but it rebuilds each row from its fields.
+// The rows are then as they would be if read from a table, which does not keep the order of an object's
+// members.
 func (f *file) targetsFromFields() ([]*target, error) {
 	rows := f.targets()
 	for i, e := range f.rows.entries {
@@ -234,7 +240,8 @@ func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter form
 	return err == nil && bytes.Equal(text, after)
 }
 
-// writer fills a template when it is closed.
+// writer collects rows. When the writer is closed, it puts them into the template and writes the resulting
+// file.
 type writer struct {
 	out  io.Writer
 	file template

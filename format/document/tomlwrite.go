@@ -53,8 +53,8 @@ func (s *source) writePath(names []string) string {
 // hasHeaders reports whether a node is written with TOML [table] headers rather than as key/value pairs.
 func hasHeaders(n *node) bool { return n != nil && n.section != nil && n.section.prefix == nil }
 
-// writeTable formats a mapping under a TOML table header. A member gets its own header if the corresponding
-// member of the model node, like, has a header.
+// writeTable formats the mapping v under a TOML table header. The argument like is an existing node whose
+// style is copied: a member of v gets its own header if the corresponding member of like has a header.
 func (s *source) writeTable(path []string, isItem bool, v, like *node) string {
 	text := "[" + s.writePath(path) + "]"
 	if isItem {

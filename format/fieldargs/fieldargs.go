@@ -17,10 +17,11 @@ import (
 // ParseField parses a command-line argument of the form NAME=VALUE or NAME:=JSON. typeOf returns a column's
 // declared type, or false if it has none; typeOf may be nil.
 //
-// VALUE is in plain form, of the column's type if that is declared. Otherwise it is a number, true, false,
-// null or a JSON array if it parses as exactly that, and a text if not. JSON may be any value; an object
-// yields one field per leaf, named by its path. In a column with a declared type, null must be written
-// NAME:=null. A '=' in a name must be escaped with '\', which ParseField removes.
+// VALUE is written as in a CSV cell (see [value.ParsePlain]). If the column has a declared type, VALUE is
+// parsed as that type. Otherwise it is a number, true, false, null or a JSON array if it parses as exactly
+// that, and a text if not. JSON may be any value; an object yields one field per leaf, named by its path. In
+// a column with a declared type, null must be written NAME:=null. A '=' in a name must be escaped with '\',
+// which ParseField removes.
 func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]value.Field, error) {
 	name, text, isJSON, err := cutField(arg)
 	if err != nil {
@@ -108,7 +109,8 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 		inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
 }
 
-// jsonFields reads the JSON of a field, or of the fields below a path.
+// jsonFields parses text as the JSON value of the named field. An object yields one field for each of its
+// leaves, named by its path, such as name.a.b.
 func jsonFields(name string, text []byte) ([]value.Field, error) {
 	if !bytes.HasPrefix(bytes.TrimLeft(text, " \t\r\n"), []byte("{")) {
 		enc, err := value.ParseJSON(text)

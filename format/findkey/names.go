@@ -14,10 +14,12 @@ const (
 	keyWords = "key code uuid guid sku isbn iban number no nr email login username user ean gtin upc barcode pk ref " +
 		"nummer schlussel kennung lfdnr numero num clave codigo cle identifiant reference referencia codice chiave " +
 		"chave sleutel kod код номер артикул 编号 編號 番号 コード 品番"
-	// productWords suggest a key by themselves, or combined with one of numberWords.
+	// productWords in a column's name suggest that the column is a key, either by themselves or combined with
+	// one of numberWords.
 	productWords = " article item product part artikel produkt produit articulo producto articolo prodotto artigo produto " +
 		"artykul товар 商品 "
-	// entityWords suggest a key only if combined with one of numberWords.
+	// entityWords in a column's name suggest that the column is a key, but only if combined with one of
+	// numberWords.
 	entityWords = " art order invoice customer member employee staff student serial account stock asset ticket material " +
 		"bestell auftrags rechnungs kunden mitglieds personal matrikel serien konto inventar beleg teile " +
 		"commande facture client cliente pedido factura ordine fattura klant lid "
@@ -27,14 +29,15 @@ const (
 		"bestand lagerbestand lager vorrat menge anzahl stuck stuckzahl ubrig verfugbar saldo guthaben " +
 		"quantite restant solde existencias cantidad giacenza quantita scorta estoque quantidade voorraad aantal " +
 		"остаток количество 库存 在庫 数量 "
-	// amountWords name other numeric attributes of a row.
+	// amountWords are column names for numbers such as prices and weights, as opposed to the quantities in
+	// countWords.
 	amountWords = " price cost amount total sum value weight age score points debit credit " +
 		"preis betrag summe wert gewicht alter punkte umsatz prix montant precio importe prezzo importo preco valor " +
 		"prijs bedrag цена сумма 价格 金額 "
 )
 
-// Ranks of column names: the lower the rank, the likelier the column is the key. Ranks below ownNumber are
-// for id, the table's name followed by id, and keyWords.
+// Ranks of column names: the lower the rank, the likelier the column is the key. The ranks below ownNumber
+// are given to the name "id", to the table's name followed by "id", and to the names in keyWords.
 const (
 	ownNumber = 100 + iota // Order no in a table of orders
 	numbered               // Artikel-Nr, article

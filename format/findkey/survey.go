@@ -113,8 +113,8 @@ func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 		rank >= likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // amounts may be distinct by chance
 		return "it holds amounts"
 	case c.empty > 0 && (rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
-		// In the cases not matched here, the column is still the likely key. Its empty cell is then a mistake
-		// or belongs to a totals row, and the import reports it.
+		// If this case does not apply, a column is still the likely key even though it has an empty cell.
+		// That cell is then a mistake or belongs to a totals row, and the import reports the cell.
 		return fmt.Sprintf("it is empty on line %d", c.empty)
 	}
 	return ""

@@ -39,9 +39,9 @@ func (b Book) Update(u workbook.Update) (workbook.UpdateResult, error) {
 	return f.Update(b[0].Data, b.sources(), u)
 }
 
-// WithoutLinks returns the workbook without the hyperlinks of table cells that are stored in details. Such a
-// link may contain a value that has to be erased from history later. A value can be erased from a detail,
-// which is a field of a row, but not from a stored workbook.
+// WithoutLinks returns the workbook without any hyperlink of a table cell that details stores separately.
+// Such a link may contain a value that has to be erased from history later. A value can be erased from
+// [Details], which are fields of a row, but not from a stored workbook.
 func (b Book) WithoutLinks(o workbook.Outline, details Details) (Book, error) {
 	links := Details{}
 	for a, text := range details {
@@ -60,8 +60,9 @@ func (b Book) WithoutLinks(o workbook.Outline, details Details) (Book, error) {
 	return b, err
 }
 
-// FromBook is like FromFile for a workbook whose tables have the given schemas. m names the tables other than
-// the main table; FromBook adds their locations.
+// FromBook is like FromFile, for a workbook whose tables have the given schemas. m lists all tables except
+// the first. FromBook adds the sheet and position of each of them to the copy of m that it stores in the
+// form.
 func FromBook(b Book, schemas []*table.Schema, m workbook.Manifest) (f Form, err error) {
 	stripped, err := b.Strip()
 	if err != nil {

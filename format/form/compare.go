@@ -37,7 +37,9 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference) {
 	return d
 }
 
-// orderOf returns the common names of a file's columns, in file order.
+// orderOf returns a file's columns in file order, under names that can be compared with the names from
+// another file. The map names supplies them; columns that it lacks are omitted, and key columns are named by
+// their positions.
 func orderOf(file File, names map[string]string) (order []string) {
 	columns := file.Rows.Columns()
 	for i := range columns {

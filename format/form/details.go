@@ -17,13 +17,15 @@ import (
 // Orders!C2 conflict.
 type Details = workbook.Changes
 
-// Limits on the details in one row. If they are exceeded, the whole workbook is stored again.
+// Limits on the separately stored parts of a workbook ([workbook.Detail]), such as column widths, that one
+// table row may hold. If the limits are exceeded, the whole workbook is stored again.
 const (
 	maxDetails     = 4000
 	maxDetailBytes = 256 << 10
 )
 
-// FitsRow reports whether a row can hold the details.
+// FitsRow reports whether details can be stored as the fields of one table row: their field names must be
+// valid, and their number and total size must be within the limits.
 func FitsRow(details Details) bool {
 	size := 0
 	for a, text := range details {
@@ -38,7 +40,8 @@ func FitsRow(details Details) bool {
 
 func fieldOf(a workbook.Address) string { return value.JoinPath(a.String()) }
 
-// IsDetail reports whether a field of a form's row holds a detail.
+// IsDetail reports whether a field of the row that stores a file's form holds a [workbook.Detail], a
+// separately merged part of a workbook such as one cell's format.
 func IsDetail(field string) bool {
 	_, ok := addressOf(field)
 	return ok
@@ -50,8 +53,9 @@ func addressOf(field string) (workbook.Address, bool) {
 	return a, ok && len(path) == 1
 }
 
-// DetailsIn returns the details that a row holds. An erased link counts as removed. loadValue is as for
-// FromRow.
+// DetailsIn returns the [Details] of a file's form that are stored in a row. A detail other than a cell's
+// content, such as a hyperlink, counts as removed if its text has been erased. loadValue returns the content
+// of an encoded value that may be a reference to a long value.
 func DetailsIn(row []byte, loadValue func(enc []byte) ([]byte, error)) (Details, error) {
 	details := Details{}
 	for name, enc := range table.Fields(row) {
@@ -72,7 +76,8 @@ func DetailsIn(row []byte, loadValue func(enc []byte) ([]byte, error)) (Details,
 	return details, nil
 }
 
-// StoreDetails extends the operation put with the field changes that turn a row's details from old into next.
+// StoreDetails adds field changes to the operation put, which writes the row that stores a workbook's form.
+// The changes replace the [Details] given by the argument old with the details given by next.
 func StoreDetails(put *table.Spec, old, next Details) {
 	for _, a := range next.Addresses() {
 		if text, had := old[a]; !had || text != next[a] {
@@ -89,7 +94,8 @@ func StoreDetails(put *table.Spec, old, next Details) {
 	}
 }
 
-// FieldName returns the name that users see and type for a field of a form's row.
+// FieldName returns the name that users see and type for a field of the row that stores a working file's
+// form.
 func FieldName(field string) string {
 	if a, ok := addressOf(field); ok {
 		return a.String()
@@ -97,8 +103,8 @@ func FieldName(field string) string {
 	return field
 }
 
-// Locate returns the current address, in the workbook, of the detail that is stored in the named field. It
-// returns "" if that address equals the field's name.
+// Locate returns the current address, in the workbook, of the [workbook.Detail] (such as a cell's content or
+// a column's width) that is stored in the named field. It returns "" if that address equals the field's name.
 func (f *Form) Locate(path, field string) string {
 	a, isDetail := addressOf(field)
 	kind, isWorkbook := formats.ByFileName(path).(workbook.Format)
@@ -113,8 +119,8 @@ func (f *Form) Locate(path, field string) string {
 	return ""
 }
 
-// Describe returns a readable description of a field's value in a form's row, or false if the value is
-// readable as it is.
+// Describe returns a readable description of enc, the value of a field in the row that stores a file's form.
+// It returns false if the value is readable as it is.
 func Describe(field string, enc []byte) (string, bool) {
 	if data, ok := value.AsBytes(enc); ok && field == WorkbookField {
 		words, err := workbook.DescribeForm(data)

@@ -20,7 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// The fields of a row that hold a form. A file in aergo's default form has none of them.
+// The fields in which a working file's form is stored, in the row that describes the file. A file with
+// aergo's default form has none of these fields.
 const (
 	LayoutField   = "layout"   // Layout, as JSON in a text
 	WorkbookField = "workbook" // bytes
@@ -42,12 +43,12 @@ type Layout struct {
 	Sheet     string `json:"sheet,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	Below     int    `json:"below,omitempty"` // number of rows below the table
-	// Fields maps the form's column names to the names of their fields, where the two differ. Fields keep
-	// their names when columns are renamed.
+	// Fields maps the form's column names to the names under which rows store the columns' values, where the
+	// two differ. The stored names stay the same when columns are renamed.
 	Fields map[string]string `json:"fields,omitempty"`
 }
 
-// File is a file as it was read. Rows is sorted.
+// File holds the content of a parsed file, and the options with which it was read. Its Rows are sorted.
 type File struct {
 	Format  string
 	Data    []byte // needed only for a workbook or a document
@@ -63,7 +64,7 @@ func Has(formatName string) bool {
 	return formats.IsSeparated(formatName) || formats.HasForm(formatName) || formats.MayBeDocument(formatName)
 }
 
-// FromFile returns the form of a file, whose columns have the names of the schema.
+// FromFile returns the form of a file. The file's columns must have the same names as in schema.
 func FromFile(file File, schema *table.Schema) (f Form, err error) {
 	switch opt := file.Options; {
 	case formats.IsSeparated(file.Format):
@@ -120,8 +121,8 @@ func visibleColumns(schema *table.Schema) (names []string) {
 	return names
 }
 
-// Store extends the operation put with the field changes that replace the form stored in row with f. row is
-// nil if it does not exist yet.
+// Store adds field changes to the operation put, so that f replaces the form that is stored in row. The
+// argument row is nil if the row does not exist yet.
 func (f *Form) Store(put *table.Spec, row []byte) error {
 	layout, err := json.Marshal(f.Layout)
 	for _, field := range []struct {
@@ -144,8 +145,8 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 	return err
 }
 
-// LayoutIn returns the layout that a row holds. It fails if the layout is so long that it is stored outside
-// the row.
+// LayoutIn returns the [Layout] that is stored in a row of the table of tracked files. It fails if the layout
+// is so long that it is stored outside the row.
 func LayoutIn(row []byte) (l Layout, err error) {
 	enc, _ := table.Lookup(row, LayoutField)
 	text, _ := value.AsText(enc)

@@ -36,7 +36,8 @@ func NewSearch(path string, current *Form, main, tableName string, tuple []byte,
 	return &Search{kind: kind, current: current, sheet: m.Outline.SheetID(m.TableSheets()[i+1]), key: key, values: values}
 }
 
-// IsRowLink reports whether a field holds a link in the searched row.
+// IsRowLink reports whether the named field of a stored form holds a hyperlink of a cell in the row that s
+// searches for.
 func (s *Search) IsRowLink(field string) bool {
 	a, ok := addressOf(field)
 	return ok && a.Aspect == workbook.Link && a.Sheet == s.sheet && a.Key == s.key
@@ -60,8 +61,8 @@ func (s *Search) Matches(field string, enc []byte) bool {
 	}
 }
 
-// RemainsElsewhere reports whether the current form contains one of the searched texts where a user has typed
-// it, such as in a note or on another sheet.
+// RemainsElsewhere reports whether one of the searched texts still appears in the workbook outside its
+// tables' values, in a place where a user has typed it, such as a note or another sheet.
 func (s *Search) RemainsElsewhere() bool {
 	texts := slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return workbook.KindOfInput(v) != workbook.TextInput })
 	for a, text := range s.current.Details {

@@ -12,9 +12,11 @@ import (
 	"aergo/table"
 )
 
-// The form of a YAML or TOML file, or of JSON with one object per id, is its template: see package document.
+// For a YAML or TOML file, and for JSON with one object per id, the form is stored as a template into which
+// the table's rows are filled. See package document.
 
-// syntax returns the syntax of a file that has a template, and nil for any other.
+// syntax returns the syntax, such as YAML or TOML, of a file whose form is stored as a template with
+// placeholders for its values. It returns nil for any other file.
 func (file File) syntax() document.Syntax {
 	if file.Data == nil {
 		return nil
@@ -35,7 +37,8 @@ func (f *Form) loadTemplate(file File) (err error) {
 	return err
 }
 
-// NewTemplateWriter is NewWriter for a form that has a template.
+// NewTemplateWriter is like NewWriter, for a form that is stored as a template: a copy of the file with
+// placeholders instead of the table's values.
 func (f *Form) NewTemplateWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
 	syntax := document.JSON
 	if formats.IsDocumentFormat(formatName) {
@@ -47,7 +50,8 @@ func (f *Form) NewTemplateWriter(formatName string, out io.Writer, t format.Outp
 	})
 }
 
-// compareTemplates reports a change unless filling the template of a with the rows of b reproduces b.
+// compareTemplates compares two versions of a file, apart from their tables' values. It reports no change
+// only if putting the rows of b into the file a gives exactly the file b.
 func compareTemplates(a, b File) (d Difference) {
 	if a.syntax() == b.syntax() && document.HasSameLayout(a.syntax(), a.Data, b.Data, a.documentOptions(), b.documentOptions()) {
 		return d

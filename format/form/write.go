@@ -15,8 +15,8 @@ import (
 // NewWriter returns a writer of a table in this form. schema is the table's current schema, whose columns may
 // have been renamed since the form was stored.
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
-	// A workbook matches rows by key even if it does not show the key, so that a row keeps its links and
-	// formats when the row above it is deleted.
+	// Pass the keys to a workbook's writer even if the workbook does not show them. The writer matches old
+	// and new rows by key, so that a row keeps its hyperlinks and formats when the row above it is deleted.
 	if f.Workbook != nil && formats.HasForm(formatName) {
 		return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
 	}

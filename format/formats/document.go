@@ -33,7 +33,8 @@ func IsDocumentFormat(name string) bool {
 	return ok
 }
 
-// MayBeDocument reports whether SyntaxOf can find a syntax for files of a format.
+// MayBeDocument reports whether files of the named format may be structured documents, such as YAML or JSON,
+// for which SyntaxOf returns a syntax.
 func MayBeDocument(name string) bool { return IsDocumentFormat(name) || name == format.JSON{}.Name() }
 
 // SyntaxOf returns the syntax of a file that package document reads, and nil for any other file.
@@ -47,7 +48,8 @@ func SyntaxOf(name string, file []byte, opt format.Options) document.Syntax {
 	return nil
 }
 
-// Read implements format.Format. Only a file that may have one object per id is held in memory.
+// Read implements format.Format. It reads the whole file into memory only if the file may store its rows as
+// the members of one JSON object, each named by the row's id.
 func (j jsonEditor) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	sample, in, err := format.Peek(in, document.SampleBytes)
 	if err != nil {

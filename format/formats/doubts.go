@@ -53,8 +53,8 @@ func isDateName(name string) bool {
 
 var errNotSerialDay = errors.New("value is no day")
 
-// hasOnlyDays reports whether a column holds only plausible serial days in the first rows, and returns the
-// first such day.
+// hasOnlyDays reports whether the first rows of a column hold only numbers that could be a spreadsheet's
+// dates (serial day numbers), and returns the first such number.
 func hasOnlyDays(t *format.Table, name string) (first int, ok bool) {
 	err := t.EachIn(0, min(t.Len(), sampleRows), func(_ int, _, row []byte) error {
 		enc, there := table.Lookup(row, name)

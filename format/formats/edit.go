@@ -102,7 +102,7 @@ func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt f
 	return e.Reshape(file, rows, s, opt)
 }
 
-// NotesOf returns a closed writer's notes for the user.
+// NotesOf returns the messages that a writer has for the user. Call it after the writer's Close.
 func NotesOf(w format.RowWriter) []string {
 	if noting, ok := w.(interface{ Notes() []string }); ok {
 		return noting.Notes()

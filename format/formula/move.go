@@ -28,8 +28,8 @@ func (m *Move) IsGone(row int) bool {
 // Holds reports whether a row is a data row of the table.
 func (m *Move) Holds(row int) bool { return row > m.Header && row <= m.Last }
 
-// Row returns the number of row n after the move. For a deleted row, it returns the number of the row that
-// takes its place.
+// Row returns the number that row n of the sheet has after the insertions and deletions of rows that m
+// describes. For a deleted row, it returns the number of the row that takes its place.
 func (m *Move) Row(n int) int {
 	above, _ := slices.BinarySearch(m.Gone, n)
 	if n > m.Last {
@@ -41,7 +41,8 @@ func (m *Move) Row(n int) int {
 // NewLast returns the table's last row after the move.
 func (m *Move) NewLast() int { return m.Last - len(m.Gone) + m.Added }
 
-// Moves reports whether the cells of a column move.
+// Moves reports whether the cells in the given column of the sheet shift when the table's rows are inserted
+// or deleted.
 func (m *Move) Moves(column int) bool { return m.Left == 0 || column >= m.Left && column <= m.Right }
 
 // Concerns reports whether the move affects the reference r. The parameter on names the sheet whose formula
@@ -53,8 +54,9 @@ func (m *Move) Concerns(r Ref, on string) bool {
 	return strings.EqualFold(on, m.Sheet) && r.Top.N > 0 && m.Moves(r.Left.N) && m.Moves(r.Right.N)
 }
 
-// Area returns the position of an area of the table's sheet after the move. If grows is set, an area that
-// ends in the table's last row is extended over the new rows. The result may be empty.
+// Area returns where the cell range r, on the table's sheet, lies after the table's rows have been deleted
+// and added as m describes. If grows is set, a range that ends in the table's last row is extended over the
+// new rows. The result may be empty.
 func (m *Move) Area(r Ref, grows bool) Ref {
 	if !m.Concerns(r, m.Sheet) {
 		return r
@@ -90,8 +92,8 @@ func (m *Move) Ref(r Ref, on string, row int) Ref {
 	return moved
 }
 
-// Carry adjusts a reference in a formula that is copied from row from, numbered as before the move, to row
-// to, numbered as after it.
+// Carry adjusts a reference in a formula that is copied to another row. from is the number of the original
+// row before the move m, and to is the number of the destination row after the move.
 func (m *Move) Carry(r Ref, on string, from, to int) Ref {
 	moved := r
 	if m.Concerns(r, on) {

@@ -102,7 +102,7 @@ func ColumnName(column int) string {
 	return name
 }
 
-// IsEmpty reports whether no cell is left of the reference.
+// IsEmpty reports whether the reference no longer covers any cell.
 func (r Ref) IsEmpty() bool {
 	return r.Bottom.N < r.Top.N || r.Top.N < 0 || r.Left.N < 0 || r.Right.N < r.Left.N
 }

@@ -87,7 +87,7 @@ func RenameODFSheets(text string, sheet func(name string) string) string {
 	return rewriteBrackets(text, func(address string) string { return "[" + RenameAddressSheets(address, sheet) + "]" })
 }
 
-// RenameAddressSheets is RenameODFSheets for a list of addresses.
+// RenameAddressSheets renames the sheets in a list of cell addresses, as [RenameODFSheets] does in a formula.
 func RenameAddressSheets(text string, sheet func(name string) string) string {
 	var out strings.Builder
 	for text != "" {

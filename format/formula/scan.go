@@ -149,7 +149,8 @@ func refAt(text string, at int) (Ref, int, bool) {
 	return Ref{}, at, false
 }
 
-// nameAt calls name for the word at the given offset, unless the word is a number, and returns its end.
+// nameAt reads the word at the offset at, and passes it to the callback name unless it is a number. It
+// returns the offset after the word and any bracketed part that follows the word.
 func nameAt(text string, at int, name func(Name)) int {
 	end := max(wordEnd(text, at), at+1)
 	n := Name{Text: text[at:end], IsCall: strings.HasPrefix(text[end:], "("), at: at}
@@ -173,7 +174,9 @@ func Shape(text string, row int) string {
 	return Rewrite(text, func(r Ref) string { return r.Shape(row) })
 }
 
-// Shape is like the function Shape for a single reference.
+// Shape returns a text that describes r, with its relative rows counted from the given row. References that
+// differ only by having been copied to another row have the same text. The function Shape does the same for a
+// whole formula.
 func (r Ref) Shape(row int) string {
 	for _, l := range []*Line{&r.Top, &r.Bottom} {
 		if !l.Fixed && l.N > 0 {

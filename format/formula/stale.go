@@ -67,8 +67,8 @@ func (d *Dependent) Read(r Ref) string {
 	return ""
 }
 
-// ReadName records the cells that the formula reads through n, such as a named range or a function name.
-// names maps the known names, in lower case, to their cells.
+// ReadName records which cells the formula reads by using the name n, which may be a named range or a
+// function. names maps the known names, in lower case, to their cells.
 func (d *Dependent) ReadName(n Name, names map[string]Ref) {
 	word := strings.ToLower(n.Text)
 	area, known := names[word]

@@ -20,7 +20,8 @@ const separators = ";,\t\r\n"
 // begin with 0xef.
 var beginsSign = [256]byte{'=': 1, '+': 1, '-': 1, '@': 1, 0xef: 1}
 
-// Add returns a text with its guards. It returns text itself if that needs none.
+// Add returns text with an apostrophe inserted wherever a spreadsheet could take it for the start of a
+// formula. It returns text itself if no apostrophe is needed.
 func Add(text []byte) []byte {
 	var out []byte
 	copied := 0
@@ -36,7 +37,8 @@ func Add(text []byte) []byte {
 	return append(out, text[copied:]...)
 }
 
-// Remove returns a text without the guards that Add writes. It returns text itself if that has none.
+// Remove removes from text the apostrophes that Add inserts to keep a spreadsheet from reading it as a
+// formula. It returns text itself if there are no apostrophes.
 func Remove(text []byte) []byte {
 	if bytes.IndexByte(text, '\'') < 0 {
 		return text
@@ -52,7 +54,8 @@ func Remove(text []byte) []byte {
 	return append(out, text[copied:]...)
 }
 
-// IsFormula reports whether a spreadsheet may run a text, or a part of it, that is written without a guard.
+// IsFormula reports whether a spreadsheet may run text, or a part of it, as a formula if it is written
+// without a protective apostrophe.
 func IsFormula(text []byte) bool {
 	if !HasSign(text) {
 		return false
@@ -65,8 +68,8 @@ func IsFormula(text []byte) bool {
 	return false
 }
 
-// HasSign reports whether some bytes may contain a sign at which a formula begins. It is a quick test that
-// rules out most texts, also encoded ones.
+// HasSign reports whether data may contain a character that starts a spreadsheet formula, such as "=". It is
+// a quick test that rules out most texts, and it also works on encoded values.
 func HasSign(data []byte) bool {
 	var found byte
 	for ; len(data) >= 4; data = data[4:] { // unrolled, since exports call this for every cell
@@ -78,7 +81,8 @@ func HasSign(data []byte) bool {
 	return found != 0
 }
 
-// nextPart returns the offset after the next separator, or -1 if there is none.
+// nextPart returns the offset in text after the next character at which a spreadsheet may begin a new cell,
+// or -1 if there is none. The search starts at the offset at.
 func nextPart(text []byte, at int) int {
 	i := bytes.IndexAny(text[at:], separators)
 	if i < 0 {
@@ -88,7 +92,7 @@ func nextPart(text []byte, at int) int {
 }
 
 // isFormulaAt reports whether a formula begins at an offset, after any apostrophes. The answer never depends
-// on the number of apostrophes, which is why Remove finds the places that Add has guarded.
+// on the number of apostrophes, so Remove finds the same places at which Add has inserted an apostrophe.
 func isFormulaAt(text []byte, at int) bool {
 	part := bytes.TrimLeft(bytes.TrimLeft(text[at:], "'"), ` "`)
 	sign, size := utf8.DecodeRune(part)
@@ -114,5 +118,5 @@ func isFormulaAt(text []byte, at int) bool {
 	return bytes.ContainsAny(rest, operators) || bytes.ContainsFunc(rest, unicode.IsLetter)
 }
 
-// operators are the characters of formulas that no phone number has.
+// operators are the characters that occur in formulas but never in a phone number.
 const operators = `+*=&^|!"<>`

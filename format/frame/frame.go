@@ -15,23 +15,25 @@ import (
 	"aergo/table/value"
 )
 
-// The fields of a frame.
+// The names of the fields in which a [Frame] stores the text around a file's rows.
 const (
 	// Title and Footer are lists of the lines that are not blank. The cells of a line are joined by tabs,
 	// whatever separator the file has.
 	Title  = "title"
 	Footer = "footer"
-	// Envelope is the prefix of the field for each member around the rows, as in envelope.meta.version. If
-	// the members cannot be stored as fields, the field Envelope itself holds the whole text.
+	// Envelope is the prefix of the fields that store the members of a JSON file other than its rows, as in
+	// envelope.meta.version. If these members cannot be stored as separate fields, a single field named
+	// Envelope holds all the text around the rows.
 	Envelope = "envelope"
 	// RowsPath is the field that says which member of a JSON file holds the rows.
 	RowsPath = "rows_in"
 )
 
-// Frame maps field names to encoded values.
+// Frame holds the text that surrounds the rows of a file, as a map from field names to encoded values.
 type Frame map[string][]byte
 
-// IsField reports whether a field of a tracked file's row belongs to its frame.
+// IsField reports whether the named field, in a file's row of the table of tracked files, stores a part of
+// the file's frame: the content around its rows, such as a title or footer.
 func IsField(name string) bool {
 	return name == Title || name == Footer || name == RowsPath || name == Envelope || strings.HasPrefix(name, Envelope+".")
 }
@@ -69,7 +71,8 @@ func (f Frame) Store(put *table.Spec, old Frame) {
 	}
 }
 
-// Lines returns the lines in a field. A person who resolves a conflict may have put a single text there.
+// Lines returns the lines in a field. The field normally holds a list, but a single text is accepted too,
+// since a person who resolves a conflict may have stored one.
 func (f Frame) Lines(field string) (lines []string) {
 	elements := [][]byte{f[field]}
 	if !value.Absent(f[field]) && value.KindOf(f[field]) == value.KindList {
@@ -114,7 +117,8 @@ func (f Frame) WithoutTitle() Frame {
 	return rest
 }
 
-// Changed returns the fields in which two frames differ, in order.
+// Changed returns the sorted names of the fields in which two versions of a [Frame], a file's content around
+// its rows, differ.
 func Changed(a, b Frame) (fields []string) {
 	both := Frame{}
 	maps.Copy(both, a)
@@ -141,7 +145,7 @@ func Merge(base, ours, theirs []byte) (merged []byte, ok bool) {
 	return value.MergeListsWithMoves(base, ours, theirs)
 }
 
-// Describe returns a value of a field for a message.
+// Describe formats the encoded value of a field for display in a message.
 func Describe(enc []byte) string {
 	const maxLength = 200
 	if enc == nil {

@@ -39,7 +39,7 @@ type Decision struct {
 	CellParser
 	// Digits is the number of decimals that all numbers have, or 0 if they differ.
 	Digits int
-	// Written is how the column writes its values.
+	// Written is the notation in which the column's values are written in the file.
 	Written locale.Style
 	// Odd is set if some cells may not fit the type.
 	Odd bool
@@ -71,8 +71,9 @@ func (s *Survey) Decide(e Evidence) (Decision, *Question) {
 	return d, q
 }
 
-// acceptsType reports whether the column is given the type named typeName, which values (a count) of its
-// cells fit. If not, and if that may surprise the user, it adds a note with the reason.
+// acceptsType reports whether the column should get the type named typeName. The argument values is the
+// number of the column's cells that fit this type. If the type is rejected and that may surprise the user,
+// acceptsType adds a note with the reason.
 func (s *Survey) acceptsType(d *Decision, values int, typeName string) bool {
 	switch {
 	case !s.tolerates(values):
@@ -135,8 +136,8 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	return nil
 }
 
-// numberNotation returns the decimal mark, a point or a comma, with which the column's numbers are parsed, or
-// a question if that is ambiguous.
+// numberNotation returns the decimal mark, a point or a comma, with which the column's numbers are parsed. If
+// the mark is ambiguous, it returns a [Question] for the user instead.
 func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 	only := &s.numbers.Only
 	most, fewest := locale.Point, locale.Comma
@@ -194,7 +195,8 @@ func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Ques
 
 // noteNumbers adds notes on numbers whose parsed value differs from their text.
 func (s *Survey) noteNumbers(d *Decision) {
-	// roundedDigits is the number of digits from which spreadsheets write whole numbers with an exponent.
+	// roundedDigits is the smallest number of digits for which spreadsheets write a whole number with an
+	// exponent.
 	const roundedDigits = 12
 	c := &s.numbers
 	example := c.Unusual.First.Text
@@ -226,8 +228,8 @@ func CutNote(cut locale.Tally) string {
 func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	typ, values := s.dates.Type()
 	if s.Type.IsDate() {
-		// Observe has counted dates of all types. The cells that do not fit are found later, when they are
-		// parsed.
+		// Observe has counted the cells that hold any type of date or time. The cells that do not fit the
+		// column's type are found later, when they are parsed.
 		grows := !s.Stated && s.Type == value.TypeDate && s.dates.HasTimes()
 		values = s.dates.Len() + s.serialDates
 		if !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
@@ -324,8 +326,8 @@ func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 	return own, agreed
 }
 
-// askOrder handles an ambiguous order of day and month. It returns a question for an existing date column;
-// any other column stays text and gets a note.
+// askOrder handles a column of dates whose order of day and month is ambiguous. If the column already has a
+// date type, it returns a [Question] for the user. Any other column stays text, and a note is added to d.
 func (s *Survey) askOrder(d *Decision) *Question {
 	only := &s.dates.Only
 	doubt := only[locale.NoOrder].First

@@ -8,15 +8,17 @@ import (
 	"aergo/table/value"
 )
 
-// CellParser converts the cells of a column to values. The zero value expects them in plain form.
+// CellParser converts the cells of a column to values. The zero value expects the cells to be written as
+// [value.AppendPlain] writes values, without any locale's formatting.
 type CellParser struct {
 	Type  value.Type
 	Way   locale.Notation
 	Dates locale.DateParser
 	// Unit is the currency of the column. An amount in another currency does not fit.
 	Unit string
-	// Exact is set if a number in plain form is taken literally, whatever the column's decimal mark. Either
-	// is set if a decimal point is also accepted in a column with decimal commas.
+	// Exact is set if a number that [value.IsDecimal] accepts, such as -1.234, is taken literally, whatever
+	// the column's decimal mark. Either is set if a decimal point is also accepted in a column with decimal
+	// commas.
 	Exact, Either bool
 	// Canonical is set if every cell is blank or a date in canonical form.
 	Canonical bool
@@ -28,7 +30,8 @@ type CellParser struct {
 // IsCanonical reports whether a cell is known to be a date in its canonical form.
 func (r *CellParser) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
 
-// AppendPlain appends the plain form of a cell, and reports whether it has one.
+// AppendPlain appends a cell's value in locale-independent notation, such as 1234.5 or an ISO date. It
+// reports whether the cell could be converted.
 func (r *CellParser) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	switch {
 	case r.Type.IsDate() && !r.IsCanonical(cell):

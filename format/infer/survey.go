@@ -35,18 +35,20 @@ type Column struct {
 	// contradict it.
 	Layout locale.Layout
 
-	// Exact is set if numbers in plain form are taken literally, because the file stores them as numbers.
+	// Exact is set if the file stores the column's numbers as numbers rather than as text. A cell in ordinary
+	// decimal notation, such as 1.234, is then taken literally.
 	Exact bool
 	// Texts is the number of cells that look like numbers or booleans, but that the file marks as text.
 	Texts int
 	// OnlyDates is set if the column may be inferred as dates or as text, but not as numbers or booleans.
 	OnlyDates bool
-	// Plain is set if all cells are numbers in plain form, and the survey only checks whether their points
-	// separate thousands.
+	// Plain is set if all cells are known to be numbers in ordinary decimal notation, such as 1.234. The
+	// [Survey] of the column then only checks whether the dots in the numbers are thousands separators.
 	Plain bool
 }
 
-// Survey accumulates the evidence from a column's cells.
+// Survey counts how many of a column's cells look like numbers, dates, bools or other text, so that the
+// column's type can be inferred.
 type Survey struct {
 	Column
 	rules Rules
@@ -63,7 +65,7 @@ type Survey struct {
 	codes  bool         // some cells have leading zeros, like postal codes
 }
 
-// NewSurvey returns a survey without cells.
+// NewSurvey returns a [Survey] of the column c that has not observed any cells yet.
 func NewSurvey(c Column, rules Rules) *Survey {
 	s := &Survey{Column: c, rules: rules}
 	s.numbers.Whole, s.numbers.Exact = c.Stated && !c.Plain && c.Type == value.TypeInteger, c.Exact
@@ -93,8 +95,8 @@ func (s *Survey) Observe(line int, cell []byte) (more bool) {
 		s.gaps++
 	}
 
-	// The cells that do not fit a column's type may all come first, but there are rarely as many as a hundred
-	// of them.
+	// Do not give up on a type too early: the cells that do not fit it may all be at the top of the column.
+	// There are rarely as many as a hundred such cells.
 	const some = 100
 	odd, values := s.others.N-s.gaps, s.cells-s.others.N
 	return s.keepsType() || !s.codes && (odd <= values+1 || s.allowsExceptions() && odd <= some)
@@ -116,7 +118,7 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 		}
 		return isCounted
 	}
-	// Try the most frequent kind so far first.
+	// First try the kind of value, date or number, that has been most frequent in the column so far.
 	mayBeDate := s.rules.Typed && s.Type == value.TypeAny
 	datesFirst := s.dates.Len() > s.numbers.N || s.OnlyDates
 	switch {
@@ -143,9 +145,9 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	return true
 }
 
-// tolerates reports whether the column can have a type if only values (a count) of its cells fit that type.
-// Placeholders for missing values, such as n/a, are ignored. A new column may have one cell that does not fit
-// for every ten that do. A single such cell is allowed if at least two cells fit.
+// tolerates reports whether the column can have a type, given values, the number of its cells that fit that
+// type. Placeholders for missing values, such as n/a, are ignored. A new column may have one cell that does
+// not fit for every ten that do. A single cell that does not fit is also allowed if at least two cells fit.
 func (s *Survey) tolerates(values int) bool {
 	odd := s.cells - values - s.gaps
 	if !s.allowsExceptions() {
@@ -167,7 +169,8 @@ type Evidence struct {
 	orders [3]bool // likewise, by locale.DayFirst and MonthFirst
 }
 
-// Add adds the evidence of a column whose cells have all been observed.
+// Add records the decimal mark and the order of day and month that a column uses, if its cells show them. s
+// must have observed all cells of the column.
 func (e *Evidence) Add(s *Survey) {
 	point, comma := s.numbers.Only[locale.Point].N > 0, s.numbers.Only[locale.Comma].N > 0
 	if point != comma && s.tolerates(s.numbers.N) {

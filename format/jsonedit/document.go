@@ -115,8 +115,9 @@ func (d *document) columnAt(path []string) int {
 	return -1
 }
 
-// splitRow returns the shape of a row (see [document]) and the text of each column's value. cells has one
-// extra element at the end, which holds K if the row has the form {"key":K,"fields":{...}}.
+// splitRow splits the JSON text of a row. shape is that text with the name of each value's field in place of
+// the value (see [document]), and cells holds the text of each column's value. cells has one extra element at
+// the end, which holds K if the row has the form {"key":K,"fields":{...}}.
 func (d *document) splitRow(row int, values [][]byte) (shape []byte, cells [][]byte, err error) {
 	text, done := d.texts[d.objectOf[row]], 0
 	cells = make([][]byte, len(d.columns)+1)
@@ -196,7 +197,7 @@ func (d *document) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
 	})
 }
 
-// speller writes the rows of a document in a style.
+// speller writes the rows of a JSON document as text, with the formatting that rowStyle and styles specify.
 type speller struct {
 	*document
 	rowStyle
@@ -257,8 +258,8 @@ type template struct {
 	has     []bool // whether each column has a hole
 }
 
-// eachHole calls fn for each placeholder in a row's shape (see [document]), with the placeholder's column or
-// -1.
+// eachHole calls fn for each placeholder in shape, the JSON text of a row with placeholders instead of its
+// values (see [document]). It passes the index of the placeholder's column, or -1 if there is no such column.
 func (w *speller) eachHole(shape []byte, fn func(path []string, at span, column int)) {
 	eachLeaf(shape, 0, nil, func([]string) bool { return false }, func(path []string, at span) {
 		var field string

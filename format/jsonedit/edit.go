@@ -108,7 +108,7 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 	return e, nil
 }
 
-// path returns the members that lead to a column.
+// path returns the names of the nested JSON object members under which a row stores a column's value.
 func (e *editor) path(column string) []string {
 	if e.exported {
 		return append([]string{"fields"}, value.SplitPath(column)...)
@@ -313,7 +313,7 @@ func replace(text []byte, at span, with []byte) []byte {
 	return slices.Concat(text[:at.from], with, text[at.to:])
 }
 
-// dropMember returns an object without a member.
+// dropMember returns the text of a JSON object with the member at path removed.
 func dropMember(object []byte, path []string) []byte {
 	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })

@@ -11,8 +11,9 @@ import (
 	"aergo/table/value"
 )
 
-// The envelope is the text of a file with rowsMark in place of its rows. Its values are the file's frame. Its
-// shape, which is stored as a spelling note, is the envelope with 0 for each value, so that no value is
+// The envelope is the text of a JSON file with rowsMark in place of its rows. It is stored in two parts. Its
+// values are stored as fields, called the file's frame (package frame). Its formatting is stored in the
+// file's spelling (package spelling) as the shape: the envelope with 0 for each value, so that no value is
 // stored twice. Given
 //
 //	{"title": "Stock", "rows": [ ... ]}
@@ -22,12 +23,14 @@ import (
 //	{"title": 0, "rows": [ ␀ ]}
 //
 // If two users add members concurrently, the merged frame gets both members but only one of the shapes
-// survives. The frame therefore decides which members exist, and the shape only where they are written.
+// survives. The frame therefore decides which members exist, and the shape decides only where they are
+// written.
 
 // rowsMark is the placeholder for the rows. It cannot occur in valid JSON.
 const rowsMark = "\x00"
 
-// maxMembers limits the number of an envelope's members that are stored as separate fields.
+// maxMembers limits how many members of an envelope, the JSON around a file's rows, are stored as separate
+// fields.
 const maxMembers = 1000
 
 func (d *document) FrameText() []byte {
@@ -35,7 +38,7 @@ func (d *document) FrameText() []byte {
 	return slices.Concat(d.file[:from], []byte(rowsMark), d.file[to:])
 }
 
-// leaf is a member of an envelope that has no members.
+// leaf is a member of the JSON around a file's rows (the [envelope]) whose value has no members of its own.
 type leaf struct {
 	path []string
 	span
@@ -47,7 +50,8 @@ func fieldOf(path []string) string {
 	return value.JoinPath(append([]string{frame.Envelope}, path...)...)
 }
 
-// envelope is a parsed envelope or shape.
+// envelope is the parsed text around the rows of a JSON file. The text has either its real values, or 0 in
+// place of each value, in which case it is called a shape.
 type envelope struct {
 	text     []byte
 	object   span // the outermost object; empty if the rows are not inside an object
@@ -82,7 +86,8 @@ func (e *envelope) addLeaves(object span, path []string) {
 // maxDepth limits the nesting of the members that are stored as separate fields.
 const maxDepth = 16
 
-// frame returns the values of the envelope, and false if its members cannot be fields.
+// frame returns the JSON members that surround the rows, as the fields of a [frame.Frame]. It returns false
+// if the members cannot be represented as fields.
 func (e *envelope) frame() (frame.Frame, bool) {
 	f := frame.Frame{}
 	if e.object == (span{}) {
@@ -103,7 +108,8 @@ func (e *envelope) frame() (frame.Frame, bool) {
 	return f, true
 }
 
-// isPath reports whether name is a valid field name that splits back into frame.Envelope followed by path.
+// isPath reports whether name is a valid field name whose dotted components, after the prefix frame.Envelope,
+// equal path.
 func isPath(name string, path []string) bool {
 	return value.CheckName(name) == nil && slices.Equal(value.SplitPath(name)[1:], path)
 }
@@ -120,7 +126,7 @@ func valueOf(text []byte) []byte {
 	return value.AppendBytes(nil, text)
 }
 
-// memberNote returns the spelling.Place of a member's value.
+// memberNote returns the [spelling.Place] under which to record how the value of a JSON member is written.
 func memberNote(field string, enc []byte) spelling.Place {
 	text, isBytes := value.AsBytes(enc)
 	if !isBytes {
@@ -149,7 +155,7 @@ func (d *document) LearnFrame(s *spelling.Spelling) {
 	}))
 }
 
-// fill returns the text with the value of each leaf replaced by the result of textOf.
+// fill returns the JSON text e.text, with each of the values in e.leaves replaced by the result of textOf.
 func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
 	done := 0
 	for _, l := range e.leaves {
@@ -158,7 +164,7 @@ func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
 	return append(out, e.text[done:]...)
 }
 
-// renderEnvelope returns the text before and after the rows.
+// renderEnvelope returns the text of the JSON file before its rows, and the text after them.
 func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, tail []byte) {
 	text, isWhole := value.AsText(f[frame.Envelope])
 	if !isWhole {
@@ -175,8 +181,8 @@ func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, ta
 	return head, tail
 }
 
-// shapeFor returns the stored shape of the text around the rows (that text with 0 for each value), with
-// members added and dropped to match the frame f.
+// shapeFor returns a template for the JSON text around the rows, with 0 in place of each value. It starts
+// from the template stored in s, and adds and drops members until the template has the members in f.
 func (d *document) shapeFor(s *spelling.Spelling, f frame.Frame) envelope {
 	var rowsPath []string
 	if name, ok := value.AsText(f[frame.RowsPath]); ok {
@@ -206,8 +212,8 @@ func (d *document) shapeFor(s *spelling.Spelling, f frame.Frame) envelope {
 	return parseEnvelope(replace(shape.text, shape.object, object))
 }
 
-// newShape returns a default shape for the text around the rows, with the rows at rowsPath. It is used if the
-// stored shape has the rows elsewhere.
+// newShape returns a default [envelope], the JSON text around the rows, with the rows at rowsPath. It is used
+// if the stored envelope has the rows elsewhere.
 func (d *document) newShape(rowsPath []string) envelope {
 	text := []byte("[\n" + rowsMark + "\n]")
 	switch {
@@ -219,7 +225,7 @@ func (d *document) newShape(rowsPath []string) envelope {
 	return parseEnvelope(append(text, '\n'))
 }
 
-// dropLeaf is like dropMember, and also drops the objects that it leaves empty.
+// dropLeaf is like dropMember, but also removes each enclosing JSON object that has become empty.
 func dropLeaf(object []byte, path []string) []byte {
 	object = dropMember(object, path)
 	e := parseEnvelope(object)

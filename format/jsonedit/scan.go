@@ -21,7 +21,8 @@ type sequence struct {
 	objects []object
 }
 
-// findSequences returns all sequences in text, in order of their start.
+// findSequences returns every series of JSON objects in text, in an array or at the top level, ordered by
+// where the series starts.
 func findSequences(text []byte) []*sequence {
 	all := []*sequence{{}}
 	open := []*sequence{all[0]} // stack by depth; nil for an object

@@ -64,7 +64,7 @@ func escapeUnicode(text []byte) []byte {
 	return out
 }
 
-// spread inserts the style's white space into compact JSON.
+// spread reformats compact JSON with the indentation and spacing that l describes.
 func (l *listStyle) spread(text []byte) (out []byte) {
 	depth := 0
 	pad := func(with string) {

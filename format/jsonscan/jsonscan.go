@@ -55,8 +55,8 @@ type Array struct {
 	Depth  int    // number of enclosing objects
 }
 
-// FindArrays returns the nested arrays of an object whose first element is a row. text may be just a prefix
-// of the object.
+// FindArrays searches a JSON object, at any depth, for arrays whose first element is a row according to
+// isRow, and returns these arrays. text may be just a prefix of the object.
 func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
 	var path []string // the current member name of each open object
 	for i := 0; i < len(text); i++ {

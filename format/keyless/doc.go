@@ -12,5 +12,6 @@ package keyless
 // Column is the generated key column of a table whose files have no key.
 const Column = "aergo_row"
 
-// Is reports whether key is the generated key, which files do not show.
+// Is reports whether key, the list of a table's key columns, is just the column that aergo generates for a
+// table without a key. Files do not show that column.
 func Is(key []string) bool { return len(key) == 1 && key[0] == Column }

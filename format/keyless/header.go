@@ -50,7 +50,8 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 // topLines is the number of lines that are searched for the header.
 const topLines = 100
 
-// hasHeader reports whether a file may be text with separators, or a workbook.
+// hasHeader reports whether a file can have a header row with column names. That requires a file that is not
+// empty, and is CSV-like text, a workbook, or of unknown format.
 func hasHeader(formatName string, data []byte) bool {
 	return len(data) > 0 && (formatName == "" || formats.IsSeparated(formatName) || formats.HasForm(formatName))
 }

@@ -18,9 +18,9 @@ type Extent bool
 const (
 	// Whole means that the file has all rows that still exist, in any order.
 	Whole Extent = true
-	// Part means that the file may have only new rows. For example, the rent in next month's bank statement
-	// is a new row, not an edit of last month's rent. A row counts as edited only if it takes the place of an
-	// old row among unchanged rows.
+	// Part means that the file may omit existing rows, and may consist of new rows only. For example, the
+	// rent in next month's bank statement is a new row, not an edit of last month's rent. A row counts as
+	// edited only if it stands in the position of an old row, among rows that are unchanged.
 	Part Extent = false
 )
 
@@ -73,7 +73,8 @@ const (
 	gapDivisor   = 1000          // a gap keeps room for this many times the inserted rows
 )
 
-// keyPosition returns the position in a key, or 0 for a handwritten key without a valid position.
+// keyPosition returns the number at the start of a generated key, which orders the row within the file. It
+// returns 0 for a handwritten key that does not begin with such a number.
 func keyPosition(key string) uint64 {
 	number, _, _ := strings.Cut(key, "-")
 	whole, decimals, _ := strings.Cut(number, ".")

@@ -25,7 +25,7 @@ type Snapshot struct {
 // TakeSnapshot returns the rows of t in file order. [Identify] must have assigned their keys.
 func TakeSnapshot(t *format.Table) (*Snapshot, error) { return SnapshotInOrder(t, t.InputOrder()) }
 
-// SnapshotInOrder is like TakeSnapshot for another order of the rows.
+// SnapshotInOrder is like TakeSnapshot, but takes the rows of t in the given order, a list of row indexes.
 func SnapshotInOrder(t *format.Table, order []int) (*Snapshot, error) {
 	k := withColumns(t.Columns())
 	for _, i := range order {

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// side holds either the known rows or the file's rows, restricted to the columns that both have.
+// side holds one of the two sets of rows that are matched: the rows whose keys are already known, or the rows
+// of the file. It has only the columns that both sets have.
 type side struct {
 	cells [][]uint64 // cell hashes by column, then by row
 	sums  []uint64   // hash of each row: the sum of its cell weights
 	match []int      // index of each row's match on the other side, or -1
 }
 
-// matcher pairs the rows of two sides.
+// matcher pairs the rows of the old and the new version of a table.
 type matcher struct {
 	old, now        side
 	distinctColumns []int // columns that vary among the old rows; a constant one shows no similarity
@@ -55,7 +56,8 @@ func matchRows(known, file *Snapshot, extent Extent) []int {
 }
 
 const (
-	// maxRounds limits how often rows look for another match after a better candidate has taken theirs.
+	// maxRounds limits how often matching is repeated for the rows that have lost their matched row to a
+	// better candidate.
 	maxRounds = 8
 	// maxCandidates limits the number of rows with the same hash that a row is compared with.
 	maxCandidates = 8
@@ -143,9 +145,9 @@ func (m *matcher) similarity(old, now int) (kept, had, differ int) {
 	return kept, had, differ
 }
 
-// pairReplaced pairs the edited rows of a file that may cover only part of the table (see [Part]). It acts
-// only if at least half of the old rows are unchanged, and only where a run of missing rows is replaced by
-// equally many similar rows.
+// pairReplaced matches edited rows to their old versions, in a file that may cover only part of the table
+// (see [Part]). It does so only if at least half of the old rows are unchanged, and only where a run of old
+// rows is missing and equally many similar rows stand in its place.
 func (m *matcher) pairReplaced() {
 	missing := 0
 	for _, other := range m.old.match {
@@ -176,7 +178,7 @@ func (m *matcher) pairReplaced() {
 	}
 }
 
-// candidate is the best match that a row of the file has found.
+// candidate pairs a row of the file with the old row that matches it best.
 type candidate struct {
 	old, now int
 	differ   int
@@ -245,9 +247,9 @@ func (m *matcher) proposeByPosition(try func(old, now int)) {
 	}
 }
 
-// proposeByHash calls try for each unmatched row of the file with the unmatched old rows that have the same
-// hash. If there are more than maxCandidates such old rows, the file's nth row with that hash is tried only
-// with the old rows around the nth.
+// proposeByHash calls try for each pair of an unmatched row of the file and an unmatched old row that have
+// the same hash. If more than maxCandidates old rows share a hash, the nth of the file's rows with that hash
+// is paired only with the old rows near position n among them.
 func (m *matcher) proposeByHash(hash func(s *side, row int) uint64, try func(old, now, moved int)) {
 	old := m.old.unmatchedByHash(hash)
 	for h, rows := range m.now.unmatchedByHash(hash) {

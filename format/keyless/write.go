@@ -11,8 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// NewWriter returns a writer of a table in the format f that omits the key if it is Column. Only JSON lines,
-// which store keys separately from fields, keep it.
+// NewWriter returns a writer of a table in the format f. If the table's key is the generated column named by
+// [Column], the writer omits the key. Only JSON lines, which store keys separately from fields, keep it.
 func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWriter, error) {
 	if f.Name() == (format.JSONLines{}).Name() {
 		return f.NewWriter(out, t)
@@ -27,8 +27,9 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	})
 }
 
-// clearWorkbook returns the workbook that is being overwritten, without the table's rows, which cannot be
-// updated by key. It returns nil if the workbook has no such table.
+// clearWorkbook returns a copy of the workbook that is being overwritten, from which the table's rows are
+// removed. The rows have no key, so they cannot be updated in place. It returns nil if the workbook has no
+// such table.
 func clearWorkbook(formatName string, t format.Output, columns []format.Column) []byte {
 	if !formats.HasForm(formatName) {
 		return nil
@@ -78,7 +79,7 @@ func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) 
 	return writer{w}, nil
 }
 
-// writer passes on rows without their keys.
+// writer is a format.RowWriter that removes the key from each row before writing the row.
 type writer struct{ format.RowWriter }
 
 func (w writer) WriteRow(_, row []byte) error { return w.RowWriter.WriteRow(nil, row) }

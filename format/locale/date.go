@@ -209,7 +209,8 @@ func (s *dateScanner) skip(oneOf ...string) string {
 	return ""
 }
 
-// expect is like skip, but fails the scan if none of the texts comes next, and adds the text to the layout.
+// expect consumes whichever of the given texts comes next, as skip does, and also appends it to the date's
+// format pattern (its layout). It fails the scan if none of the texts comes next.
 func (s *dateScanner) expect(oneOf ...string) string {
 	text := s.skip(oneOf...)
 	s.failed = s.failed || text == ""

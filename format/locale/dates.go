@@ -33,7 +33,7 @@ type Dates struct {
 	// Only[o] counts the cells that are valid dates only if day and month are read in the order o.
 	// Only[NoOrder] counts the cells that are different dates in the two orders, such as 01/02/2024.
 	Only [3]Tally
-	// First is the first date.
+	// First is the first observed cell that holds a date.
 	First Cell
 
 	// Latest is the cell with the latest two-digit year, and LatestYear is that year with its century.
@@ -180,8 +180,8 @@ func (d *Dates) Order() (Order, bool) {
 	return NoOrder, d.Only[NoOrder].N == 0
 }
 
-// Layout returns the most common layout of the cells, read in the given order. It returns "" for the
-// canonical form.
+// Layout returns the most common date format among the observed cells, assuming the given order of day and
+// month. It returns "" if that format is aergo's standard one, ISO 8601.
 func (d *Dates) Layout(order Order) Layout {
 	for _, layout := range []Layout{Days, Compact} {
 		if d.numberLayouts[layout] > d.Len() {

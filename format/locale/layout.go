@@ -21,7 +21,8 @@ const (
 	Compact Layout = "%Y%m%d"
 )
 
-// Order returns the order of day and month, NoOrder if the layout leaves no doubt about a date.
+// Order returns the order of day and month in the layout. It returns NoOrder if the two cannot be confused,
+// as in a layout that begins with the year, or has a day followed by a month's name.
 func (l Layout) Order() Order {
 	switch bare := strings.Replace(string(l), "%-", "%", 1); {
 	case strings.HasPrefix(bare, "%m"):
@@ -32,7 +33,7 @@ func (l Layout) Order() Order {
 	return NoOrder
 }
 
-// Resembles reports whether a cell has the same separator between day and month as the layout.
+// Resembles reports whether a cell has the same separator between day and month as the date format l.
 func (l Layout) Resembles(cell string) bool {
 	between := strings.TrimLeft(strings.Replace(string(l), "%-", "%", 1), "%dm")
 	return between != "" && strings.HasPrefix(strings.TrimLeft(cell, digits+spaces), between[:1])
@@ -131,7 +132,8 @@ func widenLayout(form string, at time.Time, t value.Type, hasTime bool) string {
 	return form
 }
 
-// appendForm appends a date in a layout. Characters outside the notation are copied literally.
+// appendForm appends a date, formatted by form, a pattern with directives such as %d and %m. Other characters
+// of the pattern are copied literally.
 func appendForm(dst []byte, form string, at time.Time) []byte {
 	hour := at.Hour()
 	if strings.Contains(form, "%p") || strings.Contains(form, "%P") {

@@ -15,7 +15,8 @@ type Numbers struct {
 	// Whole is set if the column accepts only whole numbers, so that the comma in 1,234 must separate
 	// thousands.
 	Whole bool
-	// Exact is set if numbers in plain form are taken literally, as in JSON and workbooks.
+	// Exact is set if a number that [value.IsDecimal] accepts, such as -1.234, is taken literally, as in JSON
+	// and workbooks.
 	Exact bool
 
 	N int // cells that are numbers under at least one decimal mark
@@ -93,8 +94,8 @@ func (c *Numbers) Observe(line int, cell []byte) bool {
 	return true
 }
 
-// observePlain is the fast path for a number in plain form. It returns false if the point may be a thousands
-// separator.
+// observePlain is the fast path of Observe for a cell that value.IsDecimal accepts, such as -12.5. It returns
+// false if the decimal point may be a thousands separator instead.
 func (c *Numbers) observePlain(line int, cell []byte) bool {
 	whole, decimals, marked := bytes.Cut(cell, []byte("."))
 	fraction := len(bytes.TrimLeft(decimals, "0")) > 0
@@ -169,7 +170,7 @@ func count(yes bool) int {
 	return 0
 }
 
-// Unit returns the currency of most numbers that have one, and how many have another.
+// Unit returns the most frequent currency among the numbers, and how many numbers have a different currency.
 func (c *Numbers) Unit() (unit string, others int) {
 	for _, u := range slices.Sorted(maps.Keys(c.units)) {
 		others += c.units[u].N
@@ -187,8 +188,8 @@ func (c *Numbers) Decimals(way Notation) (some, fraction bool, digits int) {
 	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
 }
 
-// MayBeTexts reports whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and
-// +49, or 2019-.
+// MayBeTexts reports whether a column's cells parse as integers but may be texts, such as 030 123 456, (1)
+// and (2), +44 and +49, or 2019-.
 func (c *Numbers) MayBeTexts() bool {
 	return len(c.units) == 0 && (c.group == ' ' || c.minus.N > c.brackets) || c.brackets == c.N || c.plus == c.N
 }

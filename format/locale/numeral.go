@@ -10,7 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// Notation identifies how a column writes numbers or booleans that are not in plain form.
+// Notation identifies how a column writes numbers or booleans that deviate from aergo's default text, as
+// 1.234,50 and WAHR do.
 type Notation uint8
 
 // The notations of numbers.
@@ -23,14 +24,15 @@ const (
 	zeros Notation = 0x80 // flag that is combined with a number of digits; see Zeros
 )
 
-// MaxZeros is the largest number of digits that Zeros takes.
+// MaxZeros is the largest digit count that may be passed to [Zeros].
 const MaxZeros = int(zeros) - 1
 
 // Zeros returns the notation for codes with the given number of digits whose leading zeros were lost, as
 // happens in spreadsheets.
 func Zeros(digits int) Notation { return zeros | Notation(digits) }
 
-// AppendPlain appends the plain form of a cell, and reports whether there is one.
+// AppendPlain converts a cell from the notation w to aergo's standard text for its value, such as 1.5 for
+// 1,5, and appends that text to dst. It reports whether the cell is valid in the notation.
 func (w Notation) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	if missing := int(w&^zeros) - len(cell); w&zeros != 0 {
 		if missing <= 0 || len(cell) == 0 || !onlyDigits(string(cell)) {
@@ -142,8 +144,9 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	return n, true
 }
 
-// cutSimple is the fast path for a short cell like 8,70 or 8.70. between is the mark between the digits, or 0
-// for any other cell.
+// cutSimple is the fast path for splitting a short number like 8,70 or 8.70 into its whole digits and its
+// decimals. The result between is the comma or point that separates them. It is 0 if the cell has any other
+// form.
 func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
 	const longest = 20
 	at := 0
@@ -225,9 +228,9 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 	return text, signs <= 1 && closed == n.Brackets && !(n.Percent && n.Unit != "")
 }
 
-// takeUnit records the currency at the start or the end of text, and returns its length. The function has is
-// a prefix or suffix test, which selects the end. takeUnit returns 0 if there is no currency, or if n already
-// has a currency.
+// takeUnit looks for a currency at the start or the end of text, stores it in n.Unit, and returns its length.
+// The last parameter selects the end to look at: it is either a prefix test or a suffix test. takeUnit
+// returns 0 if there is no currency, or if n already has a currency.
 func (n *Numeral) takeUnit(text string, has func(text, part string) bool) int {
 	i := slices.IndexFunc(currencies, func(unit string) bool { return has(text, unit) })
 	if i < 0 || n.Unit != "" {
@@ -310,7 +313,7 @@ func (n Numeral) IsWhole() bool {
 	return !n.Cut && len(bytes.TrimLeft(n.Digits[max(0, len(n.Digits)-n.Scale):], "0")) == 0
 }
 
-// AppendPlain appends the plain form.
+// AppendPlain appends the number without grouping and with a decimal point, as in -1234.50.
 func (n Numeral) AppendPlain(dst []byte) []byte {
 	digits := n.Digits
 	if short := n.Scale + 1 - len(digits); short > 0 {

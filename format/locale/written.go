@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Style is how a column writes numbers, booleans or dates. The zero value is the plain form.
+// Style is how a column writes numbers, booleans or dates. The zero value stands for aergo's own default text
+// of each value, such as 1234.5 or true.
 type Style struct {
 	Decimal string `json:"decimal,omitempty"` // decimal mark; a point if empty
 	Group   string `json:"group,omitempty"`   // thousands separator
@@ -24,7 +25,8 @@ type Style struct {
 	Date Layout `json:"date,omitempty"`
 }
 
-// Append appends a number or boolean, which is given in plain form.
+// Append appends a number or boolean, written in this style. plain is the value in locale-independent
+// notation, such as -1234.5 or true.
 func (n Style) Append(dst, plain []byte) []byte {
 	switch string(plain) {
 	case "true":

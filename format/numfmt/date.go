@@ -134,8 +134,8 @@ func (f *Format) ReadDate(text string) (iso string, ok bool) {
 	return string(value.AppendDate(nil, value.TypeTimestamp, at)), true
 }
 
-// Layout returns a layout with the format's order of day and month, for parsing dates that users type in
-// other forms. It returns "" unless the format begins with day and month as numbers.
+// Layout returns a strftime pattern with the same order of day and month as f, for parsing dates that users
+// type in other notations. It returns "" unless f begins with day and month as numbers.
 func (f *Format) Layout() locale.Layout {
 	parts := slices.DeleteFunc(slices.Clone(f.date), func(t token) bool { return t.isLiteral })
 	if len(parts) < 2 {

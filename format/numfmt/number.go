@@ -8,7 +8,8 @@ import (
 	"aergo/format/locale"
 )
 
-// section is the format for the numbers of one sign.
+// section is the part of a spreadsheet's number format that applies to the numbers of one sign, such as
+// negative numbers.
 type section struct {
 	before, after string
 	hasDigits     bool
@@ -81,10 +82,12 @@ func (s *section) addLiteral(text string) {
 	}
 }
 
-// hasSign reports whether the section's literals mark a number as negative.
+// hasSign reports whether the literal text in this section of a number format marks a number as negative,
+// with a minus or a parenthesis.
 func (s *section) hasSign() bool { return strings.ContainsAny(s.before+s.after, "-\u2212(") }
 
-// AppendNumber appends a number, given in plain form, as a spreadsheet shows it. That may round it.
+// AppendNumber appends a number as a spreadsheet shows it in the format f, which may round it. plain is the
+// number as unformatted decimal text, such as -1234.5.
 func (f *Format) AppendNumber(dst, plain []byte) []byte {
 	if f.IsDate() {
 		return append(dst, plain...)
@@ -94,7 +97,8 @@ func (f *Format) AppendNumber(dst, plain []byte) []byte {
 	case len(f.sections) > 2 && isZero(digits):
 		return f.sections[2].append(dst, digits, false)
 	case len(f.sections) > 1 && isNegative:
-		// A spreadsheet may show the sign by the color alone.
+		// A format may mark negative numbers by color alone. Colors are not shown here, so add a minus sign
+		// if the format has no sign of its own.
 		return f.sections[1].append(dst, digits, f.sections[1].hasDigits && !f.sections[1].hasSign())
 	}
 	return f.sections[0].append(dst, digits, isNegative)
@@ -111,9 +115,9 @@ func (f *Format) AppendExactNumber(dst, plain []byte) []byte {
 	return s.append(dst, digits, isNegative)
 }
 
-// isReadable reports whether the section's literal texts can be stripped from a number that a user has typed.
-// They cannot if they are a unit that scales the number, such as "M" for millions, or could be taken for a
-// part of the number.
+// isReadable reports whether the literal texts that this [section] puts before and after the digits can be
+// stripped from a number that a user has typed. They cannot if they are a unit that scales the number, such
+// as "M" for millions, or could be taken for a part of the number.
 func (s *section) isReadable() bool {
 	isPercent := s.shift == 2 && strings.Contains(s.after, "%")
 	return (s.shift == 0 || isPercent) && !strings.ContainsAny(s.before+s.after, "0123456789") && !s.hasSign()
@@ -215,7 +219,8 @@ func (f *Format) StripNumber(text string) (string, locale.Style) {
 	return text, style
 }
 
-// strip returns the digits of a text that has the section's literals around them.
+// strip removes from text the literal prefix and suffix that this section of a number format adds, and
+// returns the remaining digits.
 func (s *section) strip(text string) (digits string, ok bool) {
 	digits, hasBefore := strings.CutPrefix(text, strings.TrimSpace(s.before))
 	digits, hasAfter := strings.CutSuffix(digits, strings.TrimSpace(s.after))

@@ -61,7 +61,8 @@ func (f *Format) IsDate() bool { return f.date != nil }
 const (
 	general   = "general"
 	halfOfDay = "am/pm"
-	// maxCodeBytes is more than spreadsheets accept. It bounds the length of a formatted value.
+	// maxCodeBytes is the maximum length of a number format's code, and is higher than the limit of
+	// spreadsheets. It also bounds the length of a formatted value.
 	maxCodeBytes = 1024
 )
 
@@ -81,7 +82,8 @@ func tokenize(code string) (sections [][]token, ok bool) {
 	return sections, ok
 }
 
-// nextToken cuts the first token off a code. The token has no text if it shows nothing.
+// nextToken splits off the first token of a spreadsheet's number format code. The token's text is empty if
+// the token displays nothing.
 func nextToken(code string) (t token, rest string, ok bool) {
 	for _, word := range []string{general, halfOfDay} {
 		if len(code) >= len(word) && strings.EqualFold(code[:len(word)], word) {
@@ -122,7 +124,8 @@ func bracketToken(inside string) (token, bool) {
 	return token{}, !strings.ContainsAny(inside, "<>=") && strings.Trim(strings.ToLower(inside), "hms") != ""
 }
 
-// symbol returns the first letter of a symbol, and 0 for a literal.
+// symbol returns the first character of t if t is a format code such as "yyyy" or "00", and 0 if t is literal
+// text.
 func (t token) symbol() byte {
 	if t.isLiteral {
 		return 0

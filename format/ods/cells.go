@@ -168,7 +168,8 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 	return c, nil
 }
 
-// hasParagraph is the comment that readText returns for a cell with paragraphs but no XML comment.
+// hasParagraph is a placeholder for a cell that has paragraphs but no XML comment. readText returns it as the
+// comment's text.
 const hasParagraph = "p"
 
 // cellOf returns the value of the cell e, whose displayed text is text.

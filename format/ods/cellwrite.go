@@ -172,7 +172,8 @@ func invalidateResult(c *xmledit.Node, as workbook.Cell) {
 	c.Children = append(c.Children, &xmledit.Node{Raw: fmt.Appendf(nil, "<!--%s%s%s-->", wasComment, kind, text)})
 }
 
-// cellWith returns the cell that reading would yield for the encoded value.
+// cellWith returns the cell that would be read back from a sheet after the encoded value had been written to
+// it.
 func cellWith(enc []byte) workbook.Cell {
 	if workbook.IsNothing(enc) {
 		return workbook.Empty()

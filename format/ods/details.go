@@ -190,15 +190,16 @@ func (p *patch) maskLinks(row int) map[int]string {
 	return links
 }
 
-// unmaskLink sets a cell's link to masked, with the placeholders replaced by the row's values. It removes the
-// link if a placeholder stands for a value that the row no longer has.
+// unmaskLink sets a cell's link to the address in the argument masked, after replacing the address's
+// placeholders by the row's values. It removes the link if a placeholder stands for a value that the row no
+// longer has.
 func (p *patch) unmaskLink(column, row int, masked string) {
 	link, _ := workbook.UnmaskLink(masked, p.valuesIn(row))
 	p.setLink(cellAt(p.rows[row], column), link)
 }
 
-// restoreLinks restores the original links in a table's cells after its values have been filled back into a
-// [workbook.Form].
+// restoreLinks restores the original hyperlinks in a table's cells, after the table's values have been
+// written back into a [workbook.Form].
 func (p *patch) restoreLinks() {
 	for old, traits := range p.Traits {
 		for column, t := range traits {
@@ -323,7 +324,8 @@ func merge(sheet *xmledit.Node, area formula.Ref, isMerged bool) {
 	}
 }
 
-// isMergeable reports whether an area has several cells, and few enough to make an element of each.
+// isMergeable reports whether area can become a merged cell: it must have several cells, but few enough that
+// an XML element can be created for each.
 func isMergeable(area formula.Ref) bool {
 	cells := (area.Right.N - area.Left.N + 1) * (area.Bottom.N - area.Top.N + 1)
 	return !area.IsEmpty() && area.Left.N > 0 && area.Top.N > 0 && cells > 1 && cells <= maxRepeatedCells

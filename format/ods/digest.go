@@ -24,7 +24,7 @@ type digester struct {
 	budget  int               // how many repeated cells may still become details
 }
 
-// placedTable is one of a digester's tables, with its location.
+// placedTable is one of the tables in the spreadsheet that a [digester] reads, with its location.
 type placedTable struct {
 	*patch
 	gap    *workbook.Gap
@@ -163,8 +163,9 @@ func (d *digester) addTableBody(t *placedTable) {
 	d.Columns(name, formulas, usual)
 }
 
-// maxStyledRows is the largest repeat count at which the sizes and formats of empty rows still become
-// details. LibreOffice writes one repeated row up to the end of the sheet.
+// maxStyledRows is the largest repeat count of an empty row for which the row's size and format are still
+// recorded as workbook details. The limit is needed because LibreOffice writes one repeated row up to the end
+// of the sheet.
 const maxStyledRows = 1000
 
 // addSheet adds a sheet's columns, its rows, and the cells outside its table.
@@ -229,8 +230,9 @@ func (d *digester) eachCell(r *xmledit.Node, isRepeated bool, fn func(column int
 	}
 }
 
-// addCell records a cell outside a table. If no table's rows can move the cell, it becomes [workbook.Detail]
-// values, which can be merged. Otherwise it is only hashed, so that a change is detected.
+// addCell records a cell that lies outside the tables. If the cell keeps its position when tables gain or
+// lose rows, it is stored as [workbook.Detail] values, which can be merged. Otherwise it is only hashed, so
+// that a change is detected.
 func (d *digester) addCell(at workbook.Address, c *xmledit.Node, style string, isArray bool) {
 	name, place := at.Sheet, d.Position(at.Sheet, at.Column, at.Row)
 	if !d.IsFixed(name, at.Row) {

@@ -92,8 +92,8 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 	d.AddObjects(all)
 }
 
-// describeDrawing fills in o. It returns false for a form control, and for a drawing with any files other
-// than one chart or image.
+// describeDrawing fills in o with a description of the chart, picture or shape in the XML element e. It
+// returns false for a form control, and for a drawing with any files other than one chart or image.
 func (d *digester) describeDrawing(e *xmledit.Node, isOnPage bool, o *workbook.Object) (ok bool) {
 	e = e.Copy()
 	e.Raw = xmledit.Without(e.Raw, "end-cell-address", "end-x", "end-y", "xml:id", "draw:id", "z-index")

@@ -38,7 +38,7 @@ func (k lineKind) limit() int {
 	return workbook.MaxColumns
 }
 
-// blank returns an element for n lines without contents.
+// blank returns an XML element that stands for n empty rows, columns or cells, according to k.
 func (k lineKind) blank(parent *xmledit.Node, n int) *xmledit.Node {
 	e := copyOf(parent.New(k.name()), k.repeated(), n)
 	if k == rowLines {
@@ -47,8 +47,8 @@ func (k lineKind) blank(parent *xmledit.Node, n int) *xmledit.Node {
 	return e
 }
 
-// replace replaces each element with the result of fn, and removes groups that become empty. It returns the
-// number after the last line.
+// replace replaces each row, column or cell element below parent, depending on k, with the result of fn. It
+// removes groups that become empty. It returns the number that follows the last row, column or cell.
 func (k lineKind) replace(parent *xmledit.Node, fn func(number int, e *xmledit.Node) []*xmledit.Node) (end int) {
 	end = 1
 	var walk func(*xmledit.Node)
@@ -74,8 +74,8 @@ func (k lineKind) replace(parent *xmledit.Node, fn func(number int, e *xmledit.N
 	return end
 }
 
-// split gives each line from first to last its own element, and returns these elements by number. Lines after
-// the last existing element are omitted.
+// split gives each row, column or cell numbered from first to last its own XML element, and returns these
+// elements by number. Numbers after the last existing element are omitted.
 func (k lineKind) split(parent *xmledit.Node, first, last int) map[int]*xmledit.Node {
 	lines := map[int]*xmledit.Node{}
 	k.replace(parent, func(number int, e *xmledit.Node) (pieces []*xmledit.Node) {
@@ -101,7 +101,7 @@ func (k lineKind) split(parent *xmledit.Node, first, last int) map[int]*xmledit.
 	return lines
 }
 
-// extend appends blank lines until the line last exists.
+// extend appends blank rows, columns or cells, depending on k, until the number last exists.
 func (k lineKind) extend(parent *xmledit.Node, last int) {
 	var final *xmledit.Node
 	end := k.replace(parent, func(_ int, e *xmledit.Node) []*xmledit.Node {
@@ -123,13 +123,14 @@ func (k lineKind) extend(parent *xmledit.Node, last int) {
 	parent.Children = slices.Insert(parent.Children, at, k.blank(parent, last-end+1))
 }
 
-// at returns the element of a line, creating it or splitting it from a repeated element if necessary.
+// at returns the XML element of the row, column or cell with the given number. If necessary, it creates the
+// element, or splits it from a repeated element.
 func (k lineKind) at(parent *xmledit.Node, number int) *xmledit.Node {
 	k.extend(parent, number)
 	return k.split(parent, number, number)[number]
 }
 
-// shift inserts, deletes and moves lines.
+// shift inserts, deletes and moves rows, columns or cells, depending on k, as s describes.
 func (k lineKind) shift(parent *xmledit.Node, s workbook.Shift) {
 	if s.IsNone() {
 		return

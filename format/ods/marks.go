@@ -46,8 +46,8 @@ func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
 	return !maps.Equal(old, marks)
 }
 
-// removeMark removes a cell's mark and returns its text. It also removes the note if the mark was its only
-// content.
+// removeMark removes the line that marks a conflict from a cell's note, and returns the text of that line. It
+// also removes the note if that line was its only content.
 func removeMark(c *xmledit.Node) (text string, found bool) {
 	note := c.Find("annotation")
 	if note == nil {

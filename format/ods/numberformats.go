@@ -93,7 +93,8 @@ func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
 	return ""
 }
 
-// sectionCode returns the code of a data style without its maps.
+// sectionCode returns the number format code, such as 0.00, for an ODF data style. It ignores the style's map
+// elements, which select other styles by condition.
 func sectionCode(style *xmledit.Node) string {
 	if style.Get("truncate-on-overflow") == "false" {
 		return "[h]" // a duration

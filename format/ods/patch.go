@@ -85,7 +85,8 @@ func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 	}
 	p.findArrays()
 
-	// An empty table may have a blank row that shows the style of the next row. Treat it as a deleted row.
+	// An empty table may be followed by a blank row that only holds the style for the first row to be added.
+	// Treat the blank row as a deleted row of the table.
 	if r := p.rows[e.Header+1]; e.Last == e.Header && r != nil && len(e.Added) > 0 &&
 		!slices.ContainsFunc(r.Children, func(c *xmledit.Node) bool { return c.Name != "" && formulaOf(c) == "" && hasResult(c) }) {
 		e.Last++
@@ -172,7 +173,7 @@ func (p *patch) setRow(number int, values workbook.Values) {
 	}
 }
 
-// setCell gives a cell its value. No formula is overwritten.
+// setCell writes the encoded value enc to a cell, unless the cell has a formula.
 func (p *patch) setCell(row, column int, enc []byte) {
 	c := cellAt(p.rows[row], column)
 	if p.isFormula(c, column, row) {

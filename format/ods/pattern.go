@@ -31,7 +31,8 @@ func shapeOf(text string, row int) string {
 	return formula.RewriteODF(text, func(r formula.Ref) string { return r.Shape(row) })
 }
 
-// findPattern derives p.pattern from the last rows of the table.
+// findPattern sets p.pattern, the formatting and formulas that a new row gets, from the last rows of the
+// table.
 func (p *patch) findPattern() {
 	var tags workbook.Votes[string]
 	var sample []int
@@ -75,7 +76,8 @@ func (p *patch) commonStyle(column int, rows []int) (l columnStyle) {
 	return l
 }
 
-// newRow returns a row with the table's formatting and formulas. number is its row number after the move.
+// newRow returns a row with the table's formatting and formulas. number is the row's number on the sheet once
+// the table's rows have been inserted and deleted (p.Move).
 func (p *patch) newRow(number int) *xmledit.Node {
 	r := p.sheet.New("table-row")
 	if len(p.pattern.open) > 0 {
@@ -128,7 +130,8 @@ func (p *patch) chooseRetainedRows() {
 	}
 }
 
-// extraContent describes any content of a row that must not be deleted with it, or returns "".
+// extraContent returns the reason why a row must not be deleted from the sheet, such as a picture in the row
+// or a cell beside the table. It returns "" if the row has no such content.
 func (p *patch) extraContent(row int) (why string) {
 	for column, c := range cellsIn(p.rows[row]) {
 		place := formula.Cell(column, row)
@@ -152,8 +155,8 @@ func (p *patch) extraContent(row int) (why string) {
 	return why
 }
 
-// retainRow empties a row instead of removing it. If why is empty, the row keeps its columns' formulas for
-// the next row that is added.
+// retainRow empties a row instead of removing it. The argument why is the reason to report to the user. If
+// there is no reason, the row keeps its columns' formulas for the next row that is added.
 func (p *patch) retainRow(row int, why string) {
 	p.RetainRow(row, why)
 	for column := p.Left; column <= p.Right; column++ {

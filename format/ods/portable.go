@@ -11,9 +11,10 @@ import (
 	"aergo/format/xmledit"
 )
 
-// An element refers to automatic styles by names that mean nothing in another file. A detail therefore
-// includes copies of these styles, named s0, s1 and so on. When they are added to a file, their names are
-// derived from the detail's hash, so that each style is added only once.
+// An XML element refers to ODF's automatic styles by names that mean nothing in another file. So when an
+// element is stored separately, as a [workbook.Detail], it includes copies of its styles, named s0, s1 and so
+// on. When these styles are added to a file, their names are derived from the detail's hash, so that each
+// style is added only once.
 
 // namespaceOf returns the conventional namespace for a prefix, or "".
 func namespaceOf(prefix string) string {
@@ -40,7 +41,8 @@ func (c *contents) declare(prefix string) bool {
 	return top.Get("xmlns:"+prefix) != "" || prefix == "xml" || prefix == "xmlns"
 }
 
-// eachStyleName replaces the names of the styles that the elements below root have or refer to.
+// eachStyleName replaces each style name that is defined or referred to below root with the result of fn for
+// that name.
 func eachStyleName(root *xmledit.Node, fn func(name string) string) {
 	for e := range root.All() {
 		for _, attribute := range xmledit.AttributeNames(e.Raw) {
@@ -51,7 +53,7 @@ func eachStyleName(root *xmledit.Node, fn func(name string) string) {
 	}
 }
 
-// exportXML returns an element, followed by the automatic styles that it needs.
+// exportXML returns the XML text of e, followed by the XML of the ODF automatic styles that e refers to.
 func (d *digester) exportXML(e *xmledit.Node) string {
 	var text []byte
 	var names []string
@@ -74,7 +76,8 @@ func (d *digester) exportXML(e *xmledit.Node) string {
 	return string(text)
 }
 
-// importXML is the reverse of exportXML. It returns nil for a text that cannot be part of the contents.
+// importXML is the reverse of exportXML. It returns nil if text is not XML that can be inserted into
+// content.xml.
 func (d *digester) importXML(text string) *xmledit.Node {
 	root, err := xmledit.Parse([]byte(text))
 	if err != nil || len(root.Elements()) == 0 {

@@ -95,7 +95,8 @@ func (p *patch) updateReferences() {
 		return emptied && e.Name == "conditional-formats"
 	})
 
-	// A drawing is stored in its first cell, and has the address of its last cell.
+	// A drawing is stored inside the cell in which it begins, and an attribute holds the address of the cell
+	// in which it ends. Move that address along with the drawing's row.
 	for row, r := range rowsIn(p.sheet) {
 		for e := range r.All() {
 			updateAttribute(e, "end-cell-address", func(text string) string {

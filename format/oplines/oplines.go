@@ -121,8 +121,8 @@ type opBatch struct {
 	err   error // the error in the line after the parsed lines
 }
 
-// newSibling returns an empty batch that is preallocated to the size of b, since growing by appending would
-// allocate three times as much.
+// newSibling returns an empty [opBatch] that is preallocated to the size of b, since growing it by appending
+// would allocate three times as much.
 func (b *opBatch) newSibling() *opBatch {
 	capacity := len(b.ends) + len(b.ends)/8
 	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, capacity), at: make([]format.Position, 0, capacity)}
@@ -293,7 +293,8 @@ func (p *opParser) parseMember(name []byte, at int) error {
 	return p.errorAt(at, "", format.NewError(format.ErrSyntax, "unknown member %q", name))
 }
 
-// parseText parses a string in the value of the named member.
+// parseText parses a JSON string that is in the value of the object member with the given name. The name is
+// used for errors.
 func (p *opParser) parseText(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
@@ -420,7 +421,7 @@ func checkUnset(s *table.Spec) error {
 	return nil
 }
 
-// parseCall reads a member of a call.
+// parseCall reads the value of the named member of a JSON object that describes a contract call.
 func (p *opParser) parseCall(name string) error {
 	if p.spec.Call == nil {
 		p.spec.Call = &table.Call{}

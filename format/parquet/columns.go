@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// role is the part that a leaf of the schema contributes to a row.
+// role says which part of a row is stored in a leaf column of the Parquet schema.
 type role uint8
 
 const (
@@ -39,8 +39,9 @@ type column struct {
 	nodes []*parquet.Column // from the top of the schema to the leaf
 }
 
-// schemaWalk traverses a schema in two forms together: the library's tree has the levels, and the file's list
-// of elements has the logical types of groups.
+// schemaWalk traverses two representations of a Parquet schema together. The Parquet library's tree supplies
+// the definition and repetition levels, and the file's flat list of schema elements supplies the logical
+// types of groups.
 type schemaWalk struct {
 	rest      []layout.SchemaElement
 	columns   []column
@@ -50,7 +51,7 @@ type schemaWalk struct {
 	mapEntries map[*parquet.Column]bool // the repeated nodes of maps
 }
 
-// repetition is the list or map that a leaf is in.
+// repetition describes the list or map that contains a leaf column of a Parquet schema.
 type repetition struct {
 	depth, level int // the length of the path to its repeated node, and that node's definition level
 	isMap        bool
@@ -78,7 +79,8 @@ func (r *reader) readSchema(file *parquet.File) error {
 	return nil
 }
 
-// visit adds the leaves below a node. in is nil outside lists and maps.
+// visit adds the leaf columns below a node of the Parquet schema. The argument in describes the list or map
+// that contains the node, and is nil if there is none.
 func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) error {
 	element, path := w.rest[0], node.Path()
 	w.rest = w.rest[1:]

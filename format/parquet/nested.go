@@ -20,7 +20,8 @@ type nestedColumn struct {
 	leaves []int // indexes into reader.columns
 }
 
-// instance is an occurrence of a node of the schema in a row.
+// instance is one value of a node of the Parquet schema within a row: the encoded value of a leaf, or the
+// values of a group's children.
 type instance struct {
 	children map[*parquet.Column][]*instance
 	enc      []byte // encoded value of a leaf
@@ -55,8 +56,9 @@ func (r *reader) assemble(n *nestedColumn) ([]value.Field, error) {
 	return fields, nil
 }
 
-// descend creates the instances along path, up to the definition level defined. It returns the leaf, or nil
-// if the leaf is not defined.
+// descend creates the nested values for the columns along path, as far as the argument defined, a Parquet
+// definition level, says that they are present. It returns the innermost value, or nil if that is not
+// present.
 func (in *instance) descend(path []*parquet.Column, defined int, entries []int) *instance {
 	for _, node := range path {
 		if node.MaxDefinitionLevel() > defined {
@@ -94,7 +96,8 @@ func appendEach[T any](dst []byte, brackets string, items []T, appendItem func([
 	return append(dst, brackets[1])
 }
 
-// appendChild appends the JSON of parent's instances of the child node.
+// appendChild appends, as JSON, the values that parent holds for node, one of its nested columns: an array if
+// node is repeated, and otherwise a single value or null.
 func (r *reader) appendChild(dst []byte, parent *instance, node *parquet.Column) []byte {
 	all := parent.children[node]
 	switch {

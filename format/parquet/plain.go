@@ -24,8 +24,8 @@ const (
 	unzoned = "2006-01-02 15:04:05.999999999"
 )
 
-// plainOf returns a value in plain form, and its type. Bytes and floating-point numbers are left to the
-// caller.
+// plainOf returns a Parquet value as unformatted text, such as 12.5 or 2024-03-01, together with the aergo
+// type of that text. The caller must convert bytes and floating-point numbers itself.
 func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	var logical any
 	if l := t.LogicalType(); l != nil {

@@ -200,7 +200,8 @@ func (r *reader) add(name string, enc []byte) {
 	r.fields = append(r.fields, value.Field{Name: name, Enc: enc})
 }
 
-// sortFields sorts the fields by name, which only the entries of maps can disturb, and refuses duplicates.
+// sortFields sorts the row's fields by name, and refuses duplicate names. It does nothing if the file has no
+// maps, since only map entries can be out of order.
 func (r *reader) sortFields() error {
 	if !r.hasMaps {
 		return nil

@@ -38,7 +38,8 @@ type list struct {
 	nodes      map[Mark]int32
 }
 
-// namedBy returns the set of rows that the patches mention, or nil if that set may exceed half of all rows.
+// namedBy returns the set of rows that are mentioned in patches, a list of changes to the order of a file's
+// rows. It returns nil if that set may exceed half of all rows.
 func namedBy(patches []Patch, rows int) map[Mark]bool {
 	named := map[Mark]bool{}
 	for _, p := range patches {
@@ -54,8 +55,8 @@ func namedBy(patches []Patch, rows int) map[Mark]bool {
 	return named
 }
 
-// newList returns a list of the rows in ascending or descending key order, as base specifies. Only the rows
-// in the set named can be looked up by their [Mark]; if named is nil, all rows can.
+// newList returns a linked list of the rows in ascending or descending key order, as base specifies. Only the
+// rows in the argument named can be looked up by their identifier (a [Mark]); if named is nil, all rows can.
 func newList(rows []Mark, base Base, named map[Mark]bool) *list {
 	size := len(named)
 	if named == nil {
@@ -98,7 +99,8 @@ func (l *list) apply(p Patch) {
 	}
 }
 
-// move puts a row after a node, and returns the row's node.
+// move places the row that mark identifies directly after the given node of the linked list, and returns the
+// row's own node.
 func (l *list) move(mark Mark, after int32) int32 {
 	n, found := l.nodes[mark]
 	switch {

@@ -28,10 +28,10 @@ func (v Version) positions() map[Mark]int {
 	return out
 }
 
-// Diff returns the patch for a user's change of a file, and whether a patch is needed. If applying patches
-// yields the row order of before, then applying patches and the new patch yields the row order of after.
-// Otherwise other users have changed the order in the meantime, and the new patch holds only this user's
-// moves.
+// Diff returns a patch that records how a user has reordered a file's rows between the versions before and
+// after, and reports whether a patch is needed. The argument patches holds the existing patches. If they
+// yield the row order of before, then they and the new patch together yield the row order of after. Otherwise
+// other users have changed the order in the meantime, and the new patch holds only this user's moves.
 func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 	rank := ranks(after, before.positions())
 	stays := longestAscent(rank)
@@ -46,8 +46,9 @@ func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 	}
 
 	if slices.Equal(before.Order, Arrange(before.Rows, patches)) {
-		// Earlier patches may have placed rows next to a row that is now deleted, and a new row may already
-		// be in the right position.
+		// Compare the new order of the file with the order that results from applying the existing patches to
+		// the new set of rows. These patches may have placed rows next to a row that is now deleted, and may
+		// already put a new row in the right position.
 		positions, arranged := make([]int, len(rank)), make([]int, len(rank))
 		for at, row := range Arrange(after.Rows, patches) {
 			positions[row] = at
@@ -61,7 +62,8 @@ func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 	return p, len(p.Moves) > 0
 }
 
-// NewRows returns the patch that places the new rows of a file and moves no others.
+// NewRows returns a [Patch] of the row order that gives a position to each row that is new in the version
+// after. The patch moves no other rows.
 func NewRows(before, after Version) (p Patch, needed bool) {
 	var stays []bool
 	for _, rank := range ranks(after, before.positions()) {
@@ -79,8 +81,8 @@ const (
 	fewRows = 32
 )
 
-// Sort returns the patch that specifies the whole order of a version. If that order is far from key order,
-// the patch lists all rows, so that rows added later without a position go to the end.
+// Sort returns a patch that specifies the order of all rows in v, a version of a file. If that order is far
+// from key order, the patch lists all rows, so that rows added later without a position go to the end.
 func Sort(v Version) Patch {
 	if slices.IsSorted(v.Order) {
 		return Patch{Base: Ascending}
@@ -144,8 +146,8 @@ func longestAscent(rank []int) []bool {
 	return in
 }
 
-// keepOldRows is like longestAscent, but never moves an old row to make room for a new one. A row is new if
-// its old rank is negative.
+// keepOldRows marks the rows that can stay in place, as longestAscent does, but never moves an existing row
+// to make room for a new row. Row i is new if oldRank[i] is negative.
 func keepOldRows(rank, oldRank []int) []bool {
 	rest := slices.Clone(rank)
 	for i := range rest {
@@ -171,7 +173,8 @@ func keepOldRows(rank, oldRank []int) []bool {
 	return stays
 }
 
-// movesOf returns a move for each run of rows that do not stay.
+// movesOf returns a [Move] for each run of consecutive rows that have changed their position, that is, whose
+// entries in stays are false.
 func movesOf(marks []Mark, stays []bool) (moves []Move) {
 	for from := 0; from < len(marks); from++ {
 		to := from

@@ -19,10 +19,10 @@ import (
 // Mark identifies a row by a hash of its key. It is the same for all spellings of the key.
 type Mark uint64
 
-// edge stands for the start or the end of the file.
+// edge is a [Mark] that stands for the start or the end of the file, instead of a row.
 const edge Mark = 0
 
-// MarkOf returns the mark of the row with an encoded key.
+// MarkOf returns the hash that identifies the row whose encoded key is tuple.
 func MarkOf(tuple []byte) Mark {
 	if comps, err := key.Decode(tuple); err == nil {
 		tuple = []byte(normalize.CanonicalKey(comps))
@@ -31,17 +31,18 @@ func MarkOf(tuple []byte) Mark {
 	return Mark(binary.BigEndian.Uint64(sum[:]) | 1)
 }
 
-// Base is the order that a patch starts from.
+// Base is the order of a file's rows to which the moves of a [Patch] are applied.
 type Base byte
 
-// The bases. A patch that starts from key order is a sort, and replaces the patches that its author had.
+// The row orders from which a patch can start. A patch that starts from ascending or descending key order
+// represents a sort, and replaces the earlier patches that its author had seen.
 const (
 	Previous Base = iota // the result of the other patches
 	Ascending
 	Descending
 )
 
-// Patch is one change of an order.
+// Patch is one change to the order of a file's rows.
 type Patch struct {
 	Base  Base
 	Moves []Move
@@ -58,7 +59,8 @@ func (p Patch) IsSort() bool { return p.Base != Previous }
 
 const markBytes = 8
 
-// Encode returns the patch as it is stored: its base and, for each move, the number of rows and the marks.
+// Encode returns the patch as it is stored: p.Base and then, for each move, the number of moved rows and the
+// hashes ([Mark]) that identify their two neighbours and the rows themselves.
 func (p Patch) Encode() []byte {
 	out := []byte{byte(p.Base)}
 	for _, m := range p.Moves {

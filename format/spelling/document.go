@@ -14,14 +14,16 @@ type Document interface {
 	// FrameText returns the raw text around the rows, and Frame returns the values in that text.
 	FrameText() []byte
 	Frame() frame.Frame
-	// LearnStyle records the file's style in s, unless the recorded style fits well enough.
+	// LearnStyle records in s how the file generally writes its values, such as its quoting, unless the style
+	// already recorded there fits the file well enough.
 	LearnStyle(s *Spelling)
-	// HasStyle reports whether the file's texts, as they are written, could be used in a file that has the
-	// style recorded in s.
+	// HasStyle reports whether the file's text, exactly as it is written, could be used in a file that has
+	// the style recorded in s. For CSV, for example, the separator and the line ending must match.
 	HasStyle(s *Spelling) bool
 	// LearnFrame records how the text around the rows is written.
 	LearnFrame(s *Spelling)
-	// LearnRows records where the selected rows deviate from the recorded style.
+	// LearnRows records in s the places where the given rows are written differently from the general style
+	// that s already describes.
 	LearnRows(s *Spelling, rows RowSet) error
 	// Render returns the file, written in the spelling s. The values of its rows are unchanged.
 	Render(s *Spelling, to Target) (Text, error)
@@ -52,7 +54,7 @@ type Target struct {
 	Rows RowSet
 }
 
-// Text is a rendered file.
+// Text is the content of a file as [Document.Render] has written it.
 type Text struct {
 	Data []byte
 	// Above counts the lines before the header, and Below the lines after the rows, up to the last with
@@ -90,9 +92,10 @@ func ChangedRows(before, after Document, old []int) RowSet {
 	return changed
 }
 
-// LearnEdits records only the parts in which a document differs from an earlier version. It is for when other
-// users have changed the spelling in the meantime. If most rows differ, the whole file was rewritten, and all
-// of it is recorded. old is as for ChangedRows.
+// LearnEdits records in s how a document is written, but only for the parts that differ from an earlier
+// version. Use it when other users have changed s in the meantime. If most rows differ, the whole file was
+// rewritten, and all of it is recorded. The argument old pairs the rows of the two versions, as for
+// ChangedRows.
 func LearnEdits(s *Spelling, before, after Document, old []int) error {
 	changed, rewritten := ChangedRows(before, after, old), 0
 	for row, was := range old {
@@ -114,9 +117,10 @@ func LearnEdits(s *Spelling, before, after Document, old []int) error {
 // SampleRows is the number of rows from which a file's style is inferred.
 const SampleRows = 200
 
-// Choose picks the first of the candidate styles that mismatch the fewest cells, and records it under name.
-// An already recorded style is kept unless it has more than twice as many mismatches, because each change of
-// style rewrites the notes of the cells that deviate from the style.
+// Choose picks the candidate style that mismatches the fewest cells, preferring the earlier candidate in a
+// tie, and records it under name. An already recorded style is kept unless it has more than twice as many
+// mismatches. The reason is that each cell which deviates from the style has a stored note, and a change of
+// style rewrites these notes.
 func Choose[T any](s *Spelling, name string, candidates []T, misses func(T) int) {
 	best, fewest := candidates[0], misses(candidates[0])
 	for _, c := range candidates[1:] {

@@ -23,7 +23,8 @@ import (
 	"aergo/internal/hint"
 )
 
-// Spelling holds the notes on one file, and which of them have changed since they were loaded.
+// Spelling records how one file is written, as a set of notes that each describe one place in the file. It
+// also tracks which notes have changed since they were loaded.
 type Spelling struct {
 	notes   map[uint64]string
 	changed map[uint64]string
@@ -32,15 +33,16 @@ type Spelling struct {
 	hasRowNotes bool // if false, lookups for rows are skipped
 }
 
-// New returns a spelling without notes.
+// New returns an empty [Spelling], which records nothing yet about how a file is written.
 func New() *Spelling { return &Spelling{notes: map[uint64]string{}, changed: map[uint64]string{}} }
 
 // Place identifies the part of a file that a note describes.
 type Place struct {
 	Row  Row    // zero for the whole file
 	Name string // names a field, or an aspect such as the line end
-	// Usual is the text that the place has if it follows the file's style. For a cell, the key that encrypts
-	// the note is derived partly from Usual.
+	// Usual is the text that this part of the file has if it follows the file's style. Any other text is
+	// stored as a note of the deviation. For a cell, the key that encrypts this note is derived partly from
+	// Usual.
 	Usual []byte
 }
 
@@ -53,7 +55,7 @@ type Row struct {
 // RowAt returns row i.
 func (n *Names) RowAt(i int) Row { return Row{n, i} }
 
-// rowBit is set in the tags of the notes on rows, and in no others.
+// rowBit is set in the tag, the numeric key of a spelling note, if and only if the note is about a row.
 const rowBit = 1
 
 func tagOf(p Place, secret [sha256.Size]byte) uint64 {
@@ -64,7 +66,8 @@ func tagOf(p Place, secret [sha256.Size]byte) uint64 {
 	return tag
 }
 
-// The first byte of a note. An empty note revokes an earlier note.
+// The first byte of a stored note on a file's spelling says whether the note is encrypted. An empty note
+// revokes an earlier note.
 const (
 	inClear = 'c'
 	sealed  = 's'
@@ -81,8 +84,8 @@ func (s *Spelling) secret(p Place) [sha256.Size]byte {
 	return sha256.Sum256(s.scratch)
 }
 
-// crypt encrypts or decrypts text in place. The key stream is derived from the part of secret that is not the
-// tag.
+// crypt encrypts or decrypts text in place. The key stream is derived from secret without its first 8 bytes,
+// which serve as the note's identifier (its tag).
 func crypt(text []byte, secret [sha256.Size]byte) []byte {
 	for from := 0; from < len(text); from += sha256.Size {
 		binary.BigEndian.PutUint64(secret[:], uint64(from))
@@ -94,7 +97,8 @@ func crypt(text []byte, secret [sha256.Size]byte) []byte {
 	return text
 }
 
-// Text returns the text of a place: its note, or p.Usual if it has none.
+// Text returns the text to write at a [Place] in a file: the spelling that s has recorded for that place, or
+// p.Usual if there is none.
 func (s *Spelling) Text(p Place) []byte {
 	if len(s.notes) == 0 || p.Row.names != nil && !s.hasRowNotes {
 		return p.Usual
@@ -110,12 +114,12 @@ func (s *Spelling) Text(p Place) []byte {
 	}
 }
 
-// SetCell records the text of a place that shows a value. The note is encrypted, so that it does not reveal
-// the value.
+// SetCell records text as the way in which the file writes the value at p. The record is encrypted, so that
+// it does not reveal the value.
 func (s *Spelling) SetCell(p Place, text []byte) { s.set(p, text, sealed) }
 
-// Set records the text of a place that shows no value. The note is not encrypted, so equal texts are stored
-// once.
+// Set records how the file spells the text at p, a place in the file that holds no value of the table. The
+// text is stored unencrypted, so equal texts are stored once.
 func (s *Spelling) Set(p Place, text []byte) { s.set(p, text, inClear) }
 
 func (s *Spelling) set(p Place, text []byte, kind byte) {
@@ -151,14 +155,15 @@ func (s *Spelling) Store(name string, v any) {
 	s.Set(Place{Name: name}, text)
 }
 
-// IsEmpty reports whether there are no notes.
+// IsEmpty reports whether s records nothing about how the file is written.
 func (s *Spelling) IsEmpty() bool { return len(s.notes) == 0 }
 
-// HasRowNotes reports whether any row may depart from the style.
+// HasRowNotes reports whether any row may be written differently from the file's general style.
 func (s *Spelling) HasRowNotes() bool { return s.hasRowNotes }
 
-// Change returns the encoding of the changed notes, or nil if there are none. Each distinct note is encoded
-// as its length, the note, the number of its tags, and the tags.
+// Change returns the encoding of the changed notes on how the file is written, or nil if there are none. Each
+// distinct note is encoded as its length, the note, the number of its tags, and the tags. A tag is the number
+// that identifies a place to which the note applies.
 func (s *Spelling) Change() (out []byte) {
 	tags := map[string][]uint64{}
 	for tag, note := range s.changed {
@@ -175,11 +180,12 @@ func (s *Spelling) Change() (out []byte) {
 	return out
 }
 
-// ErrDamaged is returned for bytes that are not a valid change.
+// ErrDamaged is returned for bytes that are not a valid encoding of a change to a file's [Spelling].
 var ErrDamaged = hint.With(errors.New("the stored text formatting is damaged"),
 	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
-// Apply loads a result of Change.
+// Apply decodes change, which [Spelling.Change] has produced, and adds the notes in it to s. Each note
+// records how one place in the file is written.
 func (s *Spelling) Apply(change []byte) error {
 	const tagBytes = 8
 	take := func(size int) (items []byte, ok bool) {

@@ -40,13 +40,14 @@ func (t *table) differs() string {
 	return "0 IN (" + t.joinFields(", ", otherField, t.sameCell) + ")"
 }
 
-// newCell returns the SQL expression for a cell's new value. An equal value stays as it is stored: 1.0 does
-// not become 1.
+// newCell returns the SQL expression for a cell's new value. If the new value equals the stored value, the
+// stored value is kept: 1.0 does not become 1.
 func (t *table) newCell(i int, f field) string {
 	return fmt.Sprintf("iif(%s, %s, %s)", t.sameCell(i, f), oldCell(i, f), f.asStored(i, fmt.Sprint("n.c", i)))
 }
 
-// finish applies the differences between "fresh" and the table. It calls before ahead of the first change.
+// finish makes the database table match the temporary table "fresh", which holds the rows to be written. If
+// anything has to change, it first calls the function before.
 func (t *table) finish(before func() error) error {
 	t.result.Notes = slices.Concat(t.result.Notes, t.asText.Notes("exception", "written as text"),
 		t.asNull.Notes("exception", "written as null"))
@@ -68,7 +69,8 @@ func (t *table) finish(before func() error) error {
 	return t.db.Exec("DROP TABLE temp.fresh; DROP TABLE temp.found")
 }
 
-// compare fills "found" with the rows that already exist, and counts the rows to add, change and remove.
+// compare fills the temporary table "found" with the rows to be written whose keys the database table already
+// has. It also counts the rows to add, change and remove.
 func (t *table) compare() error {
 	var all, keyless int64
 	err := eachRow(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.joinFields(" IS NULL OR ",
@@ -207,8 +209,9 @@ func (t *table) addNew(highest int64) error {
 	return t.insertEach(rows, into, cells, "temp.fresh")
 }
 
-// insertEach copies rows from a temporary table one by one, so that an error can name its row. The query rows
-// yields their rowids, which equal their rowids in "fresh".
+// insertEach copies rows from a temporary table one by one, so that an error can name the failing row. The
+// parameter rows is an SQL query that yields the rowids of the rows to copy. These equal the rows' rowids in
+// the temporary table named "fresh".
 func (t *table) insertEach(rows string, into, cells []string, from string) error {
 	insert, _, err := t.db.Prepare("INSERT OR ABORT INTO " + t.qualifiedName() + " (" + strings.Join(into, ", ") + ") " +
 		"SELECT " + strings.Join(cells, ", ") + " FROM " + from + " WHERE rowid = ?")
@@ -233,7 +236,8 @@ func (t *table) insertEach(rows string, into, cells []string, from string) error
 	return numbers.Err()
 }
 
-// rowError adds the key of a row of "fresh" to the error with which SQLite refused that row.
+// rowError adds a row's key to the error with which SQLite refused that row. row is its rowid in the
+// temporary table "fresh".
 func (t *table) rowError(row int64, err error) error {
 	said, ok := statementMessage(err)
 	if !ok {

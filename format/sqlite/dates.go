@@ -16,7 +16,8 @@ import (
 // sampleDates is the number of cells from which a column's date layout is inferred.
 const sampleDates = 10_000
 
-// learnDates infers the date layout of field i from its column, and defines its two conversion functions.
+// learnDates infers the date layout of field i from the texts in its column, and defines two SQL functions
+// that convert the column's dates to and from ISO 8601.
 func (t *table) learnDates(i int, f field) error {
 	var dates locale.Dates
 	name := sqlite3.QuoteIdentifier(f.Name)
@@ -36,8 +37,8 @@ func (t *table) learnDates(i int, f field) error {
 	return t.defineFunction(fmt.Sprint("stored_", i), func(text []byte) ([]byte, bool) { return reading.Layout.Append(nil, text), true })
 }
 
-// widenDate returns a value in the form that "fresh" stores: in a timestamp column, a date becomes its
-// midnight.
+// widenDate converts a date in a timestamp column to the timestamp of that day's midnight. It returns other
+// values unchanged.
 func (f field) widenDate(enc []byte) []byte {
 	if text, ok := value.AsText(enc); ok && f.isDated && f.Type == value.TypeTimestamp {
 		if full, ok := value.CanonicalDate(nil, f.Type, text); ok {
@@ -61,7 +62,8 @@ func (t *table) defineFunction(name string, translate func(text []byte) ([]byte,
 	})
 }
 
-// asFresh returns an SQL expression that converts a stored cell of field i to the form that "fresh" stores.
+// asFresh returns an SQL expression that converts cell, a stored value of field i, to the form in which the
+// SQL table named "fresh" stores that field. Only dates need converting.
 func (f field) asFresh(i int, cell string) string {
 	if !f.isDated {
 		return cell
@@ -69,7 +71,8 @@ func (f field) asFresh(i int, cell string) string {
 	return fmt.Sprintf("fresh_%d(%s)", i, cell)
 }
 
-// asStored is the reverse of asFresh.
+// asStored returns an SQL expression that converts a cell of field i from its form in the temporary table
+// "fresh" to its form in the database's own table. It is the reverse of asFresh.
 func (f field) asStored(i int, cell string) string {
 	if !f.isDated {
 		return cell

@@ -39,7 +39,7 @@ type storedColumn struct {
 	isComputed     bool
 }
 
-// field is a column that is written.
+// field describes a column that is written to the SQLite table.
 type field struct {
 	format.Column
 	at       int    // index among the values of a row
@@ -152,7 +152,8 @@ func anyField(field) bool     { return true }
 func keyField(f field) bool   { return f.Key }
 func otherField(f field) bool { return !f.Key }
 
-// joinFields calls text for each field that the filter which accepts, and joins the results with a separator.
+// joinFields calls text for each field for which the filter function returns true, and joins the results with
+// the separator between.
 func (t *table) joinFields(between string, which func(field) bool, text func(i int, f field) string) string {
 	var all []string
 	for i, f := range t.fields {
@@ -230,7 +231,8 @@ func (t *table) find(name string) int {
 	return slices.IndexFunc(t.stored, func(c storedColumn) bool { return foldName(c.name) == foldName(name) })
 }
 
-// locateColumn matches a column to a column of the database's table, and adds it if it is missing.
+// locateColumn finds the column of the SQLite table that has the name of c, and adds such a column if it is
+// missing.
 func (t *table) locateColumn(at int, c format.Column) error {
 	i := t.find(c.Name)
 	switch {
@@ -272,7 +274,8 @@ func (t *table) addColumn(c format.Column, declared string) error {
 	return t.db.Exec("ALTER TABLE " + t.qualifiedName() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
 }
 
-// add inserts a row into the new table, or into "fresh".
+// add inserts a row into the table if the table is new, and otherwise into the temporary table "fresh", which
+// collects all rows to be written.
 func (t *table) add(tuple, row []byte) error {
 	all, err := t.values.Of(tuple, row)
 	if err != nil {

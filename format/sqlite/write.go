@@ -42,8 +42,8 @@ func update(ctx context.Context, path string, wait time.Duration, tables []forma
 	defer func() {
 		tx.close()
 		if errors.Is(err, sqlite3.IOERR) || errors.Is(err, sqlite3.FULL) {
-			// After such an error, SQLite does not roll the database back from its journal until the next
-			// connection is opened.
+			// After an I/O error or a full disk, SQLite does not roll the database back from its journal
+			// until the next connection is opened.
 			if db, err := connect(context.WithoutCancel(ctx), path, 0, sqlite3.OPEN_READWRITE); err == nil {
 				_ = db.Close()
 			}
@@ -137,7 +137,7 @@ func (tx *transaction) open(t format.Output) error {
 	return tx.table.wrapError(tx.table.open(columns))
 }
 
-// finish applies the added rows to the current table.
+// finish writes the rows that were collected for the current table to the SQLite database.
 func (tx *transaction) finish() (UpdateResult, error) {
 	t := tx.table
 	err := t.finish(func() error { return tx.recordDangling(t.name) })

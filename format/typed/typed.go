@@ -17,9 +17,10 @@ import (
 // pandasIndex is the column name that pandas gives to an unnamed index.
 const pandasIndex = "__index_level_0__"
 
-// Names maps the column names of a file to those of the table. An unnamed first column becomes
-// format.IndexName, and so does the index of pandas unless opt mentions it by its name in the file. Names
-// that differ from known ones only in case are matched as Options.AnyCase describes.
+// Names converts the column names of a file to the column names of the table. An unnamed first column is
+// named format.IndexName. So is the index column that pandas writes, unless opt refers to that column by its
+// name in the file. A name that differs from a known column only in case is matched as Options.AnyCase
+// describes.
 func Names(names []string, opt format.Options) []string {
 	known := slices.Clone(opt.Key)
 	keepsIndex := slices.Contains(known, pandasIndex)
@@ -42,7 +43,7 @@ func Names(names []string, opt format.Options) []string {
 
 // Floats converts floating-point numbers to decimal values, and counts the numbers that it had to round.
 type Floats struct {
-	// Null is the spelling that marks a missing value, such as NaN. It is nil if no spelling does.
+	// Null is the text, such as NaN, that stands for a missing value. It is nil if there is no such text.
 	Null    *string
 	rounded Tally
 }

@@ -17,10 +17,10 @@ import (
 //	   Otherwise the old lines are deleted and the new ones inserted, so that a colleague's edit never
 //	   lands in a line that is only guessed to be the same. Below the last pair no line moves.
 
-// tokens are the cells of a row or a column, sorted.
+// tokens are the sorted texts of the cells of one row or one column, by which rows or columns are matched.
 type tokens []string
 
-// countShared returns the number of cells that two lines have in common.
+// countShared returns the number of cells that two rows, or two columns, have in common.
 func (a tokens) countShared(b tokens) (n int) {
 	for len(a) > 0 && len(b) > 0 {
 		switch order := strings.Compare(a[0], b[0]); {
@@ -35,7 +35,7 @@ func (a tokens) countShared(b tokens) (n int) {
 	return n
 }
 
-// alignment pairs the lines of two versions, counted from 0.
+// alignment pairs the rows, or the columns, in two versions of a sheet. These lines are counted from 0.
 type alignment struct {
 	before, after []tokens
 	from          []int  // for each line of after, its line in before, or -1 if it is inserted
@@ -60,7 +60,9 @@ func align(before, after []tokens) *alignment {
 
 func (x *alignment) pair(old, now int) { x.from[now], x.isPaired[old] = old, true }
 
-// pairUnique pairs the lines that share a key which no other line has, and most of their cells.
+// pairUnique matches old rows or columns (lines) with new lines. The function keys returns strings that may
+// identify a line. Two lines match if they share such a string that no other line has, and if most of their
+// cells are the same.
 func (x *alignment) pairUnique(keys func(tokens) []string) {
 	index := func(lines []tokens) map[string]int {
 		at := map[string]int{}
@@ -91,7 +93,8 @@ func (x *alignment) pairUnique(keys func(tokens) []string) {
 	}
 }
 
-// findMoved marks the pairs that are not part of a longest ascending sequence.
+// findMoved marks the matched rows or columns that have moved. In their new order, these are the lines
+// outside a longest subsequence whose old positions ascend.
 func (x *alignment) findMoved() {
 	x.moved = make([]bool, len(x.after))
 	ends, previous := []int{}, make([]int, len(x.after))
@@ -116,8 +119,9 @@ func (x *alignment) findMoved() {
 	}
 }
 
-// eachGap calls fn for each run of unpaired lines between two pairs that have not moved, and then, with
-// isLast set, for the run after the last pair.
+// eachGap calls fn for each gap between two matched lines (rows or columns) that have not moved. It passes
+// the unmatched lines in the gap, of the old and of the new version. The last call, with isLast set, is for
+// the unmatched lines at the end.
 func (x *alignment) eachGap(fn func(old, now []int, isLast bool)) {
 	var now []int
 	next := 0
@@ -140,10 +144,12 @@ func (x *alignment) eachGap(fn func(old, now []int, isLast bool)) {
 	fn(unpaired(len(x.before)), now, true)
 }
 
-// maxComparisons limits the number of pairs of lines that pairSimilar scores.
+// maxComparisons limits the number of pairs of rows or columns whose similarity pairSimilar scores.
 const maxComparisons = 1 << 20
 
-// pairSimilar pairs lines in order so that most cells are kept, and few lines are inserted or deleted.
+// pairSimilar matches the rows, or the columns, of the old version of a sheet with the rows or columns of the
+// new version, keeping their order. It chooses the pairs so that most cells are kept, and few rows or columns
+// count as inserted or deleted.
 func (x *alignment) pairSimilar(old, now []int, _ bool) {
 	isSame := func(i, j int) bool { return len(x.before[i]) > 0 && slices.Equal(x.before[i], x.after[j]) }
 	for len(old) > 0 && len(now) > 0 && isSame(old[0], now[0]) {
@@ -188,9 +194,10 @@ func (x *alignment) pairSimilar(old, now []int, _ bool) {
 	}
 }
 
-// pairInPlace pairs a run of unpaired lines by position if the run is equally long in both versions.
-// Otherwise it pairs only the empty lines at the ends of the run. The run after the last pair is first padded
-// to equal length.
+// pairInPlace matches, by position, a run of unmatched lines (rows or columns) of the old version with a run
+// of the new version, if the two runs are equally long. Otherwise it matches only the empty lines at the ends
+// of the runs. If the runs come after the last matched pair (isLast), the shorter run is first padded with
+// empty lines.
 func (x *alignment) pairInPlace(old, now []int, isLast bool) {
 	for isLast && len(old) < len(now) {
 		old, x.before, x.isPaired = append(old, len(x.before)), append(x.before, nil), append(x.isPaired, false)

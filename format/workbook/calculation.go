@@ -22,7 +22,7 @@ type Calculation struct {
 	Rows map[int]bool
 }
 
-// NameLister is a Book whose formulas may use names.
+// NameLister is a Book whose formulas may use defined names, such as named ranges.
 type NameLister interface {
 	// DefinedNames maps each defined name, in lower case, to its formulas. A name can have several, because
 	// each sheet may define it differently.

@@ -186,8 +186,8 @@ func (u *updater) Close() error {
 	}
 	u.closed = true
 
-	// Rows below the last totals row are remarks and are not deleted, unless one of the table's own rows lies
-	// below that totals row.
+	// If a totals row lies below all of the table's known rows, the rows below the last totals row count as
+	// remarks, and are not deleted.
 	end := MaxRows
 	if u.lastTotalsRow > u.Last {
 		end = u.lastTotalsRow

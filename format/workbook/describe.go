@@ -8,8 +8,9 @@ import (
 	"aergo/format/xmledit"
 )
 
-// Describe returns a readable version of the text of the detail at a. An object or a cell format is
-// summarized in words, followed by a checksum that distinguishes equal summaries.
+// Describe returns a readable version of text, the stored value of the [Detail] at the address a. An object,
+// such as a drawing, or a cell format is summarized in words, followed by a checksum that distinguishes equal
+// summaries.
 func (a Address) Describe(text string) string {
 	switch {
 	case text == "":

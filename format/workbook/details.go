@@ -29,10 +29,10 @@ import (
 // An empty text is the default: no content, no format, the usual size. See Outline for the details that
 // add and move sheets, rows and columns.
 
-// Aspect is the property of a cell, column, row or sheet that a detail holds.
+// Aspect says which property of a cell, column, row or sheet a [Detail] holds, such as a column's width.
 type Aspect string
 
-// The aspects of a detail.
+// The properties of a cell, row, column or sheet that a [Detail] can hold.
 const (
 	Content    Aspect = ""
 	CellFormat Aspect = "format"
@@ -48,7 +48,7 @@ const (
 	ConditionalFormats Aspect = "conditional formats"
 	Validations        Aspect = "validations"
 
-	// Objects that belong to a whole sheet.
+	// The properties ([Aspect]) that belong to a whole sheet, and whose values are stored as an [Object].
 	Filter     Aspect = "filter"
 	View       Aspect = "view"
 	PageSetup  Aspect = "page setup"
@@ -62,8 +62,8 @@ const (
 	ColumnState Aspect = "column"
 )
 
-// Hidden is the text of a hidden sheet's Visibility detail, and the suffix of the size of a hidden row or
-// column.
+// Hidden is the stored value of the property Visibility for a hidden sheet. It is also appended to the stored
+// size of a hidden row or column.
 const Hidden = "hidden"
 
 // Address identifies a detail. Row is 0 for a detail of a column or a sheet, and Column is 0 for a detail of
@@ -71,8 +71,8 @@ const Hidden = "hidden"
 type Address struct {
 	Sheet       string
 	Column, Row int
-	// ColumnFraction and RowFraction identify an inserted column or row; see Line. They are empty in an
-	// address within a file.
+	// ColumnFraction and RowFraction give the position of a column or row that was inserted between others;
+	// see [Line]. They are empty in an address that gives the actual position in a file.
 	ColumnFraction, RowFraction string
 	Key                         string // row key of a table's cell (replaces Row), or the name of a range
 	Aspect                      Aspect
@@ -87,7 +87,8 @@ func (a Address) column() Line { return Line{a.Column, a.ColumnFraction} }
 func (a *Address) setRow(l Line)    { a.Row, a.RowFraction = l.N, l.Fraction }
 func (a *Address) setColumn(l Line) { a.Column, a.ColumnFraction = l.N, l.Fraction }
 
-// String returns the name of the detail.
+// String returns the address as text, such as "Orders!C2 format". That text names the [Detail] at the
+// address.
 func (a Address) String() string {
 	name := ""
 	if a.Sheet != "" {
@@ -170,7 +171,8 @@ type Detail struct {
 	Gist string
 }
 
-// Changes maps the addresses of changed details to their new texts.
+// Changes maps the [Address] of each changed [Detail], such as a cell's content or a column's width, to its
+// new text.
 type Changes map[Address]string
 
 // Addresses returns the addresses sorted by sheet, row, key, column and aspect.
@@ -181,8 +183,9 @@ func (c Changes) Addresses() []Address {
 	})
 }
 
-// AddressOf returns the address of a cell's detail. It returns false for a cell beside or below a table,
-// which moves with the table's rows and has no key.
+// AddressOf returns the address under which one aspect of a cell, such as its format, is stored. It returns
+// false for a cell beside or below a table, because such a cell moves with the table's rows but has no row
+// key to identify it.
 func (d *Digester) AddressOf(sheet string, column, row int, aspect Aspect) (Address, bool) {
 	t := d.TableOn(sheet)
 	if t == nil || row <= t.Header {
@@ -195,7 +198,7 @@ func (d *Digester) AddressOf(sheet string, column, row int, aspect Aspect) (Addr
 	return Address{Sheet: sheet, Column: column, Key: key, Aspect: aspect}, key != "" && t.Within(column)
 }
 
-// RowOf returns the number of the row that a refers to, or false if the sheet has no such row.
+// RowOf returns the number of the row that the address a refers to, or false if the sheet has no such row.
 func (d *Digester) RowOf(a Address) (row int, ok bool) {
 	t := d.TableOn(a.Sheet)
 	if !a.IsInTable() || t == nil {

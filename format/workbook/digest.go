@@ -29,8 +29,8 @@ type Extent struct {
 	rows map[string]int // row numbers by key, built by RowOf
 }
 
-// fact is the hash of a workbook property that no detail represents. A change to it can be detected, but not
-// merged.
+// fact is the hash of a workbook property that is not stored as a separately mergeable [Detail]. A change to
+// the property can be detected, but not merged.
 type fact struct {
 	sheet    string // empty for the whole workbook
 	topic    string // a plural noun that names the change in messages
@@ -39,11 +39,12 @@ type fact struct {
 	formulas string
 }
 
-// Formula is a part of a fact that contains cell references, which are translated when sheets, rows or
-// columns move.
+// Formula is a text with cell references, as input to one of the hashes by which a [Digester] detects changes
+// to a workbook. Its references are translated when sheets, rows or columns move.
 type Formula string
 
-// The topics of facts that XLSX and ODS workbooks have in common.
+// The topics under which a [Digester] groups its facts about a workbook. These topics apply to both XLSX and
+// ODS.
 const (
 	Columns        = "columns"
 	ColumnFormulas = "formulas of columns"
@@ -71,7 +72,8 @@ func NewDigester(sheets []Sheet) *Digester {
 	return d
 }
 
-// AddTable registers a table. All tables must be registered before the first fact is added.
+// AddTable registers a table. All tables must be registered before any property of the workbook is added to
+// the digest.
 func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
 	t := &Extent{Patch: p, Marks: map[int]string{}, Below: p.Last + 1, gap: g}
 	for i, row := range g.Rows {
@@ -103,7 +105,7 @@ func (d *Digester) IsFixed(sheet string, row int) bool {
 	return t == nil || row <= t.Header
 }
 
-// Position returns a name for a cell that does not change when table rows are added or deleted.
+// Position returns a name for a cell. The name stays the same when table rows are added or deleted.
 func (d *Digester) Position(sheet string, column, row int) Formula {
 	return Formula(d.Ref(formula.Cell(column, row), sheet, 0))
 }
@@ -138,17 +140,20 @@ func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-t.Below, -1))
 }
 
-// FormulaGist returns a formula with each reference replaced by the result of Ref.
+// FormulaGist returns a normalized form of a formula, in which each cell reference is replaced by the result
+// of [Digester.Ref].
 func (d *Digester) FormulaGist(text, on string, row int) string {
 	return formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) })
 }
 
-// AddGist adds a fact that all spreadsheet programs write identically.
+// AddGist adds to the digest the hash of a workbook property that all spreadsheet programs write identically.
+// topic names the property in messages.
 func (d *Digester) AddGist(sheet, topic string, parts ...any) {
 	d.addFact(fact{sheet: sheet, topic: topic}, parts)
 }
 
-// AddLook adds a fact about appearance, which each spreadsheet program writes differently.
+// AddLook records a property of the workbook's appearance as a hash, which only reveals whether the property
+// has changed. Each spreadsheet program writes such properties differently.
 func (d *Digester) AddLook(sheet, topic string, parts ...any) {
 	d.addFact(fact{sheet: sheet, topic: topic, isLook: true}, parts)
 }
@@ -166,13 +171,14 @@ func (d *Digester) addFact(f fact, parts []any) {
 	d.facts[f] = true
 }
 
-// AddDetail records the detail at address a: its text, and gist, the normalized text that is used for
-// comparisons.
+// AddDetail records the [Detail] at address a, such as a cell's content or format. text is the detail's text,
+// and gist is a normalized text that is used for comparisons.
 func (d *Digester) AddDetail(a Address, text, gist string) {
 	d.details[a] = Detail{Text: text, Gist: gist}
 }
 
-// Form returns the collected details and facts as a Form, whose Data the caller must set.
+// Form returns a Form with the workbook's mergeable parts ([Detail]) and the hashes of its other properties,
+// as far as d has collected them. The caller must set the Form's Data.
 func (d *Digester) Form(program string) Form {
 	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]bool{}, headers: map[string]Header{}}
 	for _, t := range d.tables {
@@ -188,8 +194,9 @@ func (d *Digester) Form(program string) Form {
 // Look describes the appearance of a cell: its number format, and the rest of its style.
 type Look struct{ Numbers, Rest string }
 
-// DiffFrom returns l as a string, or "" if it equals plain. The number format of a formula is ignored,
-// because spreadsheets copy it from the cells that the formula reads.
+// DiffFrom returns the cell appearance l as a string, or "" if it equals the default appearance, plain. The
+// number format of a formula cell is ignored, because spreadsheets copy it from the cells that the formula
+// reads.
 func (l Look) DiffFrom(plain Look, isFormula bool) string {
 	if isFormula {
 		l.Numbers = plain.Numbers
@@ -205,8 +212,8 @@ func (l Look) DiffFrom(plain Look, isFormula bool) string {
 // key.
 type ColumnTraits map[int]map[string][]string
 
-// Add records that a cell has a trait. The cell is given by its column and by mark, the short hash of its
-// row's key.
+// Add records that a cell has a trait, such as a certain formula or formatting. The cell is given by its
+// column and by mark, the short hash of its row's key.
 func (u ColumnTraits) Add(column int, trait, mark string) {
 	if u[column] == nil {
 		u[column] = map[string][]string{}
@@ -214,7 +221,8 @@ func (u ColumnTraits) Add(column int, trait, mark string) {
 	u[column][trait] = append(u[column][trait], mark)
 }
 
-// MostCommon returns the most frequent trait in a column.
+// MostCommon returns the most frequent of the properties, such as formats, that u records for the cells of a
+// column.
 func (u ColumnTraits) MostCommon(column int) (most string) {
 	all := u[column]
 	for trait, marks := range all {
@@ -225,8 +233,8 @@ func (u ColumnTraits) MostCommon(column int) (most string) {
 	return most
 }
 
-// each calls fn once with an empty mark for each column's most common trait, and once for each cell that has
-// a different trait.
+// each calls fn once for each column's most common trait, with "" as mark, and once for each cell that has a
+// different trait. For traits and marks, see [ColumnTraits.Add].
 func (u ColumnTraits) each(fn func(column int, trait, mark string)) {
 	for column, all := range u {
 		most := u.MostCommon(column)
@@ -241,9 +249,9 @@ func (u ColumnTraits) each(fn func(column int, trait, mark string)) {
 	}
 }
 
-// Columns adds facts for the formulas and formatting of a table's cells. It does not record that a cell lacks
-// a formula or formatting: a row that a user types below the others is often unformatted, and a value may be
-// typed over a formula.
+// Columns adds the formulas and formatting of a table's cells to the description of the workbook that d
+// collects. It does not record that a cell lacks a formula or formatting: a row that a user types below the
+// others is often unformatted, and a value may be typed over a formula.
 func (d *Digester) Columns(sheet string, formulas, looks ColumnTraits) {
 	formulas.each(func(column int, trait, mark string) {
 		if trait != "" {

@@ -26,11 +26,11 @@ type Edits struct {
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout
 
-	// DropsStaleLinks removes a hyperlink that contains a value of its row when that value changes. The link
-	// would be lost in a clone's copy of the workbook too.
+	// DropsStaleLinks removes a hyperlink whose address contains a value from the link's own row, when that
+	// value changes. A clone's copy of the workbook would lose the link too.
 	DropsStaleLinks bool
-	// IsForm is set when the workbook is a form that is being filled. Traits and Numbers are then copied from
-	// its Gap.
+	// IsForm is set when the edits fill a table's values into a stored form, a workbook from which these
+	// values were removed. The fields Traits and Numbers are then copied from the form's [Gap].
 	IsForm  bool
 	Traits  Traits
 	Numbers map[int]bool
@@ -239,9 +239,9 @@ type FormulaNotes struct {
 	counts         []int
 }
 
-// Add records the formula cell c if its result differs from enc, the table's value. valid says whether a
-// spreadsheet has calculated the result. If not, the cell is ignored, because enc was most likely calculated
-// by a colleague's spreadsheet.
+// Add records the formula cell c if its result differs from enc, the table's value. The argument valid says
+// whether a spreadsheet has calculated the result. If it has not, the cell is ignored, because enc was most
+// likely calculated by a colleague's spreadsheet.
 func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
 	if !valid || c.NoResult || c.Holds(enc) {
 		return
@@ -255,7 +255,8 @@ func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool,
 	k.counts[i]++
 }
 
-// Notes returns one note for each column with differences.
+// Notes returns one message for the user for each column in which the results of formulas differ from the
+// table's values. The message describes the first such cell, and counts the cells if there are several.
 func (k *FormulaNotes) Notes() (notes []string) {
 	for i, column := range k.columns {
 		note := column + ": " + k.first[i]

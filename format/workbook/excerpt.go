@@ -7,13 +7,16 @@ import (
 	"aergo/format"
 )
 
-// Excerpter is a Kind that can leave the unchanged rows out of two versions of a workbook.
+// Excerpter is implemented by a workbook format ([Kind]) that can reduce two versions of a workbook to
+// excerpts without the rows that are the same in both.
 type Excerpter interface {
-	// CutExcerpts returns the excerpts of two versions. It fails if they differ in more than some values.
+	// CutExcerpts returns excerpts of two versions of a workbook, that is, copies that leave out unchanged
+	// rows. It fails if the versions differ in more than some of their cell values.
 	CutExcerpts(old, now []byte, req ExcerptRequest) (before, after Excerpt, err error)
 }
 
-// ExcerptRequest specifies the rows that excerpts must contain in addition to the rows that differ.
+// ExcerptRequest specifies which rows to keep when two versions of a workbook are reduced to excerpts with
+// fewer rows. The rows in which the versions differ are always kept too.
 type ExcerptRequest struct {
 	Sheet int `json:"sheet"` // index of the table's sheet
 	// Only rows between From and To may be omitted. Rows lists, in ascending order, further rows that must be
@@ -21,7 +24,8 @@ type ExcerptRequest struct {
 	From int   `json:"from"`
 	To   int   `json:"to"`
 	Rows []int `json:"rows,omitempty"`
-	// Keys identifies further rows to keep, by the texts in their KeyColumns, joined with JoinKey.
+	// Keys identifies further rows to keep. Each element is made from one row: the texts of its cells in the
+	// columns KeyColumns, joined with [JoinKey].
 	KeyColumns []int           `json:"key_columns"`
 	Keys       map[string]bool `json:"-"`
 }
@@ -32,13 +36,15 @@ func JoinKey(texts []string) string { return strings.Join(texts, "\x00") }
 // Excerpt is a workbook from which some rows are omitted. The remaining rows keep their numbers.
 type Excerpt struct {
 	Data []byte
-	// Expand returns the whole workbook for a version of Data in which cells have been changed.
+	// Expand takes a version of Data in which cells have been changed, and returns the whole workbook with
+	// these changes.
 	Expand func(edited []byte) ([]byte, error)
 }
 
-// NewExcerptRequest returns a request for excerpts that are read and written the same way as the whole table.
-// Such an excerpt keeps the rows that determine the column types (see format.Table.Witnesses), the first lead
-// rows, and the last rows, which are the models for new cells. The other arguments are as for Edit.
+// NewExcerptRequest returns a request for excerpts: shortened copies of a workbook that are read and written
+// the same way as the whole table. An excerpt keeps the rows that determine the column types (see
+// format.Table.Witnesses), as many of the first rows as lead says, and the last rows, on which new cells are
+// modelled. The other arguments are as for Edit.
 func (f Format) NewExcerptRequest(file []byte, rows *format.Table, opt format.Options, lead int) (req ExcerptRequest, err error) {
 	b, err := f.OpenBytes(file)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"slices"
 )
 
-// factSet is a set of hashed facts, whose digest does not depend on their order or on repetitions.
+// factSet is a set of hashes, each of which stands for a part of a workbook (see [Digester]). The set's
+// digest does not depend on the order in which the hashes were added, or on repetitions.
 type factSet map[[sha256.Size]byte]bool
 
 func (f *factSet) add(parts []any) {

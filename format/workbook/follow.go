@@ -215,8 +215,8 @@ func (o Outline) followRows(s *sheetLines, columns *alignment, before, after []p
 	o.record(s, RowState, align(group(before, byRow), group(kept, byRow)))
 }
 
-// followTable is like followLines, but for a sheet with a table, where it detects moves by comparing the
-// headers.
+// followTable records in o how the rows and columns of a sheet with a table have moved. Unlike followLines,
+// it detects the moves by comparing the table's old and new header.
 func (o Outline) followTable(s *sheetLines, was, now Header, before, after []placedCell) {
 	byColumn := func(c placedCell) (int, string) { return c.column, c.text }
 	columns := align(group(was.cells(), byColumn), group(now.cells(), byColumn))
@@ -226,8 +226,8 @@ func (o Outline) followTable(s *sheetLines, was, now Header, before, after []pla
 	}
 }
 
-// group sorts cells into rows or columns. by returns the number of a cell's line, and the token that
-// represents the cell.
+// group groups cells by row or by column. For each cell, the function by returns the number of the cell's row
+// or column, and the string that stands for the cell in the result.
 func group(cells []placedCell, by func(placedCell) (int, string)) (lines []tokens) {
 	for _, c := range cells {
 		n, token := by(c)
@@ -237,7 +237,8 @@ func group(cells []placedCell, by func(placedCell) (int, string)) (lines []token
 	return lines
 }
 
-// record adds to o the rows or columns that x shows to be deleted, inserted or moved.
+// record adds to o the rows or columns of a sheet that were deleted, inserted or moved, according to x, which
+// pairs the old rows or columns with the new.
 func (o Outline) record(s *sheetLines, aspect Aspect, x *alignment) {
 	lines, format, set := &s.rows, Line.String, (*Address).setRow
 	if aspect == ColumnState {
@@ -266,8 +267,9 @@ func (o Outline) record(s *sheetLines, aspect Aspect, x *alignment) {
 	})
 }
 
-// FollowSheet returns the name that the sheet of a table has in a later version of its workbook. If the name
-// is gone, that is the new sheet whose first rows have most of the same texts.
+// FollowSheet returns the name that a table's sheet has in a later version of its workbook. If no sheet has
+// the old name any more, it returns the name of the new sheet whose first rows are most like the old sheet's,
+// provided that most of their texts are the same.
 func (f Format) FollowSheet(file []byte, opt format.Options, later []byte) (string, error) {
 	var versions [2][]Heading
 	name := ""

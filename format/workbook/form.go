@@ -29,17 +29,19 @@ type Form struct {
 	// formatting differently.
 	Program string
 
-	// facts describe the parts that are not details. They do not depend on the tables' values and rows, or on
-	// data that a program regenerates on every save.
+	// facts describe the parts of the workbook that are not in Details, and so cannot be merged separately.
+	// They do not depend on the tables' values and rows, or on data that a program regenerates on every save.
 	facts   map[fact]bool
 	keys    map[Address]bool  // the sheets and keys of the tables' rows
 	headers map[string]Header // by sheet
 }
 
-// GapPart is the file of a form that holds its gaps and its Manifest, as JSON.
+// GapPart is the name of a JSON file inside a stored form. The file holds the form's [Manifest], and records
+// where each table was before its values were removed (see [Gap]).
 const GapPart = "aergo-form.json"
 
-// Gap records where a table was before its values were removed from a form.
+// Gap records the place (sheet, header, columns and rows) that a table occupied in a workbook, before the
+// table's values were removed to leave only the form.
 type Gap struct {
 	Sheet   string         `json:"sheet"`
 	Header  int            `json:"header"`
@@ -50,7 +52,8 @@ type Gap struct {
 	Marks []string `json:"marks"`
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout `json:"text_dates,omitempty"`
-	// Traits are nil in the forms of aergo 0.3.
+	// Traits records how the table's cells store their values (see [Trait]). It is nil in forms that aergo
+	// 0.3 has stored.
 	Traits Traits `json:"traits,omitempty"`
 	// Numbers is the set of text columns in which most values that look like numbers are stored as numbers.
 	Numbers map[int]bool `json:"numbers,omitempty"`
@@ -58,8 +61,8 @@ type Gap struct {
 	keys map[int]string // key names by row; nil in a stored form
 }
 
-// markBytes is the number of bytes of a key's hash that form the mark of its row. Rows with the same mark may
-// swap their formatting.
+// markBytes is the length of a row's mark, the part of the hash of its key by which a form identifies the
+// row. Two rows whose marks collide may get each other's formatting.
 const markBytes = 4
 
 func markOfTuple(tuple []byte) (string, error) {
@@ -72,11 +75,12 @@ func markOf(key string) string {
 	return hex.EncodeToString(sum[:markBytes])
 }
 
-// noMark takes the place of a key's hash for a row without a key. aergo 0.3 also used it if the file does not
-// show the key.
+// noMark takes the place of a key's hash for a row without a key. aergo 0.3 also wrote noMark for the rows of
+// a file that does not show the table's key.
 const noMark = "-"
 
-// gap returns the Gap that records the table's position and rows. rows is as for Find.
+// gap returns the [Gap] that records the table's position and rows. rows is the table as Read has returned it
+// for the same sheets and options.
 func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key })
 	marks, keys := make(map[int]string, rows.Len()), make(map[int]string, rows.Len())
@@ -106,8 +110,8 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 var ErrForm = hint.With(errors.New("the workbook's stored layout is damaged"),
 	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
-// validate returns the index of the gap's sheet, or ErrForm if the sheet is missing or a row or column number
-// is invalid.
+// validate returns the index in all of the sheet that g names. It returns ErrForm if that sheet is missing,
+// or if g has an invalid row or column number.
 func (g *Gap) validate(all []Sheet) (chosen int, err error) {
 	chosen = slices.IndexFunc(all, func(s Sheet) bool { return s.Name == g.Sheet })
 	ok, last := chosen >= 0 && g.Header > 0 && len(g.Rows) == len(g.Marks), g.Header
@@ -129,7 +133,8 @@ type Source struct {
 	Options format.Options
 }
 
-// Placement is a table on its sheet.
+// Placement holds the edits to one table of a workbook, and the [Gap] that records where the table lies on
+// its sheet.
 type Placement struct {
 	*Edits
 	Gap *Gap
@@ -235,8 +240,8 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 	return u, u.updateColumns(g, renamed)
 }
 
-// sequentialMarks returns marks for n rows without keys, and a function that returns the next mark on each
-// call.
+// sequentialMarks returns the identifiers (marks) "0", "1" and so on for n rows without keys, and a function
+// that returns the next of these marks on each call.
 func sequentialMarks(n int) (marks []string, next func([]byte) (string, error)) {
 	for i := range n {
 		marks = append(marks, strconv.Itoa(i))

@@ -26,7 +26,7 @@ type Kind interface {
 	SheetName(name string) string
 }
 
-// Book is an open workbook. It can be changed and written once.
+// Book is an open workbook. It can be changed, but can be written out only once.
 type Book interface {
 	// These methods access the files in the workbook's archive; see zipedit.Archive.
 	Part(name string) []byte
@@ -40,7 +40,8 @@ type Book interface {
 	// NumberFormats calls fn once for each of rows, which must be ascending, with the number format codes of
 	// the given columns. See package numfmt.
 	NumberFormats(sheet int, rows, columns []int, fn func(codes []string))
-	// NumberFormatOf returns the code of the number format in a detail of the aspect CellFormat.
+	// NumberFormatOf extracts the code of the number format from detail, the text of a [Detail] that
+	// describes a cell's formatting (CellFormat).
 	NumberFormatOf(detail string) string
 	// Check returns an error if no cell can hold the value enc. tuple and column identify the cell in the
 	// error.
@@ -79,8 +80,8 @@ func (f Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	return Read(b.Sheets(), opt)
 }
 
-// NewWriter implements format.Format. It writes a new workbook, or one sheet of t.Before. If that sheet
-// exists, rows are matched by key and only the cells that differ are changed.
+// NewWriter implements format.Format. It writes a new workbook, or one sheet of the existing workbook
+// t.Before. If that sheet exists, rows are matched by key and only the cells that differ are changed.
 func (f Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	columns, values, err := columnsOf(t)
 	if err != nil {
@@ -122,9 +123,10 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 	return f.Open(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
-// Edit returns a workbook with some rows of its table changed, and notes on formulas whose cells have other
-// values in the table. Formulas, other sheets and formatting stay. New rows go below the others, and the
-// workbook gets a new version (see package docversion). rows is the sorted result of reading file with opt.
+// Edit returns a workbook with some rows of its table changed. It also returns messages for the user about
+// cells that hold a formula but have a different value in the table. Formulas, other sheets and formatting
+// stay. New rows go below the others, and the workbook gets a new version (see package docversion). rows is
+// the sorted result of reading file with opt.
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
@@ -169,7 +171,7 @@ func (f Format) openTable(file []byte, rows *format.Table, opt format.Options) (
 	return b, e, err
 }
 
-// write writes a workbook with the edits carried out.
+// write applies the edits to the workbook b, and writes b to out.
 func (e *Edits) write(b Book, out io.Writer) (notes []string, err error) {
 	if len(e.Cells)+len(e.Gone)+len(e.Added)+len(e.Renamed) > 0 {
 		if notes, err = b.Apply(e); err != nil {

@@ -8,7 +8,7 @@ import (
 // InputKind classifies how a spreadsheet interprets text that is typed into a cell.
 type InputKind int
 
-// The kinds of input.
+// The kinds of content that a user can type into a spreadsheet cell.
 const (
 	EmptyInput InputKind = iota
 	TextInput
@@ -19,7 +19,8 @@ const (
 	NumberInput
 )
 
-// KindOfInput classifies the text of a Content detail.
+// KindOfInput classifies text, a cell's content as a [Detail] stores it: as a formula, a number, a text and
+// so on.
 func KindOfInput(text string) InputKind {
 	switch {
 	case text == "":
@@ -50,6 +51,6 @@ func QuoteInput(text string) string {
 	return "'" + text
 }
 
-// SizedColumns is the number of leading columns whose widths are stored as details. Programs often state one
-// width for all 16,384 columns.
+// SizedColumns is the number of leading columns of a sheet whose widths are stored. The limit exists because
+// spreadsheet programs often state one width for all 16,384 columns.
 const SizedColumns = 256

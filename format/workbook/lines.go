@@ -22,7 +22,8 @@ func (l Line) compare(other Line) int {
 	return cmp.Or(cmp.Compare(l.N, other.N), strings.Compare(l.Fraction, other.Fraction))
 }
 
-// String returns the name of a row.
+// String returns the text form of l as a row: its number, followed by a point and l.Fraction if that is not
+// empty.
 func (l Line) String() string {
 	if l.Fraction == "" {
 		return strconv.Itoa(l.N)
@@ -30,8 +31,9 @@ func (l Line) String() string {
 	return strconv.Itoa(l.N) + "." + l.Fraction
 }
 
-// letters returns the name of a column. The fraction is written with the letters a to j, because in an
-// address the row number follows it.
+// letters returns the name of the column l, such as B. The name of an inserted column also has a decimal
+// fraction (see [Line]). Its digits are written as the letters a to j, because in a cell address the row
+// number directly follows the name.
 func (l Line) letters() string {
 	name := formula.ColumnName(l.N)
 	if l.Fraction == "" {
@@ -63,8 +65,9 @@ func parseColumn(text string) Line {
 	return Line{r.Left.N, strings.Map(func(r rune) rune { return r - 'a' + '0' }, fraction)}
 }
 
-// linesBetween returns n new [Line] names that ascend between low and high. They share a prefix that includes
-// the digits of salt, so that the rows which two people insert in one place neither collide nor interleave.
+// linesBetween returns n new permanent names for rows or columns ([Line]), which ascend between low and high.
+// The names share a prefix that includes the digits of salt, so that the rows which two people insert in one
+// place neither collide nor interleave.
 func linesBetween(low, high Line, n int, salt string) []Line {
 	digit := func(l Line, i int) byte {
 		if i < len(l.Fraction) {
@@ -128,8 +131,8 @@ func (x *axis) sort() {
 // itself.
 func (x *axis) rank(l Line) Line { return cmp.Or(x.ranks[l], l) }
 
-// number returns the current number of line l, counted from 1. For a missing line it returns the number of
-// the preceding line and false.
+// number returns the current number, counted from 1, of the row or column whose permanent name is l. If l is
+// missing, it returns the number of the preceding row or column, and false.
 func (x *axis) number(l Line) (n int, ok bool) {
 	rank := x.rank(l)
 	placed := sort.Search(len(x.placed), func(i int) bool {
@@ -140,7 +143,8 @@ func (x *axis) number(l Line) (n int, ok bool) {
 	return rank.N - sort.SearchInts(x.absent, rank.N+1) + placed, isPlaced || l.Fraction == "" && !isAbsent
 }
 
-// line is the reverse of number.
+// line returns the permanent name of the row or column that now has the number n. It is the reverse of the
+// method number.
 func (x *axis) line(n int) Line {
 	placed, found := slices.BinarySearchFunc(x.placed, n, func(l Line, n int) int {
 		at, _ := x.number(l)
@@ -153,7 +157,7 @@ func (x *axis) line(n int) Line {
 	return Line{N: n + sort.Search(len(x.absent), func(i int) bool { return x.absent[i]-i > n })}
 }
 
-// extent returns a line number at and beyond which no line is inserted, deleted or moved.
+// extent returns the number of a row or column at and beyond which none is inserted, deleted or moved.
 func (x *axis) extent() (n int) {
 	if len(x.absent) > 0 {
 		n = x.absent[len(x.absent)-1]
@@ -186,13 +190,13 @@ func shiftBetween(from, to *axis, limit int) Shift {
 	return s
 }
 
-// IsNone reports whether all lines stay where they are.
+// IsNone reports whether the shift leaves all rows or columns where they are.
 func (s Shift) IsNone() bool { return s.to == nil }
 
-// Extent returns the line number at and beyond which all lines move by the same offset.
+// Extent returns the row or column number at and beyond which all rows or columns move by the same offset.
 func (s Shift) Extent() int { return len(s.to) }
 
-// Line returns the new number of line n, or 0 if the line is deleted.
+// Line returns the new number of row or column n, or 0 if that row or column is deleted.
 func (s Shift) Line(n int) int {
 	switch {
 	case s.IsNone() || n < 1:
@@ -205,7 +209,8 @@ func (s Shift) Line(n int) int {
 	return n + s.by
 }
 
-// Nearest is like Line, but for a deleted line it returns the new number of the next remaining line.
+// Nearest is like Line, but if row or column n has been deleted, it returns the new number of the next
+// remaining row or column.
 func (s Shift) Nearest(n int) int {
 	for n < len(s.to) && n > 0 && s.to[n] == 0 {
 		n++

@@ -13,8 +13,9 @@ import (
 	"aergo/format/zipedit"
 )
 
-// gapIndex is the JSON content of [GapPart]. The fields of the first table's [Gap] are at the top level,
-// where aergo 0.3 reads them.
+// gapIndex is the JSON content of the file [GapPart], which records where each table lay in the workbook
+// before its values were removed. The fields of the first table's record ([Gap]) are at the top level, where
+// aergo 0.3 reads them.
 type gapIndex struct {
 	*Gap
 	Gaps []*Gap `json:"gaps,omitempty"` // the gaps of the other tables
@@ -49,7 +50,8 @@ type TableSheet struct {
 	Fields map[string]string `json:"fields,omitempty"`
 }
 
-// takeGap removes the first gap from a form, and returns it.
+// takeGap removes the first [Gap], the record of where a table's values were, from the form b, and returns
+// it.
 func takeGap(b Book) (*Gap, error) {
 	var index gapIndex
 	if err := json.Unmarshal(b.Part(GapPart), &index); err != nil || index.Gap == nil || slices.Contains(index.Gaps, nil) {
@@ -78,7 +80,8 @@ func openIndex(form []byte) (*zipedit.Archive, gapIndex, error) {
 	return a, index, nil
 }
 
-// ReadManifest returns the manifest of a stored form.
+// ReadManifest returns the [Manifest] that describes a workbook's stored form, including the outline of its
+// sheets.
 func (f Format) ReadManifest(form []byte) (Manifest, error) {
 	_, index, err := openIndex(form)
 	if err != nil {

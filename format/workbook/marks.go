@@ -10,21 +10,23 @@ import (
 // preserve. MarkPrefix distinguishes this line from the user's own text. The line belongs to neither the
 // table nor the form.
 
-// MarkPrefix begins the line of a mark.
+// MarkPrefix begins the line that aergo adds to a cell's note to mark a conflict.
 const MarkPrefix = "Conflict in aergo: "
 
 // Marks maps a column and a row to the text of the cell's conflict mark, without MarkPrefix.
 type Marks map[[2]int]string
 
-// Marker is a Book that can mark cells.
+// Marker is a [Book] that can attach notes about conflicts to its cells; see [Mark].
 type Marker interface {
-	// MayHaveMarks is a quick test. If it returns false, no sheet has a mark.
+	// MayHaveMarks is a quick test for notes that report conflicts (see [Mark]). If it returns false, no
+	// sheet has such a note.
 	MayHaveMarks() bool
-	// SetMarks replaces the marks on a sheet, and reports whether that has changed anything.
+	// SetMarks replaces the conflict marks (see [Mark]) on a sheet, and reports whether that has changed
+	// anything.
 	SetMarks(sheet int, marks Marks) (changed bool)
 }
 
-// Mark is a conflict about a cell of a table.
+// Mark is a note that is shown in a workbook to report a conflict in a table's cell.
 type Mark struct {
 	Row    int    // index in the table's rows
 	Column string // empty for the whole row, which is marked in its first cell
@@ -59,14 +61,15 @@ func (f Format) SetMarks(file []byte, rows *format.Table, marks []Mark, opt form
 	return out.Bytes(), err
 }
 
-// MayHaveMarks reports whether a workbook may have marks, without reading its cells.
+// MayHaveMarks reports whether a workbook may have cell notes that report conflicts (see [Mark]). It does not
+// read the cells.
 func (f Format) MayHaveMarks(file []byte) bool {
 	b, err := f.OpenBytes(file)
 	marker, ok := b.(Marker)
 	return err == nil && ok && marker.MayHaveMarks()
 }
 
-// clearMarks removes the marks from all sheets.
+// clearMarks removes the conflict markers (see [Mark]) from the cells of all sheets.
 func clearMarks(b Book) {
 	if marker, ok := b.(Marker); ok && marker.MayHaveMarks() {
 		for sheet := range b.Sheets() {

@@ -63,7 +63,7 @@ func (f Format) NumberFormats(form []byte, details Changes) ([]map[string]*Colum
 	return tables, b.Err()
 }
 
-// formatReader parses each code of a workbook once, so that equal formats are equal pointers.
+// formatReader parses each number format code of a workbook once, so that equal formats are equal pointers.
 type formatReader struct {
 	book   Book
 	parsed map[string]*numfmt.Format

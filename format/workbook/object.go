@@ -7,15 +7,16 @@ import (
 	"aergo/format/formula"
 )
 
-// Object is the text of a detail that cannot be typed into a cell, such as a chart. It consists of a readable
-// description, a line for each formula or area, and the remaining data as the file format stores it:
+// Object is the stored text for a part of a workbook that cannot be typed into a cell, such as a chart. It
+// consists of a readable description, a line for each formula or cell range, and the remaining data as the
+// file format stores it:
 //
 //	bar chart "Sales"
 //	=Stock!$C$2:$C${last}
 //	{"xml":"<xdr:twoCellAnchor>...
 //
-// The formulas are separate so that their references can be adjusted, like those of cells, when rows, columns
-// or sheets move.
+// The formulas are separate so that their references can be adjusted, like the references in cells, when
+// rows, columns or sheets move.
 type Object struct {
 	Words    string
 	Formulas []string
@@ -23,7 +24,7 @@ type Object struct {
 	Look     string // replaces Data in the gist; omitted from the text
 }
 
-// String returns the text of the detail.
+// String returns o in the text form that [Object] describes.
 func (o Object) String() string {
 	var out strings.Builder
 	out.WriteString(strings.ReplaceAll(o.Words, "\n", " ") + "\n")
@@ -44,7 +45,7 @@ func ParseObject(text string) (o Object) {
 	return o
 }
 
-// AddObjects adds objects as details.
+// AddObjects records each [Object], such as a chart, as a [Detail] of the workbook at the object's address.
 func (d *Digester) AddObjects(all Objects) {
 	for a, o := range all {
 		gist := Object{Data: o.Look}
@@ -57,8 +58,9 @@ func (d *Digester) AddObjects(all Objects) {
 }
 
 // PlaceDrawing returns the address of a drawing that is anchored at a cell, and a formula that refers to the
-// cell. Below a table's header the formula is written as a range, because [Digester.FormulaGist] then gives
-// the same result when the drawing moves with the table's rows.
+// cell. If the cell is below a table's header, the formula refers to it as a range of one cell. The formula's
+// normalized form, from [Digester.FormulaGist], then stays the same when the drawing moves with the table's
+// rows.
 func (d *Digester) PlaceDrawing(sheet string, column, row int) (Address, string) {
 	a, _ := d.AddressOf(sheet, column, row, Drawing)
 	at := formula.Cell(column, row)
@@ -67,8 +69,8 @@ func (d *Digester) PlaceDrawing(sheet string, column, row int) (Address, string)
 	return a, at.String()
 }
 
-// ResolveObject is like ParseObject, but also applies ResolveFormula to each formula. It returns false if an
-// anchored row has been deleted.
+// ResolveObject is like ParseObject, but also applies ResolveFormula to each formula. It returns false if a
+// row to which one of the formulas is tied has been deleted.
 func (d *Digester) ResolveObject(text, on string) (o Object, ok bool) {
 	o = ParseObject(text)
 	for i, f := range o.Formulas {
@@ -87,7 +89,8 @@ func (o *Object) TakeFormula() (text string) {
 	return text
 }
 
-// IsObject reports whether the texts of an aspect are objects.
+// IsObject reports whether the values of the property a, such as a drawing or a filter, are stored as text in
+// the format of an [Object].
 func (a Aspect) IsObject() bool {
 	return slices.Contains([]Aspect{Drawing, MergedCells, ConditionalFormats, Validations, Filter, View, PageSetup, TabColor, Protection}, a)
 }
@@ -100,7 +103,7 @@ func (o *Object) Join(other Object) {
 	o.Look += other.Look
 }
 
-// Objects holds the objects of one sheet, by address.
+// Objects maps addresses on one sheet to the [Object] values, such as charts, that are stored there.
 type Objects map[Address]*Object
 
 // Add adds o at address a, joining it with any object that is already there.

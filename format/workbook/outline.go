@@ -20,13 +20,14 @@ import (
 // These are different fields, so they merge, and Ben's value ends up in C5. References in formulas are
 // written in the same way.
 
-// Outline holds the details that say which sheets, rows and columns a workbook has, and where:
+// Outline says which sheets, rows and columns a workbook has, and where they are. It maps an address to a
+// text. For a sheet named Plan, the addresses and their texts are:
 //
 //	Plan! sheet    added, or removed
-//	Plan! name     the name that it has now
-//	Plan! place    a Line by which the sheets are ordered; every sheet has one
-//	Plan!4 row     inserted, deleted, or moved to 1.52
-//	Plan!C column  likewise
+//	Plan! name     the sheet's current name
+//	Plan! place    a Line by which the sheets are ordered; every sheet has this entry
+//	Plan!4 row     inserted, deleted, or moved to a Line such as 1.52
+//	Plan!C column  the same texts as for a row
 type Outline map[Address]string
 
 const (
@@ -37,12 +38,14 @@ const (
 	movedTo  = "moved to "
 )
 
-// IsOutline reports whether a detail belongs to the outline.
+// IsOutline reports whether the address is part of the [Outline], which says which sheets, rows and columns a
+// workbook has.
 func (a Address) IsOutline() bool {
 	return slices.Contains([]Aspect{SheetState, SheetName, SheetPlace, RowState, ColumnState}, a.Aspect)
 }
 
-// PlainOutline returns the outline of sheets that have never changed.
+// PlainOutline returns the [Outline] of a workbook with the given sheets, in which no sheet, row or column
+// has been added, removed, renamed or moved.
 func PlainOutline(sheets []string) Outline {
 	o := Outline{}
 	for i, name := range sheets {
@@ -56,8 +59,8 @@ func isRemoval(a Address, text string) bool {
 		(a.Aspect == RowState || a.Aspect == ColumnState) && strings.HasPrefix(text, deleted)
 }
 
-// containers returns the addresses of the SheetState, RowState and ColumnState details that enclose a,
-// excluding a itself.
+// containers returns the addresses of the sheet, the row and the column that enclose a, with the aspects
+// SheetState, RowState and ColumnState. It omits a itself.
 func (a Address) containers() []Address {
 	return slices.DeleteFunc([]Address{
 		{Sheet: a.Sheet, Aspect: SheetState},
@@ -67,10 +70,12 @@ func (a Address) containers() []Address {
 }
 
 // Contains reports whether the address other lies in the sheet, row or column that the receiver stands for.
-// The receiver must have the aspect SheetState, RowState or ColumnState.
+// The receiver must be the address of a whole sheet, row or column: its field Aspect must be SheetState,
+// RowState or ColumnState.
 func (a Address) Contains(other Address) bool { return slices.Contains(other.containers(), a) }
 
-// removes reports whether the sheet, the row or the column of a detail has been removed.
+// removes reports whether the outline marks the sheet, the row or the column that contains the address a as
+// removed.
 func (o Outline) removes(a Address) bool {
 	return slices.ContainsFunc(a.containers(), func(c Address) bool { return isRemoval(c, o[c]) })
 }
@@ -142,22 +147,26 @@ func (o Outline) Restores(next Outline) bool {
 	return false
 }
 
-// Locate returns the address that a detail has in a file with this outline.
+// Locate translates a, the address of a workbook's [Detail], to the position of that detail in a file whose
+// sheets, rows and columns are arranged as o describes.
 func (o Outline) Locate(a Address) (Address, bool) { return o.compile().locate(a) }
 
 // IsPlain reports whether every sheet, row and column has its original name and number.
 func (o Outline) IsPlain() bool { return o.compile().isPlain() }
 
-// SheetID returns the permanent name that shared details use for the sheet that is currently called name.
+// SheetID returns the permanent name of the sheet that is currently called name. The addresses of the
+// [Detail] values that clones share use that permanent name.
 func (o Outline) SheetID(name string) string { return o.compile().idOf(name) }
 
-// sheetMap is an outline that has been compiled for translating addresses.
+// sheetMap is an [Outline], the record of a workbook's sheets, rows and columns, compiled into a form that
+// translates cell addresses.
 type sheetMap struct {
 	sheets []*sheetLines // in their order, without the removed ones
 	byID   map[string]*sheetLines
 }
 
-// sheetLines is one sheet of a sheetMap.
+// sheetLines holds the name and position of one sheet in a [sheetMap], and the arrangement of its rows and
+// columns.
 type sheetLines struct {
 	id, name      string
 	place         Line
@@ -194,8 +203,8 @@ func (o Outline) compile() *sheetMap {
 	return m
 }
 
-// setState applies the RowState or ColumnState text of line l. An invalid text leaves the line at its
-// original position.
+// setState records whether the row or column l was inserted, deleted or moved, according to text, which is a
+// stored RowState or ColumnState value. An invalid text leaves l at its original position.
 func (x *axis) setState(l Line, text string, parse func(string) Line) {
 	to, isMoved := strings.CutPrefix(text, movedTo)
 	switch {
@@ -258,7 +267,8 @@ func (m *sheetMap) identify(a Address) Address {
 	return a
 }
 
-// locate is the reverse of identify. It returns false if the file has no such place.
+// locate converts a permanent address, as used in the repository, to the current position in the file. It is
+// the reverse of identify. It returns false if the file has no such position.
 func (m *sheetMap) locate(a Address) (Address, bool) {
 	s := m.byID[a.Sheet]
 	if s == nil {

@@ -9,7 +9,8 @@ import (
 	"aergo/format/formula"
 )
 
-// Patch is the bookkeeping of Book.Apply that does not depend on how cells are stored.
+// Patch holds the state that Book.Apply needs while it edits a table, as far as that state does not depend on
+// how the file format stores cells.
 type Patch struct {
 	*Edits
 	SheetName   string
@@ -22,7 +23,7 @@ type Patch struct {
 	emptied []int // deleted rows that are cleared instead, by their old numbers
 }
 
-// PendingValue is a value that the table has for a cell with a formula.
+// PendingValue is the value that the ledger's table has for a cell in which the workbook has a formula.
 type PendingValue struct {
 	Column, Row int
 	Enc         []byte
@@ -34,7 +35,8 @@ func NewPatch(e *Edits, sheet string) Patch {
 	return Patch{Edits: e, SheetName: sheet, Left: left, Right: right}
 }
 
-// PlanMove sets Move to the rows that the edits delete and add.
+// PlanMove fills in p.Move, which describes how the sheet's rows shift, from the rows that the edits delete
+// and add.
 func (p *Patch) PlanMove() {
 	p.Move = formula.Move{Sheet: p.SheetName, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
 }
@@ -42,7 +44,7 @@ func (p *Patch) PlanMove() {
 // Within reports whether a column is one of the table's.
 func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p.Right }
 
-// CheckLength returns an error if the move would push the last used row off the sheet.
+// CheckLength returns an error if the rows that p adds would push the last used row off the sheet.
 func (p *Patch) CheckLength(lastUsed int) error {
 	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {
 		return format.NewError(format.ErrRefused, "table has too many rows for a sheet")

@@ -18,8 +18,8 @@ type Location struct {
 	Names  []string // the header's texts, by column from 0
 	Own    *Table   // the native spreadsheet table that holds it, or nil
 
-	// left, right and end bound the native spreadsheet table Own. Columns before left or after right lie
-	// beside that table, and rows numbered end or higher lie below it.
+	// left, right and end are the bounds of Own, the spreadsheet program's native table. Columns with numbers
+	// below left or above right lie beside that table. Rows with numbers from end on lie below it.
 	left, right, end int
 }
 
@@ -51,8 +51,8 @@ func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Locat
 }
 
 // findNativeTable sets p.Own to the native spreadsheet table that contains the key column, if any. Not every
-// program extends a table when text is typed at its edge, so adjacent columns are included, and only a totals
-// row or another table ends the rows.
+// spreadsheet program extends such a table when text is typed at its edge. So adjacent columns count as part
+// of the table, and so do the rows below it, down to a totals row or another table.
 func (p *Location) findNativeTable(tables []Table, key []string) {
 	for i, t := range tables {
 		names := p.Names[min(t.Area.Left.N-1, len(p.Names)):min(t.Area.Right.N, len(p.Names))]
@@ -85,7 +85,8 @@ func (p *Location) findNativeTable(tables []Table, key []string) {
 	clear(p.Names[:max(0, min(len(p.Names), p.left-1))])
 }
 
-// widenColumns extends the columns from left to right to include adjacent columns that have a heading.
+// widenColumns extends the column range [left, right] on both sides to include adjacent columns that have a
+// heading, and returns the new range.
 func (p *Location) widenColumns(left, right int) (int, int) {
 	for left > 1 && left-1 <= len(p.Names) && p.Names[left-2] != "" {
 		left--
@@ -96,8 +97,9 @@ func (p *Location) widenColumns(left, right int) (int, int) {
 	return left, right
 }
 
-// eachRow calls fn for each row of the sheet, omitting the cells beside and below the native table. It
-// returns the address of the first non-blank cell that it omitted, not counting the totals row.
+// eachRow calls fn for each row of the sheet. If the spreadsheet itself defines a table there (p.Own), it
+// omits the cells beside and below that table. It returns the address of the first non-blank cell that it
+// omitted, not counting the totals row.
 func (p *Location) eachRow(s Sheet, fn Row) (outside string, err error) {
 	err = s.Each(func(n int, cells []Cell) (bool, error) {
 		if p.Own == nil || n < p.Header {
@@ -176,7 +178,8 @@ type reader struct {
 	uncalculated []int // columns to skip; nil until findUncalculated has run
 }
 
-// rows calls fn for each row up to the table's last, skipping filler rows.
+// rows calls fn for each row up to the table's last row. It skips rows that have only formulas and an empty
+// key, such as totals.
 func (r *reader) rows(fn Row) (outside string, err error) {
 	return r.eachRow(r.sheet, func(n int, cells []Cell) (bool, error) {
 		switch {

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// Snapshot is a [Form] whose details have permanent addresses, which stay the same when sheets, rows or
-// columns move (see [Outline]). It can be stored as JSON, to be compared with a later snapshot.
+// Snapshot is a [Form] in which each separately mergeable part of the workbook ([Detail]) has a permanent
+// address, which stays the same when sheets, rows or columns move (see [Outline]). It can be stored as JSON,
+// to be compared with a later snapshot.
 type Snapshot struct {
 	Outline Outline
 	Details map[Address]Detail
@@ -25,8 +26,8 @@ type Snapshot struct {
 // properties that all spreadsheet programs write identically, and Looks covers the rest.
 type Digests struct{ Gist, Looks uint64 }
 
-// Snapshot returns a snapshot of the form, whose file has the outline o. If o is nil, no sheet, row or column
-// is taken to have moved; see [PlainOutline].
+// Snapshot returns a [Snapshot] of the form. o records which sheets, rows and columns of the form's file have
+// moved. If o is nil, none is taken to have moved; see [PlainOutline].
 func (f *Form) Snapshot(o Outline) *Snapshot {
 	if o == nil {
 		o = PlainOutline(f.Sheets)
@@ -69,7 +70,7 @@ func (s *Snapshot) sumFacts(t *translator) {
 	}
 }
 
-// Text returns the text of a detail.
+// Text returns the text of the [Detail] at the address a, such as a cell's content or a column's width.
 func (s *Snapshot) Text(a Address) string {
 	if a.IsOutline() {
 		return s.Outline[a]
@@ -77,8 +78,9 @@ func (s *Snapshot) Text(a Address) string {
 	return s.Details[a].Text
 }
 
-// InFile takes the permanent address of a detail, and returns the detail's current address and text in the
-// file. It returns false if the file has no such sheet, row or column.
+// InFile finds a [Detail], such as a cell's content, by its permanent address, which does not change when
+// rows or columns move. It returns the detail's current address and text in the file, or false if the file
+// has no such sheet, row or column.
 func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
 	if s.toFile == nil {
 		s.toFile = s.Outline.compile().translator(true)
@@ -87,11 +89,11 @@ func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
 	return at, s.toFile.text(a, s.Text(a)), ok
 }
 
-// ChangesSince returns the details that differ from an earlier snapshot, except for details in removed
-// sheets, rows and columns.
+// ChangesSince returns each [Detail] of the workbook, such as a cell, a format or a chart, that differs from
+// an earlier snapshot. It omits details in removed sheets, rows and columns.
 //
-// Each program describes formats, sizes and drawings differently. If a different program saved the earlier
-// version, such details count as changed only if they are certainly new.
+// Each spreadsheet program describes formats, sizes and drawings differently. If a different program saved
+// the earlier version, such details count as changed only if they are certainly new.
 func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	changes := Changes{}
 	for a, text := range s.Outline {
@@ -131,21 +133,22 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	return changes
 }
 
-// isBeyondSizes reports whether a is a detail of a whole column whose number exceeds SizedColumns.
+// isBeyondSizes reports whether a addresses a property of a whole column, such as its width, and that
+// column's number exceeds SizedColumns.
 func (m *sheetMap) isBeyondSizes(a Address) bool {
 	at, ok := m.locate(a)
 	return ok && at.Row == 0 && !at.IsInTable() && at.Column > SizedColumns
 }
 
-// movesTable reports whether the detail at a inserts, deletes or moves a row or a column on a sheet that
-// holds a table.
+// movesTable reports whether the [Detail] at the address a records an inserted, deleted or moved row or
+// column on a sheet that holds a table.
 func (s *Snapshot) movesTable(a Address) bool {
 	_, isTable := s.Headers[a.Sheet]
 	return isTable && (a.Aspect == RowState || a.Aspect == ColumnState)
 }
 
-// hasPortableGist reports whether the detail at a has the same [Detail.Gist] whichever spreadsheet program
-// saved the file.
+// hasPortableGist reports whether the workbook property at the address a, such as a cell's content or link,
+// has the same [Detail.Gist] whichever spreadsheet program saved the file.
 func hasPortableGist(a Address) bool {
 	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, "_xlnm") // unlike built-in names, such as the print area
 	return isOwnName || slices.Contains([]Aspect{Content, Link, Visibility, MergedCells}, a.Aspect)
@@ -165,8 +168,8 @@ func normalizeGist(a Address, gist string) string {
 	return o.String()
 }
 
-// OtherChanges describes the changes since an earlier snapshot that no detail represents, such as "other
-// notes on sheet Plan".
+// OtherChanges describes the changes to the workbook since an earlier snapshot that cannot be stored as a
+// [Detail] with an address of its own, such as "other notes on sheet Plan".
 func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	m := s.Outline.compile()
 	for id, topics := range s.Topics {
@@ -190,8 +193,8 @@ func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
 }
 
-// describeTopic describes the change to one topic of a sheet. It returns "" if the topic is unchanged or the
-// sheet has been removed.
+// describeTopic describes how one category of a sheet's content, such as its columns, has changed since the
+// snapshot before. It returns "" if that category is unchanged or the sheet has been removed.
 func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, id, topic string) string {
 	now, old := s.Topics[id][topic], before.Topics[id][topic]
 	isNew := id != "" && before.Outline[Address{Sheet: id, Aspect: SheetPlace}] == ""

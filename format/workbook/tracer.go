@@ -172,8 +172,9 @@ func (t *tracer) namedColumns(parts string, left, right int) (first, last int) {
 	return cmp.Or(first, left), cmp.Or(last, right)
 }
 
-// traceOutside transitively follows the formulas outside the table that column c reads. It then hashes the
-// cells without formulas that it has reached into c.facts, so that a change to them is detected.
+// traceOutside finds the cells outside the table that the formulas of column c read, directly or through
+// other formulas. Of these cells, it hashes the ones without a formula into c.facts, so that a change to them
+// is detected.
 func (t *tracer) traceOutside(c *columnTrace) error {
 	followed := map[[3]int]bool{}
 	for before := -1; before != len(followed); {
@@ -208,7 +209,8 @@ func (t *tracer) traceOutside(c *columnTrace) error {
 	return nil
 }
 
-// cellsIn returns the non-table cells of a strip that lie in the given range of rows.
+// cellsIn returns the cells outside the table that lie in a range of columns (at) and in the given range of
+// rows.
 func (t *tracer) cellsIn(at strip, rows [2]int) (found []locatedCell, err error) {
 	all, isRead := t.outside[at.sheet]
 	if !isRead {

@@ -20,8 +20,8 @@ type Trait struct {
 	Link   string `json:"link,omitempty"`   // a link that is part of the cell's text, masked by MaskLink
 	// Constant says that a truth value or an error is written as a formula, such as =TRUE().
 	Constant bool `json:"constant,omitempty"`
-	// Check is the [Checksum] of the cell's text, which Runs divides into pieces. The runs are applied only
-	// to a text with this checksum.
+	// Check is the [Checksum] of the cell's text, which the field Runs divides into pieces with their own
+	// fonts. These fonts are applied only to a text with this checksum.
 	Check string `json:"check,omitempty"`
 }
 
@@ -31,10 +31,10 @@ type Run struct {
 	Font  string `json:"font,omitempty"`
 }
 
-// Traits holds the traits of a table's cells, by row and column.
+// Traits records how each cell of a table stores its value (see [Trait]), by row and column.
 type Traits map[int]map[int]Trait
 
-// Set gives a cell a trait.
+// Set records the [Trait] of a cell, which describes how the cell stores its value.
 func (t Traits) Set(column, row int, trait Trait) {
 	if t[row] == nil {
 		t[row] = map[int]Trait{}
@@ -55,8 +55,8 @@ func IsPlainNumber(text string) bool {
 	return err == nil && plain == text && IsExact(text) && strconv.FormatFloat(n, 'f', -1, 64) == text
 }
 
-// minMaskedBytes is the minimum length of a value that is masked in a link. Shorter values occur in links by
-// chance.
+// minMaskedBytes is the minimum length of a row's value that is replaced by a placeholder where it occurs in
+// a hyperlink. Shorter values occur in hyperlinks by chance.
 const minMaskedBytes = 4
 
 const (
@@ -64,7 +64,8 @@ const (
 	maskEnd   = "}"
 )
 
-// spellings returns the ways in which a link may contain a text.
+// spellings returns the forms in which text may appear in a hyperlink's URL: unchanged, escaped, or in lower
+// case.
 func spellings(text string) []string {
 	return []string{text, url.PathEscape(text), url.QueryEscape(text), strings.ToLower(text)}
 }

@@ -8,20 +8,23 @@ import (
 	"aergo/format/formula"
 )
 
-// refPattern matches a cell reference in the extended notation of details. Its rows and columns may be
-// inserted ones, such as 2.5817 (see [Line]), and its rows may be placeholders such as {last}.
+// refPattern matches a cell reference in the extended notation that is stored in a workbook's [Detail]
+// values. A row or column that has been inserted has a fractional number, such as 2.5817 (see [Line]), and a
+// row may be a placeholder such as {last}.
 func refPattern() *regexp.Regexp {
 	const column, row = `\$?(?:[A-Z]{1,3}|_)(?:\.[a-j]+)?`, `\$?(?:\d+(?:\.\d+)?|\{[^{}]*\})`
 	return regexp.MustCompile(`^(?:` + column + row + `(?::` + column + row + `)?|` + column + `:` + column + `|` + row + `:` + row + `)`)
 }
 
-// isFormula reports whether the text of a detail has references.
+// isFormula reports whether text, stored at the address a, can refer to cells. That is the case for the
+// formula of a cell or of a named range, and for a hyperlink within the workbook.
 func isFormula(a Address, text string) bool {
 	return (a.Aspect == Content || a.Aspect == NamedRange) && strings.HasPrefix(text, "=") || a.Aspect == Link && strings.HasPrefix(text, "#")
 }
 
-// translator rewrites the references in the texts of details from their current addresses in the file to
-// their permanent addresses in the repository, or the reverse if toFile is set.
+// translator rewrites the cell references in a workbook's formulas and other stored texts. It converts the
+// references from their current addresses in the file to their permanent addresses in the repository, or the
+// reverse if toFile is set.
 type translator struct {
 	*sheetMap
 	toFile  bool
@@ -36,8 +39,8 @@ func (m *sheetMap) translator(toFile bool) *translator {
 	return t
 }
 
-// text translates the references in a detail's Text or Gist. The detail's address, a, must be untranslated,
-// like the references.
+// text converts the cell references in the Text or Gist of a [Detail] between their addresses in the file and
+// their permanent addresses in the repository. The detail's own address, a, must not have been converted yet.
 func (t *translator) text(a Address, text string) string {
 	switch {
 	case t.pattern == nil:

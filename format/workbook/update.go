@@ -39,7 +39,9 @@ type UpdateResult struct {
 	Notes       []string // messages about details that could not be applied
 }
 
-// Update returns a workbook with its outline and some details changed. Everything else stays as it is.
+// Update returns a workbook with the changes in u applied: changes to the arrangement of its sheets, rows and
+// columns ([Outline]), and to individual properties such as a cell's content ([Detail]). Everything else
+// stays as it is.
 func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult, err error) {
 	to := u.To.compile()
 	if r := newRearrangement(u.From.compile(), to); r != nil {
@@ -66,7 +68,8 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 	for _, at := range b.SetDetails(placed, changes) {
 		skipped = append(skipped, to.identify(at))
 	}
-	// Skipping a default value, or a detail of a deleted table row, loses nothing and needs no note.
+	// Do not warn about a skipped change that only restores a default, or that concerns a deleted row of the
+	// table. Nothing is lost in these cases.
 	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return u.Details[a] == "" || a.IsInTable() })
 	if len(skipped) > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("could not apply %d of the shared cells and formats, such as %s = %.80q",
@@ -133,7 +136,7 @@ type Rearrangement struct {
 	pattern *regexp.Regexp
 }
 
-// SheetChange is one sheet of a Rearrangement.
+// SheetChange describes how a [Rearrangement] names one sheet, and moves its rows and columns.
 type SheetChange struct {
 	Old, Name     string // Old is empty for a new sheet
 	Rows, Columns Shift
@@ -155,8 +158,8 @@ func (s *SheetChange) Area(r formula.Ref) formula.Ref {
 	return r
 }
 
-// newRearrangement returns the changes that turn one outline into another, or nil if both describe the same
-// workbook.
+// newRearrangement returns the changes that turn one arrangement of a workbook's sheets, rows and columns
+// into another, or nil if the two are the same.
 func newRearrangement(from, to *sheetMap) *Rearrangement {
 	r, changes := &Rearrangement{pattern: refPattern()}, len(from.sheets) != len(to.sheets)
 	for i, s := range to.sheets {
@@ -191,8 +194,8 @@ func (r *Rearrangement) Name(old string) string {
 	return old
 }
 
-// Ref returns the rearranged reference, without its sheet name. on is the old name of the sheet that contains
-// the reference.
+// Ref returns the text of ref after the rows and columns have moved as r specifies, without its sheet name.
+// The argument on is the old name of the sheet that contains the reference.
 func (r *Rearrangement) Ref(ref formula.Ref, on string) string {
 	if s := r.Of(cmp.Or(ref.Sheet, on)); s != nil {
 		ref = s.Area(ref)
@@ -200,7 +203,8 @@ func (r *Rearrangement) Ref(ref formula.Ref, on string) string {
 	return ref.String()
 }
 
-// Formula returns an Excel formula with its references and sheet names rearranged. on is as for Ref.
+// Formula returns an Excel formula with its references and sheet names adjusted to the changes of sheets,
+// rows and columns that r describes. The parameter on is the old name of the sheet that contains the formula.
 func (r *Rearrangement) Formula(text, on string) string {
 	text = formula.Rewrite(text, func(ref formula.Ref) string { return r.Ref(ref, on) })
 	return formula.Replace(text, r.pattern, r.Name, func(_, ref string) string { return ref })

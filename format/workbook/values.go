@@ -35,7 +35,8 @@ func Number(raw string) (string, error) {
 	return strconv.FormatFloat(n, 'f', -1, 64), nil
 }
 
-// IsExact reports whether spreadsheets keep all digits of a number in plain form.
+// IsExact reports whether a spreadsheet would keep all significant digits of a number. plain is the number's
+// unformatted decimal text.
 func IsExact(plain string) bool {
 	return len(strings.Trim(strings.Replace(plain, ".", "", 1), "-0")) <= digits
 }
@@ -64,7 +65,8 @@ func IsNothing(enc []byte) bool {
 	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
 }
 
-// Holds reports whether a cell holds a value, as exactly as a spreadsheet can.
+// Holds reports whether the value of c equals the encoded value enc, to the precision that a spreadsheet can
+// store.
 func (c *Cell) Holds(enc []byte) bool {
 	plain := string(value.AppendPlain(nil, enc))
 	switch number := AsNumber(enc); {

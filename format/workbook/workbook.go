@@ -27,7 +27,7 @@ func (c *Cell) isBlank() bool { return c.Text == "" && !c.IsFormula }
 // Empty returns a cell without content.
 func Empty() Cell { return Cell{SheetCell: format.SheetCell{IsEmpty: true}} }
 
-// cellAt returns the cell of a column, from 1.
+// cellAt returns the cell in the given column of a row. Columns are counted from 1.
 func cellAt(cells []Cell, column int) Cell {
 	if column < 1 || column > len(cells) {
 		return Empty()

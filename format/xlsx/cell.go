@@ -236,7 +236,7 @@ func (b *document) content(c *cell) content {
 	return content{}
 }
 
-// readCell decodes c into the form from which tables are read.
+// readCell decodes c into a [sheets.Cell], the representation from which tables are read.
 func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	v := b.content(c)
 	out.IsFormula = c.isFormula()

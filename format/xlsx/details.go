@@ -50,7 +50,8 @@ func (d *digester) addCellDetails(g *grid, c *cell, row int) {
 	d.addFormat(at, c)
 }
 
-// addFormat adds the format of c as a detail. The address may be that of a cell, a row or a column.
+// addFormat records the format of c as a [sheets.Detail], a separately mergeable part of the workbook. The
+// address at may name a cell, a row or a column.
 func (d *digester) addFormat(at sheets.Address, c *cell) {
 	if look := d.look(c); look != "" {
 		at.Aspect = sheets.CellFormat
@@ -80,8 +81,9 @@ func (d *digester) addSize(at sheets.Address, size string, isHidden bool) {
 	}
 }
 
-// addFormatExceptions adds a detail for each table cell whose format differs from the most common format in
-// its column. It returns the most common format of each column, which the caller hashes to detect changes.
+// addFormatExceptions records the format of each table cell that differs from the most common format in its
+// column, as a separately merged [sheets.Detail]. It returns the most common format of each column, which the
+// caller hashes to detect changes.
 func (d *digester) addFormatExceptions(t *placedTable, looks sheets.ColumnTraits) sheets.ColumnTraits {
 	rest, most := sheets.ColumnTraits{}, map[int]string{}
 	for column := range looks {
@@ -153,8 +155,8 @@ func (b *document) SetDetails(tables []sheets.Placement, changes sheets.Changes)
 	return skipped
 }
 
-// setDetail applies one detail. It reports false if the workbook has no such address, or if text is not valid
-// there.
+// setDetail sets the part of the workbook at the address a, such as a cell's content or format or a column's
+// width, to text. It reports false if the workbook has no such address, or if text is not valid there.
 func (d *digester) setDetail(a sheets.Address, text string) (ok bool) {
 	if a.Aspect == sheets.NamedRange {
 		return d.setName(a, text)
@@ -430,7 +432,8 @@ func portableXML(e *xmledit.Node) string {
 	return string(root.Append(nil))
 }
 
-// parsePortableXML is the reverse of portableXML, for a file whose tags have a prefix.
+// parsePortableXML is the reverse of portableXML: it parses text, and gives its tags the namespace prefix
+// that the target workbook uses.
 func parsePortableXML(text, prefix string) (*xmledit.Node, bool) {
 	root, err := xmledit.Parse([]byte(text))
 	setPrefix(root, prefix)

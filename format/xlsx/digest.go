@@ -27,7 +27,7 @@ type digester struct {
 	touched formula.CellSet // the cells that SetDetails has changed
 }
 
-// placedTable is one table of a digester.
+// placedTable is one of the tables in the workbook that a [digester] reads, with its position on its sheet.
 type placedTable struct {
 	*patch
 	gap    *sheets.Gap
@@ -171,8 +171,8 @@ func (d *digester) addOtherCells(g *grid) {
 	}
 }
 
-// inputFact returns the value or formula that a user has entered in c, to be passed to
-// [sheets.Digester.AddGist].
+// inputFact returns the value or formula that a user has entered in c, in the form in which
+// [sheets.Digester.AddGist] records it for comparing versions of the workbook.
 func (d *digester) inputFact(g *grid, c *cell) any {
 	read, _ := d.book.readCell(c) // a damaged cell is not an error here
 	return sheets.CellInput(read, d.FormulaGist(read.Formula, g.name, 0))

@@ -55,7 +55,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 
 	top := b.Tree(bookPart)
 	b.is1904 = isTrue(top.Find("workbookPr").Get("date1904"))
-	// These values are the signature of XlsxWriter. See forceRecalculation.
+	// These two attribute values identify a file written by the XlsxWriter library. See forceRecalculation.
 	b.zeroIsPlaceholder = top.Find("calcPr").Get("fullCalcOnLoad") == "1" && top.Find("calcPr").Get("calcId") == "124519"
 	links := b.links(bookPart)
 	for s := range top.Find("sheets").All("sheet") {

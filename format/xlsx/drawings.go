@@ -20,7 +20,8 @@ import (
 
 const drawingSpace = "http://schemas.openxmlformats.org/drawingml/2006/spreadsheetDrawing"
 
-// drawingPart is an anchor, or a file that belongs to one.
+// drawingPart is an anchor, the XML element that attaches a picture or chart to cells, or a file of the
+// workbook that an anchor refers to.
 type drawingPart struct {
 	XML    string `json:"xml,omitempty"`
 	Data   []byte `json:"data,omitempty"` // the bytes of a picture
@@ -33,11 +34,12 @@ type drawingPart struct {
 	Links []drawingPart `json:"links,omitempty"`
 }
 
-// maxPartDepth is the maximum length of a chain of links from an anchor to a file.
+// maxPartDepth is the maximum length of a chain of links from a drawing's anchor element to a file in the
+// workbook.
 const maxPartDepth = 3
 
-// partPattern returns the file name pattern for a kind of part, or "" if a drawing detail may not contain
-// that kind.
+// partPattern returns the name pattern for a kind of file inside the workbook's archive, such as a chart or
+// an image. It returns "" if a separately stored drawing may not contain that kind of file.
 func partPattern(kind string) string {
 	return map[string]string{
 		"chart": "xl/charts/chart#", "chartStyle": "xl/charts/style#", "chartColorStyle": "xl/charts/colors#", "image": "xl/media/image#",
@@ -55,7 +57,8 @@ func (g *grid) drawingFile() string {
 	return ""
 }
 
-// eachLinkID replaces each relationship ID in an anchor with the result of fn.
+// eachLinkID replaces each relationship ID in anchor, the XML element that places a drawing on a sheet, with
+// the result of fn.
 func eachLinkID(anchor *xmledit.Node, fn func(id string) string) {
 	for e := range anchor.All() {
 		for _, name := range xmledit.AttributeNames(e.Raw) {
@@ -67,7 +70,8 @@ func eachLinkID(anchor *xmledit.Node, fn func(id string) string) {
 	}
 }
 
-// shiftAnchor moves the corners of an anchor.
+// shiftAnchor moves a drawing by the given numbers of columns and rows. anchor is the XML element that holds
+// the positions of the drawing's corners.
 func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
 	for corner := range anchor.All("from", "to") {
 		for name, by := range map[string]int{"col": columns, "row": rows} {
@@ -134,9 +138,9 @@ func quoteTitle(e *xmledit.Node) string {
 	return ""
 }
 
-// readPart converts root, an element of the named file, to a drawingPart that includes the files it links to.
-// It adds the part's description, formulas and look to o, and modifies root. ok is false if a linked file is
-// not supported.
+// readPart converts root, an XML element of the named file, to a [drawingPart] that includes the files that
+// the element links to. It adds the drawing's description, formulas and appearance to o, and modifies root.
+// ok is false if a linked file is not supported.
 func (d *digester) readPart(file string, root *xmledit.Node, o *sheets.Object, depth int) (part drawingPart, ok bool) {
 	for e := range root.All() {
 		switch {
@@ -189,7 +193,8 @@ func (d *digester) readLinkedPart(l link, o *sheets.Object, depth int) (part dra
 	return part, ok
 }
 
-// isValid reports whether a part that was received from another user is safe to write.
+// isValid reports whether this piece of a picture or chart, which was received from another user, is safe to
+// write into a workbook.
 func (part *drawingPart) isValid(depth int) bool {
 	root, err := xmledit.Parse([]byte(part.XML))
 	switch kind := path.Base(part.Type); {
@@ -276,8 +281,9 @@ func (g *grid) ensureDrawingFile() string {
 	return file
 }
 
-// writePart is the reverse of readPart for a valid part. The links of an anchor get new IDs, since its file
-// has other anchors too.
+// writePart is the reverse of readPart: it converts part, which must be valid, back to XML. If part is an
+// anchor, the element that places a drawing on a sheet, its links get new IDs, because it shares its file
+// with other anchors.
 func (d *digester) writePart(file string, part *drawingPart, o *sheets.Object, isAnchor bool) *xmledit.Node {
 	root, _ := xmledit.Parse([]byte(part.XML))
 	for f := range root.All("f") {

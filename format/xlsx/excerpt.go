@@ -16,14 +16,15 @@ import (
 )
 
 // Two versions of a workbook are compared row by row in their raw XML, which costs little more than
-// decompressing it. Their excerpts omit the table rows that are equal, and the shared strings that only such
-// rows use. All rows keep their numbers.
+// decompressing it. Each version is then reduced to an excerpt, which omits the table rows that are equal in
+// both, and the shared strings that only such rows use. All rows keep their numbers.
 //
-// Much of a form refers to rows by key, and an excerpt has only some of the keys. A cell's format is also
-// recorded relative to the most common format in its column. Excerpts therefore cannot show every change to
-// the form, and are refused unless the versions differ only in values and views.
+// Much of a workbook's form refers to rows by key, and an excerpt has only some of the keys. A cell's format
+// is also recorded relative to the most common format in its column. Excerpts therefore cannot show every
+// change to the form, and are refused unless the versions differ only in values and view settings.
 
-// errNoExcerpt means that the two versions must be compared in full.
+// errNoExcerpt means that two versions of a workbook cannot be reduced to the rows in which they differ, and
+// must be compared in full.
 var errNoExcerpt = errors.New("the workbooks differ in more than some values")
 
 // version is one of the two workbooks that are compared.
@@ -220,7 +221,7 @@ func textReferences(text []byte, prefix string, fn func(from, to, number int)) b
 	return bytes.IndexByte(text, '\'') < 0 || !bytes.Contains(text, []byte("'s'"))
 }
 
-// versionPair compares two versions.
+// versionPair compares two versions of a workbook.
 type versionPair struct {
 	a, b         *version
 	hasSameTexts bool
@@ -339,8 +340,9 @@ func (c *versionPair) hasSameOtherParts(table int) bool {
 	return c.a.Err() == nil && c.b.Err() == nil
 }
 
-// selectRows reports for each row of the table's sheet whether the excerpts keep it. ok is false if they
-// would keep most rows, or if the sheets differ in more than values.
+// selectRows reports for each row of the table's sheet whether it is kept in the excerpts, the shortened
+// copies of the workbook's two versions. ok is false if most rows would be kept, or if the two versions of
+// the sheet differ in more than values.
 func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok bool) {
 	s := &c.a.table
 	isChanged, ok := c.changedRows(s, &c.b.table)
@@ -366,8 +368,8 @@ func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok b
 	return isKept, 2*kept <= req.To-req.From+1 && differOnlyInValues(s, &c.b.table, isChanged)
 }
 
-// calculatesRows reports whether a formula fills a cell in the rows that an excerpt may omit. An array
-// formula can do so from a row above them.
+// calculatesRows reports whether a formula fills a cell in the rows that a shortened copy of the workbook (an
+// excerpt) may omit. An array formula can do so from a row above them.
 func (v *version) calculatesRows(req sheets.ExcerptRequest) bool {
 	for _, r := range v.table.rows {
 		if r.number >= req.To || !mayHaveFormula(v.table.of(r)) {
@@ -457,7 +459,8 @@ func (v *version) usedTexts() []byte {
 	return append(text, "</sst>"...)
 }
 
-// expand returns the edited excerpt with the omitted rows restored.
+// expand takes excerpt, an edited copy of the workbook whose sheet has only the rows marked in isKept. It
+// returns that workbook with the sheet's other rows restored from s.
 func (s *sheetText) expand(excerpt *document, name string, isKept []bool) ([]byte, error) {
 	edited, err := splitSheet(excerpt.Part(name))
 	if err != nil {

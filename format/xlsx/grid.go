@@ -30,8 +30,8 @@ type row struct {
 	open   []byte
 	text   []byte // the cells' XML; nil once they are parsed
 	cells  []cell
-	// textNumber is the row number in the cell references of text. It differs from number after the row has
-	// moved.
+	// textNumber is the row number that the cell references in the field text use. It differs from the field
+	// number after the row has moved.
 	textNumber int
 }
 

@@ -69,7 +69,7 @@ func (p *patch) valuesIn(number int) map[int]string {
 	return values
 }
 
-// addLinks adds the targets of a sheet's links.
+// addLinks adds the targets of a sheet's hyperlinks to the description of the workbook that d collects.
 func (d *digester) addLinks(g *grid) {
 	targets := g.linkTargets()
 	for e := range g.root.All("hyperlink") {
@@ -87,7 +87,8 @@ func (d *digester) addLinks(g *grid) {
 	}
 }
 
-// setLink replaces the link of a cell. It returns false if text refers to a value that the row no longer has.
+// setLink replaces the hyperlink of a cell. text may have placeholders for values of the cell's row, and
+// setLink returns false if the row no longer has such a value.
 func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
 	if a.Key != "" {
 		if text, ok = sheets.UnmaskLink(text, d.tableIn(g).valuesIn(a.Row)); !ok {

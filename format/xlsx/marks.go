@@ -168,7 +168,8 @@ func prependText(text *xmledit.Node, line string) {
 	first.SetText(line + first.Text())
 }
 
-// addBoxes draws the boxes of new notes.
+// addBoxes adds the shapes in which a spreadsheet displays new cell notes. places holds the column and row of
+// each note.
 func (n *noteEditor) addBoxes(places [][2]int) {
 	b, block := n.book, firstOwnBlock+n.number
 	if n.boxes.file == "" && len(places) > 0 {
@@ -220,7 +221,8 @@ func (n *noteEditor) addPart(pattern, kind, contentType, text string) link {
 	return l
 }
 
-// removeEmptyParts removes the files of notes and boxes if they have become empty.
+// removeEmptyParts removes the workbook's file with a sheet's notes, and the file with the boxes in which the
+// notes are drawn, if they have become empty.
 func (n *noteEditor) removeEmptyParts() {
 	b := n.book
 	for content, l := range map[string]link{"comment": n.notes, "shape": n.boxes} {

@@ -10,8 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// patch applies the edits of a table. The rest of the workbook is unchanged, apart from following the rows
-// that move.
+// patch applies the edits of a table. The rest of the workbook changes only as far as it must follow the rows
+// that move, as cell references do.
 type patch struct {
 	sheets.Patch
 	*gridSet
@@ -132,7 +132,8 @@ func (p *patch) planMove() {
 	}
 }
 
-// chooseMovingColumns limits the move to the table's columns if other cells lie beside the table.
+// chooseMovingColumns decides which columns shift when table rows are inserted or deleted (p.Move). If other
+// cells lie beside the table, only the table's own columns shift.
 func (p *patch) chooseMovingColumns() {
 	used := map[int]bool{}
 	for _, r := range p.tableGrid.between(p.Header+1, p.Last) {

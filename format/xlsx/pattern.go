@@ -22,8 +22,8 @@ type columnStyle struct {
 	style      int
 	hasNumbers bool // a text that looks like a number is written as one
 
-	// model is a cell with the column's formula, as it is before rows are inserted or deleted. row is the row
-	// of that cell, and shape is the result of [formula.Shape] for the formula.
+	// model is a sample cell that has the column's formula, as the cell was before any rows were inserted or
+	// deleted. row is the row of that cell, and shape is the result of [formula.Shape] for the formula.
 	model cell
 	row   int
 	shape string
@@ -31,7 +31,7 @@ type columnStyle struct {
 
 func (p *pattern) column(n int) columnStyle { return p.columns[n] }
 
-// findPattern infers p.pattern from the last rows of the table.
+// findPattern infers p.pattern, the formats and formulas that new rows get, from the last rows of the table.
 func (p *patch) findPattern() {
 	var tags sheets.Votes[string]
 	cells, rows := map[int][]rowCell{}, 0
@@ -89,8 +89,8 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 	return l
 }
 
-// findFormula stores the column's formula in l: the formula that most of its cells are copies of or, failing
-// that, the calculated column formula of the native table.
+// findFormula stores the column's formula in l. That is the formula of which most of the column's cells are
+// copies. Failing that, it is the formula that the sheet's Excel table defines for the column.
 func (p *patch) findFormula(l *columnStyle, column int, cells []rowCell, rows int) {
 	var shapes sheets.Votes[string]
 	models := map[string]rowCell{}
@@ -123,7 +123,8 @@ func (p *patch) findFormula(l *columnStyle, column int, cells []rowCell, rows in
 	}
 }
 
-// newRow returns a new row with the table's formatting and formulas. number is its number after the move.
+// newRow returns a new row with the table's formatting and formulas. number is the row's number once the
+// patch has moved the sheet's rows.
 func (p *patch) newRow(number int) *row {
 	r := p.tableGrid.newRow(number)
 	if len(p.pattern.open) > 0 && p.Move.Left == 0 {

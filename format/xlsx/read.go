@@ -99,8 +99,8 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 // arrays holds the areas of array formulas. Only the first cell of an area contains its formula.
 type arrays []formula.Ref
 
-// mark sets inArray on the cells of a row that lie in an array. It must be called for the rows from top to
-// bottom.
+// mark sets inArray on the cells of a row that lie in the area of an array formula. It must be called for the
+// rows from top to bottom.
 func (a *arrays) mark(cells []cell, row int) {
 	*a = slices.DeleteFunc(*a, func(r formula.Ref) bool { return r.Bottom.N < row })
 	for i := range cells {

@@ -177,8 +177,9 @@ func (g *grid) shiftAreas(s *sheets.SheetChange) {
 	}
 }
 
-// shiftNativeTable moves a native table, and keeps one tableColumn element for each of its columns.
-// fitColumnNames later names the new columns.
+// shiftNativeTable adjusts an Excel table (a range formatted as a table) to the changed rows and columns of
+// its sheet, and keeps one tableColumn element for each of its columns. fitColumnNames later names the new
+// columns.
 func shiftNativeTable(table *xmledit.Node, s *sheets.SheetChange) {
 	old, list := describeTable(table).Area, table.Find("tableColumns")
 	area := s.Area(old)

@@ -32,7 +32,7 @@ func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
 	for _, g := range p.grids {
 		for r, c := range g.calculatedCells() {
 			at := formulaLocation{sheet: g.name, column: c.column, row: r.number}
-			// An array that spans several rows does not belong to any one row.
+			// An array formula that spans several rows does not belong to any one row.
 			inRow := g == p.tableGrid && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
 			if c.f == nil || inRow && p.Move.IsGone(r.number) {
 				continue
@@ -107,7 +107,8 @@ func (p *patch) drawingShift(row int) int {
 	return p.Move.Row(row) - row
 }
 
-// nearestRef returns r adjusted for the move. A reference to a deleted row points to the next row instead.
+// nearestRef returns the reference r adjusted for the rows that the patch moves. A reference to a deleted row
+// points to the next row instead.
 func (p *patch) nearestRef(r formula.Ref, on string) formula.Ref {
 	r = p.Move.Ref(r, on, 0)
 	if r.IsEmpty() {

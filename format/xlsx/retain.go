@@ -46,8 +46,8 @@ func (p *patch) chooseRetainedRows() {
 }
 
 // describeOwnFormula looks in a row for a formula that reads a range of rows and is not the common formula of
-// its column. If there is such a formula, it returns a message that gives the formula as the reason to retain
-// the row. Otherwise it returns "".
+// its column. If there is such a formula, it returns a message that names the formula's cell, as the reason
+// to clear the row instead of removing it. Otherwise it returns "".
 func (p *patch) describeOwnFormula(number int) (why string) {
 	for _, c := range p.tableGrid.peek(p.tableGrid.find(number)) {
 		if c.f == nil || !p.Move.Moves(c.column) || c.f.spansRows() || p.isPatterned(&c, number) {
@@ -67,8 +67,8 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.column(c.column).shape
 }
 
-// retainRow clears a row instead of removing it. If why is empty, the row keeps the formulas of its columns
-// for the next row that is added.
+// retainRow clears a row instead of removing it. The argument why is the reason for keeping the row. If why
+// is empty, the row keeps the formulas of its columns, ready for the next row that is added.
 func (p *patch) retainRow(number int, why string) {
 	p.RetainRow(number, why)
 	r := p.tableGrid.row(number)

@@ -11,9 +11,10 @@ import (
 	"aergo/format/xmledit"
 )
 
-// The settings of a sheet are the elements before and after its rows. In the workbook.Object of a setting,
-// the data is its XML. Areas and formulas are moved out of the XML in document order, and a conditional
-// format contains its style instead of the style's index.
+// The settings of a sheet are the XML elements before and after its rows. Each setting is represented as a
+// [workbook.Object], whose Data is the element's XML, with two changes. Cell ranges and formulas are taken
+// out of the XML and listed separately, in document order. A conditional format contains its style instead of
+// the style's index.
 
 // sheetOrder lists the children of a sheet in the order that Excel demands.
 func sheetOrder() []string {
@@ -50,7 +51,7 @@ func settingKinds() []settingKind {
 	}
 }
 
-// elementsIn returns the elements of the kind that a sheet has.
+// elementsIn returns the XML elements of the sheet g that hold settings of kind k.
 func (k *settingKind) elementsIn(g *grid) []*xmledit.Node {
 	parent := g.root.Find("worksheet")
 	if k.parent != "" {
@@ -69,8 +70,9 @@ func areasOf(e *xmledit.Node) (areas []formula.Ref) {
 	return areas
 }
 
-// settingAddress returns the address of a setting's element. It returns false if the element has no fixed
-// address because it moves with a table's rows.
+// settingAddress returns the address under which a sheet's setting, such as a filter or a conditional format,
+// is stored, given its XML element e. It returns false if the setting has no fixed address because it moves
+// with a table's rows.
 func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (sheets.Address, bool) {
 	a, areas := sheets.Address{Sheet: g.name, Aspect: k.aspect}, areasOf(e)
 	if k.isInCell && len(areas) > 0 {
@@ -132,8 +134,8 @@ func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
 	d.AddLook(g.name, topic, d.settingLook(e), sheets.Formula(strings.Join(named, ",")))
 }
 
-// settingLook describes the visible effect of a setting, apart from its formulas. It returns "" for a
-// default.
+// settingLook describes the visible effect of a sheet's setting, such as a conditional format or the page
+// setup, apart from the setting's formulas. It returns "" if the setting has its default value.
 func (d *digester) settingLook(e *xmledit.Node) string {
 	switch e.Name {
 	case "mergeCell", "autoFilter":
@@ -204,8 +206,8 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Objec
 	return o
 }
 
-// setSetting replaces the settings at address a with the settings in text. It reports false if text is
-// invalid.
+// setSetting replaces the sheet's settings at address a, such as a data validation or the page setup, with
+// the settings that are encoded in text. It reports false if text is invalid.
 func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
 	kinds := settingKinds()
 	i := slices.IndexFunc(kinds, func(k settingKind) bool { return k.aspect == a.Aspect })

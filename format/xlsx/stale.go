@@ -112,8 +112,8 @@ func (p *patch) assumeResults() {
 	p.Notes = append(p.Notes, kept.Notes()...)
 }
 
-// assumedResult returns the substitute result to record in a formula cell of the given style, so that reading
-// the cell yields the value enc.
+// assumedResult returns the result to store in a formula cell whose calculated result is missing or outdated,
+// so that reading the cell yields the encoded value enc. style is the cell's style.
 func (b *document) assumedResult(enc []byte, style int) content {
 	switch plain := string(value.AppendPlain(nil, enc)); {
 	case sheets.IsNothing(enc):

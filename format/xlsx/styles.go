@@ -101,7 +101,8 @@ func parseTimeFormat(code string) timeFormat {
 	return noMoment
 }
 
-// formatOf returns the number format code to use for m in a cell without a suitable format.
+// formatOf returns the number format code with which to show the date or time m in a cell that has no
+// suitable format.
 func formatOf(m sheets.Moment) string {
 	clock := "hh:mm:ss"
 	if m.At.Nanosecond() != 0 {

@@ -27,7 +27,8 @@ func (s *gridSet) runsOf(c *cell) []sheets.Run {
 	return nil
 }
 
-// sharedRuns returns the runs of each shared string that has any, by the string's index.
+// sharedRuns returns the pieces of text that have a font of their own ([sheets.Run]), for each of the
+// workbook's shared strings that has such pieces, by the string's index.
 func (s *gridSet) sharedRuns() map[int][]sheets.Run {
 	if s.runs != nil || s.book.File(textsPart) == nil {
 		return s.runs
@@ -99,7 +100,8 @@ func (p *patch) restoreTraits() {
 	}
 }
 
-// restoreTrait applies t to a cell whose value is enc. It ignores a trait that does not suit the value.
+// restoreTrait makes the cell c store its value, enc, in the way that t describes, for example as a number or
+// as formatted text. It ignores t if t does not suit the value.
 func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
 	text := string(value.AppendPlain(nil, enc))
 	switch {
@@ -144,7 +146,8 @@ func (p *patch) hasNumbers(column int, cells []rowCell) bool {
 	return lead > 0 || p.Numbers[column]
 }
 
-// setRaw sets the value of c to raw, of a kind other than text. The cell keeps its style.
+// setRaw sets the value of c to raw. kind is the cell's XLSX type attribute, such as "n" for a number, and
+// must not be a text type. The cell keeps its style.
 func (c *cell) setRaw(kind, raw string) {
 	prefix := xmledit.Prefix(c.open)
 	*c = newCell(prefix, c.column, c.style())
@@ -154,7 +157,8 @@ func (c *cell) setRaw(kind, raw string) {
 	c.body = xmledit.AppendElement(nil, []byte("<"+prefix+"v>"), xmledit.Escape(nil, raw))
 }
 
-// setRuns sets the value of c to text in several fonts. It does nothing if the runs do not match text.
+// setRuns sets the value of c to text in several fonts. runs gives the length and font of each consecutive
+// piece of text. It does nothing if these pieces do not match text.
 func (c *cell) setRuns(text string, runs []sheets.Run) {
 	prefix := xmledit.Prefix(c.open)
 	var inner []byte

@@ -48,7 +48,8 @@ func New(files []*zip.File, damaged func(error) error) *Archive {
 	return a
 }
 
-// nameOf returns the name of a file with forward slashes and no leading slash, which not all programs write.
+// nameOf returns the name of a file, normalized to forward slashes and no leading slash. Not all programs
+// write names in that form.
 func nameOf(f *zip.File) string { return strings.TrimPrefix(strings.ReplaceAll(f.Name, `\`, "/"), "/") }
 
 // Fail records err, unless an error has already been recorded.

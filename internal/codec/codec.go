@@ -18,7 +18,7 @@ type Codec struct {
 	isMalformed bool
 }
 
-// Encode returns the message that layout describes.
+// Encode returns an encoded message. It calls layout, which writes the message's fields to a Codec.
 func Encode(layout func(*Codec)) []byte {
 	var c Codec
 	layout(&c)

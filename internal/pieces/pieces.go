@@ -12,7 +12,7 @@ import (
 	"hash/crc32"
 )
 
-// Scale says how finely files are divided.
+// Scale holds the settings that determine the size of the pieces into which files are divided.
 type Scale struct {
 	// Size is the average length of a piece.
 	Size int `json:"size"`
@@ -23,13 +23,14 @@ type Scale struct {
 
 type scaleKey struct{}
 
-// WithScale returns a context that carries s in place of the default scale. Tests use it to cut small files
-// into many pieces.
+// WithScale returns a context that carries s in place of the default [Scale], the settings for the size of a
+// file's pieces. Tests use it to cut small files into many pieces.
 func WithScale(ctx context.Context, s Scale) context.Context {
 	return context.WithValue(ctx, scaleKey{}, s)
 }
 
-// ScaleIn returns the scale that ctx carries, or the default scale.
+// ScaleIn returns the settings for the size of a file's pieces ([Scale]) that ctx carries, or the default
+// settings.
 func ScaleIn(ctx context.Context) Scale {
 	if s, ok := ctx.Value(scaleKey{}).(Scale); ok {
 		return s
@@ -46,7 +47,7 @@ type Piece struct {
 	From, To int
 }
 
-// Cut returns the pieces of a text.
+// Cut divides text into consecutive pieces, and returns the hash and the range of each.
 func (s Scale) Cut(text []byte) (all []Piece) {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	for from := 0; from < len(text); {

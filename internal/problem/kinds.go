@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// groups returns the kinds, in groups, in the order in which errors are matched against them.
+// groups returns all classes of errors ([Kind]), grouped by topic, in the order in which errors are matched
+// against them.
 func groups() [][]Kind {
 	return [][]Kind{
 		evmKinds(), nameLookupKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), declinedKinds(),
@@ -16,8 +17,8 @@ func groups() [][]Kind {
 	}
 }
 
-// nameLookupKinds returns the kinds for failures to find a repository by its name in a network. They take
-// precedence over the errors from the repository's individual addresses.
+// nameLookupKinds returns the classes of errors for failures to find a repository by its name in a network.
+// They take precedence over the errors from the repository's individual addresses.
 func nameLookupKinds() []Kind {
 	return []Kind{
 		{ID: "repo.no-name", Exit: ExitNotFound, Code: "no-name", Hint: "aergo directory show --of NETWORK lists the network's repositories"},
@@ -26,7 +27,7 @@ func nameLookupKinds() []Kind {
 	}
 }
 
-// fileKinds returns the kinds for problems with working files, stored files and imports from git.
+// fileKinds returns the kinds of error that concern working files, stored files and imports from git.
 func fileKinds() []Kind {
 	return []Kind{
 		{ID: "fromgit.failed", Exit: ExitNotFound, Code: "no-file", Hint: "check that git is installed, and give a git repository's folder, bundle or URL: aergo import-git PATH"},
@@ -336,7 +337,7 @@ func integrityKinds() []Kind {
 	}
 }
 
-// contractKinds returns the kinds for refusals by resolvers and for mistakes in contracts.
+// contractKinds returns the classes of errors for refusals by resolvers and for mistakes in contracts.
 func contractKinds() []Kind {
 	const test = "correct the source, and check it with aergo contract test FILE"
 	return []Kind{
@@ -403,9 +404,9 @@ func unexpectedKind() Kind {
 		Hint: "run aergo doctor to check the repository; if it finds nothing, report this as a bug, with your command and the output of aergo version"}
 }
 
-// evmKinds returns the kinds for failures to run the Ethereum virtual machine. They are matched first,
-// because such a failure does not make the block that needed the machine invalid, whatever other error wraps
-// it.
+// evmKinds returns the classes of errors for failures to run the Ethereum virtual machine. They are matched
+// first, because such a failure does not mean that the block being executed is invalid, even if it is wrapped
+// in an error that says so.
 func evmKinds() []Kind {
 	const install = "install aergo-evm from the same release next to aergo, and try again; see aergo help ethereum"
 	return []Kind{
@@ -448,7 +449,7 @@ func linkKinds() []Kind {
 	}
 }
 
-// witnessKinds returns the kinds for problems with links to databases, Bitcoin and Ethereum.
+// witnessKinds returns the [Kind] of each problem that concerns links to databases, Bitcoin and Ethereum.
 func witnessKinds() []Kind {
 	return []Kind{
 		{ID: "witness.needed", Exit: ExitNo, Code: "witnessed", Hint: "its witnesses must run aergo link witness NAME TABLE, or aergo link witness NAME --messages"},

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Unexpected is the summary of an error that has neither a kind nor advice of its own.
+// Unexpected is the message for an error that matches no known kind of error and carries no hint.
 const Unexpected = "aergo failed unexpectedly"
 
 // Message returns the text of err, an error of kind k, for people: the kind's summary, and then the details.
@@ -33,9 +33,9 @@ type explainer interface {
 	Explain() (summary, hint string)
 }
 
-// explain returns k with the summary and hint of the outermost explainer in err's chain. The explainer is
-// ignored if the kind was determined by an error that wraps it, since an explainer knows nothing about the
-// errors around it.
+// explain returns k, the kind of err, with the summary and hint of the outermost error in err's chain that
+// has an Explain method. That error is ignored if k was determined by another error that wraps it, since an
+// error knows nothing about the errors around it.
 func explain(k Kind, err error) Kind {
 	e, ok := errors.AsType[explainer](err)
 	if !ok || k.Exit != ExitBug && !errors.Is(e, k.Sentinel) {

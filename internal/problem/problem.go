@@ -106,8 +106,9 @@ type remoteFailure interface {
 	IsRemote()
 }
 
-// Kinds returns every kind, in the order in which errors are compared with their sentinels. A kind has no
-// sentinel if the program does not link the package that declares it, or if it is recognized otherwise.
+// Kinds returns every kind of error, in the order in which an error is matched against the kinds' sentinel
+// errors. A kind has no sentinel if the program does not link the package that declares the sentinel, or if
+// errors of that kind are recognized in another way.
 func Kinds() []Kind {
 	all := slices.Concat(groups()...)
 	for i := range all {

@@ -11,7 +11,8 @@ var sentinels = map[string]error{}
 // package variable.
 func New(id, text string) error { return Register(id, errors.New(text)) }
 
-// Register is New for an error that wraps a more general one. It returns err.
+// Register records err as the sentinel error with the given ID, and returns err. Use it instead of New for an
+// error that wraps a more general error.
 func Register(id string, err error) error {
 	if sentinels[id] != nil {
 		panic("problem: two errors have the ID " + id)

@@ -16,8 +16,9 @@ const (
 	scale     = 256 // of the output, which is a product of two weights
 )
 
-// trainingSteps is the number of steps spent on one attempt. Attempts differ in how well any network can fit
-// them, so moving on to the next attempt is better than training longer.
+// trainingSteps is the number of training steps spent on one attempt at the puzzle. Each attempt has its own
+// data, and no neural network fits some of these well, so moving on to the next attempt is better than
+// training longer.
 const trainingSteps = 30_000
 
 // sample holds the inputs of the network, followed by the target output.
@@ -26,7 +27,7 @@ type sample [inputs + 1]int64
 // unit holds the weights of a hidden unit: the input weights, followed by the output weight.
 type unit [inputs + 1]int64
 
-// output returns the unit's part of the network's output.
+// output returns the contribution of this hidden unit to the neural network's output.
 func (u *unit) output(s *sample) int64 {
 	return u[inputs] * max(0, u[0]*s[0]+u[1]*s[1]+u[2]*s[2]+u[3]*s[3])
 }
@@ -41,7 +42,8 @@ func (p Puzzle) searchNetworks(from, to int64) *Solution {
 	return nil
 }
 
-// deriveSamples reads the samples of an attempt from the hexadecimal digits of two hashes.
+// deriveSamples returns the training samples for one attempt at the puzzle. They are taken from the
+// hexadecimal digits of two hashes of text.
 func deriveSamples(text []byte) *[samples]sample {
 	var digits []int64
 	for _, suffix := range []string{":a", ":b"} {

@@ -19,21 +19,22 @@ const (
 	Network = "network"
 )
 
-// Puzzle is a series of numbered attempts, of which few have a solution.
+// Puzzle defines a series of numbered problems, called attempts. Only a few of them have a solution.
 type Puzzle struct {
 	Kind       string
 	Difficulty int64 // zero bits of a hash, or the greatest distance of a network from its targets
 	Challenge  string
 }
 
-// Solution is an attempt that has succeeded.
+// Solution identifies an attempt that has solved a puzzle.
 type Solution struct {
 	Attempt int64
 	Weights []int64 // of a network; nil for a hash
 }
 
-// Solve searches the attempts from first on until it finds a solution or ctx ends. It uses all processors,
-// each on its own range of attempts, and still returns the same solution on every machine.
+// Solve searches the puzzle's attempts, from the number first on, until it finds a solution or ctx ends. It
+// uses all processors, each on its own range of attempts, and still returns the same solution on every
+// machine.
 func (p Puzzle) Solve(ctx context.Context, first int64) (Solution, error) {
 	search, span := p.searchHashes, int64(1<<15)
 	switch p.Kind {

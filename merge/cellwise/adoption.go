@@ -29,15 +29,17 @@ import (
 // merge takes the general path instead. The invariant is that both paths give the same Reconciliation, apart
 // from its Adoption; the tests compare them.
 
-// errNotAdoptable ends the search for an adoption.
+// errNotAdoptable means that the merge cannot take the fast path of copying the source's rows (an adoption).
+// It ends the check for that path.
 var errNotAdoptable = errors.New("the sides do not work apart")
 
-// maxNamedRows is the largest number of rows that an adoption looks for individually in the target's history.
-// With more rows, it reads the headers of all blocks that increment, delete or resolve a conflict (see
-// [branch.IsOpaque]).
+// maxNamedRows is the largest number of rows that are looked up individually in the target's history, to
+// check whether a merge can simply copy the source's rows. With more rows, the check reads the headers of all
+// blocks that increment, delete or resolve a conflict (see [branch.IsOpaque]).
 const maxNamedRows = 1024
 
-// adopter examines the incoming transactions for an adoption.
+// adopter checks whether the incoming transactions of a merge would have the same effects on the target as
+// they had on the source; see [branch.Adoption].
 type adopter struct {
 	*planner
 	base   *blockView
@@ -53,15 +55,16 @@ type adopter struct {
 	doubtful    []doubtfulTx
 }
 
-// doubtfulTx is a transaction whose verdict on the source does not prove that it found the values that its
-// author saw.
+// doubtfulTx is a transaction that may have run, on the source branch, on other values than its author saw.
+// Its verdict there does not rule this out.
 type doubtfulTx struct {
 	row  touchedRow
 	tx   *object.Transaction
 	dict any
 }
 
-// adopt completes p.found if the merge can adopt the source's rows, and reports whether it can.
+// adopt reports whether the merge can copy the changed rows from the source instead of running the source's
+// transactions again (see [branch.Adoption]). If so, it completes the merge's result in p.found.
 func (p *planner) adopt(spans []branch.Span) bool {
 	if !p.mayAdopt(spans) {
 		return false
@@ -110,7 +113,8 @@ func (p *planner) mayAdopt(spans []branch.Span) bool {
 	return !p.fail(err) && len(earlier) == 0
 }
 
-// examine returns errNotAdoptable unless the transactions of spans can be adopted.
+// examine returns errNotAdoptable unless the merge can take the results of the transactions in spans from the
+// source's state, without running them again.
 func (a *adopter) examine(spans []branch.Span) error {
 	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
 	if err := a.checkUnchanged(a.ours, schemas); err != nil {
@@ -146,12 +150,13 @@ func (a *adopter) examine(spans []branch.Span) error {
 	return nil
 }
 
-// span returns the smallest span that covers the rows seen so far.
+// span returns the smallest range of state keys that covers the rows seen so far.
 func (a *adopter) span() state.Span {
 	return state.Span{From: a.first, To: append(slices.Clip(a.last), 0)}
 }
 
-// checkUnchanged returns errNotAdoptable if a side differs from the merge base within span.
+// checkUnchanged returns errNotAdoptable if the state of one side of the merge differs from the merge base
+// within the key range span.
 func (a *adopter) checkUnchanged(side *blockView, span state.Span) error {
 	return state.DiffWithin(a.ctx, a.base.state, side.state, span, func(_, _, _ []byte) error { return errNotAdoptable })
 }
@@ -169,7 +174,8 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	if !isPlain {
 		return errNotAdoptable
 	}
-	// An overlap between the sides usually shows early, so check for it whenever the count has doubled.
+	// If the target has changed a row within the key range of the source's rows, that usually shows early. So
+	// check for such a change whenever the number of rows seen so far has doubled.
 	if n := len(a.hashes); n >= 64 && n&(n-1) == 0 {
 		return a.checkUnchanged(a.ours, a.span())
 	}
@@ -214,7 +220,8 @@ func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) 
 	a.HasDeltas = a.HasDeltas || op.Code.IsDelta()
 	a.Receipts.Add(1, object.Receipt{Verdict: object.VerdictApplied, Cost: table.Cost(ops)})
 
-	// A put applies even if some of its fields have their new values already, but not if all have.
+	// A put counts as applied even if some of its fields already have their new values, but not if all of its
+	// fields do.
 	if op.Code != operation.Put || !op.SawRow || len(op.Fields) != 1 {
 		a.doubtful = append(a.doubtful, doubtfulTx{row: touchedRow{key: string(op.Key), opsLeft: 1}, tx: tx, dict: dict})
 	}

@@ -19,13 +19,15 @@ import (
 //	         t2: call pay(c, a, 6)    c: 42
 //	         t3: put c=48             to refund the 6
 //
-// If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would
-// take them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from
-// edition 3 on, a put into a table that calls write keeps its position among the calls, or waits.
+// If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, the 52
+// would be taken twice. And if t3 ran after a call that came later on the source, t3 would undo a part of
+// that call. So from edition 3 on, if a put goes into a table that calls write to, the put either keeps its
+// position among the calls or waits.
 //
-// The put also waits if a call gives a different result on the target than its author saw. Had the target
-// paid 10 to c, t2 would leave 52 there, and t3 would destroy that payment. The cells of the two sides do not
-// show that, since the call has not run yet, so the trial compares the values as it goes.
+// The put also waits if a call gives a different result on the target than the put's author saw. Had the
+// target paid 10 to c, t2 would leave 52 in c, and t3 would destroy that payment. Comparing the cells of the
+// two sides does not reveal this, since the call has not run yet. So the trial run of the merge compares the
+// values as it executes the transactions.
 
 // callOrder records the position of each incoming transaction relative to the contract calls, during one
 // in-memory [trial] run of the merge.
@@ -60,7 +62,9 @@ func (t *trial) findCallOrder() callOrder {
 	return order
 }
 
-// recordEffects updates lastCalled for a transaction that has run.
+// recordEffects records in lastCalled, for each field that a transaction has written, whether the transaction
+// is a contract call. If a transaction that is not a call only makes a relative change to a field, such as an
+// increment, the field's entry stays unchanged.
 func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 	if o.lastCalled == nil {
 		return
@@ -92,9 +96,9 @@ func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 	})
 }
 
-// findChangedCell returns an exclusion for the first cell in which a put of the transaction would not make
-// the change that its author made, or nil if there is no such cell. It considers only cells that pass
-// isChecked, in tables that contracts write.
+// findChangedCell looks for a cell in which a put of the transaction would now make a different change than
+// its author made. It returns an exclusion for the first such cell, or nil if there is none. It considers
+// only cells for which isChecked returns true, in tables that contracts write.
 func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *object.Exclusion {
 	for i, op := range in.ops {
 		for _, f := range op.Fields {
@@ -112,10 +116,10 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 	return nil
 }
 
-// makesSameChange reports whether the transaction would make the change that its author made to the field f.
-// That requires the current value, now, to be the value that the author saw. A number may differ by an amount
-// that the target has added, if the value that the merge has the transaction write differs from the author's
-// by the same amount.
+// makesSameChange reports whether the transaction, if merged, would change the field f in the same way as it
+// did for its author. That requires the current value, now, to be the value that the author saw. There is an
+// exception for numbers: now may be larger or smaller by an amount that the target has added, provided that
+// the merge adjusts the value that the transaction writes by the same amount.
 func (t *trial) makesSameChange(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
 	share, hasShare := t.shareOf(in.Tx, rowField{string(row), f.Name})
 	if !hasShare || value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
@@ -133,8 +137,8 @@ func (t *trial) makesSameChange(in *incomingTx, row []byte, f operation.Arg, now
 	return err == nil && operation.SeenMatches(f.Seen, seen)
 }
 
-// shareOf returns the value that the merge has tx write to a cell, according to its [execution.Ruling], and
-// whether tx changes the cell at all.
+// shareOf returns the value that tx writes to a cell in the merge block, and whether tx changes the cell at
+// all. It reads the row changes that the merge has computed for tx, in an [execution.Ruling].
 func (t *trial) shareOf(tx cellmerge.Tx, cell rowField) ([]byte, bool) {
 	ruling := cmp.Or(t.found.Rulings[tx], &execution.Ruling{})
 	for _, e := range ruling.Effects {
@@ -191,7 +195,7 @@ func (t *trial) mayRunLate(in *incomingTx) bool {
 	return !t.order.precedesCall[in.Tx] && !t.order.followsWaiting[in.Tx] || !slices.ContainsFunc(in.ops, t.overwritesCalled)
 }
 
-// overwritesCalled reports whether op replaces a value that a call may have written.
+// overwritesCalled reports whether op replaces a value that a contract call may have written.
 func (t *trial) overwritesCalled(op operation.Op) bool {
 	hadValue := func(f operation.Arg) bool { return len(f.Seen) > 0 }
 	return op.Code == operation.Put && slices.ContainsFunc(op.Fields, hadValue) && t.mayBeCalled(string(op.Key))

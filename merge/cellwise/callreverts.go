@@ -33,7 +33,7 @@ import (
 // outdatedRevertText is the text of the exclusion for the revert of a call whose rows have changed since.
 const outdatedRevertText = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
 
-// revertsCall reports whether tx is the marked revert of a call.
+// revertsCall reports whether tx is marked as a transaction that reverts a contract call.
 func (h *history) revertsCall(tx *object.Transaction) bool {
 	return h.rules.WritesAfterCalls && tx.RevertsCall()
 }
@@ -43,8 +43,8 @@ func (h *history) runsAgain(tx *object.Transaction) bool {
 	return tx.Kind == object.TransactionCall || h.revertsCall(tx)
 }
 
-// withOperations calls fn with the operations of tx whose cells are merged. They are valid only during the
-// call.
+// withOperations calls fn with the operations of tx that take part in the cell-by-cell merge. The revert of a
+// contract call has none. The operations are valid only until fn returns.
 func (h *history) withOperations(tx *object.Transaction, dict any, fn func([]operation.Op)) {
 	if h.revertsCall(tx) {
 		fn(nil)
@@ -53,8 +53,9 @@ func (h *history) withOperations(tx *object.Transaction, dict any, fn func([]ope
 	h.ledger.Runtime.Operations(tx, dict, fn)
 }
 
-// recordRevert records the call that an incoming revert names, and adds the revert's tables to the tables
-// that calls may change, because the contract that wrote these tables may no longer exist.
+// recordRevert handles an incoming transaction that reverts a contract call. It records the reverted call,
+// and marks the tables that the revert writes as tables that calls may change. They have to be marked here
+// because the contract that wrote them may no longer exist.
 func (p *planner) recordRevert(in *incomingTx) {
 	if call, ok := revertedCall(in); ok {
 		p.revertedCalls[call] = true
@@ -73,12 +74,14 @@ func revertedCall(in *incomingTx) (cellmerge.Tx, bool) {
 	return cellmerge.Tx{Batch: batch, Index: index}, ok && in.span.Merged && in.span.Verdict == object.VerdictApplied
 }
 
-// calledRow is a row that a call has changed in a trial. A row that does not exist is nil.
+// calledRow is a row that a contract call has changed in a [trial] run of the merge. before or after is nil
+// if the row does not exist at that point.
 type calledRow struct {
 	key, before, after []byte
 }
 
-// readCalledRows returns the rows of tables that effects are about to change.
+// readCalledRows returns copies of the table rows that the argument effects is about to change, as the rows
+// are before the change.
 func (t *trial) readCalledRows(effects []execution.Effect) (rows []calledRow) {
 	for _, e := range effects {
 		if key.Kind(e.Key[0]) != key.KindSystem { // rules derive their system records from the table rows
@@ -97,8 +100,8 @@ func (t *trial) copyRow(k []byte) []byte {
 	return append([]byte{}, row...)
 }
 
-// runAndRecord runs a transaction on the overlay. If the transaction is a call that an incoming revert names,
-// its rows are recorded in t.calledRows.
+// runAndRecord runs a transaction on the overlay. If the transaction is a contract call, and the merge also
+// brings a revert of that call, the rows that the call changes are recorded in t.calledRows.
 func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*execution.Outcome, error) {
 	overlay := t.overlay.WithAuthor(span.Batch.Actor(), t.Directory)
 	if !keep || !in.isCall || !t.revertedCalls[in.Tx] {
@@ -117,9 +120,10 @@ func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*exe
 	return out, err
 }
 
-// findRestoration returns the effects, as a ruling, by which the revert of a call restores the rows to their
-// values from before the call. It returns nil if the call has not run in this trial, or if one of the call's
-// changed rows is not named by the revert or has changed again since.
+// findRestoration takes a transaction that reverts a contract call. It returns an [execution.Ruling] with the
+// changes that restore the call's rows to their values from before the call. It returns nil if the call has
+// not run in this trial execution, or if a row that the call changed is not named by the revert or has
+// changed again since.
 func (t *trial) findRestoration(in *incomingTx) (ruling *execution.Ruling) {
 	call, ok := revertedCall(in)
 	rows, hasRun := t.calledRows[call]
@@ -172,8 +176,8 @@ func (t *trial) checkWholeRevert(in *incomingTx) (x *object.Exclusion) {
 	return x
 }
 
-// explainOutdatedRevert turns a failed precondition into a refusal by the contract, which users cannot
-// override.
+// explainOutdatedRevert rewrites x, the exclusion of a revert whose precondition has failed, as a refusal by
+// the contract. Users cannot override such a refusal.
 func explainOutdatedRevert(x *object.Exclusion) *object.Exclusion {
 	return &object.Exclusion{
 		Reason: object.ReasonContract, Op: x.Op, Key: bytes.Clone(x.Key), Field: x.Field, Found: []byte(outdatedRevertText),

@@ -65,8 +65,8 @@ func (p *planner) checkRowsOfCalls(in *incomingTx) *object.Exclusion {
 	return nil
 }
 
-// isEitherMadeByCall reports whether the new row in either block must come from a call: the block has a call
-// that the other block lacks, and no operation that creates the row.
+// isEitherMadeByCall reports whether a contract call must have created the row in block a or in block b. That
+// is so if the block has a call that the other block lacks, and no operation that creates the row.
 func (p *planner) isEitherMadeByCall(a, b cellmerge.Block, row string) bool {
 	isMadeByCall := func(own, other cellmerge.Block) bool {
 		makes := func(op *cellmerge.CellOp) bool { return op.Makes }
@@ -75,9 +75,9 @@ func (p *planner) isEitherMadeByCall(a, b cellmerge.Block, row string) bool {
 	return isMadeByCall(a, b) || isMadeByCall(b, a)
 }
 
-// waitsForRowOfCall reports whether an earlier merge has already held the transaction back because both sides
-// had created row, at least one side by a contract call. That merge has made the source's row part of the
-// merge base, so the check uses the blocks before that merge.
+// waitsForRowOfCall reports whether an earlier merge has already held the incoming transaction back because
+// both sides had created the given row, at least one side by a contract call. Since that merge, the merge
+// base includes the source's version of the row, so the check looks at the blocks before that merge.
 func (p *planner) waitsForRowOfCall(in *incomingTx, row string) bool {
 	s := p.status(p.ours, in.Tx)
 	if !s.Waits() || s.Row != row || s.Field != cellmerge.Existence || !p.showDifferentRows(row) {

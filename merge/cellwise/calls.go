@@ -47,7 +47,7 @@ func (p *planner) findCallLackedBySource() cellmerge.Tx {
 	return cellmerge.Tx{}
 }
 
-// mayBeCalled reports whether calls on either side may have changed row.
+// mayBeCalled reports whether contract calls on either of the merged branches may have changed row.
 func (p *planner) mayBeCalled(row string) bool {
 	if p.callable == nil {
 		p.callable = p.findCallable()
@@ -61,7 +61,8 @@ func (p *planner) mayBeCalled(row string) bool {
 	return p.callable.isAll || err == nil && kind == key.KindRow && (p.callable.tables[name] || p.revertedTables[name])
 }
 
-// findCallable returns the tables that the contracts of both sides and of the merge bases write.
+// findCallable returns the tables that a contract may write. It considers the contracts on both sides of the
+// merge and in the merge bases.
 func (p *planner) findCallable() *callableTables {
 	if p.changesContractTwice() {
 		return &callableTables{isAll: true}

@@ -21,7 +21,7 @@ type txOps struct {
 	byRow    map[string][]*cellmerge.CellOp
 }
 
-// within returns the transactions that lie in run.
+// within returns the batch's transactions whose indexes lie in the range run.
 func (b *batchOps) within(run object.Run) []txOps {
 	find := func(index uint64) int {
 		at, _ := slices.BinarySearchFunc(b.txs, index, func(t txOps, index uint64) int { return int(int64(t.Index - index)) })
@@ -30,7 +30,8 @@ func (b *batchOps) within(run object.Run) []txOps {
 	return b.txs[find(run.First):find(runset.End(run))]
 }
 
-// eachTransaction calls fn for count transactions of b from index first, with their prepared dictionaries.
+// eachTransaction calls fn for count transactions of b, starting at the index first. fn also receives the
+// dictionary of names from the transaction's chunk, as the runtime has prepared it.
 func (h *history) eachTransaction(
 	chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(cellmerge.Tx, *object.Transaction, any),
 ) {
@@ -99,8 +100,9 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 	return out
 }
 
-// cellOpsOf converts the table operations that pass keep into cell operations, by row: one for the row's
-// existence, and one per field. template supplies their common fields.
+// cellOpsOf converts the table operations for which keep returns true into cell operations, grouped by row.
+// Each table operation yields one cell operation for the row's existence, and one for each field. Properties
+// that all the cell operations share are copied from template.
 func cellOpsOf(template cellmerge.CellOp, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.CellOp {
 	kinds := [...]cellmerge.Kind{
 		operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write,

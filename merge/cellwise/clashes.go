@@ -17,17 +17,18 @@ import (
 	"aergo/table/value"
 )
 
-// The short path for conflicts. When two people update the same column of a large table, nearly every
-// contested row is a clash: each side has one transaction on the row, a single put, and gives each of its
-// fields a new value of its own.
+// This file has the fast path for simple conflicts. When two people update the same column of a large table,
+// nearly every row that both have changed is a "clash": each side has one transaction on the row, a single
+// put, and that put gives each of its fields a new value that differs from the other side's value.
 //
 //	base:   ada {city: Oslo}
 //	ours:   t1: put ada city=Bergen
 //	theirs: t2: put ada city=Paris
 //
-// The outcome is known without cellmerge: the row stays as it is, each field is open with the two values, and
-// t2 is excluded. So clashes leave p.contested before the rows are merged. Anything that could change that
-// outcome, such as a rule, a call or a list, leaves the row to cellmerge. The tests compare the two paths.
+// The outcome is known without package cellmerge: the row stays as it is, each field is in conflict between
+// the two values, and t2 is excluded. So such rows are removed from p.contested, the set of rows that
+// cellmerge will merge. A row stays in that set if anything could change the outcome, such as a rule, a call
+// or a list. The tests compare the two paths.
 
 // clash is a row that may turn out to be a simple conflict between two puts: the source's only put on the
 // row, and the target's put.
@@ -39,7 +40,8 @@ type clash struct {
 	fields []string
 }
 
-// findClashes moves the rows that are clashes from p.contested to p.clashes.
+// findClashes moves rows from p.contested to p.clashes if their conflict is simple enough to need no
+// cell-by-cell merge: each side has made a single put on the row (see [clash]).
 func (p *planner) findClashes() {
 	if len(p.contested) == 0 || !p.mayHaveClashes() {
 		return
@@ -76,8 +78,8 @@ func (p *planner) findClashes() {
 	p.Bases(p.ours.ID, p.theirs.ID) // extends the horizon as cellmerge would
 }
 
-// mayHaveClashes reports whether the merge is free of everything that decides conflicts or makes
-// transactions wait.
+// mayHaveClashes reports whether the merge may use the fast path for simple conflicts (see [clash]). That
+// requires that nothing in the merge can resolve a conflict or make a transaction wait.
 func (p *planner) mayHaveClashes() bool {
 	if p.hasNoShortPath || p.Mode != object.ModeExclude || p.Resolving != nil || len(p.common) != 1 || len(p.reviews) > 0 {
 		return false
@@ -91,8 +93,8 @@ func (p *planner) mayHaveClashes() bool {
 	return len(p.decided) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
 }
 
-// findSinglePuts returns the contested rows on which the source's only operation is one put, by an author who
-// had seen the merge base.
+// findSinglePuts returns the rows in p.contested on which the source's only operation is one put, made by an
+// author who had seen the merge base.
 func (p *planner) findSinglePuts() map[string]*clash {
 	byRow := make(map[string]*clash, len(p.contested))
 	var slab []clash
@@ -118,8 +120,9 @@ func (p *planner) isEdit(tx cellmerge.Tx, row string) bool {
 	return isDone && !p.batch(tx.Batch).ByMerge() && p.Open(p.Before(tx), row) == nil
 }
 
-// readTargetPuts fills in the target's put for each row on which the target has no other transaction. It
-// returns false if the target has a call.
+// readTargetPuts records, for each row in byRow, the put operation that the target has made on the row since
+// the two sides diverged, if the target has no other transaction on that row. It returns false if the
+// target's new transactions include a contract call.
 func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
 	hasCall, chunks := false, &branch.ChunkReader{Chain: p.ledger.Chain}
 	p.eachRunOnlyIn(p.ours, p.theirs, func(id object.Hash, run object.Run) {
@@ -157,9 +160,10 @@ func isPlainPut(op *operation.Op) bool {
 	return op.Code == operation.Put && op.Flags == 0 && op.SawRow && len(op.Fields) > 0
 }
 
-// isConfirmed reports whether c really is a simple conflict: in each field of the source's put, the base and
-// the two puts have three different values, which no merge could combine. results record which values on the
-// target and on the source are results of formulas.
+// isConfirmed reports whether c really is a simple conflict: in each field that the source's put writes, the
+// merge base, the target's put and the source's put have three different values, which no merge could
+// combine. The argument results tells which values were computed by formulas, on the target and on the
+// source.
 func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.Records) bool {
 	if base == nil || !isPlainPut(put) {
 		return false
@@ -181,8 +185,9 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 	return err == nil && bytes.Equal(row, after)
 }
 
-// addClash records an unresolved conflict in each cell of a [clash], and the ruling that excludes the
-// source's put.
+// addClash records a [clash], a conflict between a put of the source and a put of the target on one row. It
+// marks each field that the source's put sets as an unresolved conflict, and records that this put is
+// excluded.
 func (p *planner) addClash(c *clash, put *operation.Op) {
 	open := make(map[string]cellmerge.Cell, len(put.Fields))
 	for _, f := range put.Fields {

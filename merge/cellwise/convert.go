@@ -45,8 +45,9 @@ func (h *history) convertEdition1(b *blockView) {
 	h.wanted, h.opsByBatch, h.diffs = wanted, read, diffs
 }
 
-// convertExcluded marks tx as waiting. A later edit of the cell abandons tx only if tx is a single operation
-// that conflicts in no other cell; otherwise the other values that tx writes would be lost too.
+// convertExcluded marks tx as waiting. A later edit of the cell ends the wait and discards tx, but only if tx
+// is a single operation that conflicts in no other cell; otherwise the other values that tx writes would be
+// lost too.
 func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx) {
 	b.convertedTxs = append(b.convertedTxs, tx)
 	if s := h.status(b, tx); s != (conflicts.Status{}) {
@@ -61,9 +62,10 @@ func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellme
 	b.statuses[tx] = conflicts.Status{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
 }
 
-// convertPartial adds the cell's value at the block head to the cell's conflicting values in b, unless b has
-// overwritten that value. Edition 1 does not record which transactions wrote the conflicting values, so both
-// writers are looked up: a value without a writer would lose against any other value.
+// convertPartial converts one conflict that edition 1 recorded. It takes the cell's value in the block whose
+// ID is head, and adds it to the cell's conflicting values in b, unless b has overwritten that value. Edition
+// 1 does not record which transactions wrote the conflicting values, so both writers are looked up: a value
+// without a writer would lose against any other value.
 func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx, head object.Hash) {
 	h.extendHorizon(h.header(head).TimeMillis)
 	row, isConverted := b.converted[cell.Key]
@@ -97,7 +99,8 @@ func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmer
 	b.converted[cell.Key] = cellmerge.Row{Fields: row.Fields, Open: open}
 }
 
-// opsOnCell returns the operations on cell that the block in has and notIn lacks, latest first.
+// opsOnCell returns the operations on cell that are in the history of the first block argument but not of the
+// second (notIn), latest first.
 func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []*cellmerge.CellOp {
 	cellOps := slices.DeleteFunc(slices.Clone(h.Only(in, notIn, cell.Key)), func(a *cellmerge.CellOp) bool { return a.Field != cell.Field })
 	slices.SortFunc(cellOps, func(a, b *cellmerge.CellOp) int { return b.Place.Compare(a.Place) })

@@ -24,7 +24,7 @@ type history struct {
 	rules  editions.Rules // rules of the block that is being made or validated
 	nodes  state.NodeReader
 	err    error
-	// horizonMillis is the time of the oldest block that was needed, or 0; see branch.Horizon.
+	// horizonMillis is the time of the oldest block that the merge has had to read, or 0; see branch.Horizon.
 	horizonMillis uint64
 
 	blocks         map[object.Hash]*blockView
@@ -55,7 +55,8 @@ type blockView struct {
 	converted    map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
 
-// difference holds the cell operations, by row, and the latest call that one block has and another lacks.
+// difference describes the history that one block has and another block lacks: its cell operations, by row,
+// and its latest contract call.
 type difference struct {
 	ops  map[string][]*cellmerge.CellOp
 	call cellmerge.Tx
@@ -92,7 +93,7 @@ func (h *history) extendHorizon(millis uint64) {
 	}
 }
 
-// header returns the block id without reading its state.
+// header returns the block with the given id, without reading its state.
 func (h *history) header(id object.Hash) branch.Block {
 	if b := h.blocks[id]; b != nil {
 		return b.Block
@@ -105,7 +106,8 @@ func (h *history) header(id object.Hash) branch.Block {
 	return b
 }
 
-// view returns the view of the block id, loading its conflict records on first use.
+// view returns the [blockView] of the block with the given ID. It loads the block's conflict records on first
+// use.
 func (h *history) view(id object.Hash) *blockView {
 	header := h.header(id)
 	b := h.blocks[id]
@@ -264,8 +266,9 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	return d
 }
 
-// eachRunOnlyIn calls add for the transactions that block a has decided and block b lacks, except for dropped
-// transactions. The runs may include transactions that wait on a.
+// eachRunOnlyIn calls add for the ranges of transactions that have a verdict at block a and that block b
+// lacks, except for dropped transactions. The ranges may include transactions that are still waiting,
+// unapplied, at block a.
 func (h *history) eachRunOnlyIn(a, b *blockView, add func(batch object.Hash, run object.Run)) {
 	h.fail(branch.EachMissing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {

@@ -12,7 +12,8 @@ import (
 	"aergo/table/operation"
 )
 
-// incomingTx is a transaction that the source has decided, and that is undecided or waiting on the target.
+// incomingTx is a transaction that has a verdict on the merge's source, and that on the target has no verdict
+// yet or is waiting.
 type incomingTx struct {
 	cellmerge.Tx
 	span *branch.Span // holds the source's verdict, and the block that excluded the transaction there
@@ -20,8 +21,9 @@ type incomingTx struct {
 	dict any
 	rows []*touchedRow // row of each operation
 
-	// isOmitted is set if the merge omits the transaction regardless of its effects: it is not in effect on
-	// the source either, it was given up, or its author's key is revoked.
+	// isOmitted is set if the merge omits the transaction, whatever it would change. That is the case if the
+	// transaction is not in effect on the source either, if it was dropped, or if its author's key is
+	// revoked.
 	isOmitted bool
 	ops       []operation.Op // nil unless the transaction's rows are contested
 	// isCall is set for a call, and for a revert that merges like a call; see callreverts.go.
@@ -51,14 +53,14 @@ type touchedRow struct {
 	// needsBase is set if one of the row's transactions was made before the source had the merge base, or
 	// deletes the row. Such a row can skip the cell-by-cell merge only if the target has not changed it.
 	needsBase bool
-	// isWritten is set if one of the operations is not an addition.
+	// isWritten is set if an incoming operation on the row is not an incr, append or remove.
 	isWritten bool
 	isDeleted bool     // deleted by a plain deletion
 	added     []string // fields that the operations increment
 }
 
-// findIncoming returns the transactions that the merge brings, in the order in which the source's chain last
-// decided them.
+// findIncoming returns the transactions that the merge brings to the target. They are in the order in which
+// the source branch's blocks gave them their latest verdicts.
 func (p *planner) findIncoming() []branch.Span {
 	needed := map[object.Hash][]object.Run{}
 	p.fail(branch.EachMissing(p.ctx, p.ours.verdictTree, p.theirs.verdictTree, func(e branch.BatchVerdicts) error {
@@ -101,7 +103,8 @@ func (p *planner) findIncoming() []branch.Span {
 	return spans
 }
 
-// decidedBy returns, in reverse order, the spans of the transactions in wanted that the entry e of b decides.
+// decidedBy returns the ranges of transactions that are in wanted and that get their verdict from e, an entry
+// of block b. The ranges are in reverse order.
 func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run) (spans []branch.Span) {
 	reasons := e.Excluded
 	for _, run := range e.Runs {
@@ -127,9 +130,9 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 	return spans
 }
 
-// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. If an addition
-// (incr, append, remove) may have to be skipped, it adds the row to p.contested, since comparing values would
-// not reveal that.
+// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. If the merge may
+// have to skip an incr, append or remove operation, readIncoming adds the operation's row to p.contested,
+// since comparing the row's values would not reveal that need.
 func (p *planner) readIncoming(spans []branch.Span) {
 	count := min(branch.CountTransactions(spans), branch.StageTransactions)
 	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)

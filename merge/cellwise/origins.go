@@ -22,19 +22,19 @@ type originIndex struct {
 	queue  []branch.Block // blocks to visit, latest last
 	queued map[object.Hash]bool
 	runs   map[object.Hash][]originRun // by batch
-	// choosing holds the blocks that merge or replay. A batch generated in such a block holds the values that
-	// the block's signer has chosen to resolve conflicts.
+	// choosing is the set of blocks that perform a merge or a replay. A batch generated in such a block holds
+	// the values that the block's signer has chosen to resolve conflicts.
 	choosing map[object.Hash]bool
 }
 
-// originRun is a run of transactions that a block has applied other than by a merge.
+// originRun is a range of consecutive transactions that a block has applied other than by a merge.
 type originRun struct {
 	object.Run
 	position cellmerge.Position // position of the first transaction; Number counts transactions, not cell operations
 }
 
-// cellOpBits is the number of low bits in a position's Number that count the cell operations of one
-// transaction.
+// cellOpBits is the number of low bits of [cellmerge.Position.Number] that distinguish the cell operations
+// within one transaction.
 const cellOpBits = 24
 
 func (o *originIndex) init(heads []branch.Block) {
@@ -100,7 +100,8 @@ func (h *history) indexBlock(b branch.Block) error {
 	return nil
 }
 
-// positionOf returns the position of the transaction with the given index, and whether the run contains it.
+// positionOf returns the position in the history of the transaction with the given index in its batch. It
+// also reports whether that index lies in r's range of transactions.
 func (r *originRun) positionOf(index uint64) (cellmerge.Position, bool) {
 	pos := r.position
 	pos.Number = (pos.Number + index - r.First) << cellOpBits
@@ -140,6 +141,6 @@ func (h *history) Saw(by, tx cellmerge.Tx) bool {
 			return pos.Number < at.Number
 		}
 	}
-	// A later transaction of the same block may have given tx up.
+	// The block may lack tx only because a later transaction of the same block has abandoned tx.
 	return h.Has(at.Block, tx) || h.Lacks(at.Block, tx) && h.Has(h.Before(by), tx)
 }

@@ -245,10 +245,11 @@ func applyOp(op *operation.Op, row []byte) ([]byte, error) {
 	return row, err
 }
 
-// deleteIfPlain is the counterpart of applyIfPlain for a deletion. A deletion conflicts with any edit of the
-// target, so it is plain only as the last operation on a row that the target has not changed. Two later
-// checks prove this: contestOutdated compares the values, and contestHiddenChanges finds additions that
-// cancel out.
+// deleteIfPlain is the counterpart of applyIfPlain for a deletion: it applies the deletion only if it is
+// plain, which means that it needs no cell-by-cell merge. A deletion conflicts with any edit on the target,
+// so it is plain only as the last operation on a row that the target has not changed. Two later checks prove
+// that the row is unchanged: contestOutdated compares the values, and contestHiddenChanges finds additions
+// that cancel out.
 func (p *planner) deleteIfPlain(row *touchedRow, op *operation.Op) bool {
 	if !p.rules.PlainDeletions || op.Code != operation.Del || op.Flags != 0 || row.opsLeft > 1 || p.hasCalls || !p.mayHaveRivals(row.key) {
 		return false
@@ -344,9 +345,10 @@ func (p *planner) schemaRow(b *blockView, name string) []byte {
 	return p.shownRow(b, string(k))
 }
 
-// spreadContested marks all rows of a transaction as contested if any of them is, since the transaction may
-// have to wait as a whole, and repeats that to a fixed point. It decodes the transactions on contested rows,
-// and returns them by row, in order.
+// spreadContested extends p.contested, the set of rows that must be merged cell by cell. If one row of a
+// transaction is in the set, it adds all the transaction's rows, since the transaction may have to wait as a
+// whole, and repeats that to a fixed point. It decodes the transactions on the rows in the set, and returns
+// them by row, in order.
 func (p *planner) spreadContested() map[string][]*incomingTx {
 	byRow := map[string][]*incomingTx{}
 	if len(p.contested) == 0 {
@@ -387,7 +389,8 @@ func (p *planner) spreadContested() map[string][]*incomingTx {
 }
 
 // mayBeRefused reports whether a contract, a table's rules or a changed schema could reject a transaction on
-// rows that need no cell-by-cell merge. If so, such transactions have to run in the [trial] too.
+// rows that need no cell-by-cell merge. If so, the dry run of the merge ([trial]) has to include such
+// transactions too.
 func (p *planner) mayBeRefused() bool {
 	if p.hasCalls || p.isReplay() {
 		return true

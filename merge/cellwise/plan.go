@@ -160,14 +160,15 @@ func (p *planner) isReplay() bool { return len(p.Spans) > 0 && p.Spans[0].Replay
 // choosesSide reports whether the merge was ordered with --ours or --theirs.
 func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mode == object.ModeTheirs }
 
-// needsRuling reports whether cellmerge determines the effects of t. In a replay it does so only for a
-// transaction that is waiting and was applied somewhere; any other transaction simply runs, subject to its
-// preconditions.
+// needsRuling reports whether package cellmerge computes the changes that t makes to the target. In a replay,
+// that is the case only if t is waiting and has been applied on some branch. Any other replayed transaction
+// simply runs, subject to its preconditions.
 func (p *planner) needsRuling(t *incomingTx) bool {
 	return t.ops != nil && (!p.isReplay() || p.merge.Forced[t.Tx])
 }
 
-// contestWaiting adds to p.contested the rows of the waiting transactions that a replay names.
+// contestWaiting finds the waiting transactions that a replay names, and adds their rows to p.contested, the
+// rows that are merged cell by cell.
 func (p *planner) contestWaiting() {
 	for i := range p.txs {
 		if t := &p.txs[i]; p.hasWaited(t) {
@@ -183,8 +184,9 @@ func (p *planner) hasWaited(t *incomingTx) bool {
 	return wasApplied && !t.isOmitted && p.Lacks(p.ours.ID, t.Tx)
 }
 
-// findDecided finds the transactions on which the sides have recorded different decisions. Their rows are
-// contested if the transaction is in effect on only one side.
+// findDecided finds the transactions on which the two sides of the merge have recorded different decisions.
+// If such a transaction is in effect on only one side, its rows are added to p.contested, to be merged cell
+// by cell.
 func (p *planner) findDecided() {
 	for _, tx := range p.statusesToMerge() {
 		ours, theirs := p.status(p.ours, tx), p.status(p.theirs, tx)
@@ -230,8 +232,8 @@ func (p *planner) mergeContested(t *trial) {
 	}
 
 	p.waiting = p.merge.FindBlocked(all, t)
-	// --theirs forces the transactions that are blocked by nothing but conflicts. That may unblock or block
-	// other transactions.
+	// --theirs applies a transaction by force if only conflicts block it. That may unblock or block other
+	// transactions.
 	for p.Mode == object.ModeTheirs && !t.mustRestart && p.forceBlocked(t) {
 		t.late = nil
 		p.waiting = p.merge.FindBlocked(all, t)
@@ -248,7 +250,8 @@ func (p *planner) isInherited(t *incomingTx) bool {
 	return !wasApplied || t.ops == nil
 }
 
-// resetMerge sets up p.merge for the rows that are currently contested.
+// resetMerge creates a new p.merge for the rows in p.contested, which are the rows that must be merged cell
+// by cell.
 func (p *planner) resetMerge() {
 	p.setWantedRows(maps.Clone(p.contested))
 	p.resolver = &resolver{
@@ -289,8 +292,9 @@ func (p *planner) resetMerge() {
 	}
 }
 
-// forceBlocked forces the transactions that wait because of a conflict, and reports whether any of them was
-// not forced before. If so, all waiting transactions get another try.
+// forceBlocked marks the transactions that wait because of a conflict, so that they are applied despite the
+// conflict. It reports whether any of them was not marked before. If so, all waiting transactions get another
+// try.
 func (p *planner) forceBlocked(t *trial) (more bool) {
 	for tx := range p.waiting {
 		if p.isInConflict(t, tx) && !p.merge.Forced[tx] {

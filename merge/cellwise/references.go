@@ -75,8 +75,8 @@ type referenceReview struct {
 	candidates []*reference
 }
 
-// listReferences finds the references that only one side has, to rows that differ between the sides, and adds
-// the rows at both ends to wanted.
+// listReferences finds the foreign key values that only one side of the merge has, and whose referenced row
+// differs between the two sides. It adds the referring and the referenced rows to wanted.
 func (p *planner) listReferences(wanted map[string]bool) *referenceReview {
 	v := &referenceReview{rules: p.readForeignKeys()}
 	if len(v.rules) == 0 {
@@ -147,8 +147,8 @@ func foreignKeysOf(row []byte) (found []*foreignKey) {
 	return found
 }
 
-// findReplacedRows returns the rows that incoming transactions replace, by table. Every decision between
-// rival rows is such a replacement.
+// findReplacedRows returns the rows that incoming transactions replace as a whole, by table. Choosing among
+// rows that were created independently under one key always counts as such a replacement.
 func (p *planner) findReplacedRows() map[string]map[string]bool {
 	rows := map[string]map[string]bool{}
 	for i := range p.txs {
@@ -166,8 +166,8 @@ func (p *planner) findReplacedRows() map[string]map[string]bool {
 	return rows
 }
 
-// addReferences adds the references in one side's version of a row to the candidates, if the rows that they
-// refer to pass keep.
+// addReferences adds the foreign-key references in one side's version of a row to v.candidates. It adds a
+// reference only if keep returns true for the referenced row.
 func (p *planner) addReferences(v *referenceReview, side int, row string, keep func(to string) bool) {
 	kind, name, tuple, err := key.Split([]byte(row))
 	if p.fail(err) || kind != key.KindRow || v.rules[name] == nil {
@@ -185,8 +185,9 @@ func (p *planner) addReferences(v *referenceReview, side int, row string, keep f
 	}
 }
 
-// findStaleReferences keeps the candidate references whose authors did not know that the referenced row was
-// replaced, and adds the referring and the referenced rows to p.contested.
+// findStaleReferences examines the references in v.candidates. It records a reference as stale if its author
+// did not know that the referenced row was replaced. It adds the referring and the referenced rows to
+// p.contested, the rows that are merged cell by cell.
 func (p *planner) findStaleReferences(v *referenceReview) {
 	decisions := [2]map[string]cellmerge.Tx{{}, {}} // first replacement of each row, by the side of the reference
 	for _, r := range v.candidates {
@@ -226,8 +227,8 @@ func (p *planner) addStaleReference(r *reference) {
 	review.references[r.from] = append(review.references[r.from], r)
 }
 
-// firstReplacement returns the first transaction that replaces row and that only the given side has. It
-// returns the zero Tx if there is none.
+// firstReplacement returns the first transaction that replaces row, among the transactions that the given
+// side of the merge has and the other side lacks. It returns the zero Tx if there is none.
 func (p *planner) firstReplacement(side int, row string) cellmerge.Tx {
 	var first *cellmerge.CellOp
 	for _, op := range p.Only(p.side(side).ID, p.side(1-side).ID, row) {
@@ -261,9 +262,9 @@ func (p *planner) openStaleReferences(references []*reference, merged *cellmerge
 	}
 }
 
-// findRedirection returns the values, by field, that make a reference point to the new key of its row. If no
-// such values exist, it returns an absent value for one of the reference's columns or, if all of them are key
-// columns, for the row's existence.
+// findRedirection returns the field values that make the reference r point to the new key of the row that it
+// refers to. If no such values exist, the result instead unsets one of the reference's columns. If all these
+// columns belong to the referring row's key, the result deletes that row.
 func (p *planner) findRedirection(r *reference) map[string][]byte {
 	at := slices.IndexFunc(r.columns, r.isField)
 	if at < 0 {
@@ -292,9 +293,9 @@ func (p *planner) findRedirection(r *reference) map[string][]byte {
 	return fields
 }
 
-// findNewKey returns the old and the new key of the row that a reference means. Both are nil unless two rows
-// competed for the old key and the user kept both. In that case the transaction that follows the decision
-// inserts the displaced row under the new key.
+// findNewKey returns the old and the new key of the row that the author of the reference r meant. Both are
+// nil unless two rows were created under the old key, and a user resolved that conflict by keeping both rows.
+// In that case the transaction after the resolution inserts the displaced row under the new key.
 func (p *planner) findNewKey(r *reference) (was, now []key.Component) {
 	rivals := p.Open(p.Before(r.decision), r.to)[cellmerge.Existence]
 	next := cellmerge.Tx{Batch: r.decision.Batch, Index: r.decision.Index + 1}

@@ -75,10 +75,10 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	return nilIfAbsent(resolution.Value), true
 }
 
-// joinResults resolves a conflict in which a value is the result of a formula (see package derived): the
-// other value wins. If both values are results, the target's wins. The cell is then stale unless a
-// spreadsheet has calculated that value from the merged row. The boolean is false if neither value is a
-// result.
+// joinResults resolves a conflict in which at least one value is the result of a spreadsheet formula (see
+// package derived). If only one value is a result, the other value wins. If both are results, the target's
+// value wins, and the cell is then stale unless a spreadsheet has calculated that value from the merged row.
+// The boolean is false if neither value is a result.
 func (r *resolver) joinResults(c cellmerge.Conflict) ([]byte, bool) {
 	if !r.rules.DerivedResults {
 		return nil, false
@@ -113,7 +113,8 @@ func hasException(schemaRow []byte, c cellmerge.Conflict) bool {
 	})
 }
 
-// isExactOrForced reports whether tx has an exact or forced operation, which merge logic must not alter.
+// isExactOrForced reports whether tx has an operation with the flag [operation.Exact] or [operation.Force].
+// Merge logic must not alter such an operation.
 func (r *resolver) isExactOrForced(tx cellmerge.Tx) bool {
 	ops, _ := r.operations(tx)
 	for _, op := range ops {

@@ -20,7 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// buildResult fills p.found from the merged rows and the trial.
+// buildResult fills p.found from the merged rows and from t, the trial run that has found which transactions
+// the rules or contracts reject.
 func (p *planner) buildResult(t *trial) {
 	for row, r := range p.ours.converted {
 		p.conflicts.SetRow(row, r)
@@ -44,8 +45,9 @@ func (p *planner) buildResult(t *trial) {
 	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 }
 
-// addExclusion adds an exclusion to the ruling of a transaction that waits, or whose value is only listed as
-// an alternative in a cell with an unresolved conflict.
+// addExclusion marks a transaction as excluded in the outcome that the merge computes for it
+// ([execution.Ruling]). It does so if the transaction waits, or if its value is only listed as an alternative
+// in a cell with an unresolved conflict.
 func (p *planner) addExclusion(t *trial, in *incomingTx) {
 	obstacle, waits := p.waiting[in.Tx]
 	switch {
@@ -158,8 +160,8 @@ func (p *planner) recordStatuses(t *trial) {
 	}
 }
 
-// completeStatus adds to s the cell that blocks tx in this merge, and the decision of the merge's author, if
-// any.
+// completeStatus adds to the status s the cell whose conflict makes tx wait in this merge. It also adds the
+// decision that the merge's author has made about tx, if any.
 func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) conflicts.Status {
 	if _, waits := p.waiting[tx]; !waits {
 		if p.merge.Forced[tx] {
@@ -187,9 +189,11 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 	return s
 }
 
-// orderSpans lists the block's transactions in three groups: the transactions that run in the source's order,
-// the transactions that had to wait for later ones, and the transactions that the target had decided and that
-// this merge gives up.
+// orderSpans lists the merge block's transactions in three groups:
+//
+//   - the transactions that run in the source's order;
+//   - the transactions that had to be postponed until later transactions had run;
+//   - the transactions that already have a verdict on the target, and that this merge drops.
 func (p *planner) orderSpans(t *trial) {
 	isLate := map[*incomingTx]bool{}
 	for _, in := range t.late {
@@ -252,7 +256,7 @@ func (p *planner) addTx(in *incomingTx) {
 	p.addSpan(s)
 }
 
-// addSpan appends a span of one transaction to the block.
+// addSpan appends s, a [branch.Span] that holds a single transaction, to the planned merge block.
 func (p *planner) addSpan(s branch.Span) {
 	s.Order, s.Mode = 1, p.Mode
 	if !s.Decided {

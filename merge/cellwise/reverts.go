@@ -11,15 +11,17 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// Two reverts of one write are equal writes, and merge. Two reverts of one addition would both count, so a
-// revert that adds names its original (object.Revert). The invariant is that on every branch an original is
-// in effect once or not at all: its count, which is one minus its reverts plus the reverts of these reverts,
-// is 0 or 1.
+// If two branches revert the same write, both reverts write the same value, and they merge without trouble.
+// But if two branches revert the same addition, such as an increment, both reverts would be applied. So the
+// revert of an addition names the original transaction (object.Revert). The invariant is that on every branch
+// the original is in effect once or not at all. That is, its count must be 0 or 1, where the count is one,
+// minus the number of its reverts, plus the number of reverts of these reverts.
 //
-// Suppose a sale takes 5 from 100, and Ann and Bob each revert it. When Ann merges Bob the count would be -1,
-// so the merge gives up Bob's revert, and the stock stays 100. That decision travels like any other: when Bob
-// merges Ann, her revert replaces Bob's. Had Ann also reverted her revert, the count would be 0 with Bob's
-// revert, which would therefore apply.
+// Suppose a sale takes 5 from a stock of 100, and Ann and Bob each revert it. When Ann merges Bob's branch
+// the count would be -1, so the merge gives up Bob's revert, and the stock stays 100. Later merges carry that
+// decision to other branches, like any other decision: when Bob merges Ann's branch, Ann's revert replaces
+// Bob's. Had Ann also reverted her own revert, the count would be 0 with Bob's revert, which would therefore
+// apply.
 
 // revertTx is a transaction that is marked as a revert.
 type revertTx struct {
@@ -27,7 +29,8 @@ type revertTx struct {
 	object.Revert
 }
 
-// findRepeatedReverts sets p.decided to the reverts that the merge has to give up, and contests their rows.
+// findRepeatedReverts finds the reverts that the merge has to drop because another revert has already undone
+// the same transaction. It sets p.decided to these reverts, and adds their rows to p.contested.
 func (p *planner) findRepeatedReverts() {
 	if !p.rules.MarkedReverts {
 		return
@@ -94,9 +97,9 @@ func (p *planner) contestedOriginals() []object.Original {
 	})
 }
 
-// findSurplus returns the reverts of one original transaction that must be given up so that the original is
-// in effect either once or not at all. It picks the source's reverts before the target's, and the latest
-// first.
+// findSurplus takes the reverts of one original transaction. It returns the reverts that the merge must
+// discard, so that the original ends up in effect either once or not at all. It picks the source's reverts
+// before the target's, and the latest first.
 func (p *planner) findSurplus(reverts []revertTx) (surplus []cellmerge.Tx) {
 	count := 1
 	for _, r := range reverts {
@@ -118,7 +121,8 @@ func (p *planner) findSurplus(reverts []revertTx) (surplus []cellmerge.Tx) {
 	return surplus
 }
 
-// revertsSince returns the reverts that either side has and block b lacks, by original.
+// revertsSince returns the reverts that either side has and block b lacks, keyed by the transaction that they
+// revert.
 func (p *planner) revertsSince(b cellmerge.Block) map[object.Original][]revertTx {
 	byOriginal := map[object.Original][]revertTx{}
 	for _, r := range slices.Concat(p.revertsOnlyIn(p.ours, p.view(b)), p.revertsOnlyIn(p.theirs, p.ours)) {
@@ -166,9 +170,10 @@ func (h *history) revertOf(tx cellmerge.Tx) (object.Revert, bool) {
 	return reverts[at].Revert, true
 }
 
-// Saw implements cellmerge.History. An author who saw a revert that is given up also counts as having seen
-// the revert that replaces it: a number written after the first revert must not get the addition of the
-// second.
+// Saw implements cellmerge.History. If two branches have reverted the same transaction, the merge gives up
+// one revert and keeps the other. An author who saw the revert that is given up also counts as having seen
+// the revert that is kept. Otherwise, the kept revert's increment would be added to a number that the author
+// wrote after the other revert.
 func (p *planner) Saw(by, tx cellmerge.Tx) bool {
 	if p.history.Saw(by, tx) {
 		return true
@@ -182,8 +187,8 @@ func (p *planner) Saw(by, tx cellmerge.Tx) bool {
 	})
 }
 
-// findGivenUpReverts returns the transactions that carry the given [object.Revert], and that are given up
-// after the merge.
+// findGivenUpReverts returns the transactions that carry the given [object.Revert], and that after the merge
+// are given up, which means that they apply on no branch.
 func (p *planner) findGivenUpReverts(mark object.Revert) []cellmerge.Tx {
 	if p.givenUpReverts != nil {
 		return p.givenUpReverts[mark]

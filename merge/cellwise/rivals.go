@@ -31,8 +31,9 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 	}
 }
 
-// mayHaveRivals reports whether two new rows under this key count as different things. They do not in aergo's
-// own tables, such as the tables of contracts and views, where the key determines the meaning of a row.
+// mayHaveRivals reports whether two rows that were created independently under this key count as different
+// things. They count as the same thing in aergo's own tables, such as the tables of contracts and views,
+// where the key determines the meaning of a row.
 func (p *planner) mayHaveRivals(row string) bool {
 	if !p.rules.RivalRows {
 		return false
@@ -41,10 +42,10 @@ func (p *planner) mayHaveRivals(row string) bool {
 	return err == nil && kind == key.KindRow && !strings.HasPrefix(name, "aergo.") && !strings.HasPrefix(name, "aergo-")
 }
 
-// contestReplacedRows adds to p.contested the rows that the source increments, if the target may have
-// replaced them by a different row with the same key. An increment has no precondition that would reveal
-// that. The target's usual change is an increment of its own, so a row is not added if it differs from the
-// base only in the fields that the source increments.
+// contestReplacedRows finds the rows that the source increments and that the target may have replaced by a
+// different row with the same key, and adds them to p.contested. An increment has no precondition that would
+// reveal such a replacement. Usually the target has only incremented the row too, so a row is not added if
+// its versions in the target and in the merge base differ only in the fields that the source increments.
 func (p *planner) contestReplacedRows() {
 	if !p.rules.RivalRows || len(p.common) != 1 {
 		return
@@ -82,7 +83,7 @@ func withoutFields(row []byte, names []string) (rest []byte) {
 }
 
 // chooseRival resolves, with --ours or --theirs, the conflict between different rows that the two sides have
-// created under one key. It adds an effect that keeps the row which the merged result shows.
+// created under one key. It adds to the merge a write of the row that the merged result shows.
 func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
 	if p.choosesSide() && merged.SidesAreRivals() {
 		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})

@@ -14,9 +14,10 @@ import (
 )
 
 // Package cellmerge gives the merged value of a row, but a block has to state the effect of each transaction:
-// rules, calls, blame and revert depend on that. So a row's change is divided into shares. Each transaction
-// keeps its own operations as far as they lead to the merged row, and the last writer of a field makes up the
-// difference.
+// rules, calls, blame and revert depend on that. So a row's change is divided into one share for each
+// transaction. A transaction's share consists of its own operations, to the extent that they lead to the
+// merged row. If a field then still differs from its merged value, the share of the field's last writer is
+// adjusted to produce that value.
 
 // rowSplit divides the change of one row among transactions.
 type rowSplit struct {
@@ -25,14 +26,15 @@ type rowSplit struct {
 	merged   *cellmerge.RowResult
 	txs      []*incomingTx // the merge's transactions on the row, in order
 	shares   map[*incomingTx]*execution.Effect
-	// rest is the part of the change that no transaction accounts for, or nil. It is applied before all
-	// transactions.
+	// rest is the part of the merge's change to the row that is not attributed to any transaction, or nil. It
+	// is applied before all transactions.
 	rest *execution.Effect
-	// carrier, if not nil, is the transaction that gets the part of the change that would otherwise go to
-	// rest.
+	// carrier, if not nil, is the transaction that is credited with the part of the row's change that no
+	// transaction accounts for. Without a carrier, that part is stored in the field rest.
 	carrier *incomingTx
-	// mustRun reports whether a transaction's writes have to run at their original position, because calls
-	// depend on the intermediate values; see callorder.go.
+	// mustRun reports whether a transaction's writes have to run at the transaction's own position in the
+	// merge, because contract calls depend on the values that the row has between transactions; see
+	// callorder.go.
 	mustRun func(*incomingTx) bool
 }
 
@@ -46,7 +48,8 @@ type step struct {
 
 func (s *step) adds() bool { return s.effect.Kind > execution.FieldUnset }
 
-// fieldEffect returns the effect of op on its field f.
+// fieldEffect returns the change that op makes to its field f: a write, an increment, or the addition or
+// removal of a list element.
 func fieldEffect(op *operation.Op, f *operation.Arg) execution.FieldEffect {
 	switch op.Code {
 	case operation.Incr:
@@ -73,8 +76,9 @@ func valuesOf(row []byte) map[string][]byte {
 	return out
 }
 
-// divide fills s.shares and s.rest. If mayCreate is set, an operation that expects the row to exist may
-// create it.
+// divide splits the merge's change to the row into one part for each transaction (s.shares) and a remainder
+// that belongs to no transaction (s.rest). Each part is an [execution.Effect]. If mayCreate is set, an
+// operation that expects the row to exist may create the row.
 func (s *rowSplit) divide(mayCreate bool) {
 	s.shares = map[*incomingTx]*execution.Effect{}
 	if s.to == nil {
@@ -105,7 +109,9 @@ func (s *rowSplit) divide(mayCreate bool) {
 	}
 }
 
-// shareOf returns the effect of t on the row, creating it if necessary. If t is nil, it returns s.rest.
+// shareOf returns the part of the merge's change to the row that is attributed to transaction t, and creates
+// an empty part if there is none yet. If t is nil, it returns s.rest, the part that belongs to no
+// transaction.
 func (s *rowSplit) shareOf(t *incomingTx) *execution.Effect {
 	if t == nil {
 		if s.rest == nil {
@@ -120,7 +126,8 @@ func (s *rowSplit) shareOf(t *incomingTx) *execution.Effect {
 	return s.shares[t]
 }
 
-// shareDeletion assigns the row's deletion to the last transaction that deletes it.
+// shareDeletion handles a row that the merge deletes. It makes the deletion an effect of the last merged
+// transaction that deletes the row.
 func (s *rowSplit) shareDeletion() {
 	if s.from == nil {
 		return
@@ -134,8 +141,9 @@ func (s *rowSplit) shareDeletion() {
 	s.shareOf(by).Kind = execution.EffectDelete
 }
 
-// steps returns the steps of the transactions, by field. An operation that writes the whole row also unsets
-// each field in fields that it does not name and that ends up absent.
+// steps returns, for each field of the row, the changes that the transactions' operations make to the field.
+// An operation that writes the whole row also counts as unsetting a field that it does not name, if that
+// field is a key of the given map and is absent from the merged row.
 func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 	out := map[string][]step{}
 	for _, t := range s.txs {
@@ -165,7 +173,8 @@ func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 	return out
 }
 
-// applyAdditions returns v with the additions among steps applied, and whether all of them fit.
+// applyAdditions returns v with the increments and the changes of list elements among steps applied, and
+// whether all of them could be applied.
 func applyAdditions(v []byte, steps []step) ([]byte, bool) {
 	for i := range steps {
 		if !steps[i].adds() {
@@ -180,8 +189,9 @@ func applyAdditions(v []byte, steps []step) ([]byte, bool) {
 	return v, true
 }
 
-// undoAdditions returns a value that the additions among steps turn into v, and whether it found one. It
-// tries guess first, because adding an element to a list cannot be inverted.
+// undoAdditions looks for the value that a field had before the additions in steps, given its value v after
+// them, and reports whether it found such a value. It first tries the argument guess, because adding an
+// element to a list cannot be inverted.
 func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
 	if sum, fits := applyAdditions(guess, steps); fits && value.Same(sum, v) {
 		return guess, true
@@ -201,7 +211,9 @@ func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
 	return before, fits && value.Same(sum, v)
 }
 
-// shareField divides the change of one field.
+// shareField splits the overall change of the named field into one change per transaction. The arguments from
+// and to are the field's values before and after. steps lists the operations on the field, each with its
+// transaction.
 func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	additions := slices.DeleteFunc(slices.Clone(steps), func(x step) bool { return !x.adds() })
 	mustWrite := s.needsWrites(name, to, steps)
@@ -231,9 +243,10 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	}
 }
 
-// needsWrites reports whether the field's merged value comes from an incoming write, and s.mustRun is true
-// for one of the field's writes. The writes then run even if the target already has the value, because a
-// contract call runs again and may change the value first.
+// needsWrites reports whether the incoming writes to a field must run even if the target already has the
+// merged value. They must if that value comes from an incoming write, and contract calls depend on one of the
+// field's writes (see s.mustRun). Such a call runs again in the merge, and may change the value before the
+// write.
 func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
 	if !slices.ContainsFunc(steps, func(x step) bool { return !x.adds() && s.mustRun(x.tx) }) {
 		return false
@@ -250,8 +263,9 @@ func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
 	return fits && value.Same(sum, to)
 }
 
-// lastWrite returns the index of the step that wrote the value which the merged field shows. Failing that, it
-// returns the index of the last write that is not among the merged cell's values, or -1.
+// lastWrite returns the index in steps of the write that produced the value which the named field shows after
+// the merge. If there is no such write, it returns the index of the last write whose value is not among the
+// merged cell's candidate values, or else -1.
 func (s *rowSplit) lastWrite(name string, steps []step) int {
 	cell, found := s.merged.Cells[name], -1
 	for i, x := range slices.Backward(steps) {
@@ -267,10 +281,11 @@ func (s *rowSplit) lastWrite(name string, steps []step) int {
 	return found
 }
 
-// consistentSteps returns the steps that apply in sequence, starting from the value now: additions that can
-// be applied, and writes that find the values that their authors saw. A later write overwrites their results,
-// but rules and calls may need the intermediate values. A write for which s.mustRun is true is included
-// whatever value it finds, and the [trial] checks it.
+// consistentSteps selects, from the changes to one field in steps, the changes that can be applied in
+// sequence, starting from the value in the argument now. These are the additions that can be applied, and the
+// writes that find the values that their authors saw. A later write overwrites their results, but rules and
+// calls may need the intermediate values. A write for which s.mustRun is true is selected whatever value it
+// finds, and is checked in the merge's [trial] run.
 func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out []step) {
 	for _, x := range steps {
 		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
@@ -285,8 +300,8 @@ func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out [
 	return out
 }
 
-// assignSteps adds the steps on one field to the shares of their transactions. now is the field's value
-// before them.
+// assignSteps adds each of the steps on one field to the share of the transaction that made it (see
+// [rowSplit]). now is the field's value before these steps.
 func (s *rowSplit) assignSteps(now []byte, steps []step) {
 	for len(steps) > 0 {
 		t, onlyAdds := steps[0].tx, true

@@ -32,14 +32,16 @@ func isSchemaKey(row string) bool { return key.Kind(row[0]) == key.KindSchema }
 // replay refuses such values, because a user has explicitly asked for it.
 func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.isReplay() }
 
-// mayNeedMisfits reports whether a transaction on rows outside p.contested might write a value that does not
-// fit the merged schema. The [trial] then finds the transaction, and adds its rows to p.contested so that the
-// merge prescribes its effects.
+// mayNeedMisfits reports whether a transaction on rows outside p.contested, the rows that are merged cell by
+// cell, might write a value that does not fit the merged schema. The trial run of the merge ([trial]) then
+// finds the transaction and adds its rows to p.contested, so that the merge computes the transaction's
+// changes instead of running it.
 func (p *planner) mayNeedMisfits() bool {
 	return p.allowsMisfits() && slices.ContainsFunc(slices.Collect(maps.Keys(p.contested)), isSchemaKey)
 }
 
-// amendRow implements cellmerge.Merge.Amend. It applies the findings of reviewSchemas to a merged row.
+// amendRow implements cellmerge.Merge.Amend. It adjusts a merged row for the schema changes and schema
+// conflicts that reviewSchemas has found.
 func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	kind, name, _, err := key.Split([]byte(row))
 	if p.fail(err) {
@@ -89,8 +91,8 @@ func (p *planner) keepShown(merged *cellmerge.RowResult) {
 	}
 }
 
-// raise records a conflict in the cell of the merged schema row that the objection is about, if the cell has
-// the value that the objection opposes.
+// raise records a conflict in a cell of the merged schema row. o is one side's change that clashes with the
+// other side's value in that cell. The conflict is recorded only if the merged cell has that value.
 func (o *objection) raise(merged *cellmerge.RowResult, r *tableReview) {
 	var sides [2]cellmerge.Alternative
 	sides[o.side].By, sides[1-o.side].By = o.by, o.against
@@ -149,8 +151,9 @@ func (c nameClash) raise(merged *cellmerge.RowResult, r *tableReview) {
 	}
 }
 
-// mergedSchema returns the merged schema row of a table if that row is contested, and otherwise the target's
-// schema row, whose open cells the merge does not change.
+// mergedSchema returns the merged schema row of a table, if that row is among the rows that are merged cell
+// by cell (p.contested). Otherwise it returns the target's schema row, whose open cells the merge does not
+// change.
 func (p *planner) mergedSchema(name string) cellmerge.Row {
 	k, err := key.Schema(name)
 	if p.fail(err) {
@@ -171,7 +174,8 @@ func (p *planner) mergedSchema(name string) cellmerge.Row {
 // tableDispute is an open conflict about whether a table is dropped.
 type tableDispute struct {
 	cell cellmerge.Cell
-	// dropper and keeper are transactions that support dropping and keeping the table.
+	// dropper is a transaction on the side of the conflict that drops the table, and keeper is a transaction
+	// on the side that keeps the table.
 	dropper, keeper cellmerge.Tx
 	// isDropped holds, by side, whether the side showed the table as dropped before the merge.
 	isDropped [2]bool
@@ -199,10 +203,10 @@ func (p *planner) findTableDispute(name string) *tableDispute {
 	return d
 }
 
-// followTable ties the existence of a row to that of its table, while the table's drop is in dispute. Unlike
-// a column, a table is dropped together with the deletion of its rows. These deletions are in dispute too,
-// and so are the rows that the dropping side has never had. So each side keeps showing the rows that it
-// showed before, and no row is lost.
+// followTable makes the existence of a row depend on the existence of its table, while there is a conflict
+// about whether the table is dropped. Unlike dropping a column, dropping a table also deletes its rows. So
+// these deletions become conflicts too, and so does the existence of rows that the dropping side has never
+// had. Each side therefore keeps showing the rows that it showed before, and no row is lost.
 func (p *planner) followTable(name string, merged *cellmerge.RowResult) {
 	d := p.findTableDispute(name)
 	if d == nil {
@@ -228,9 +232,10 @@ func (p *planner) followTable(name string, merged *cellmerge.RowResult) {
 	}
 }
 
-// bind records a conflict in a cell that depends on the disputed table: the cell has the value in the
-// argument kept if the table exists, and no value if the table is dropped. Each side's alternative is the
-// value that matches its view of the table, so that choosing a side decides the table and the cell alike.
+// bind records a conflict in a cell that depends on a table whose drop is in conflict. The cell's value is
+// the argument kept if the table exists, and absent if the table is dropped. Each side of the merge gets the
+// value that matches whether it has dropped the table, so that choosing a side decides the table and the cell
+// alike.
 func (d *tableDispute) bind(merged *cellmerge.RowResult, field string, cell cellmerge.Cell, kept []byte) {
 	valueIf := map[bool][]byte{false: kept, true: nil}
 	merged.SetCell(field, cell)
@@ -286,8 +291,9 @@ func (p *planner) fillDefaults(merged *cellmerge.RowResult, r *tableReview) {
 	}
 }
 
-// fillDefaultsOfRivals is like fillDefaults for each of the rows that compete for a key. A side has such a
-// row if it has the transaction that created the row.
+// fillDefaultsOfRivals is like fillDefaults for a key under which several rows were created independently. It
+// gives each of these rows the column defaults that a side of the merge has added, unless that side has the
+// transaction that created the row.
 func (p *planner) fillDefaultsOfRivals(merged *cellmerge.RowResult, r *tableReview) {
 	for side := range 2 {
 		defaults := p.addedDefaults(r, side)

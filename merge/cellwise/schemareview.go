@@ -38,14 +38,14 @@ type tableReview struct {
 	defaults   [2][]value.Field
 	objections []*objection
 	clashes    []nameClash
-	// tableClashes are the cases in which both sides claim one table name, and which may put the name of this
-	// table in conflict.
+	// tableClashes lists the names that the two sides of the merge use for different tables. Each such clash
+	// may cause a conflict about this table's name.
 	tableClashes []*tableClash
 	// references holds the foreign key values in the table's rows whose referenced row may have been replaced
 	// by a different row with the same key. It is indexed by referring row.
 	references map[string][]*reference
-	// dependents are the rows that depend on the table's existence or name, and merged is the schema row that
-	// they were last merged with.
+	// dependents lists the rows whose merge depends on the table's existence or name. The field merged holds
+	// the merged schema row of the table, as it was when these rows were last merged.
 	dependents []string
 	merged     *cellmerge.RowResult
 }
@@ -54,11 +54,12 @@ type tableReview struct {
 // as an edit of a column that the other side has dropped.
 type objection struct {
 	side int
-	// part and id name the cell. Both are empty for the table's existence.
+	// part and id identify the conflicting cell of the schema, by an attribute and a column's ID. Both are
+	// empty if the conflict is about the table's existence.
 	part table.Part
 	id   string
-	// by is the transaction that made the objecting change, and against is the transaction that wrote the
-	// other side's value. by is zero until such a change has been found.
+	// by is the transaction whose change conflicts with the other side's value, and against is the
+	// transaction that wrote that value. by is zero until such a change has been found.
 	by, against cellmerge.Tx
 	misfit      []byte // a value that the other side's type does not accept
 
@@ -76,8 +77,9 @@ type nameClash struct {
 
 func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.theirs}[number] }
 
-// reviewSchemas fills p.reviews, and marks as contested the rows that need to be amended. It also finds the
-// other conflicts that no single cell shows; see tablenames.go and references.go.
+// reviewSchemas compares the two sides' schemas, and fills p.reviews with an entry for each table whose
+// schemas differ. Rows that have to be adjusted for the schema changes are marked to be merged cell by cell.
+// It also finds the other conflicts that no single cell shows; see tablenames.go and references.go.
 func (p *planner) reviewSchemas() {
 	p.reviews = map[string]*tableReview{}
 	var reviews []*tableReview
@@ -124,8 +126,9 @@ func (p *planner) reviewSchemas() {
 	p.findStaleReferences(references)
 }
 
-// listPossibleObjections adds an [objection] for each drop and each type change of the other side that may
-// conflict with a change of the given side. The transaction that objects is looked up later.
+// listPossibleObjections finds possible schema conflicts: each drop and each type change on the opposite side
+// of the merge that may conflict with a change on the given side. It adds an [objection] for each. The given
+// side's conflicting transaction is looked up later.
 func (p *planner) listPossibleObjections(r *tableReview, side int) {
 	own, other := r.schemas[side], r.schemas[1-side]
 	if other.IsDropped() && !own.IsDropped() && p.mayBeNew(r, 1-side, table.DroppedField) {
@@ -166,8 +169,9 @@ func takesAnyField(s table.StoredSchema) bool {
 	})
 }
 
-// mayBeNew reports whether a side may have changed or decided any of the given schema fields since the merge
-// bases. If not, the other side's values win, so there is nothing to object to.
+// mayBeNew reports whether a side may have changed any of the given schema fields, or resolved a conflict in
+// them, since the merge bases. If it has not, the merge takes the other side's values, and these fields
+// cannot cause a conflict.
 func (p *planner) mayBeNew(r *tableReview, side int, fields ...string) bool {
 	now := p.Row(p.side(side).ID, r.key)
 	for _, base := range p.common {
@@ -181,14 +185,15 @@ func (p *planner) mayBeNew(r *tableReview, side int, fields ...string) bool {
 	return len(p.common) == 0
 }
 
-// differingFields returns the sorted fields of own whose values differ in other.
+// differingFields returns the sorted names of the fields in the schema own that have a different value in the
+// schema other.
 func differingFields(own, other table.StoredSchema) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(own)), func(field string) bool { return value.Same(own[field], other[field]) })
 }
 
-// fieldsUsing returns the schema fields that define or use the column id, and in which the given side differs
-// from the other side. The column's position does not count, since reordering a table's columns changes the
-// position of every column.
+// fieldsUsing returns the schema fields that define or use the column with the given ID, and that differ
+// between the given side of the merge and the other side. A difference in the column's position does not
+// count, since reordering a table's columns changes the position of every column.
 func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
 	own, other := r.schemas[side], r.schemas[1-side]
 	mine, _ := own.Column(id)
@@ -209,7 +214,8 @@ func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
 	})
 }
 
-// newDefaults returns the defaults of the columns that own has and other has never had.
+// newDefaults returns the default values of the columns that exist in the schema own, and have never existed
+// in the other schema.
 func newDefaults(own, other table.StoredSchema) (defaults []value.Field) {
 	for _, field := range differingFields(own, other) {
 		d, isDefault := table.DefaultValue(field, own[field])
@@ -221,9 +227,10 @@ func newDefaults(own, other table.StoredSchema) (defaults []value.Field) {
 	return defaults
 }
 
-// examineRows scans the rows that a side has changed. It gives each objection the rows that may hold
-// conflicting work, and adds these rows to wanted. It also marks as contested the new rows that lack a
-// default.
+// examineRows scans the rows that one side has changed. To each [objection] of that side, it adds the rows
+// whose changes may conflict with the other side's schema, and it also adds these rows to wanted. If the
+// other side has added default values, it marks the new rows that lack them for merging cell by cell
+// (p.contested).
 func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) {
 	defaults := r.defaults[1-side]
 	if len(defaults) == 0 && !slices.ContainsFunc(r.objections, func(o *objection) bool { return o.side == side }) {
@@ -243,8 +250,9 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 	}
 }
 
-// isWork reports whether own, a row of the objecting side, holds data that would be lost under the other
-// side's schema. other is the same row on the other side.
+// isWork reports whether a row holds data that a schema change by the other side of the merge would lose. The
+// argument own is the row on the side that did not make the change, and other is the same row on the side
+// that did.
 func (o *objection) isWork(r *tableReview, own, other []byte) bool {
 	if o.part == "" {
 		return own != nil
@@ -295,8 +303,9 @@ func (p *planner) differingRows(name string, a, b *blockView) (rows []string) {
 	return rows
 }
 
-// findObjector sets o.by to a transaction that the objecting side has and the other lacks, and that has
-// written one of o's fields or rows.
+// findObjector finds the transaction that stands in the way of a schema change, and stores it in o.by. That
+// is a transaction that only the side o.side of the merge has, and that has written one of the fields or rows
+// listed in o.
 func (p *planner) findObjector(r *tableReview, o *objection) {
 	own, other := p.side(o.side), p.side(1-o.side)
 	o.by = p.lastWriter(o.side, r.key, o.fields...)
@@ -320,8 +329,9 @@ func (p *planner) findObjector(r *tableReview, o *objection) {
 	o.against = p.lastWriter(1-o.side, r.key, o.field(), table.ColumnField(o.id))
 }
 
-// objectForParents extends an objection against dropping a table to the dropped tables that this table refers
-// to, directly or indirectly. The table cannot be restored without these parent tables.
+// objectForParents handles a table that one side has dropped and the other side has changed. It extends that
+// conflict (an [objection]) to the dropped tables that this table refers to, directly or indirectly. The
+// table cannot be restored without these parent tables.
 func (p *planner) objectForParents(r *tableReview) {
 	for side := range 2 {
 		own := r.findDropObjection(side)
@@ -339,7 +349,8 @@ func (p *planner) objectForParents(r *tableReview) {
 	}
 }
 
-// findDropObjection returns a side's objection to the drop of the table, or nil. r may be nil.
+// findDropObjection returns the given side's [objection] to dropping the table, or nil if there is none. r
+// may be nil.
 func (r *tableReview) findDropObjection(side int) *objection {
 	if r == nil {
 		return nil
@@ -398,8 +409,8 @@ func (p *planner) lastWriter(side int, row string, fields ...string) cellmerge.T
 	return last.Tx
 }
 
-// newReferences returns the rule fields by which a side's schema refers to the table to, and that differ in
-// the other side's schema.
+// newReferences returns the fields of the given side's schema row that declare a foreign key to the table
+// named by the argument to. It leaves out the fields that are the same in the other side's schema row.
 func (r *tableReview) newReferences(side int, to string) []string {
 	own := r.schemas[side]
 	return slices.DeleteFunc(differingFields(own, r.schemas[1-side]), func(field string) bool {
@@ -435,9 +446,10 @@ func columnsByName(s table.StoredSchema) map[string][]string {
 	return ids
 }
 
-// contestReviewed adds the schema row of a table to p.contested if the review's findings must be applied to
-// it, or if a rule may refuse one of its drops. If the table's drop may be in dispute, it also adds the rows
-// that depend on the table.
+// contestReviewed adds the schema row of r's table to p.contested, the rows that are merged cell by cell. It
+// does so if r holds objections or clashes, or if the merge brings a drop of the table or a part of it, which
+// a rule may refuse. If the two sides may be in conflict about dropping the table, it also adds the rows that
+// depend on the table.
 func (p *planner) contestReviewed(r *tableReview) {
 	changesDrop := func(own, other table.StoredSchema) bool {
 		return slices.ContainsFunc(differingFields(own, other), table.IsDropField)
@@ -468,7 +480,8 @@ func (p *planner) contestReviewed(r *tableReview) {
 	}
 }
 
-// isDecidedTwice reports whether both sides have written the table's existence.
+// isDecidedTwice reports whether both sides of the merge have written the schema field that says whether the
+// table is dropped.
 func (p *planner) isDecidedTwice(r *tableReview) bool {
 	return p.lastWriter(0, r.key, table.DroppedField) != cellmerge.Tx{} && p.lastWriter(1, r.key, table.DroppedField) != cellmerge.Tx{}
 }

@@ -6,14 +6,16 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A call that was signed again is a stand-in for its original, which is given up. A call cannot be undone, so
-// a branch on which the original has run must not run the stand-in too: the author wanted the call to happen
-// once.
+// When a contract call is signed again, the new call is a stand-in: it replaces the original call, which is
+// abandoned. A call cannot be undone, so a branch on which the original has run must not run the stand-in
+// too: the author wanted the call to happen once.
 
-// settledOtherwise is the text of the exclusion for a stand-in that waits because of isSettledOtherwise.
+// settledOtherwise is the explanation for excluding a call that was signed again to replace an earlier call,
+// if the target has dropped the earlier call without knowing of this replacement (see isSettledOtherwise).
 const settledOtherwise = "the call that it stands in for has been given up or signed anew here, too"
 
-// hasOriginal reports whether the target has applied a call that the transaction stands in for.
+// hasOriginal reports whether the incoming transaction was signed as a replacement for a contract call that
+// the target has already applied.
 func (p *planner) hasOriginal(in *incomingTx) bool {
 	for _, o := range originalsOf(in) {
 		verdict, isDecided := p.verdictOf(o)
@@ -24,9 +26,9 @@ func (p *planner) hasOriginal(in *incomingTx) bool {
 	return false
 }
 
-// isSettledOtherwise reports whether the target has given up an earlier version of a call that was signed
-// again, without knowing the version that replaced it. The target may then have signed a replacement of its
-// own, so a user has to decide.
+// isSettledOtherwise examines an incoming call that was signed again to replace earlier versions of the call.
+// It reports whether the target has dropped one of these versions without having seen the version that
+// replaced it. The target may then have signed a replacement of its own, so a user has to decide.
 func (p *planner) isSettledOtherwise(in *incomingTx) bool {
 	originals := originalsOf(in)
 	if len(originals) == 0 || p.isReplay() {
@@ -50,8 +52,8 @@ func originalsOf(in *incomingTx) []object.Original {
 	return in.span.Batch.Originals()
 }
 
-// verdictOf returns the target's verdict on an original. It reads only the verdict tree, since the batch may
-// not be stored here.
+// verdictOf returns the target's verdict on o, a call that was later signed again. It reads only the verdict
+// tree, since the call's batch may not be stored in this repository.
 func (p *planner) verdictOf(o object.Original) (object.Verdict, bool) {
 	runs, err := p.ours.verdictTree.Runs(p.ctx, o.MarkHeight, o.Batch)
 	p.fail(err)

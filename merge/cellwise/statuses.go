@@ -9,10 +9,12 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A block may have any number of transactions that wait or have waited. A merge reads only the statuses that
-// differ between two blocks, and the statuses of the transactions that it encounters.
+// The state of a block may hold a [conflicts.Status] for any number of transactions that wait or have waited.
+// So a merge reads only the statuses that differ between two blocks, and the statuses of the transactions
+// that it encounters.
 
-// loadStatuses reads all statuses of b, unless there are so many that its state has an index of them.
+// loadStatuses reads every [conflicts.Status] at block b: the records of the transactions that wait or have
+// waited. It reads none if there are so many that b's state has an index of them.
 func (h *history) loadStatuses(b *blockView) {
 	var err error
 	b.statuses = map[cellmerge.Tx]conflicts.Status{}
@@ -35,7 +37,7 @@ func (h *history) status(b *blockView, tx cellmerge.Tx) conflicts.Status {
 	return s
 }
 
-// allStatuses returns every status of b.
+// allStatuses returns the [conflicts.Status] of every transaction that has a status at the block b.
 func (h *history) allStatuses(b *blockView) map[cellmerge.Tx]conflicts.Status {
 	if b.hasIndex {
 		all, err := conflicts.Statuses(h.ctx, b.state)
@@ -46,8 +48,9 @@ func (h *history) allStatuses(b *blockView) map[cellmerge.Tx]conflicts.Status {
 	return b.statuses
 }
 
-// differingStatuses returns the transactions whose statuses may differ between two blocks, ascending. If
-// skipsUnknown is set, it leaves out the batches that other does not know.
+// differingStatuses returns, in ascending order, the transactions whose [conflicts.Status] may differ between
+// the blocks b and other. If skipsUnknown is set, it leaves out the batches that have no verdict at the block
+// other.
 func (h *history) differingStatuses(b, other *blockView, skipsUnknown bool) []cellmerge.Tx {
 	var isKnown func(object.Hash) bool
 	if skipsUnknown {
@@ -63,7 +66,8 @@ func (h *history) differingStatuses(b, other *blockView, skipsUnknown bool) []ce
 	return slices.Compact(txs)
 }
 
-// lackedBy returns the transactions that wait or were given up at b and that other has, ascending.
+// lackedBy returns, in ascending order, the transactions that are in effect at the block other, but are
+// waiting or were given up at the block b.
 func (h *history) lackedBy(b, other *blockView) []cellmerge.Tx {
 	var txs []cellmerge.Tx
 	if b.hasIndex {
@@ -74,8 +78,9 @@ func (h *history) lackedBy(b, other *blockView) []cellmerge.Tx {
 	return slices.DeleteFunc(txs, func(tx cellmerge.Tx) bool { return !h.status(b, tx).IsAbsent || !h.Has(other.ID, tx) })
 }
 
-// statusesToMerge returns the transactions whose statuses the merge may have to change, ascending. If the
-// target's state has an index of its statuses, the result omits the batches that the source does not know.
+// statusesToMerge returns, in ascending order, the transactions whose recorded status, such as waiting, the
+// merge may have to change. If the target's state has an index of these statuses, the result omits the
+// batches that the source does not know.
 func (p *planner) statusesToMerge() []cellmerge.Tx {
 	return p.differingStatuses(p.ours, p.theirs, p.ours.hasIndex)
 }

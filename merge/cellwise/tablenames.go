@@ -11,17 +11,18 @@ import (
 	"aergo/table/value"
 )
 
-// Two sides may give one name to different tables. The names are in different schema rows, so cellmerge sees
-// no conflict. The merge opens the name of each table instead, with the value that it has on either side:
+// The two sides of a merge may give the same name to different tables. The names are in different schema
+// rows, so cellmerge sees no conflict. Instead, the merge records a conflict in the name of each table,
+// between the values that this name has on the two sides:
 //
 //	ours:   t1: define a name=x
 //	theirs: t2: define b name=x
 //	merged: the name of a shows x (t1) and lists absent (t2); that of b shows absent (t1) and lists x (t2)
 //
-// Choosing one transaction in all these cells gives the names that its side had, which are distinct.
+// Choosing the same transaction in all these conflicts gives the names that its side had, which are distinct.
 //
-// If x is the ID of a table that the other side has created, no decision could give that name to a, because
-// an ID stays reserved. The value x is then replaced by a substitute, x~2.
+// If x is the ID of a table that the other side has created, no resolution could give the name x to table a,
+// because an ID stays reserved. The value x is then replaced by a substitute, x~2.
 
 // tableClash is a name that one side has given to a table, and by which the other side knows another table.
 type tableClash struct {
@@ -29,7 +30,8 @@ type tableClash struct {
 	side    int          // the side that has renamed a table
 	renamed *tableReview // the renamed table
 	holder  *tableReview // the other side's table, whose name or ID is the disputed name
-	// firstRow is a row of the holder if the holder has no schema, and so exists only through its rows.
+	// firstRow is a row of the table in holder. It is set if that table has no schema, and so exists only
+	// through its rows.
 	firstRow string
 	by       [2]cellmerge.Tx // transaction that claims the name, by side
 }
@@ -85,8 +87,10 @@ func (p *planner) findFirstRow(side int, tableID string) string {
 	return ""
 }
 
-// findTableClashes keeps the clashes in which the two sides have claimed a table name without knowing of each
-// other. It adds to p.contested the schema rows of the tables whose names may end up in conflict.
+// findTableClashes examines claims, the cases in which two tables may have the same name after the merge. It
+// records each case that arose because the two sides gave that name to different tables, neither side having
+// seen the other's change. It adds to p.contested the schema rows of the tables whose names may end up in
+// conflict.
 func (p *planner) findTableClashes(claims []*tableClash) {
 	for _, c := range claims {
 		c.by[c.side] = p.lastWriter(c.side, c.renamed.key, table.NameField)
@@ -112,8 +116,9 @@ func (p *planner) findTableClashes(claims []*tableClash) {
 	}
 }
 
-// findHolderWriter returns the transaction by which the table c.holder claims the disputed name, and which
-// the other side lacks. That transaction has renamed or created the table, or conflicts with its drop.
+// findHolderWriter is for two tables that compete for one name, and returns the transaction because of which
+// the table c.holder has that name. Only one side of the merge has that transaction. The transaction has
+// renamed or created the table, or conflicts with the other side's drop of the table.
 func (p *planner) findHolderWriter(c *tableClash) cellmerge.Tx {
 	side, r := 1-c.side, c.holder
 	if c.firstRow != "" {
@@ -130,9 +135,9 @@ func (p *planner) findHolderWriter(c *tableClash) cellmerge.Tx {
 	return p.lastWriter(side, r.key, table.NameField, table.DroppedField)
 }
 
-// findEntangled returns the tables whose names are decided together with a clash. It starts with the renamed
-// table. For each table found, it takes the table's name on one side, and adds the table that has this name
-// on the other side.
+// findEntangled returns the tables whose names must be decided together with c, a conflict in which two
+// tables claim one name. It starts with the renamed table. For each table found, it takes the table's name on
+// one side, and adds the table that has this name on the other side.
 func (p *planner) findEntangled(c *tableClash) []*tableReview {
 	tables := []*tableReview{c.renamed}
 	for i := 0; i < len(tables); i++ {
@@ -150,8 +155,8 @@ func (p *planner) findEntangled(c *tableClash) []*tableReview {
 	return tables
 }
 
-// raiseTableClash records a conflict in the table's name in the merged schema row of r, if both tables of the
-// clash may end up with the disputed name.
+// raiseTableClash records a conflict about the name of r's table in merged, the table's merged schema row. It
+// does so only if both of the tables that compete for the name in c may end up with that name.
 func (p *planner) raiseTableClash(c *tableClash, merged *cellmerge.RowResult, r *tableReview) {
 	name := value.AppendText(nil, c.name)
 	mayExist := func(t *tableReview) bool {

@@ -32,10 +32,11 @@ type trial struct {
 	refusals map[cellmerge.Tx]*object.Exclusion
 	late     []*incomingTx // transactions that run after all others
 	order    callOrder
-	// calledRows has the rows of each call that has run and that an incoming revert names.
+	// calledRows holds the rows that each contract call has changed in this trial. It covers only the calls
+	// that an incoming revert refers to.
 	calledRows map[cellmerge.Tx][]calledRow
-	// mustRestart is set if the trial has found another contested row, or a change that a rule forbids, so
-	// that the rows have to be merged again.
+	// mustRestart is set if the trial execution has found a further row that needs a cell-by-cell merge, or a
+	// change that a rule forbids. The rows then have to be merged again.
 	mustRestart bool
 }
 
@@ -70,8 +71,9 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	return refused
 }
 
-// makeRulings prescribes the effects of each transaction on the rows in p.contested. It returns the remaining
-// effects: the parts of the rows' merged changes that belong to no transaction.
+// makeRulings computes in advance, as an [execution.Ruling], the changes that each transaction makes to the
+// rows that are merged cell by cell (p.contested). It returns the remaining changes to these rows, which
+// belong to no transaction.
 func (t *trial) makeRulings() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
@@ -93,8 +95,9 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 	return rest
 }
 
-// addShares divides the merged change of a row among the row's transactions, and adds each transaction's
-// share to its ruling.
+// addShares divides the merged change of a row among the transactions that touch the row. It adds each
+// transaction's share to that transaction's [execution.Ruling], which prescribes the changes that the
+// transaction makes in the merge block.
 func (t *trial) addShares(s *rowSplit) {
 	// If only a contract call has created the row on the source, no other transaction may create it: the row
 	// appears when that call runs again, or not at all.
@@ -115,7 +118,8 @@ func (t *trial) addShares(s *rowSplit) {
 	}
 }
 
-// restRows is how many rows runRest changes at a time, so that their effects fit in one transaction.
+// restRows is how many rows runRest changes at a time, when it applies the merged changes that belong to no
+// incoming transaction. The limit keeps these changes small enough for one transaction.
 const restRows = 64
 
 // runRest applies the parts of the rows' merged changes that belong to no transaction, subject to the rules
@@ -154,9 +158,10 @@ func (t *trial) runRest(effects []execution.Effect) {
 	}
 }
 
-// restSpan returns the span in which to run a transaction with the given effects, which belong to no incoming
-// transaction. The effects run before any change of a schema, so from edition 3 on the span has a ruling that
-// lets them write columns that the merge has yet to add.
+// restSpan returns the [branch.Span] in which to apply the row changes that the merge itself makes, and that
+// belong to no incoming transaction. These row changes are applied before any change of a schema. So from
+// edition 3 on, the span carries an [execution.Ruling] that lets them write columns that the merge has yet to
+// add.
 func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
 	if !t.allowsMisfits() {
 		return &branch.Span{}
@@ -172,17 +177,17 @@ func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
 	}
 }
 
-// refuseRest handles a row for which the part of the merged change that belongs to no transaction was
-// rejected. If that part undoes a transaction, the transaction stays in effect; otherwise the row is added to
-// t.frozen.
+// refuseRest is called when the trial run of the merge rejects the part of a row's merged change that belongs
+// to no transaction. If that part undoes a transaction, the transaction stays in effect instead. Otherwise
+// the row keeps the target's value (see t.frozen), and the trial run must restart.
 func (t *trial) refuseRest(row string) {
 	if !t.keepUndone(row) {
 		t.mustRestart, t.frozen[row] = true, true
 	}
 }
 
-// keepUndone lets a transaction on row that the merge would undo stay in effect, and reports whether it found
-// such a transaction.
+// keepUndone looks for a transaction on row that the merge would undo. If it finds such a transaction, it
+// lets the transaction stay in effect, and returns true.
 func (t *trial) keepUndone(row string) bool {
 	for _, tx := range sortedTxs(t.undone) {
 		if slices.Contains(t.undone[tx], row) {
@@ -235,11 +240,12 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	return false
 }
 
-// errEdited ends a walk over rows.
+// errEdited stops an iteration over rows as soon as an edited row is found.
 var errEdited = errors.New("edited")
 
 // checkColumnDrop returns an exclusion if the transaction drops a column in which the target has changed
-// values since the merge base, and nil otherwise. From edition 3 on, such a drop opens a cell instead.
+// values since the merge base, and nil otherwise. From edition 3 on, such a drop causes a conflict in a cell
+// of the schema instead.
 func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 	if t.rules.SchemaCells || len(t.common) == 0 || t.merge.Forced[in.Tx] {
 		return nil

@@ -72,8 +72,8 @@ func (r *comparison) findDisputes(ctx context.Context) (err error) {
 	return r.findRetries(ctx)
 }
 
-// findDecisions finds the cells on which either side has decided a dispute since the common state. A row that
-// is itself in dispute is compared with its own common state.
+// findDecisions finds the cells in which either side has resolved a conflict since the merge base. If a row
+// as a whole is in conflict, the search uses a separate merge base for that row.
 func (r *comparison) findDecisions(ctx context.Context) error {
 	rows := map[string][2]map[object.Hash]bool{"": {}} // the empty key stands for all rows
 	for row, cells := range r.apart {
@@ -156,8 +156,9 @@ func (r *comparison) findRetries(ctx context.Context) error {
 	return nil
 }
 
-// watchCrissCross has the reconciler compare the rows that the source has changed since the merge bases, if
-// there are several bases. The sides have then merged each other, and may have got different results.
+// watchCrissCross handles a merge with several merge bases, by having the reconciler compare the rows that
+// the source has changed since these bases. Several bases mean that the sides have merged each other, and
+// they may have got different results.
 func (r *comparison) watchCrissCross(ctx context.Context) error {
 	blocks, _, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil || len(blocks) < 2 {
@@ -181,8 +182,9 @@ func (r *comparison) watchCrissCross(ctx context.Context) error {
 	return nil
 }
 
-// inheritRowHeads copies cellHistory.without from each whole row to its cells: a merged head that the row's
-// value does not reflect is not reflected in its cells either.
+// inheritRowHeads copies cellHistory.without from each whole row to the row's cells. That field lists the
+// branch heads that were merged without taking their value. If a merge did not take a head's version of a
+// row, it did not take that head's version of the row's cells either.
 func inheritRowHeads(rows map[string]map[string]*cellHistory) {
 	for _, cells := range rows {
 		for _, c := range cells {
@@ -244,7 +246,8 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 	return nil
 }
 
-// cellBase returns the base of a cell, given the row of the cell's common state.
+// cellBase returns the version of a cell against which the merge compares both sides. base holds the cell's
+// row in the state that both sides have had in common for this cell.
 func (r *comparison) cellBase(
 	ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.RowVersions,
 ) (out execution.CellBase, err error) {
@@ -287,9 +290,9 @@ func (r *comparison) cellBase(
 	return out, err
 }
 
-// matchesExcludedHead reports whether the target's value of a cell equals its value at one of heads. These
-// are blocks that the source has merged without taking their value of the cell. If so, the dispute continues,
-// and the source's value does not decide it.
+// matchesExcludedHead reports whether the target's value of a cell equals the cell's value in any block of
+// heads. The source has merged these blocks, but has not taken their value of the cell. If the values are
+// equal, the conflict remains unresolved, and the source's value does not decide it.
 func (r *comparison) matchesExcludedHead(ctx context.Context, row []byte, field string, heads []object.Hash) (bool, error) {
 	rows, err := r.common.rowsAt(ctx, r.target, [][]byte{row})
 	if err != nil {
@@ -310,8 +313,10 @@ func (r *comparison) matchesExcludedHead(ctx context.Context, row []byte, field 
 	return false, nil
 }
 
-// passUnknownHeads extends the target's continuing dispute at c with the heads that the source has merged
-// without taking their value of c. Otherwise merging the source would make their values count as merged.
+// passUnknownHeads handles a cell c whose conflict stays unresolved on the target. The source may have merged
+// other branches' heads, but excluded the values that these heads have in c. passUnknownHeads adds such heads
+// to the target's record of the conflict. Otherwise, once the source is merged, the excluded values would
+// count as merged too.
 func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciliation) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
@@ -330,10 +335,15 @@ func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, o
 	return nil
 }
 
-// excludedTxAt returns the transaction that the merge excludes at cell c. That is the transaction that d
-// names or, if no transaction produced the source's value, a transaction from an earlier dispute. If there is
-// neither, as after picks and reverts on both sides, it is the merge's last transaction, preferably on the
-// same row. The boolean is false if the merge has no transactions.
+// excludedTxAt returns the transaction that the merge records as excluded for the conflict in cell c. It
+// chooses the first of these that exists:
+//
+//   - the transaction that produced the source's value, which d names;
+//   - a transaction from an earlier conflict in the same row;
+//   - the merge's last transaction, preferably on the same row. This case occurs after cherry-picks and
+//     reverts on both sides.
+//
+// The boolean is false if the merge has no transactions.
 func (r *comparison) excludedTxAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.DisputedTx, bool) {
 	left := branch.DisputedTx{Head: r.source.ID}
 	name := func(number int) (branch.DisputedTx, bool) {
@@ -389,7 +399,7 @@ type disputeUpdate struct {
 	after       map[string][]byte // merged rows
 }
 
-// addNew handles a new dispute between the two sides.
+// addNew records a conflict that this merge has found between the source and the target.
 func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 	c := conflictsv1.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.excludedTxAt(c, d)
@@ -408,7 +418,8 @@ func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 	}
 }
 
-// updateTarget ends, continues or moves a dispute that is already open on the target.
+// updateTarget updates a conflict that is already unresolved on the target: it ends the conflict, lets it
+// continue, or moves it to other cells.
 func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) error {
 	continues := false
 	for _, left := range d.Left {
@@ -439,7 +450,8 @@ func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) err
 	return s.passUnknownHeads(ctx, d.Cell(), s.out)
 }
 
-// updateSource passes a dispute of the source to the target, in the cells where it is still unresolved.
+// updateSource copies a conflict of the merge's source to the target, for the cells in which the conflict is
+// still unresolved.
 func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.CellTx) error {
 	between := s.cells[p.Cell] || s.cells[p.Cell.Row()] || p.Cell.Field == "" && s.rows[p.Cell.Key]
 	if between && s.choosesSide {

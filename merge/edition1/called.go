@@ -10,9 +10,10 @@ import (
 	"aergo/table/execution"
 )
 
-// A contract call names a function, not a result. So a merge runs it again on the target's rows, and does not
-// compare the rows that calls may change. The transactions on these rows run in the source's order, by their
-// preconditions. A transaction on several rows stays atomic: if one of its rows is not compared, none is.
+// A contract call names a function, not a result. So a merge runs the call again on the target's rows, and
+// does not compare the two branches' versions of the rows that calls may change. The transactions on these
+// rows run in the source's order, and apply if their preconditions hold. A transaction on several rows stays
+// atomic: if one of its rows is exempt from comparison, all of its rows are.
 
 // incomingTx is a transaction that a merge brings.
 type incomingTx struct {
@@ -33,7 +34,8 @@ func (c *calledRows) has(k string) bool {
 	return c.keys[k] || slices.ContainsFunc(c.prefixes, func(prefix string) bool { return strings.HasPrefix(k, prefix) })
 }
 
-// filterOut removes from list the disputes on rows that calls may change, and returns the rest.
+// filterOut removes from list the unresolved conflicts in rows that contract calls may change, and returns
+// the other conflicts.
 func (c *calledRows) filterOut(list []branch.Dispute) []branch.Dispute {
 	if len(c.keys)+len(c.prefixes) == 0 {
 		return list
@@ -88,7 +90,8 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 	return nil
 }
 
-// spreadCalled reports whether t changes a row in r.called, and if so adds its other rows.
+// spreadCalled reports whether t changes a row in r.called, the set of rows that contract calls may change.
+// If so, it adds the other rows that t changes to the set.
 func (r *comparison) spreadCalled(t *incomingTx) bool {
 	var keys []string
 	overlaps := false

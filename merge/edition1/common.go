@@ -50,9 +50,9 @@ func (c *baseFinder) rowsAt(ctx context.Context, b branch.Block, keys [][]byte) 
 }
 
 // expectedRows returns the source's rows with the given keys, nil for absent rows. expected holds the values
-// that these rows probably have, and is first applied to the common state in memory. That usually reproduces
-// most nodes of the source's state tree, which is cheaper than reading them, and safe since nodes are found
-// by hash.
+// that these rows probably have. expectedRows first writes these values into an in-memory copy of the merge
+// base's state. That usually reproduces most nodes of the source's state tree, which is cheaper than reading
+// them, and safe since nodes are found by hash.
 func (c *baseFinder) expectedRows(ctx context.Context, keys, expected [][]byte) ([][]byte, error) {
 	base, err := c.singleBase(ctx)
 	if err != nil {
@@ -63,7 +63,8 @@ func (c *baseFinder) expectedRows(ctx context.Context, keys, expected [][]byte) 
 		for i, k := range keys {
 			edits[i] = state.Edit{Key: k, Value: expected[i], Delete: expected[i] == nil}
 		}
-		// If this fails, for instance on a row that is too long, the nodes are read instead.
+		// The update only fills the cache with the tree nodes that the source is expected to have. If it
+		// fails, for instance on a row that is too long, these nodes are read from the store instead.
 		_, _ = c.state(*base).Update(ctx, cache.Through(state.NewOverlay(nil)), edits, c.Workers.Workers())
 	}
 	return c.rowsAt(ctx, c.source, keys)
@@ -92,15 +93,15 @@ func (c *baseFinder) changes(ctx context.Context) func(prefix []byte, fn func(be
 	}
 }
 
-// mergeBases returns the merge bases when each side ignores the given absorbed heads, and the blocks that
-// only the source has.
+// mergeBases returns the merge bases, and the blocks that only the source has. without lists, for the target
+// and for the source, the heads of earlier merges that the search ignores on that side.
 func (c *baseFinder) mergeBases(
 	ctx context.Context, without [2]map[object.Hash]bool,
 ) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	return c.walk(ctx, ancestry.Head{Block: c.target.Node(), Without: without[0]}, ancestry.Head{Block: c.source.Node(), Without: without[1]})
 }
 
-// walk is a cached ancestry.Common.
+// walk returns the result of ancestry.Common for two heads, and caches it.
 func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	id := ours.ID.String() + ancestry.SetKey(ours.Without) + "/" + theirs.ID.String() + ancestry.SetKey(theirs.Without)
 	w, known := c.walks[id]
@@ -114,12 +115,14 @@ func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]an
 	return w.common, w.alone, nil
 }
 
-// unresolvedCells returns the cells in which row (nil if absent) still conflicts with head, a block that one
-// side has merged without taking its value of cell. A cell conflicts if head would still change it, or has
-// resolved a dispute there in favour of another value. The base of the comparison is the history that either
-// side shares with head. A dispute on a whole row that exists on both sides becomes disputes on its fields.
-// Additions by the excluded transactions in left count even if the row has reached the same number without
-// them.
+// unresolvedCells returns the cells in which row (nil if absent) still conflicts with the block passed as
+// head. One side has merged that block, but has not taken that block's value for the given cell.
+//
+// A cell conflicts if merging that block would still change the cell, or if that block has resolved a
+// conflict in the cell in favour of another value. The base of the comparison is the history that either side
+// shares with that block. A conflict about a whole row that exists on both sides becomes conflicts about the
+// row's fields. The argument left lists excluded transactions. Their additions to a number count as changes,
+// even if the row has reached the same number without them.
 func (c *baseFinder) unresolvedCells(
 	ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.DisputedTx, without [2]map[object.Hash]bool,
 ) ([]conflictsv1.Cell, error) {
@@ -173,8 +176,9 @@ func (c *baseFinder) unresolvedCells(
 	return cells, nil
 }
 
-// missingSums returns the fields in which row has the value that the additions of the excluded transactions
-// in left would give, although these additions were never applied to the row.
+// missingSums considers the additions that the excluded transactions in left would make to row. It returns
+// the fields that already have the value that these additions would give, although the additions were never
+// applied.
 func (c *baseFinder) missingSums(ctx context.Context, left []branch.DisputedTx, key []byte, row execution.RowVersions) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
@@ -193,8 +197,9 @@ func (c *baseFinder) missingSums(ctx context.Context, left []branch.DisputedTx, 
 	return with.MissingSums(key, row), nil
 }
 
-// decidedOtherwise reports whether b has decided a dispute on cell since the blocks in before, and has
-// another value there than row.
+// decidedOtherwise reports whether two things hold for block b: its history has resolved a conflict about
+// cell since the blocks listed in before, and its value of that cell differs from the value in the argument
+// row.
 func (c *baseFinder) decidedOtherwise(
 	ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block,
 ) (bool, error) {
@@ -210,7 +215,7 @@ func (c *baseFinder) decidedOtherwise(
 	return !same, err
 }
 
-// recordsAt returns the combined records of cell in the given blocks.
+// recordsAt returns the combined conflict records of cell in the given blocks.
 func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.CellRecords, error) {
 	trees := make([]state.Tree, len(blocks))
 	for i := range blocks {
@@ -243,8 +248,8 @@ func (c *baseFinder) sharedWith(
 	return ancestry.Newest(ctx, c.Chain.Node, all)
 }
 
-// headAt returns b as the start of an ancestry walk that does not follow the merges whose value for cell is
-// excluded at b.
+// headAt returns b as the start of a walk through its ancestors. If a merge brought a value for cell that is
+// still excluded at b, the walk does not follow that merge into its source.
 func (c *baseFinder) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Cell) (ancestry.Head, error) {
 	head := ancestry.Head{Block: b.Node(), Without: map[object.Hash]bool{}}
 	list, err := c.disputesAt(ctx, b)
@@ -256,7 +261,7 @@ func (c *baseFinder) headAt(ctx context.Context, b branch.Block, cell conflictsv
 	return head, err
 }
 
-// disputesAt returns the cells that are in open dispute after a block.
+// disputesAt returns the cells that have unresolved conflicts after a block.
 func (c *baseFinder) disputesAt(ctx context.Context, b branch.Block) (list []branch.Dispute, err error) {
 	list, known := c.disputes[b.ID]
 	if !known {
@@ -285,7 +290,8 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 			out[b.ID] = execution.BasisCommon
 		}
 	}
-	// If the source has changed a verdict of the merge base, the two have conflicted in some row.
+	// If the source gives a transaction another verdict than the merge base does, then the source and the
+	// merge base have conflicted in some row.
 	hasConflicted := false
 	err = branch.EachDecidedInBoth(ctx, c.Chain.Verdicts(*base), c.Chain.Verdicts(c.source),
 		func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
@@ -307,8 +313,10 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 	return out, err
 }
 
-// baseRows returns rows of the common state, when each side ignores the given absorbed heads. Cells on which
-// several bases disagree are listed in Apart.
+// baseRows returns the rows with the given keys as they are in the merge base. The argument without has a set
+// of blocks for each side of the merge. The search for the merge base does not follow that side's merges of
+// these blocks. If there are several merge bases, the cells on which they disagree are listed in the field
+// Apart of each result.
 func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.RowVersions, error) {
 	blocks, _, err := c.mergeBases(ctx, without)
 	if err != nil {
@@ -321,8 +329,9 @@ func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map
 // Beyond that depth they count as conflicting.
 const maxBaseDepth = 8
 
-// rowsOf returns the rows with the given keys, merged across blocks. A change that one block has made since
-// the blocks' own base is kept, and different changes by several blocks are a conflict.
+// rowsOf returns the rows with the given keys, as they result from merging the given blocks with each other.
+// A change that only one block has made since the blocks' common ancestor is kept, and different changes by
+// several blocks are a conflict.
 func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.RowVersions, error) {
 	out := make([]execution.RowVersions, len(keys))
 	if len(keys) == 0 {
@@ -395,8 +404,9 @@ func (c *baseFinder) join(
 	return nil
 }
 
-// withFields returns base, a row that first and next have in common, with each disputed field taken from that
-// field's own base.
+// withFields takes base, the version of a row that the blocks first and next have in common, and replaces
+// each field that is in conflict in either block. Such a field has a merge base of its own, and gets its
+// value from there.
 func (c *baseFinder) withFields(ctx context.Context, row, base []byte, first, next branch.Block, depth int) ([]byte, error) {
 	for _, b := range []branch.Block{first, next} {
 		list, err := c.disputesAt(ctx, b)
@@ -424,8 +434,8 @@ func (c *baseFinder) withFields(ctx context.Context, row, base []byte, first, ne
 	return base, nil
 }
 
-// cellBases returns the newest common ancestors of a and b. It does not follow the merges whose value for
-// cell is excluded at either block.
+// cellBases returns the newest common ancestors of a and b for one cell. The search ignores an earlier merge
+// if the value that this merge brought for the cell is excluded at a or at b.
 func (c *baseFinder) cellBases(ctx context.Context, cell conflictsv1.Cell, a, b branch.Block) ([]ancestry.Block, error) {
 	ours, err := c.headAt(ctx, a, cell)
 	if err != nil {
@@ -439,8 +449,8 @@ func (c *baseFinder) cellBases(ctx context.Context, cell conflictsv1.Cell, a, b 
 	return blocks, err
 }
 
-// includes reports whether head is an ancestor of side when the absorbed heads in without are ignored. The
-// zero head is included in everything.
+// includes reports whether head is an ancestor of the block side, if the walk does not follow merges into the
+// source heads listed in without. It returns true for the zero head.
 func (c *baseFinder) includes(ctx context.Context, side branch.Block, without map[object.Hash]bool, head object.Hash) (bool, error) {
 	if head.IsZero() {
 		return true, nil

@@ -11,8 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// ComparedWith returns the IDs, ascending, of the other blocks whose states a merge of source into target
-// reads: the merge bases, and the heads and bases of open disputes.
+// ComparedWith returns the sorted IDs of the blocks, other than source and target, whose states are read when
+// source is merged into target. These are the merge bases and, for each unresolved conflict, the heads whose
+// values were excluded and the merge bases of the conflicting cell.
 func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch.Block) ([]object.Hash, error) {
 	l := &branch.Ledger{Chain: chain}
 	c := newBaseFinder(l, l.Objects, target, source)
@@ -69,7 +70,8 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 	return ancestry.Sorted(out), nil
 }
 
-// addBases adds blocks to a set and, if there are several, their own bases recursively.
+// addBases adds blocks to a set. If there are several blocks, it also adds the merge bases of these blocks,
+// recursively.
 func (c *baseFinder) addBases(ctx context.Context, blocks []ancestry.Block, to map[object.Hash]bool, depth int) error {
 	var first branch.Block
 	for i, at := range blocks {

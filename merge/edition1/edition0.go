@@ -10,13 +10,13 @@ import (
 	"aergo/repo/object"
 )
 
-// Blocks of edition 0 record neither the conflicts that their merges left open, nor decisions by a merge or a
-// drop. So a transaction that such a merge has excluded on the source counts as open, unless the cell has
-// been edited since. That way no value is silently overwritten because two versions of aergo have worked on a
-// branch.
+// Blocks of edition 0 record neither the conflicts that their merges left unresolved, nor that a later merge
+// or drop has resolved them. So if a merge of edition 0 has excluded a transaction on the source, the
+// transaction counts as still in conflict, unless its cell has been edited since. That way no value is
+// silently overwritten when two versions of aergo have worked on the same branch.
 
-// edition0Disputes returns the disputes that merges of edition 0 have left open in the blocks that only the
-// source has.
+// edition0Disputes looks at the merges of edition 0 among the blocks that only the source has, and returns
+// the conflicts that these merges have left unresolved.
 func (c *baseFinder) edition0Disputes(ctx context.Context, alone map[object.Hash]ancestry.Block) ([]branch.Dispute, error) {
 	var out []branch.Dispute
 	for id, at := range alone {

@@ -40,8 +40,8 @@ type comparison struct {
 	sourceDecided  bool                                      // the source has decided disputes since the common state
 }
 
-// cellHistory describes a cell that cannot be compared with the ordinary merge base, because it is or was in
-// dispute.
+// cellHistory describes a cell that cannot be compared with the ordinary merge base, because the cell has an
+// unresolved conflict or had one earlier.
 type cellHistory struct {
 	without [2]map[object.Hash]bool // heads that the target's and the source's value do not reflect
 	open    bool                    // the source disputes the cell with a head that the target lacks
@@ -118,8 +118,8 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	return out, nil
 }
 
-// compareRows compares the two sides in the rows that may conflict. It returns the rulings on the source's
-// transactions, and the changes to the dispute records.
+// compareRows compares the two sides of a merge in the rows that may conflict. It returns the outcome of each
+// of the source's transactions, and the changes to the records of unresolved conflicts.
 func (r *comparison) compareRows(
 	ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.ResolverSession,
 ) (*branch.Reconciliation, error) {
@@ -256,9 +256,10 @@ func (r *comparison) resolverFunc(
 	}, nil
 }
 
-// updateDisputes computes the merge's changes to the dispute records. New disputes between the sides stay
-// open, unless the merge chooses a side. A dispute of the target ends if the target now reflects its
-// transactions. The source's disputes pass to the target, as far as anything is left to decide.
+// updateDisputes computes the merge's changes to the records of disputes, which are the conflicts of edition
+// 1. New disputes between the two branches stay open, unless the merge prefers one branch. A dispute of the
+// target ends if the target now shows the effects of the dispute's transactions. A dispute of the source is
+// copied to the target if any part of it is still undecided.
 func (r *comparison) updateDisputes(
 	ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.DisputedCell, out *branch.Reconciliation,
 ) error {
@@ -292,7 +293,8 @@ func (r *comparison) updateDisputes(
 	return r.adoptDecisions(ctx, keys, out)
 }
 
-// passDispute records that a dispute continues in the given cells.
+// passDispute records in out that the conflict about an excluded transaction, the argument left, stays
+// unresolved in the given cells after the merge.
 func passDispute(out *branch.Reconciliation, left branch.DisputedTx, cells []conflictsv1.Cell) {
 	for _, c := range cells {
 		out.Passed = append(out.Passed, conflictsv1.CellTx{Cell: c, ExcludedTx: left})

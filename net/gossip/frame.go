@@ -102,7 +102,8 @@ func readFrame(r io.Reader, limits Limits, from, to kind) (frame, error) {
 	return f, nil
 }
 
-// writeStep is the number of bytes that a member must accept within writeWait.
+// writeStep is the number of bytes that a receiving member of the gossip network must read within the time
+// writeWait.
 const (
 	writeStep = 256 << 10
 	writeWait = 20 * time.Second

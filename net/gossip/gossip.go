@@ -34,10 +34,11 @@ var (
 	ErrClosed = hint.With(errors.New("this node has left the network"), "start aergo daemon again to rejoin the network")
 )
 
-// Verdict is the receiver's assessment of a message.
+// Verdict is the receiver's judgement of a gossip message. It decides whether the message is forwarded, and
+// whether it counts against its sender.
 type Verdict int
 
-// The possible verdicts.
+// The possible verdicts on a received message.
 const (
 	Stale  Verdict = iota // already known, or not usable yet; not forwarded
 	Useful                // forwarded

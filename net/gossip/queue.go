@@ -81,7 +81,7 @@ func (q *queue) pop(now time.Time) (frame, bool) {
 	return frame{}, false
 }
 
-// dropUrgent drops all urgent frames.
+// dropUrgent drops all queued requests, the frames that pushUrgent has added.
 func (q *queue) dropUrgent() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

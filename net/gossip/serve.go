@@ -10,7 +10,7 @@ import (
 	"aergo/net/peer"
 )
 
-// admit applies the rate limits to a message from the router.
+// admit applies the sender's rate limits to messages that arrive through the gossip router.
 func (n *Net) admit(from peer.ID, messages, sizeBytes int) (wait time.Duration, accepted bool) {
 	m := n.member(from)
 	if m == nil {

@@ -16,7 +16,8 @@ type finalityTimer struct {
 }
 
 const (
-	// minQueueTime is how long transactions may wait for a block, unless a round is longer.
+	// minQueueTime is how long transactions may wait for a block. If a round of the delegates takes longer,
+	// the length of the round applies instead.
 	minQueueTime = 3 * time.Second
 	// maxLag caps each measurement, so that one very large block cannot distort the average.
 	maxLag = 15 * time.Second

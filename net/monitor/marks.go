@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// foreignMarkTime is how long a writer stays in a [markTally] after their last submission with a foreign
-// mark.
+// foreignMarkTime is how long a writer stays in a [markTally] after their last submission that was signed on
+// a commit which this node lacks.
 const foreignMarkTime = time.Minute
 
 // markTally holds the writers whose latest submission had a foreign mark: it was signed on a commit that this
@@ -85,8 +85,9 @@ func (t *markTally) observe(ctx context.Context, r *repo.Repo, sender key.Public
 	t.latest[name] = foreignMark{block: batch.Mark.Block, seenAt: now}
 }
 
-// count returns the sorted names in the tally and the number of all writers, or nothing if the tally is
-// empty. It first drops the marks that have expired, whose block has arrived, or whose writer lost access.
+// count returns the sorted names of the writers whose latest submission was signed on a block that this node
+// lacks, and the number of all writers. It returns nothing if t holds no such writer. It first drops from t
+// the entries that have expired, whose block has arrived, or whose writer lost access.
 func (t *markTally) count(ctx context.Context, r *repo.Repo, now time.Time) (names []string, writers int) {
 	if t.isEmpty() {
 		return nil, 0

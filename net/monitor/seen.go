@@ -20,7 +20,8 @@ const seenFile = "met"
 // So reports excuse, that is, do not count, the turns that were missed before every delegate had been online
 // once.
 type seenDelegates struct {
-	// Excused maps the hex key of each delegate that has been seen online to its number of excused turns.
+	// Excused maps the hex key of each delegate that has been seen online to the number of its missed turns
+	// that reports do not count.
 	Excused  map[string]uint64 `json:"excused"`
 	Complete bool              `json:"complete"` // every delegate has been seen online
 
@@ -28,7 +29,8 @@ type seenDelegates struct {
 	allSeenAt time.Time // when all delegates had been seen; zero while any is awaited
 }
 
-// catchUpGrace is how long the last delegate to arrive has to catch up before missed turns count.
+// catchUpGrace is the time that the delegate who connected last is given to catch up. Until it has passed,
+// missed turns to make a block are not counted.
 const catchUpGrace = 10 * time.Second
 
 // loadSeenDelegates reads a node's list. A lost or damaged list starts out empty, because it affects only
@@ -41,9 +43,10 @@ func loadSeenDelegates(folder billy.Filesystem) *seenDelegates {
 	return r
 }
 
-// update records which delegates in n are online, marks the delegates that have never been seen online as
-// Awaited, and subtracts the excused turns from the missed turns. An error means that a change was not saved;
-// saving is retried only at the next change.
+// update records which delegates in n are online, and marks the delegates that have never been seen online as
+// Awaited. From each delegate's missed turns it subtracts the turns that were missed before every delegate
+// had been online once. An error means that a change was not saved; saving is retried only at the next
+// change.
 func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 	changed, all := false, true
 	for i := range n.Delegates {

@@ -22,8 +22,8 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 		}
 	}
 
-	// A stopped or joining node knows nothing about the other nodes, so a missing warning does not mean that
-	// they are back.
+	// A stopped or joining node knows nothing about the other nodes. So if a warning about another node has
+	// disappeared, that does not mean that the other node has recovered.
 	if v.State != health.Stopped && v.State != health.Joining {
 		for _, w := range j.warnings {
 			if !containsWarning(v.Warnings, w) {

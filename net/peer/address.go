@@ -36,8 +36,8 @@ type Address struct {
 	Repository string
 }
 
-// Place returns where the peer is dialled, as Host.OpenTo takes it: HOST:PORT or RELAY@HOST:PORT. It is empty
-// if the address has no host.
+// Place returns the network location of the peer, in the form that Host.OpenTo accepts: HOST:PORT or
+// RELAY@HOST:PORT. It is empty if the address has no host.
 func (a Address) Place() string {
 	if a.Relay == "" {
 		return a.HostPort

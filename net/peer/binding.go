@@ -12,7 +12,8 @@ type boundStream struct {
 	server ID
 }
 
-// Binding returns the hash of the server's ID.
+// Binding returns the hash of the server's ID. Both ends of the stream know this value, and it differs
+// between servers.
 func (s boundStream) Binding() (object.Hash, error) {
 	return object.Sum([]byte("aergo/node/" + s.server)), nil
 }

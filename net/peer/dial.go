@@ -126,9 +126,9 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 	return h.connectTo(ctx, id, places...)
 }
 
-// connectStated connects to an address that states the peer's key, and pins the key unless another is pinned
-// there. A different pinned key is not an error, because the stated key comes from the user and takes
-// precedence.
+// connectStated connects to an address that includes the peer's key. It records (pins) the key for that host
+// and port, unless another key is already pinned for them. A different pinned key is not an error, because
+// the key in the address comes from the user and takes precedence.
 func (h *Host) connectStated(ctx context.Context, to Address) error {
 	if err := h.connectTo(ctx, to.Peer, to.HostPort); err != nil {
 		return err
@@ -142,7 +142,8 @@ func (h *Host) connectStated(ctx context.Context, to Address) error {
 
 // connectNew connects to an address that has no pinned key.
 func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
-	// libp2p dials only known keys. Dialling a random one fails with an error that names the real key.
+	// libp2p dials a peer only by its key. So dial with a random key: that fails with an error that names the
+	// peer's real key.
 	throwaway, err := NewIdentity(nil)
 	if err != nil {
 		return "", err

@@ -46,19 +46,20 @@ type Options struct {
 	Relays []Address
 	// RelayFor lists the peers to which this host relays connections.
 	RelayFor []ID
-	// HolePunching makes the host replace relayed connections to protected peers with direct ones.
+	// HolePunching makes the host replace relayed connections with direct connections, for the peers that it
+	// has been told to protect from disconnection.
 	HolePunching bool
 	// MDNS makes the host announce its addresses on the LAN, and look there for the peers that it dials.
 	MDNS bool
-	// Known is the file of known peers.
+	// Known is the file that records the key of each peer at first contact.
 	Known *KnownPeers
 	// Trust is called before the host pins the key of a new peer whose address states no key. An error
 	// rejects the peer. If Trust is nil, every new peer is trusted.
 	Trust func(hostPort string, id ID) error
 	// Limits bounds the resources that peers may use.
 	Limits Limits
-	// Log receives the log of libp2p; nil discards it. It is global to the process, and a part of libp2p that
-	// has logged once keeps its handler.
+	// Log receives the log of libp2p; nil discards it. The setting is global to the process, and a subsystem
+	// of libp2p that has already logged keeps using the handler that was set at that time.
 	Log slog.Handler
 	// DialTimeout bounds how long it takes to reach a peer: 15 seconds if it is 0.
 	DialTimeout time.Duration
@@ -129,7 +130,8 @@ func New(opts Options) (*Host, error) {
 	return out, nil
 }
 
-// startServices starts the optional parts that the options ask for.
+// startServices starts the services that the host's options ask for: hole punching, relaying for other peers,
+// mDNS announcements and the relay client.
 func (h *Host) startServices() error {
 	if h.opts.HolePunching {
 		if err := h.startPuncher(); err != nil {

@@ -32,7 +32,8 @@ var (
 	ErrChangedKey = problem.New("peer.changed-key", "an unexpected key")
 )
 
-// ChangedKeyError reports that a host presented a key other than the pinned or stated one.
+// ChangedKeyError reports that a host presented a key that differs from its key in the file of known peers,
+// or from the key in its address.
 type ChangedKeyError struct {
 	HostPort     string
 	Known, Found ID
@@ -137,7 +138,7 @@ func (k *KnownPeers) lookup(hostPort string) (knownEntry, error) {
 	return knownEntry{}, nil
 }
 
-// Peer returns the peer that is pinned at a HOST:PORT, and an empty ID for none.
+// Peer returns the ID of the peer that is recorded for a HOST:PORT, or an empty ID if there is none.
 func (k *KnownPeers) Peer(hostPort string) (ID, error) {
 	e, err := k.lookup(hostPort)
 	return e.id, err

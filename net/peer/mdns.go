@@ -143,7 +143,7 @@ func findOnLAN(ctx context.Context, id ID, own []lanAddress) (places []string) {
 		_ = zeroconf.Browse(ctx, mdnsService, mdnsDomain, answers, zeroconf.SelectIfaces(devicesOf(own)), zeroconf.SelectIPTraffic(zeroconf.IPv4))
 	}()
 
-	// Browse blocks on each answer, so they are read until it returns.
+	// Browse blocks until each of its answers is received, so keep reading answers until Browse returns.
 	for {
 		select {
 		case answer := <-answers:

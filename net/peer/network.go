@@ -84,7 +84,8 @@ func newConnections(opts Options) (_ *connections, err error) {
 		swarm.WithResourceManager(resources), swarm.WithDialTimeout(opts.DialTimeout), swarm.WithDialTimeoutLocal(opts.DialTimeout),
 	}
 	if opts.HolePunching {
-		// otherwise failed punches would make the swarm stop dialling UDP
+		// Turn off libp2p's detection of blocked UDP. Otherwise failed attempts at hole punching would make
+		// libp2p stop dialling over UDP.
 		swarmOptions = append(swarmOptions, swarm.WithUDPBlackHoleSuccessCounter(nil))
 	}
 	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), swarmOptions...)

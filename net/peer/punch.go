@@ -70,7 +70,8 @@ func (h *Host) startPuncher() (err error) {
 // learns its external address from these relays.
 func (h *Host) isPunchingRelay(id ID) bool { return h.puncher != nil && h.isOwnRelay(id) }
 
-// retry punches again for peers that are still relayed. The service tries only when a connection is new.
+// retry periodically repeats hole punching for peers that are still connected through a relay. This is needed
+// because p.service by itself tries only when a connection is new.
 func (p *puncher) retry() {
 	for backoff.Sleep(p.host.ctx, punchEvery) == nil {
 		var attempts sync.WaitGroup
@@ -192,7 +193,8 @@ func (p *puncher) NewStream(ctx context.Context, other libpeer.ID, ids ...protoc
 	return selectProtocol(ctx, s, ids[0])
 }
 
-// Connect implements host.Host. It sends to the addresses that the peer has just named.
+// Connect implements host.Host. It dials the addresses that the peer has just announced for hole punching, to
+// replace a relayed connection with a direct connection.
 func (p *puncher) Connect(ctx context.Context, to libpeer.AddrInfo) error {
 	if len(to.Addrs) == 0 {
 		return errNoDial

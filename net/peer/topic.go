@@ -137,13 +137,15 @@ func (t *Topic) inspect(from libpeer.ID, rpc *pubsub.RPC) error {
 		return errNoMember
 	}
 	if _, admitted := t.opts.Admit(id, len(rpc.GetPublish()), 0); !admitted {
-		// Drop the messages before the router marks them as seen, because other peers may deliver them too.
+		// Drop this peer's messages before the pubsub router marks them as seen, so that it still accepts the
+		// same messages from other peers.
 		rpc.Publish = nil
 	}
 	return nil
 }
 
-// receive is the router's validator of messages.
+// receive is called by the gossip router to validate each message. It passes a member's message to the
+// topic's Receive option, whose result decides whether the message is accepted.
 func (t *Topic) receive(_ context.Context, from libpeer.ID, m *pubsub.Message) pubsub.ValidationResult {
 	if from == t.view.ID() {
 		return pubsub.ValidationAccept

@@ -155,8 +155,8 @@ func (v *topicHost) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol
 	return tracked, nil
 }
 
-// trackedStream is an outgoing stream of the router. The router eventually resets every such stream, which
-// untracks it.
+// trackedStream is an outgoing stream of the pubsub router, which a [topicHost] keeps track of. The router
+// eventually resets every such stream, and the host then forgets the stream.
 type trackedStream struct {
 	network.Stream
 	view *topicHost
@@ -173,7 +173,8 @@ func (s *trackedStream) Reset() error {
 	return s.Stream.Reset()
 }
 
-// pacedStream is an incoming stream of the router. Reads are delayed as TopicOptions.Admit demands.
+// pacedStream is an incoming stream of the gossip router. Its reads are delayed for as long as
+// TopicOptions.Admit demands.
 type pacedStream struct {
 	network.Stream
 	view *topicHost

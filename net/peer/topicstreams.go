@@ -7,16 +7,18 @@ import (
 	libpeer "github.com/libp2p/go-libp2p/core/peer"
 )
 
-// The router has two streams with a peer, one in each direction. It sends its subscription once, at the start
-// of its own stream, but forgets the peer's subscription when either stream ends. If it notices the end of an
-// old stream only after the peer's new one has begun, it would never send to that peer again. This file
-// prevents that for both directions: an inbound stream ends before the next one is read, and a peer that has
-// replaced its outbound stream gets the subscription again.
+// The gossipsub router has two streams with a peer, one in each direction. The router sends its subscription
+// to the topic once, at the start of its outbound stream, but forgets the peer's subscription when either
+// stream ends. If the router noticed the end of an old stream only after the peer's new stream had begun, it
+// would never send to that peer again. This file prevents that for both directions: an inbound stream ends
+// before the next inbound stream is read, and a peer that has replaced its outbound stream gets the
+// subscription again.
 
-// resubscribeWait bounds the write of a repeated subscription. The router allows the same for its own writes.
+// resubscribeWait is the time limit for sending this node's subscription to a peer again. The gossipsub
+// router has the same limit for its own writes.
 const resubscribeWait = 30 * time.Second
 
-// outboundStreams returns the open streams that the router writes to.
+// outboundStreams returns the open streams that the gossipsub router writes to.
 func (v *topicHost) outboundStreams() map[libpeer.ID]*trackedStream {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -132,12 +132,14 @@ type contentCache struct {
 	bytes int
 }
 
-// maxCachedContentBytes bounds the cache, except that the newest consensus.MaxRun contents are never evicted.
+// maxCachedContentBytes limits the size of the cache of blocks' contents. Even above this limit, the contents
+// of the newest consensus.MaxRun blocks are never evicted.
 const maxCachedContentBytes = 16 << 20
 
 func newContentCache() *contentCache { return &contentCache{known: map[object.Hash][]byte{}} }
 
-// add adds a content. The caller must not change it afterwards.
+// add caches data, the encoded content of a consensus block, under its hash. The caller must not change data
+// afterwards.
 func (c *contentCache) add(data []byte) {
 	h := object.Sum(data)
 	if c.known[h] != nil || len(data) == 0 {

@@ -27,7 +27,7 @@ type callQueue struct {
 	final    []*call // in a final block; their callers are answered once the refs have moved
 }
 
-// call is one invocation of Do or DoAlone.
+// call is a request to change the repository through the network, as made by [Node.Do] or [Node.DoAlone].
 type call struct {
 	by     *repo.Repo
 	fn     func(*repo.Repo) error
@@ -94,7 +94,7 @@ func (n *Node) Try(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) err
 	return errors.Join(refusal, err)
 }
 
-// take removes and returns the calls that wait for a turn.
+// take removes and returns the calls that wait for this node's turn to make a block.
 func (q *callQueue) take() []*call {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -103,7 +103,7 @@ func (q *callQueue) take() []*call {
 	return all
 }
 
-// hasWaiting reports whether a call waits for a turn.
+// hasWaiting reports whether any [call] is waiting for this node's turn to make a block.
 func (q *callQueue) hasWaiting() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -120,8 +120,8 @@ func (q *callQueue) withdraw(c *call) bool {
 	return len(q.waiting) < before && len(c.blocks) == 0
 }
 
-// answerUnchanged answers calls that found nothing to change. The answer must wait until the newest block
-// with content is final, because that block may be the reason that nothing was left to change.
+// answerUnchanged answers requests (see [call]) that found nothing to change. The answer must wait until the
+// newest non-idle block is final, because that block may be the reason that nothing was left to change.
 func (n *Node) answerUnchanged(calls []*call, on *blockState) {
 	on = n.newestWork(on) // an idle chain never finalizes its trailing idle blocks
 	if on.height > n.final.height {
@@ -134,7 +134,8 @@ func (n *Node) answerUnchanged(calls []*call, on *blockState) {
 	}
 }
 
-// markFinal queues calls to be answered once the refs have moved to the last final block.
+// markFinal queues calls, which are invocations of Node.Do or Node.DoAlone. They are answered once the
+// repository's branches and tags have been updated to match the last final block.
 func (q *callQueue) markFinal(all []*call) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -148,7 +149,8 @@ func (q *callQueue) requeue(all []*call) {
 	q.waiting = append(all, q.waiting...)
 }
 
-// markInBlock records the block that contains the changes of calls.
+// markInBlock records that block contains the changes made by the given calls, which are invocations of
+// Node.Do or Node.DoAlone.
 func (q *callQueue) markInBlock(all []*call, block object.Hash) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -174,9 +176,10 @@ func (q *callQueue) requeueBlock(block object.Hash) {
 	q.waiting = append(again, q.waiting...)
 }
 
-// reclassify re-sorts the open calls after the chain has changed. A call in a final block becomes final, a
-// call in a block for which isLive holds stays in inBlocks, and any other call waits for a turn. It reports
-// whether any call became final.
+// reclassify updates the states of the unfinished calls of Do and DoAlone after the chain has changed. A call
+// in a final block becomes final, and a call in a block for which isLive returns true stays in the list
+// q.inBlocks. Any other call waits for this node's next turn to make a block. reclassify reports whether any
+// call became final.
 func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (anyFinal bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -196,7 +199,8 @@ func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (an
 	return anyFinal
 }
 
-// takeFinal removes and returns the final calls whose callers can be answered once the refs have moved.
+// takeFinal removes and returns the calls whose changes have become final. Their callers can be answered once
+// the repository's branches and tags have been updated to include these changes.
 func (q *callQueue) takeFinal() []*call {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -205,8 +209,9 @@ func (q *callQueue) takeFinal() []*call {
 	return all
 }
 
-// run executes calls in a sandbox, and returns the calls whose answer depends on the block. After the time
-// limit it requeues the rest, but it always gets to the first call. A call that fails is answered at once,
+// run executes requests (see [call]) in sandbox, and returns the requests that can be answered only once the
+// outcome of the resulting block is known. When the time limit has passed, it puts the remaining requests
+// back into the queue, but it always runs the first request. A request that fails is answered at once,
 // because it has changed nothing.
 func (q *callQueue) run(
 	ctx context.Context, sandbox *statemachine.Sandbox, all []*call, limit time.Duration,

@@ -78,8 +78,8 @@ func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 	return n.failure
 }
 
-// restart replaces the journal and the engine, so that both begin at a starting point. Waiting calls stay
-// queued.
+// restart replaces the node's journal and consensus engine, so that both begin at the given [startingPoint]
+// of the chain. Calls that wait for a block stay queued.
 func (n *Node) restart(ctx context.Context, to *startingPoint) {
 	entries := to.entries()
 	if err := n.journal.replace(&to.journalBase, entries); err != nil {

@@ -71,8 +71,9 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 	}
 }
 
-// newEntry returns the journal entry for an engine record. The entry includes the content of the record's
-// block, and the [term.Roll] after that block.
+// newEntry returns the journal entry for r, data that the consensus engine wants stored on disk. If r holds a
+// block, the entry includes the block's content, and the state of the elections ([term.Roll]) after that
+// block.
 func (n *Node) newEntry(r consensus.Record) journalEntry {
 	e := journalEntry{Record: r}
 	data, err := r.Block()
@@ -280,5 +281,5 @@ func (n *Node) handleBusy(from peer.ID, slot uint64) {
 	}
 }
 
-// slotDuration returns the length of a slot. It may be called outside the loop.
+// slotDuration returns the length of a slot. It may be called outside the node's event loop.
 func (n *Node) slotDuration() time.Duration { return n.rules.Load().slot }

@@ -41,7 +41,8 @@ func slotLength(p consensus.Protocol) time.Duration {
 	return time.Duration(p.Genesis().SlotMillis) * time.Millisecond
 }
 
-// rulesAt returns the rules of the epoch in which a journal with the given base begins.
+// rulesAt returns the rules of the epoch in which the node's journal begins, given the journal's starting
+// point, base.
 func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, error) {
 	if base.opening == nil {
 		return firstEpochRules(n.opts.Protocol), nil
@@ -144,8 +145,9 @@ func (n *Node) startTransitionIfClosed() {
 	n.voteForOpening(next.began)
 }
 
-// commitOpening returns the hash for the Engine field in the content of an epoch's first block. That block
-// has no engine state, so the hash covers only roll, and is zero if roll is nil.
+// commitOpening returns the hash that an epoch's first block has in the field Engine of its content. That
+// block has no engine state, so the hash covers only roll, the state of election terms and seats. It is zero
+// if roll is nil.
 func commitOpening(roll *term.Roll) object.Hash {
 	if roll == nil {
 		return object.Hash{}
@@ -163,14 +165,15 @@ func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
 		return terms
 	}
 
-	// If the new governor contract needs elections by package term, the delegates that it denies are not
-	// removed here. They lose their seats only in an election, which shows which candidates are online.
+	// If the new governor contract requires the elections that package term holds, the delegates that the
+	// governor bars from election are not removed here. They lose their seats only in an election, which
+	// shows which candidates are online.
 	if !c.NeedsTerms() {
 		terms.Denied = c.Denied
 	}
 
-	// Blocks after the closing block convict no delegate of misbehaviour, so every node computes the same
-	// list regardless of its head.
+	// Blocks after the block that closes the epoch convict no delegate of misbehaviour, so every node
+	// computes the same list of convicted delegates regardless of its head.
 	terms.Convicted = slices.Clone(n.rules.Load().convicted)
 	for _, candidate := range n.engine.View().Candidates {
 		if candidate.Jailed {
@@ -207,8 +210,9 @@ func (n *Node) voteForOpening(now time.Time) {
 	n.openIfCertified()
 }
 
-// receiveInEpoch handles an engine message or a vote for an opening. If the message is from another epoch, it
-// makes the node that is behind catch up instead.
+// receiveInEpoch handles a message for the consensus engine, or a vote for the block that opens the next
+// epoch. If the message is from another epoch, it instead makes the node that is behind, this node or the
+// sender, catch up.
 func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 	here := n.rules.Load().height
 	if m.epoch != here {
@@ -227,14 +231,15 @@ func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 	case m.consensus != nil:
 		n.receiveConsensus(from, m)
 	case m.vote != nil && n.transition != nil && n.transition.Add(m.vote):
-		// The sender may have begun its transition after this node voted, and so have dropped that vote. Send
-		// it again.
+		// If the sender began its transition to the next epoch only after this node had voted, it has
+		// discarded this node's vote. So send the vote again.
 		n.transition.voted = time.Time{}
 		n.voteForOpening(n.opts.Clock())
 	}
 }
 
-// openIfCertified saves the proof of the opening, and then begins the next epoch.
+// openIfCertified begins the next epoch if the block that opens it has a certificate. It first saves the
+// proof that this block is final.
 func (n *Node) openIfCertified() {
 	c := n.transition
 	certificate, keys := c.Certificate()
@@ -242,7 +247,8 @@ func (n *Node) openIfCertified() {
 		return
 	}
 
-	// A change of delegates in the closing block never took effect, so the proof omits it.
+	// A change of delegates in the last block of the closing epoch never took effect, so the proof omits that
+	// change.
 	f := &lightclient.Finality{
 		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.CertifiedHeader) bool {
 			return x.Certificate.Height >= c.last.height

@@ -69,8 +69,8 @@ type executionResult struct {
 	effect *blockEffect // nil for an idle block
 }
 
-// execute handles an Execute output by validating the block's content. Objects are fetched in a separate
-// goroutine, so that an unresponsive peer delays no other block.
+// execute validates a block's content, as the consensus engine has requested with [consensus.Execute].
+// Objects are fetched in a separate goroutine, so that an unresponsive peer delays no other block.
 func (n *Node) execute(b *consensus.Block) {
 	parent := n.states[b.Parent]
 	if parent == nil {
@@ -176,8 +176,9 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 var errNoPeers = hint.With(errors.New("no other node is available to fetch it from"),
 	"this node is behind, and keeps trying to fetch the missing data; see which nodes are online with aergo network status")
 
-// executeFromAny tries the peers in order until a peer yields a result. If a peer makes no progress, the next
-// peer is tried in parallel, because the first may be disconnected while others have all the objects.
+// executeFromAny fetches a block's objects and executes the block, trying the peers in order until one
+// attempt yields a result. If a peer makes no progress, the next peer is tried in parallel, because the
+// stalled peer may be disconnected while others have all the objects.
 func (n *Node) executeFromAny(
 	ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, wait time.Duration,
 ) (executionResult, error) {
@@ -328,9 +329,10 @@ func (n *Node) fetchState(ctx context.Context, b *consensus.Block, parent *block
 }
 
 // checkBody checks that the changes to candidates, votes and seats in a block's body match the block's change
-// of the Directory or its election. It also checks that the block's content has the hash of the engine's
-// state and the [term.Roll] after the parent. state is that engine state, or nil if the engine no longer has
-// the parent.
+// of the Directory or its election. It also checks the hash of the consensus state in the block's content.
+// That hash must cover the consensus engine's state and the state of terms and seats ([term.Roll]), both as
+// of the parent block. The argument state is the engine's state, or nil if the engine no longer has the
+// parent.
 func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResult, state []byte) error {
 	if want := n.engine.Body(parent.id, b.EngineBody(), v.effect.change(v.state.roll)); !bytes.Equal(want, b.EngineBody()) {
 		return fmt.Errorf("block %s: %w: its changes to candidates, votes or seats are not the due ones", b.ID.Short(), consensus.ErrInvalid)

@@ -122,7 +122,7 @@ func (n *Node) fetchFiles(ctx context.Context, from peer.ID, files []object.File
 	return n.opts.Repo.TakeFiles(ctx, other.Objects(), files)
 }
 
-// processor is ProcessProposal or ProcessFinal.
+// processor is the type of the methods ProcessProposal and ProcessFinal of [statemachine.Sandbox].
 type processor func(s *statemachine.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
 
 // checkWithFiles validates a block by calling check. If the block names missing files, it fetches them from a

@@ -21,9 +21,9 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 	for {
 		moved := n.directoryChanged.changed()
 
-		// Signing again while a block can still include the last attempt would apply the change twice.
-		// checkChange must run before findDecided, because checkChange also fails for a change that has just
-		// been decided.
+		// Do not sign the change again while a block can still include the previously signed batch, or the
+		// change would be applied twice. checkChange must run before findDecided, because checkChange also
+		// fails for a change that a block has just included.
 		open := len(signed) > 0 && n.checkChange(ctx, signed[len(signed)-1]) == nil
 		if out, done, err := findDecided(ctx, by, signed); err != nil || done {
 			return out, err
@@ -37,7 +37,8 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				}
 				return repo.DirectoryChangeResult{}, err
 			}
-			// Other failures of the check are races with another change, after which the loop signs again.
+			// If the check fails for any other reason, this change has raced with another change, and the
+			// loop will sign it again.
 			if err := n.checkChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || fees.IsRefusal(err) {
 				return repo.DirectoryChangeResult{}, err
 			}
@@ -50,8 +51,8 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 	}
 }
 
-// GovernSigned is Govern for a change that was signed elsewhere. If a contradicting change becomes
-// final first, it returns an error, and the author has to sign again.
+// GovernSigned is like Govern, for a change of the Directory that was signed elsewhere. If a contradicting
+// change becomes final first, it returns an error, and the author has to sign again.
 func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.DirectoryChangeResult, error) {
 	if err := n.awaitReady(ctx); err != nil {
 		return repo.DirectoryChangeResult{}, err
@@ -111,8 +112,8 @@ func (n *Node) broadcastAndWait(ctx context.Context, moved <-chan struct{}, s re
 	}
 }
 
-// findDecided returns the outcome of the first of the signed changes that has been decided, and false if none
-// has.
+// findDecided looks through signed, a list of submitted changes to the Directory, and returns the outcome of
+// the first change that has been decided. It returns false if no change has been decided yet.
 func findDecided(ctx context.Context, by *repo.Repo, signed []repo.Submission) (repo.DirectoryChangeResult, bool, error) {
 	for _, s := range signed {
 		if out, done, err := by.DirectoryDecided(ctx, s); err != nil || done {

@@ -60,8 +60,8 @@ func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
 	return durable.Replace(n.opts.Folder, snapshotFile, s.encode(), 0o600)
 }
 
-// join fetches a snapshot and the blocks of its tree. It tries all peers repeatedly until an attempt
-// succeeds.
+// join fetches a snapshot of the network's state from a peer, and the blocks that its Tree of Life names. It
+// tries all peers repeatedly until an attempt succeeds.
 func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 	lastError := map[peer.ID]string{}
 	for attempt := 0; ; attempt++ {
@@ -81,7 +81,8 @@ func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 	}
 }
 
-// joinFrom fetches and verifies the snapshot of one peer, and the blocks of its tree.
+// joinFrom fetches and verifies one peer's snapshot, and the blocks that the snapshot's Tree of Life refers
+// to.
 func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error) {
 	s, err := n.fetchSnapshot(ctx, id)
 	if err != nil {
@@ -165,7 +166,7 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 	return ids, nil
 }
 
-// fetchTree fetches the blocks that a tree refers to from one peer. If the tree is final, the
+// fetchTree fetches from one peer the blocks that a Tree of Life refers to. If the tree is final, the
 // delegates vouch for its history, so a shallow node can skip the blocks that the peer has pruned.
 func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID, isFinal bool) error {
 	other, err := n.opts.Remote(ctx, from)

@@ -26,16 +26,19 @@ var ErrDamaged = problem.Explain(errors.New("damaged journal"), "this node's rec
 const (
 	journalFile      = "journal"
 	frameHeaderBytes = 8 // length and checksum of a frame
-	// maxFrameBytes bounds a frame. It is large enough for a tree, or for a block with its content.
+	// maxFrameBytes is the maximum size of a frame, the checksummed unit in which the journal is written. It
+	// is large enough for a Tree of Life, or for a block with its content.
 	maxFrameBytes = directorytree.MaxTreeBytes + 1<<20
-	// fullFrameBytes is the size at which a new frame is begun.
+	// fullFrameBytes is the size at which the journal ends a frame, a checksummed group of entries, and
+	// begins the next frame.
 	fullFrameBytes = 16 << 20
 	// compactBytes is the size at which a journal is compacted.
 	compactBytes = 32 << 20
 )
 
-// journalBase is the tree and history on which a journal's records build: the state at the genesis, or after
-// the block of the leading RecordState.
+// journalBase is the starting point on which a journal's records build: a Tree of Life and the history of
+// final blocks. If the journal begins with a RecordState, it is the state after that record's block, and
+// otherwise the state at the genesis.
 type journalBase struct {
 	tree    *directorytree.Tree
 	history directorytree.History // history including that block
@@ -135,7 +138,7 @@ func readBase(payload []byte) (*journalBase, error) {
 	return base, err
 }
 
-// readRoll decodes a [term.Roll], whose encoding must not be empty.
+// readRoll decodes a record of terms and seats ([term.Roll]). The encoding must not be empty.
 func readRoll(r *object.Reader) *term.Roll {
 	roll, err := term.DecodeRoll(r.Bytes(term.MaxRollBytes))
 	if roll == nil {
@@ -173,7 +176,8 @@ func (e *journalEntry) append(b []byte) []byte {
 	return b
 }
 
-// readEntries reads the payload of a frame. The error wraps object.ErrMalformed.
+// readEntries decodes the journal entries in payload, the content of one checksummed frame of the journal
+// file. The error wraps object.ErrMalformed.
 func readEntries(payload []byte) ([]journalEntry, error) {
 	r := object.NewReader(payload)
 	r.ArrayOf(2)
@@ -198,7 +202,8 @@ func readEntries(payload []byte) ([]journalEntry, error) {
 	return entries, r.End()
 }
 
-// openJournal reads a journal and opens it for appending. The base is nil if there is no journal.
+// openJournal reads a journal and opens it for appending. It also returns the state on which the journal's
+// entries build, which is nil if there is no journal.
 func openJournal(fs billy.Filesystem) (*journal, *journalBase, []journalEntry, error) {
 	f, err := fs.OpenFile(journalFile, os.O_RDWR, 0o600)
 	if errors.Is(err, os.ErrNotExist) {
@@ -273,7 +278,7 @@ func nextFrame(data []byte) ([]byte, bool) {
 // end. If so, the frame is corrupt, because an interrupted write can only tear the last frame.
 func hasIntactTail(data []byte) bool {
 	for at := 1; at+frameHeaderBytes+1 < len(data); at++ {
-		// Every payload begins with a short array and the version.
+		// Every frame's payload begins with the header of a short CBOR array, followed by wireVersion.
 		if data[at+frameHeaderBytes]&0xf0 == 0x80 && data[at+frameHeaderBytes+1] == wireVersion && allFramesIntact(data[at:]) {
 			return true
 		}
@@ -309,7 +314,7 @@ func (j *journal) append(entries []journalEntry) error {
 // needsCompaction reports whether the journal is larger than a limit, and has doubled since the last replace.
 func (j *journal) needsCompaction(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
 
-// replace atomically replaces the base and all entries.
+// replace atomically replaces the journal's starting state (base) and all its entries.
 func (j *journal) replace(base *journalBase, entries []journalEntry) error {
 	b := appendFrame(nil, base.encode())
 	for _, frame := range encodeEntries(entries) {

@@ -48,7 +48,8 @@ func (p *mempool) len() int {
 	return len(p.list)
 }
 
-// take removes and returns all changes. Their senders resend any that do not make it into a block.
+// take removes and returns all submitted changes that wait in p. Their senders resend any change that does
+// not make it into a block.
 func (p *mempool) take() []repo.Submission {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,7 +101,7 @@ func (n *Node) receiveSubmissions(all []repo.Submission) {
 	n.notifyWork()
 }
 
-// maxSpreadBytes bounds the submissions in one message.
+// maxSpreadBytes limits the total size of the submissions in one message to other nodes.
 const maxSpreadBytes = 256 << 10
 
 // relaySubmissions sends submissions directly to each peer. Peers do not forward them: a peer that misses a

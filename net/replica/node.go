@@ -29,7 +29,7 @@ import (
 type Peers interface {
 	// Spread sends a message to all other nodes. It may be lost, delayed or duplicated.
 	Spread(message []byte) error
-	// Send sends a message to one node, with the same guarantees.
+	// Send sends a message to one node. It may be lost, delayed or duplicated.
 	Send(to peer.ID, message []byte) error
 	// Ask sends a request to one node and returns the answer.
 	Ask(ctx context.Context, to peer.ID, request []byte) ([]byte, error)
@@ -44,13 +44,15 @@ type Options struct {
 	// Protocol is the consensus protocol with which the network was founded. The node derives the protocols
 	// of later epochs from the Directory.
 	Protocol consensus.Protocol
-	// First is the network's first tree. It is needed only by a node without a journal, if the network was
-	// founded here and has no final block yet. Otherwise it is nil.
+	// First is the [directorytree.Tree], the branches, tags and Directory block, with which the network
+	// starts. It is needed only by a node without a journal, if the network was founded in this repository
+	// and has no final block yet. Otherwise it is nil.
 	First *directorytree.Tree
 	// Signer signs for this node's delegate; nil for a node that only follows.
 	Signer consensus.Signer
-	// Renew registers the anchor of a new hash chain for the delegate. The node calls it when the current
-	// chain is nearly used up. If Renew is nil, no new chain is registered.
+	// Renew registers the anchor, the publicly known end, of a new chain of hashes that the delegate reveals
+	// one by one. The node calls it when the current chain is nearly used up. If Renew is nil, no new chain
+	// is registered.
 	Renew func(ctx context.Context, anchor object.Hash) error
 	Peers Peers
 	// Where returns the peer ID of a delegate's node. Others returns the peer IDs of all other nodes.
@@ -80,7 +82,7 @@ type Node struct {
 	rules atomic.Pointer[epochRules] // rules of the current epoch; written only by the loop
 	tune  func(consensus.Protocol)   // lets tests adjust the protocol of a later epoch; may be nil
 
-	// The following fields are accessed only by the loop.
+	// The following fields are accessed only by the goroutine that runs the node's main loop.
 	genesis     consensus.Genesis // genesis of the current epoch
 	transition  *epochTransition  // nil unless the last block of the epoch is final
 	engine      consensus.Engine
@@ -121,7 +123,7 @@ type Node struct {
 	proofs          proofStore
 	reorganisations uint64 // number of head changes that abandoned an accepted block with content
 
-	// The following fields are accessed only by the worker.
+	// The following fields are accessed only by the node's worker goroutine.
 	sandbox      *statemachine.Sandbox
 	appliedTrees [2]*directorytree.Tree // accepted and final tree that the refs were last moved to
 	excluded     []key.Public           // servers that the governor excluded at that last move
@@ -286,8 +288,8 @@ func (n *Node) runInLoop(fn func()) bool {
 	}
 }
 
-// awaitInLoop runs fn in the loop and waits for it to return. After an error fn may still run, so the caller
-// must not read the variables that fn writes.
+// awaitInLoop runs fn in the node's event loop and waits for it to return. After an error fn may still run,
+// so the caller must not read the variables that fn writes.
 func (n *Node) awaitInLoop(ctx context.Context, fn func()) error {
 	done := make(chan struct{})
 	if !n.runInLoop(func() { fn(); close(done) }) {
@@ -303,7 +305,8 @@ func (n *Node) awaitInLoop(ctx context.Context, fn func()) error {
 	}
 }
 
-// start creates the engine from the journal or, if there is none, from the first tree or a peer's snapshot.
+// start creates the consensus engine from the node's journal. If there is no journal, it starts from the
+// network's first Tree of Life or from a peer's snapshot.
 func (n *Node) start(ctx context.Context) error {
 	j, base, entries, err := openJournal(n.opts.Folder)
 	if err != nil {

@@ -20,10 +20,12 @@ type pacemaker struct {
 	fetching  pauseSet[key.Public] // by the producers of blocks that are being fetched
 }
 
-// pauseSet holds the latest pause caused by each delegate.
+// pauseSet holds, for each delegate, the latest pause of the consensus engine's clock that the delegate has
+// caused.
 type pauseSet[K comparable] map[K]*pause
 
-// pause is a pause caused by one delegate.
+// pause is a period during which the [pacemaker] stops the consensus engine's clock in order to wait for one
+// delegate's block.
 type pause struct {
 	began time.Time
 	until time.Time // end of the pause, unless it is extended
@@ -31,9 +33,10 @@ type pause struct {
 }
 
 const (
-	// pauseLimit is the longest pause for one reason.
+	// pauseLimit is the longest time for which one cause can keep the consensus engine's clock paused.
 	pauseLimit = time.Minute
-	// pauseSlots is the number of slots by which a sign of progress extends a pause.
+	// pauseSlots is the number of slots for which the engine's clock stays paused after each sign of
+	// progress.
 	pauseSlots = 4
 )
 
@@ -54,7 +57,7 @@ func (ps pauseSet[K]) isActive(now time.Time, limit time.Duration) bool {
 	return false
 }
 
-// beginExecution pauses the clock until endExecution.
+// beginExecution pauses the consensus engine's clock while a block is executed, until endExecution is called.
 func (p *pacemaker) beginExecution(now time.Time) {
 	if p.executing == 0 {
 		p.since = now
@@ -62,10 +65,11 @@ func (p *pacemaker) beginExecution(now time.Time) {
 	p.executing++
 }
 
-// endExecution ends the pause of one beginExecution.
+// endExecution ends the pause of the engine's clock that one call of beginExecution has started.
 func (p *pacemaker) endExecution() { p.executing-- }
 
-// pauseForBusy pauses the clock because a producer reports that it is still building its block.
+// pauseForBusy pauses the consensus engine's clock, because the delegate from reports that it is still
+// building its block.
 func (p *pacemaker) pauseForBusy(from peer.ID, now time.Time, slot time.Duration) {
 	if p.busy == nil {
 		p.busy = pauseSet[peer.ID]{}
@@ -73,7 +77,8 @@ func (p *pacemaker) pauseForBusy(from peer.ID, now time.Time, slot time.Duration
 	p.busy.extend(from, now, slot)
 }
 
-// pauseForFetch pauses the clock because a producer's block is being fetched and there is progress.
+// pauseForFetch pauses the consensus engine's clock because the download of a block from the given producer
+// is making progress.
 func (p *pacemaker) pauseForFetch(producer key.Public, now time.Time, slot time.Duration) {
 	if p.fetching == nil {
 		p.fetching = pauseSet[key.Public]{}
@@ -81,12 +86,13 @@ func (p *pacemaker) pauseForFetch(producer key.Public, now time.Time, slot time.
 	p.fetching.extend(producer, now, slot)
 }
 
-// endFetchPause ends the pause of pauseForFetch.
+// endFetchPause ends the pause of the consensus engine's clock that pauseForFetch began for fetching a block
+// of the given producer.
 func (p *pacemaker) endFetchPause(producer key.Public) { delete(p.fetching, producer) }
 
-// extend begins a pause for a delegate or extends it. Each pause is followed by an equally long period in
-// which that delegate cannot cause another, so a faulty delegate can pause the clock for at most half of the
-// time.
+// extend pauses the consensus engine's clock on behalf of a delegate, or extends that delegate's pause. Each
+// pause is followed by an equally long period in which that delegate cannot cause another pause, so a faulty
+// delegate can stop the clock for at most half of the time.
 func (ps pauseSet[K]) extend(from K, now time.Time, slot time.Duration) {
 	p := ps[from]
 	if p == nil || !now.Before(p.until) {
@@ -100,7 +106,8 @@ func (ps pauseSet[K]) extend(from K, now time.Time, slot time.Duration) {
 	p.next = p.until.Add(p.until.Sub(p.began))
 }
 
-// endBusyPause ends the pause of pauseForBusy, once the producer's block has arrived.
+// endBusyPause ends the pause that pauseForBusy began while a producer was building its block. It is called
+// once that block has arrived.
 func (p *pacemaker) endBusyPause(from peer.ID, now time.Time) {
 	if w := p.busy[from]; w != nil && now.Before(w.until) {
 		w.until = now

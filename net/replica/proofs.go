@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// proofStore collects the certificates that prove the last final tree to a client that trusts only the
-// founding delegates.
+// proofStore collects the certificates that prove the last final Tree of Life to a client that trusts only
+// the founding delegates.
 type proofStore struct {
 	changes     []lightclient.CertifiedHeader // changes of delegates, oldest first
 	last        *blockState                   // newest certified block with content
@@ -113,8 +113,8 @@ func (p *proofStore) takeUnsaved(past []*blockState) (*snapshot, []object.Hash) 
 	return p.snapshot(nil), ids
 }
 
-// snapshot returns the snapshot for joining nodes. Before the first certificate it holds only first, the
-// network's first tree.
+// snapshot returns the snapshot for joining nodes. Until a block has been certified as final, the snapshot
+// holds only the argument first, which is the network's initial Tree of Life.
 func (p *proofStore) snapshot(first *journalBase) *snapshot {
 	f := p.finality()
 	switch {

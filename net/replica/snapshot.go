@@ -21,12 +21,13 @@ import (
 	"aergo/repo/object"
 )
 
-// snapshot is the data that a node needs to join a network: the engine's state, the [term.Roll], the tree and
-// the history after some block. The next block commits to the hashes of them all, and the field finality
-// proves that this next block is final.
+// snapshot is the data that a node needs to join a network after some block: the consensus engine's state,
+// the record of terms and seats ([term.Roll]), the Tree of Life, and the history of final blocks. The next
+// block commits to the hashes of them all, and the field finality proves that this next block is final.
 //
-// There are two special cases. Before the first certificate, a snapshot holds only the network's first tree.
-// A snapshot taken at the first block of an epoch has no engine state, and finality proves that block itself.
+// There are two special cases. Before the first certificate, a snapshot holds only the network's first Tree
+// of Life. A snapshot taken at the first block of an epoch has no engine state, and finality proves that
+// block itself.
 type snapshot struct {
 	finality *lightclient.Finality // nil before the first certificate
 	state    []byte
@@ -65,7 +66,7 @@ func readSnapshot(data []byte) (*snapshot, error) {
 	return s, err
 }
 
-// isOpening reports whether the snapshot was taken at the opening of an epoch.
+// isOpening reports whether the snapshot was taken at the first block of an epoch.
 func (s *snapshot) isOpening() bool {
 	return s.opening != nil && s.finality != nil && s.finality.ID() == s.opening.ID
 }
@@ -109,8 +110,8 @@ func (s *snapshot) check(g consensus.Genesis) error {
 	return nil
 }
 
-// moveRefs moves the repository's refs to the accepted and the final tree. If blocks are missing
-// because the repository was restored from a backup, it fetches them from other nodes and retries
+// moveRefs moves the repository's refs to match the accepted and the final Tree of Life. If blocks are
+// missing because the repository was restored from a backup, it fetches them from other nodes and retries
 // until it succeeds.
 func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree) error {
 	for attempt := 0; ; attempt++ {
@@ -143,8 +144,8 @@ func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree, isFin
 	return err
 }
 
-// snapshotAt returns the snapshot after a block, given the engine's state after it. It returns nil if state
-// is nil.
+// snapshotAt returns the [snapshot] from which a new node can join the network after the block of m. The
+// argument state is the consensus engine's state after that block. If it is nil, the result is nil.
 func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 	if state == nil {
 		return nil
@@ -152,7 +153,8 @@ func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 	return &snapshot{state: state, journalBase: n.baseAt(m)}
 }
 
-// baseAt returns the base of a journal that begins after a block of the current epoch.
+// baseAt returns the [journalBase], the starting state, for a journal that begins after the block m. The
+// block must belong to the current epoch.
 func (n *Node) baseAt(m *blockState) journalBase {
 	return journalBase{tree: m.tree, history: m.history, opening: n.base.opening, roll: m.roll}
 }
@@ -211,9 +213,10 @@ var errUnproven = errors.New("the certificate of a change of delegates is missin
 // maxRepairPause is the longest pause between two requests for missing certificates.
 const maxRepairPause = time.Minute
 
-// repairProof fetches the changes of delegates below a height from a peer's snapshot. Delegates repeat their
-// attestations only briefly, so a node that was down during a handover cannot collect its certificate, and
-// could otherwise never prove a later block.
+// repairProof fetches, from a peer's snapshot, the certificates for the changes of delegates below a height.
+// Delegates resend their signatures for a certificate only briefly. So a node that was down while the
+// delegates changed cannot collect the certificate of that change itself, and without it could never prove a
+// later block.
 func (n *Node) repairProof(height uint64) {
 	if n.proofs.isRepairing {
 		return

@@ -57,7 +57,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// status implements Status. It must be called in the loop.
+// status implements Status. It must be called in the node's event loop.
 func (n *Node) status() Status {
 	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: n.delegateKey(), Reorganisations: n.reorganisations}
 	s.Coming = n.engine.Producers(s.Now, int(n.genesis.RoundSlots))
@@ -94,8 +94,9 @@ func (n *Node) status() Status {
 	return s
 }
 
-// addElection fills in the term and the candidates from the [term.Roll] of head. These replace the engine's
-// values, which are out of date once package term runs the elections.
+// addElection fills in the term and the candidates from the record of terms and seats ([term.Roll]) at head.
+// They replace the values that the consensus engine reports, which are out of date once package term runs the
+// elections.
 func (s *Status) addElection(head *blockState) {
 	roll := head.roll
 	e := &Election{BySlot: roll.BySlot, IsRanked: len(roll.Ranking) > 0}
@@ -160,7 +161,8 @@ func (n *Node) hasSeat() bool {
 	return n.opts.Signer != nil && v.HasSeat(n.delegateKey())
 }
 
-// renewPause is the pause between attempts to register a hash chain. The engine repeats its request.
+// renewPause is the minimum time between attempts to register a new hash chain for this node's delegate. The
+// consensus engine repeats its request for a new chain until the chain is registered.
 const renewPause = time.Hour
 
 // renewHashChain registers a new hash chain for this node's delegate, at most once per renewPause.

@@ -26,8 +26,8 @@ import (
 // errAbandoned is returned for a block on which the engine can no longer build.
 var errAbandoned = errors.New("its fork has been abandoned")
 
-// countsTerms reports whether the children of a block have a [term.Roll], that is, whether package term runs
-// their elections.
+// countsTerms reports whether package term runs the elections for the children of the block. Each child then
+// has a [term.Roll], the state of election terms and seats.
 func (s *blockState) countsTerms() bool {
 	return s.roll != nil || s.charter != nil && s.charter.NeedsTerms()
 }
@@ -64,8 +64,9 @@ type blockEffect struct {
 	outcome    term.Outcome        // zero if the block has no roll
 }
 
-// effectOf returns the [blockEffect] of a valid block that changes the tree from before to after. roll must
-// already be updated with the block's header, or be nil.
+// effectOf returns how a valid block changes the network's governance and elections ([blockEffect]). The
+// arguments before and after are the Tree of Life before and after the block. roll, the state of terms and
+// seats, must already be updated with the block's header, or be nil.
 func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, roll *term.Roll) (*blockEffect, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
@@ -92,8 +93,9 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 		return e, nil
 	}
 
-	// The state machine lets the default branch advance only in a turn that also makes the due calls of the
-	// governor contract. So a moved head shows that the calls were made.
+	// The state machine lets the default branch advance only if the same block of the delegates' chain also
+	// makes the calls to the governor contract that are due. So if the branch's head has moved, these calls
+	// were made.
 	from, _ := before.Branch(before.Default)
 	to, _ := after.Branch(before.Default)
 	isCalled := from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0
@@ -108,8 +110,8 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 	return e, err
 }
 
-// change returns the change of the electorate to pass to the engine. roll is the roll after the block, and
-// may be nil. e is nil for an idle block.
+// change returns the change of candidates, votes and seats to pass to the consensus engine. roll is the
+// record of terms and seats after the block, and may be nil. e is nil for a block without content.
 func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 	if e == nil {
 		return consensus.Change{}
@@ -122,8 +124,9 @@ func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 	return c
 }
 
-// sandboxForTurn returns a sandbox at the tree of parent, set up with the calls of the governor contract that
-// the next block must make. roll must already be updated with the header of that next block, or be nil.
+// sandboxForTurn returns a [statemachine.Sandbox] for the block after parent. The sandbox starts from
+// parent's Tree of Life, and knows which calls of the governor contract that next block must make. roll, the
+// state of terms and seats, must already be updated with the header of the next block, or be nil.
 func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *term.Roll) (*statemachine.Sandbox, error) {
 	sandbox, err := n.sandboxAt(ctx, parent.tree)
 	if err != nil {
@@ -143,8 +146,9 @@ func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *ter
 }
 
 // applyRider verifies a block's rider, the part of its body that carries candidates' signed heartbeats and
-// evidence against delegates. It then applies the rider and effect to the [term.Roll] of s, the state after
-// that block. effect is nil for an idle block.
+// evidence against delegates. It then updates the record of election terms and seats ([term.Roll]) in s, the
+// state after that block, with the rider and with effect, the result of executing the block. effect is nil
+// for a block without content.
 func (n *Node) applyRider(b *consensus.Block, s *blockState, effect *blockEffect) error {
 	rider, _ := consensus.SplitBody(b.Body)
 	if s.roll == nil || effect == nil {
@@ -182,7 +186,8 @@ func (n *Node) hasElectionWork(s *blockState, atMillis uint64) bool {
 	return n.elections.pool.HasWork(s.roll, s.charter.Election, atMillis)
 }
 
-// maxPresentLag is the number of final blocks that a candidate's node may lack and still count as present.
+// maxPresentLag is the number of final blocks by which a candidate's node may be behind and still count as
+// online for an election.
 const maxPresentLag = 64
 
 // announcePresence broadcasts, every term.PresenceSlots slots, that this candidate could take a seat.

@@ -20,11 +20,13 @@ type turn struct {
 	consensus.Produce
 	parent *blockState
 	roll   *term.Roll // the roll after counting the header; nil if the chain has no terms
-	// isElectionDue is set if the block needs content even if the tree stays as it is.
+	// isElectionDue is set if a delegate must be convicted, the governor must be told of a conviction, or the
+	// seats must change. The block then needs content even if the Tree of Life stays as it is.
 	isElectionDue bool
 }
 
-// turnResult is the outcome of a turn. The zero value leads to an idle block.
+// turnResult is the outcome of this node's turn to make a block. The zero value leads to an idle block, a
+// block without content.
 type turnResult struct {
 	tree   *directorytree.Tree
 	effect *blockEffect // nil if the block is idle
@@ -86,8 +88,9 @@ func (n *Node) produce(p consensus.Produce) {
 	})
 }
 
-// newestWork returns the newest block with content, searching from the given block back through its
-// ancestors. It stops at the last final block.
+// newestWork returns the newest block that is not idle. An idle block has no content, and so changes no
+// branch or tag. newestWork searches from the given block back through its ancestors, and stops at the last
+// final block.
 func (n *Node) newestWork(on *blockState) *blockState {
 	for on.idle && on.parent != nil {
 		on = on.parent
@@ -134,14 +137,14 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 	return result, nil
 }
 
-// turnShare limits the time of a turn: submissions may take 1/turnShare of a slot, and so may calls. Peers
-// need the rest of the slot to execute them.
+// turnShare limits the time that a delegate spends on making a block: submissions may take 1/turnShare of a
+// slot, and so may calls. Peers need the rest of the slot to execute the block.
 const turnShare = 3
 
-// submissionTime returns how long the submissions of a turn may take to execute. An engine with
-// Genesis.Prompt allows half a slot: it ends no slot before peers have executed the submissions, and larger
-// blocks rewrite fewer tree nodes per row. If the turn took longer, peers would have to be told that this
-// node is busy.
+// submissionTime returns how long this node may spend executing submissions in its turn to make a block. If
+// the consensus engine makes blocks on demand (Genesis.Prompt), that is half a slot. Such an engine ends no
+// slot before peers have executed the submissions, and larger blocks rewrite fewer tree nodes per row. If the
+// turn took longer than half a slot, peers would have to be told that this node is busy.
 func (n *Node) submissionTime() time.Duration {
 	if n.rules.Load().Genesis().Prompt {
 		return n.slotDuration() / 2
@@ -160,8 +163,8 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	return open, err
 }
 
-// sandboxAt returns the sandbox, a view of the repository with its refs in memory, after setting these refs
-// to a tree. It fetches missing blocks from peers.
+// sandboxAt returns the node's sandbox, a view of the repository whose refs are kept in memory, after setting
+// these refs to the branches and tags in tree. It fetches missing blocks from peers.
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
 	if errors.Is(err, statemachine.ErrAbsent) {
@@ -184,7 +187,8 @@ func (n *Node) moveSandbox(ctx context.Context, tree *directorytree.Tree) (err e
 	return err
 }
 
-// buildBlock builds a block from the result of a turn, and passes it to the engine.
+// buildBlock builds a consensus block from the changes that this delegate made in its turn to produce, and
+// passes the block to the engine.
 func (n *Node) buildBlock(t *turn, result turnResult) {
 	parent, idle := t.parent, result.effect == nil
 	if idle && t.Rests && len(t.Body) == 0 {
@@ -241,15 +245,17 @@ func (n *Node) buildBlock(t *turn, result turnResult) {
 	}
 }
 
-// decline answers a Produce with no block. Only engines with Genesis.Prompt wait for such an answer.
+// decline tells the consensus engine that its request to produce a block has yielded no block. The engine
+// waits for such an answer only if Genesis.Prompt is set.
 func (n *Node) decline() {
 	if n.genesis.Prompt {
 		n.step(consensus.BuildResult{})
 	}
 }
 
-// finishExecution runs the last checks on a block, and answers the engine's Execute. If invalid is not nil,
-// the block has already been rejected and v is ignored.
+// finishExecution runs the last checks on a block, and tells the consensus engine, which has asked for the
+// block's execution, whether the block is valid. If invalid is not nil, the block has already been rejected
+// and v is ignored.
 func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executionResult, invalid error) {
 	var state []byte // only blocks with content commit to the engine's state
 	if !b.Content.IsZero() {
@@ -275,8 +281,8 @@ func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executi
 	n.step(consensus.ExecuteResult{ID: b.ID, Valid: true})
 }
 
-// updateRefsTask moves the refs to the engine's head and last final block, and then answers the callers whose
-// changes are final.
+// updateRefsTask moves the refs to match the consensus engine's head and last final block, and then answers
+// the callers whose changes are final.
 func (n *Node) updateRefsTask(ctx context.Context) func() {
 	var accepted, final *directorytree.Tree
 	var done []*call

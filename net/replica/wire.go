@@ -85,7 +85,8 @@ func busyMessage(slot uint64) []byte {
 	return object.AppendUint(b, slot)
 }
 
-// consensusMessage encodes a message of an engine with contents of blocks.
+// consensusMessage encodes m, a message of the consensus engine, together with the given contents of blocks,
+// for sending to a peer.
 func consensusMessage(m consensus.Message, contents [][]byte) []byte {
 	b := object.AppendArray(nil, 4)
 	b = object.AppendUint(b, wireVersion)
@@ -129,8 +130,8 @@ func readMessage(read consensus.HeaderDecoder, data []byte) (*peerMessage, error
 	return readInEpoch(read, data, 0)
 }
 
-// readInEpoch decodes the message inside the envelope of the epoch opened at height, or a top-level message
-// if height is 0.
+// readInEpoch decodes a message from a peer. If height is not 0, data is the inner message of a wrapper that
+// addresses the epoch that began at that height. If height is 0, data is a top-level message.
 func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*peerMessage, error) {
 	if len(data) > maxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
@@ -264,7 +265,7 @@ func readBlocksAnswer(data []byte) ([]object.Hash, error) {
 	return ids, r.End()
 }
 
-// contentsAnswer encodes contents in any order.
+// contentsAnswer encodes the answer to a peer's request for block contents. The contents may be in any order.
 func contentsAnswer(contents [][]byte) []byte { return appendByteStrings(nil, contents) }
 
 func readContentsAnswer(data []byte) ([][]byte, error) {

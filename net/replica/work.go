@@ -10,12 +10,12 @@ import (
 	"aergo/repo"
 )
 
-// workWatch holds the state for reporting work to an engine with Genesis.Prompt. Other engines ask for a
-// block in every slot, and need no reports.
+// workWatch holds the state for telling the consensus engine that there is work for a block. Only an engine
+// with Genesis.Prompt needs that: other engines ask for a block in every slot.
 type workWatch struct {
 	arrived atomic.Bool // a notice of new work is queued for the loop
 
-	// The following fields are accessed only by the loop.
+	// The following fields are accessed only by the goroutine of the node's event loop.
 	isReported   bool // the last Work input said that work is waiting
 	foundNothing bool // the last turn found nothing to do, and nothing has arrived since
 	sweeping     bool // sweepTask is queued
@@ -24,8 +24,8 @@ type workWatch struct {
 }
 
 // sweepsPerSlot is how often per slot a node checks whether its submissions still need a block. It must be
-// more than twice, because an engine takes work that has waited half a slot as a sign that the leader lacks
-// it.
+// more than two: if a submission appears to have waited for half a slot, the consensus engine concludes that
+// the leader has not received it.
 const sweepsPerSlot = 4
 
 // fullSweepSlots is the number of slots between checks of all waiting submissions, while some of them still
@@ -51,7 +51,8 @@ func (n *Node) notifyWork() {
 	})
 }
 
-// reportNewWork is notifyWork for callers in the loop.
+// reportNewWork tells the engine that there is new work for a block. Unlike notifyWork, it must be called
+// from the node's event loop.
 func (n *Node) reportNewWork() {
 	n.work.foundNothing = false
 	n.reportWork()
@@ -69,9 +70,12 @@ func (n *Node) reportWork() {
 	n.step(consensus.Work{NowMillis: n.nowMillis(), Waits: n.work.isReported, Own: n.calls.hasWaiting()})
 }
 
-// sweep queues a sweepTask if it is due. With an engine that is not Prompt, delegates need no sweeps, because
-// their regular turns do the same job. Reported work needs a sweep even if it has vanished since, because
-// the engine would otherwise keep waiting for a block.
+// sweep queues a sweepTask if one is due. That task drops the submissions that final blocks have decided.
+//
+// If the consensus engine makes blocks in every slot rather than on demand (it is not Prompt), delegates need
+// no sweepTask, because they drop these submissions in their regular turns. Once an on-demand engine has been
+// told that something is waiting for a block, the task is needed even if nothing is waiting any more, because
+// the engine would otherwise keep expecting a block.
 func (n *Node) sweep(now time.Time) {
 	if n.work.sweeping || now.Sub(n.work.sweptAt).Abs() < n.slotDuration()/sweepsPerSlot {
 		return
@@ -85,8 +89,8 @@ func (n *Node) sweep(now time.Time) {
 	n.worker.enqueue(func(ctx context.Context) func() { return n.sweepTask(ctx, isFullDue) })
 }
 
-// sweepTask drops the submissions that final blocks have decided, so that hasWork is right. A turn does that
-// too, but a node may go without a turn for a long time.
+// sweepTask drops the submissions that final blocks have decided, so that hasWork does not count them. The
+// node also drops them in its turn to make a block, but it may go without a turn for a long time.
 func (n *Node) sweepTask(ctx context.Context, isFullDue bool) func() {
 	isFull := isFullDue || !n.opts.Repo.IsNewestRelayedOpen(ctx)
 	if isFull {

@@ -19,7 +19,8 @@ type task func(ctx context.Context) (after func())
 
 func newWorker() *worker { return &worker{wake: make(chan struct{}, 1)} }
 
-// start starts the goroutine. loop runs a function in the node's loop.
+// start starts the worker's goroutine. The argument loop must run the function that it receives in the node's
+// event loop.
 func (w *worker) start(ctx context.Context, loop func(func()) bool) {
 	w.done = make(chan struct{})
 	go func() {
@@ -71,7 +72,8 @@ func (w *worker) close() {
 	}
 }
 
-// runOnWorker runs fn on the worker and waits for it. The pacemaker pauses the engine's clock meanwhile.
+// runOnWorker runs fn on the node's background goroutine, n.worker, and waits for it. The pacemaker pauses
+// the consensus engine's clock meanwhile.
 func (n *Node) runOnWorker(ctx context.Context, fn func(ctx context.Context) error) error {
 	done := make(chan error, 1)
 	n.worker.enqueue(func(ctx context.Context) func() {

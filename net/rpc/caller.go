@@ -41,8 +41,8 @@ type Caller struct {
 	// processes that wait for the lock are shown them.
 	Verb string   `json:"verb"`
 	Args []string `json:"args"`
-	// Whole logs all changes of the caller as one operation, and Daemon marks them as the work of a daemon.
-	// See repo.Options.
+	// Whole makes the operation log record all of the caller's changes as a single operation. Daemon marks
+	// these changes as the work of a daemon. See repo.Options.
 	Whole  bool `json:"whole,omitempty"`
 	Daemon bool `json:"daemon,omitempty"`
 	// Process is the caller's process ID, shown to those waiting for the lock; 0 means this process.
@@ -87,8 +87,8 @@ type Notes struct {
 	Note, Detail func(line string)
 }
 
-// Options returns the options with which the repository at an absolute path acts for the caller. Clock,
-// Random, Dial and OpenPath are left for the code that opens it to set.
+// Options returns the options for opening the repository at an absolute path on behalf of the caller. It does
+// not set the fields Clock, Random, Dial and OpenPath; the code that opens the repository must set them.
 func (c Caller) Options(path string, notes Notes) repo.Options {
 	process := cmp.Or(c.Process, os.Getpid())
 	command := ""
@@ -163,8 +163,8 @@ func (p timedLock) Around(fn func(lock.Lock) lock.Lock) lock.Lock {
 	return timedLock{fn(p.Lock), p.limit}
 }
 
-// Acquire implements lock.Lock. The limit starts when the lock is found to be held, so a free lock is
-// acquired even with a limit of zero.
+// Acquire implements lock.Lock. The time limit for waiting starts when the lock is found to be held, so a
+// free lock is acquired even with a limit of zero.
 func (p timedLock) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
 	if p.limit < 0 {
 		return p.Lock.Acquire(ctx, wait)

@@ -304,7 +304,8 @@ func (e *clientCall) sendInput() error {
 	for {
 		n, err := e.in.Read(e.buf)
 		if n > 0 {
-			// If err is set too, the next Read is expected to return it again.
+			// If Read has returned an error along with the data, the next Read is expected to return the
+			// error again.
 			return e.connection.out.send(message{kindData, e.connection.lastCall, e.buf[:n]})
 		}
 		if err == nil {

@@ -31,7 +31,7 @@ type exchange struct {
 var errStopped = errors.New("rpc: stopped")
 
 // dispatch calls the API method that c names, and returns its results encoded as JSON. Besides a context, the
-// method may take one reader and one per-item callback, which x connects to the client.
+// method may take one io.Reader, and one callback to which it streams results. x connects both to the client.
 func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values [][]byte, err error) {
 	method, known := reflect.TypeFor[repo.API]().MethodByName(c.Verb)
 	if !known || c.Verb == "Close" {
@@ -128,10 +128,10 @@ func (x *exchange) sendAll(seq reflect.Value) (err error) {
 }
 
 const (
-	// itemsBytes is the size at which buffered items are sent.
+	// itemsBytes is the size at which the buffered elements of a streamed result are sent.
 	itemsBytes = 32 << 10
-	// itemsInterval is the time since the last flush after which buffered items are sent regardless of their
-	// size.
+	// itemsInterval is the time since the last flush after which the buffered results of a streaming call are
+	// sent regardless of their size.
 	itemsInterval = 10 * time.Millisecond
 )
 
@@ -144,7 +144,7 @@ func (x *exchange) send(item any) error {
 	})
 }
 
-// sendRow is send for a row.
+// sendRow sends one row to the caller. It is like the method send, but uses the encoding for rows.
 func (x *exchange) sendRow(row repo.Row) error {
 	return x.sendWith(func(to []byte) ([]byte, error) { return appendRow(to, row) })
 }

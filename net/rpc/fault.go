@@ -24,8 +24,8 @@ type fault struct {
 	Message string `json:"message"`
 	Summary string `json:"summary,omitempty"` // problem.Kind.Summary; outermost fault only
 	Hint    string `json:"hint,omitempty"`    // for a cause, only the hint that the cause itself provides
-	// Kinds lists the IDs of the problem kinds whose sentinel the error wraps, and canceledKind if it wraps
-	// context.Canceled.
+	// Kinds lists the ID of each [problem.Kind] whose sentinel error this error wraps. It also lists
+	// canceledKind if the error wraps context.Canceled.
 	Kinds []string `json:"kinds,omitempty"`
 	// Fault is the rule that a block breaks (branch.FaultOf), if the error is about that.
 	Fault branch.Fault `json:"fault,omitempty"`
@@ -33,7 +33,8 @@ type fault struct {
 	// except the wrapped error, which is the first of Causes.
 	Type   string          `json:"type,omitempty"`
 	Detail json.RawMessage `json:"detail,omitempty"`
-	// Causes are the wrapped errors of preserved types, or the error that a preserved type wraps.
+	// Causes holds errors that this error wraps. If Type is set, it holds the directly wrapped error, if any.
+	// Otherwise it holds the wrapped errors whose Go types the protocol preserves.
 	Causes []fault `json:"causes,omitempty"`
 }
 
@@ -92,7 +93,7 @@ func encodeFault(err error, depth int) fault {
 	case *mempool.BusyError:
 		f.Type, detail = typeBusy, e
 	default:
-		// Commands may unwrap a cause and report it alone, so it needs its own hint.
+		// Commands may unwrap an error and report one of its causes alone, so each cause needs its own hint.
 		if hinted := interface{ Hint() string }(nil); errors.As(err, &hinted) {
 			f.Hint = hinted.Hint()
 		}
@@ -116,7 +117,8 @@ func causesOf(err error, depth int) []fault {
 	return []fault{encodeFault(err, depth+1)}
 }
 
-// typedCauses returns the outermost errors of preserved types that err wraps.
+// typedCauses searches the errors that err wraps for errors whose Go type a [fault] preserves over the
+// connection. It returns the outermost of them, encoded.
 func typedCauses(err error, depth int) []fault {
 	if depth >= maxCauseDepth {
 		return nil

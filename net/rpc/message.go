@@ -42,7 +42,8 @@ type streamEnd struct {
 	Error *fault `json:"error"`
 }
 
-// note is sent while a call runs, and invokes one of the caller's Notes.
+// note is a message that is sent to the caller while a call runs, such as a progress report. The caller
+// passes it to the matching callback in its Notes.
 type note struct {
 	Waiting  *string        `json:"waiting,omitempty"` // describes the holder of the lock
 	Progress *repo.Progress `json:"progress,omitempty"`

@@ -50,7 +50,7 @@ func isPlain(s string) bool {
 	return true
 }
 
-// eachRow calls fn for the rows in an array of items.
+// eachRow decodes items, an encoded array of rows, and calls fn for each row.
 func eachRow(items []byte, fn func(repo.Row) error) error {
 	rows, ok := scanRows(items)
 	if !ok {

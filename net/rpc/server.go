@@ -36,7 +36,7 @@ type Server struct {
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	// Sessions outlive ctx by the grace period.
+	// After ctx ends, open sessions may continue for s.Grace.
 	work, kill := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer kill(nil)
 	var closeErr error
@@ -51,8 +51,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		slots <- struct{}{}
 		conn, err := l.Accept()
 		if own, ok := l.(*listener); err == nil && ok && !Listens(own) {
-			// The repository has moved, and its socket still leads here. Stop, so that callers open it
-			// themselves.
+			// The repository has moved, and its socket still leads to this server. Stop serving, so that
+			// callers open the repository themselves.
 			err = errors.Join(net.ErrClosed, conn.Close())
 			stop()
 		}

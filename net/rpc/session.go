@@ -143,7 +143,7 @@ func (r *activeCall) supply(m message) bool {
 	return true
 }
 
-// answer answers calls, one after the other, until the caller leaves or work ends.
+// answer answers calls, one after the other, until the caller disconnects or the context n.work is done.
 func (n *session) answer() {
 	for {
 		select {
@@ -216,7 +216,7 @@ func (n *session) close() {
 	}
 }
 
-// sendNote sends a note about the call under way.
+// sendNote sends the caller a [note], an intermediate message about the call that is running.
 func (n *session) sendNote(payload note) {
 	n.mu.Lock()
 	current := n.current

@@ -10,7 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// wirePushResult is repo.PushResult on the wire, where an error is a fault.
+// wirePushResult is the form in which a repo.PushResult is sent. The error in its field Behind is sent as a
+// [fault], the serializable form of an error.
 type wirePushResult struct {
 	repo.PushResult
 	Behind *fault
@@ -36,7 +37,8 @@ func (w wirePushResult) value() repo.PushResult {
 	return w.PushResult
 }
 
-// shareRows makes the equal rows of a decoded schedule share one pointer, as they do on the server.
+// shareRows makes the equal rows in s, the decoded description of a block's transaction tree, share one
+// pointer, as they do on the server.
 func shareRows(s *repo.Schedule) {
 	known := map[string]*repo.ScheduleRow{}
 	share := func(row **repo.ScheduleRow) {

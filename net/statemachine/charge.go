@@ -29,7 +29,8 @@ import (
 //	2. the submissions to other branches,
 //	3. the changes of the Directory.
 
-// measureTurn returns a meter with the fee items for the turn's changes so far.
+// measureTurn returns a [meter] that lists the chargeable changes, such as batches and tags, that have been
+// made so far in the delegate's current turn to make a block.
 func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments []payment) (*meter, error) {
 	now, err := s.current(ctx)
 	if err != nil {
@@ -55,7 +56,8 @@ func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments
 }
 
 // chargeCaller has the caller of the latest operation sign any payments that the operation needs. It returns
-// an error if a payer cannot afford the turn so far.
+// an error if a payer cannot afford the fees that they owe so far in the delegate's current turn to make a
+// block.
 func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository, after *directorytree.Tree) error {
 	tariff, err := fees.At(ctx, s.home, s.at)
 	if err != nil || tariff == nil {
@@ -92,7 +94,7 @@ func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository,
 	return nil
 }
 
-// accounts holds the amounts that the payers of a turn owe so far.
+// accounts holds the fees that each payer owes so far for the delegate's block that is being made.
 type accounts struct {
 	*meter
 	state state.Tree // the state on which the system block will open
@@ -110,7 +112,8 @@ func (m *meter) newAccounts(ctx context.Context) (*accounts, error) {
 	return a, nil
 }
 
-// record adds items that are now part of the turn.
+// record adds the fees of items, whose batches are now included in the delegate's block, to their payers'
+// debts, and marks these batches as seen.
 func (a *accounts) record(items []fees.Item) {
 	for _, it := range items {
 		a.owed[it.Payer] = fees.Add(a.owed[it.Payer], it.Fee)
@@ -151,7 +154,8 @@ func (a *accounts) checkItems(ctx context.Context, items []fees.Item) error {
 	return retryWithout(refusals)
 }
 
-// retryWithout returns a *mempool.RetryError, or nil if there are no refusals.
+// retryWithout returns a *mempool.RetryError, which asks for the block to be run again without the batches in
+// refusals. It returns nil if refusals is empty.
 func retryWithout(refusals map[object.Hash]error) error {
 	if len(refusals) == 0 {
 		return nil
@@ -159,9 +163,9 @@ func retryWithout(refusals map[object.Hash]error) error {
 	return &mempool.RetryError{Refusals: refusals}
 }
 
-// measureSubmissions returns the fee items of a block of submitted batches, whose chunks are read from
-// objects. The error is a *mempool.RetryError if some batches exceed their fee limits, or are already known
-// to the network.
+// measureSubmissions returns a [fees.Item], the usage to charge for, for each submitted batch in the block b.
+// The batches' transactions are read from objects. The error is a *mempool.RetryError if some batches exceed
+// their fee limits, or are already known to the network.
 func (m *meter) measureSubmissions(
 	ctx context.Context, objects object.Getter, b *newBlock, receipts *object.Receipts,
 ) ([]fees.Item, error) {
@@ -187,7 +191,7 @@ func (m *meter) measureSubmissions(
 	return items, retryWithout(refusals)
 }
 
-// measureDraft is measureSubmissions for the submissions that x has run.
+// measureDraft is like measureSubmissions, for the submissions in d, which x has executed.
 func (m *meter) measureDraft(ctx context.Context, d *mempool.Draft, x *branch.Executor) ([]fees.Item, error) {
 	batches := make(map[object.Hash]branch.Batch, len(d.Spans)+1)
 	for _, s := range slices.Concat(d.Opening, d.Spans) {
@@ -218,8 +222,9 @@ func (f *sideFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Execu
 	return f.checkItems(ctx, f.lastItems)
 }
 
-// sealWithFees makes the blocks of the waiting submissions and of the Directory's changes in a network with
-// fees. The system block comes last, because it pays for the others.
+// sealWithFees makes blocks from the waiting submissions and from the changes to the Directory, in a network
+// with fees. The block with the network's own transactions (the system block) is made last, because it
+// records the payment of the other blocks' fees.
 func (s *Sandbox) sealWithFees(ctx context.Context, tariff *fees.Tariff, changes []repo.Submission, within time.Duration) error {
 	open, err := s.waitingBatches(ctx, tariff.Charter, tariff)
 	if err != nil {
@@ -234,7 +239,8 @@ func (s *Sandbox) sealWithFees(ctx context.Context, tariff *fees.Tariff, changes
 		return err
 	}
 
-	// Reserve up to half of the turn's transaction budget for the default branch.
+	// Reserve for the default branch up to half of the transactions that this delegate may include in its
+	// turn.
 	governed, budget := open[s.at.Default], s.sizer.startTurn(within)
 	reserved := min(budget/2, countTransactions(governed))
 	budget -= reserved
@@ -262,7 +268,8 @@ func countTransactions(batches []*branch.AcceptedBatch) (count uint64) {
 	return count
 }
 
-// sealPaidDirectory is sealDirectory without the changes that their authors cannot pay for.
+// sealPaidDirectory makes a block of the Directory from changes, like sealDirectory, but leaves out the
+// changes whose fees their authors cannot pay.
 func (s *Sandbox) sealPaidDirectory(ctx context.Context, a *accounts, changes []repo.Submission) error {
 	for before := s.repo.Config().DirectoryHead(); ; {
 		if err := s.sealDirectory(ctx, changes); err != nil || s.repo.Config().DirectoryHead() == before {
@@ -280,7 +287,8 @@ func (s *Sandbox) sealPaidDirectory(ctx context.Context, a *accounts, changes []
 	}
 }
 
-// checkDirectoryBlock is checkItems for the changes in a new block of the Directory.
+// checkDirectoryBlock measures the fees for the changes in a new block of the Directory, and checks these
+// fees with checkItems.
 func (a *accounts) checkDirectoryBlock(ctx context.Context, id object.Hash) error {
 	block, err := a.ledger.Block(ctx, id)
 	if err != nil {
@@ -301,8 +309,8 @@ func (a *accounts) checkDirectoryBlock(ctx context.Context, id object.Hash) erro
 	return a.checkItems(ctx, items)
 }
 
-// sealSystemBlock makes the turn's last block on the default branch. The block holds the submissions to that
-// branch, and the calls that charge the turn's fees.
+// sealSystemBlock makes the last block that a delegate adds to the default branch during its turn. The block
+// holds the submissions to that branch, and the network's own calls that charge the fees for the whole turn.
 func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open []*branch.AcceptedBatch, budget uint64) (err error) {
 	m, err := s.measureTurn(ctx, tariff, s.payments)
 	if err != nil {
@@ -313,7 +321,8 @@ func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open
 		return err
 	}
 
-	// Like every block of the turn, the system block must refer to the Directory as it was before the turn.
+	// The block with the network's own transactions must refer to the Directory as it was before the
+	// delegate's turn, like every other block made in that turn.
 	if m.to.Service != s.at.Service {
 		if err := s.setDirectory(s.at.Service); err != nil {
 			return err

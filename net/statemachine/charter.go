@@ -25,7 +25,8 @@ var errEnacts = hint.With(
 	fmt.Errorf("directory: %w: a change of the settings takes effect automatically when it is due", plumbing.ErrNotPermitted),
 	"no action is needed; aergo network changes shows when it is due")
 
-// CharterOf returns the governance rules that apply to the next block after the tree t.
+// CharterOf returns the governance rules that apply to the delegates' next block, given the current Tree of
+// Life t.
 func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governance.Charter, error) {
 	return charterOf(ctx, m.Inside(), t)
 }
@@ -35,8 +36,8 @@ func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tre
 	return governance.At(ctx, r, t.Service, governed.Head)
 }
 
-// Enact enacts an amendment that is due at the sandbox's tree, and returns the tree that this node's delegate
-// proposes. The proposal contains no other change.
+// Enact puts into effect an amendment that is due according to the Directory in s. It returns the resulting
+// Tree of Life, for this node's delegate to propose. The proposal contains no other change.
 func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.Tree, error) {
 	signed, err := admin.SignDirectory(ctx, s.repo, admin.DirectoryChange{
 		As: s.repo.Config().Owner, Message: fmt.Sprintf("Change %d", amendment), Changes: []directory.Change{{Enact: amendment}},
@@ -134,8 +135,8 @@ func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Ac
 	return err
 }
 
-// checkCharter checks that a change enacts exactly the amendment that is due, if any, and that the governor
-// allows its blocks.
+// checkCharter checks a change of the Tree of Life. The change must enact exactly the amendment that is due,
+// if any, and the governor must allow the producer to make the change's new blocks on the default branch.
 func (t *transition) checkCharter(ctx context.Context, change *directorytree.Change) error {
 	c, err := charterOf(ctx, t.repo, t.from)
 	if err != nil {

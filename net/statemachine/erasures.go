@@ -21,8 +21,8 @@ import (
 // earlier values. All nodes must read the same values, whether or not they have applied an erasure yet. Three
 // rules ensure that:
 //   - An erasure is alone in its block of the delegates' chain.
-//   - Only idle blocks follow until it is final.
-//   - A node checks a later block only after it has erased the values.
+//   - Until that block is final, it is followed only by idle blocks, which have no content.
+//   - A node checks a later block only after the node has erased the values.
 
 // ErrUnsettled is returned while this node still holds values that the delegates have agreed to erase.
 var ErrUnsettled = hint.With(errors.New("an erasure is not yet final on this node"),
@@ -46,7 +46,8 @@ func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]e
 	return all, nil
 }
 
-// checkErasureAlone checks that an erasure comes with nothing else.
+// checkErasureAlone checks that a change of the Tree of Life that contains erasures changes no other tag, no
+// branch, and not the Directory.
 func checkErasureAlone(change *directorytree.Change, erased []erasure.SignedRecord) error {
 	if len(erased) == 0 || len(erased) == len(change.Tags) && len(change.Branches)+len(change.Removed) == 0 && change.Service.IsZero() {
 		return nil
@@ -87,8 +88,8 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	return nil
 }
 
-// IsErasing reports whether the sandbox's tree has erasures that are not final on this node yet. While it
-// has, no further change may be proposed or checked.
+// IsErasing reports whether the sandbox's Tree of Life has erasures that are not final on this node yet.
+// While it has such erasures, no further change may be proposed or checked.
 func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	left := s.erasing[:0]
 	for _, t := range s.erasing {

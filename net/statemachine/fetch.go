@@ -22,12 +22,13 @@ var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
 	"no action is needed: the node keeps trying to fetch these commits; "+
 		"if this lasts, see which nodes are online with aergo network status")
 
-// FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
-// as they are.
+// FetchTree fetches the blocks that the Tree of Life t names, with all their ancestors, and verifies them.
+// The refs stay as they are.
 //
-// If the source has pruned its history, floor lists the blocks at which its history is cut off. floor may
-// only be given for a final tree. A shallow node then skips the blocks before floor. A node with the whole
-// history ignores floor, so the fetch fails if it needs a pruned block.
+// If the source has pruned its history, the argument floor lists the blocks at which that history is cut off.
+// It may be given only if the delegates have made t final. A shallow node then skips the blocks that precede
+// the listed blocks. A node with the whole history ignores floor, so the fetch fails if it needs a pruned
+// block.
 func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source, floor ...object.Hash) error {
 	r := m.Inside()
 	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
@@ -49,7 +50,7 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 	})
 }
 
-// receive fetches and verifies the blocks that a change of the tree names.
+// receive fetches and verifies the blocks that a change of the Tree of Life refers to.
 func receive(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change, floor ...object.Hash,
 ) (*remote.Receiver, error) {
@@ -62,7 +63,8 @@ func receive(
 	return rc, remote.Admit(ctx, r, c, rc, headsOf(change)...)
 }
 
-// receiveTags fetches the tags of a change, and returns the tags whose blocks are in the repository.
+// receiveTags fetches the tags that a change of the Tree of Life lists, and returns the tags whose blocks are
+// in the repository.
 func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree.Change) ([]ref.Tag, error) {
 	noneKnown := func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
 	tags, _, err := rc.Tags(ctx, change.Tags, noneKnown)
@@ -79,9 +81,10 @@ func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head ob
 	return remote.FetchPushedFiles(ctx, m.Inside(), from, head)
 }
 
-// PrefetchProposal makes a source load the objects that ProcessProposal will request to get from the tree at
-// to the tree next. It takes no lock, and neither verifies nor stores the objects. It calls progress
-// repeatedly while objects arrive.
+// PrefetchProposal makes the source from load the objects that ProcessProposal will request for a proposal
+// that changes the Tree of Life. The arguments at and next are that tree before and after the change.
+// PrefetchProposal takes no lock, and neither verifies nor stores the objects. It calls progress repeatedly
+// while objects arrive.
 func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.Tree, from exchange.Source, progress func()) error {
 	defer pipeline.Of(m.Inside()).Begin(pipeline.Fetch)()
 
@@ -119,7 +122,7 @@ func checkPresent(ctx context.Context, r *plumbing.Repository, change *directory
 	return nil
 }
 
-// headsOf returns the blocks that a change of the tree names.
+// headsOf returns the IDs of the blocks to which a change of the Tree of Life points.
 func headsOf(change *directorytree.Change) []object.Hash {
 	var heads []object.Hash
 	for _, b := range change.Branches {

@@ -46,14 +46,15 @@ func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (read
 	return ready, others, nil
 }
 
-// SpreadMerged sends to enough delegates the files that merging source would add. It is called before the
-// turn that makes the merge.
+// SpreadMerged sends to enough delegates the files that merging source would add. It is called before this
+// delegate's turn to produce the merge block.
 func (m Machine) SpreadMerged(ctx context.Context, source object.Hash) error {
 	return remote.SpreadMerged(ctx, m.Inside(), source)
 }
 
-// SpreadFilesBy registers fn to be called with new, locally stored files before a proposal of this node names
-// them. fn must return once enough delegates have the files. The node calls end when it stops.
+// SpreadFilesBy registers fn as the function that sends new, locally stored files to the other delegates. fn
+// is called before this node proposes a block that refers to the files, and must return once enough delegates
+// have them. The node calls the returned function, end, when it stops.
 func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	return blobstore.SetSpreader(m.Inside(), fn)
 }

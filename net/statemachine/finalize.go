@@ -54,11 +54,12 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 	return moveRefs(ctx, r, now, accepted, final)
 }
 
-// refTrees holds the accepted and the final tree that a repository's refs represent.
+// refTrees holds the two versions of the Tree of Life, accepted and final, to which a repository's refs
+// currently correspond.
 type refTrees struct{ accepted, final *directorytree.Tree }
 
-// knownRefs holds the trees that the last FinalizeBlock has moved all refs to; nil if the refs have to be
-// read.
+// knownRefs returns a cache of the branches and tags of r, as the last FinalizeBlock has set them all. The
+// cache holds nil if the refs have to be read from the repository.
 func knownRefs(r *plumbing.Repository) *atomic.Pointer[refTrees] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[refTrees] { return &atomic.Pointer[refTrees]{} })
 }
@@ -85,8 +86,8 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 	return &refTrees{accepted: directorytree.NewTree(object.Hash{}, "", accepted, nil), final: final}, nil
 }
 
-// moveRefs moves the refs from the trees in now to accepted and final. All final refs move in one atomic
-// change.
+// moveRefs updates the repository's refs to match two new Trees of Life, accepted and final. The argument now
+// holds the two trees that the refs match so far. All final refs move in one atomic change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
 	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
 		return moveAcceptedRefs(ctx, r, now, &refTrees{accepted, final})
@@ -132,8 +133,9 @@ func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accept
 	return mempool.RecordFinalOutcomes(ctx, r, moved)
 }
 
-// moveFinal moves branches, tags and Directory from one tree to another. It reports whether they have reached
-// it: a ref that is ahead of the tree stays where it is.
+// moveFinal moves the repository's branches, tags and Directory from one Tree of Life, the argument now, to
+// another, the argument final. It reports whether all of them match final afterwards. They may not, because a
+// ref that is already ahead of final stays where it is.
 func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, now, final *directorytree.Tree) (reached bool, err error) {
 	diff := directorytree.Diff(now, final)
 	reached, err = moveDirectory(ctx, r, c, now.Service, diff.Service)
@@ -168,7 +170,8 @@ func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	return reached, nil
 }
 
-// moveDirectory moves the Directory to another block, unless that is zero or lower than the present one.
+// moveDirectory sets the Directory's head to the block passed as the last argument. It does nothing if that
+// hash is zero, or if that block has a lower height than the present head.
 func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from, to object.Hash) (reached bool, err error) {
 	ahead, err := isBelow(ctx, r, to, from)
 	if err != nil || ahead || to.IsZero() {
@@ -202,7 +205,8 @@ func isBelow(ctx context.Context, r *plumbing.Repository, id, final object.Hash)
 	return b.Height < last.Height, err
 }
 
-// moveBranch moves a branch, with the pending transactions that still apply at its new head.
+// moveBranch moves a branch to a new head, and keeps the branch's pending transactions that still apply
+// there.
 func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, old, to ref.Branch) error {
 	if old.Name == "" {
 		c.SetBranch(old, to)
@@ -237,7 +241,8 @@ func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	return err
 }
 
-// moveAcceptedRefs moves the remote branches of NetworkRemote alone.
+// moveAcceptedRefs moves the remote-tracking branches of NetworkRemote to the heads that the delegates have
+// accepted. It moves no local branch.
 func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *refTrees) error {
 	diff := directorytree.Diff(now.final, next.accepted)
 	if err := checkPresent(ctx, r, &diff); err != nil {
@@ -250,8 +255,8 @@ func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *re
 	return nil
 }
 
-// acceptedEdits returns the edits that move the remote branches of NetworkRemote from the tree now to the
-// tree accepted.
+// acceptedEdits compares two snapshots of the network's branches, now and accepted. It returns the edits that
+// move the remote-tracking branches of plumbing.NetworkRemote from the first snapshot to the second.
 func acceptedEdits(now, accepted *directorytree.Tree) (edits []plumbing.RefEdit[ref.RemoteBranch]) {
 	remoteBranch := func(t *directorytree.Tree, name ref.Name) ref.RemoteBranch {
 		b, known := t.Branch(name)

@@ -96,8 +96,9 @@ func (f *systemFrame) checkFunds(ctx context.Context, in state.Tree, groups []fe
 	return retryWithout(refusals)
 }
 
-// putCalls writes a system batch with calls, omitting any whose function does not exist in the given state.
-// It stores data in the batch's extension, and returns a span that covers the whole batch.
+// putCalls writes a batch of the network's own calls (a system batch), omitting any call whose function does
+// not exist in the given state. It stores data in the batch's extension field, and returns a range of
+// transactions that covers the whole batch.
 func (f *systemFrame) putCalls(
 	ctx context.Context, d *mempool.Draft, in state.Tree, calls []governance.SystemCall, data []byte,
 ) ([]branch.Span, error) {

@@ -20,7 +20,7 @@ import (
 // Machine is a repository that the delegates of a network run together.
 type Machine struct{ *repo.Repo }
 
-// Tree returns the tree that the repository's refs represent.
+// Tree returns the Tree of Life that consists of the repository's current branches, tags and Directory block.
 func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
 	d, err := admin.CurrentDirectory(ctx, r)
@@ -42,8 +42,8 @@ func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	return directorytree.NewTree(d.ID, defaultBranch, branches, tags), nil
 }
 
-// FirstTree returns the tree that the network begins with. It is nil unless the network was founded in this
-// repository and has no final block yet.
+// FirstTree returns the Tree of Life that the network begins with. It is nil unless the network was founded
+// in this repository and has no final block yet.
 func (m Machine) FirstTree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
 	d, err := admin.CurrentDirectory(ctx, r)
@@ -64,7 +64,7 @@ func (m Machine) FirstTree(ctx context.Context) (*directorytree.Tree, error) {
 	return m.Tree(ctx)
 }
 
-// DirectoryOf returns the Directory at the block that a tree names.
+// DirectoryOf returns the Directory at the block that the Tree of Life t names.
 func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*directory.Directory, error) {
 	r := m.Inside()
 	l, err := r.Ledger(ctx)
@@ -74,8 +74,8 @@ func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*direc
 	return r.Directories.At(ctx, l.Objects, t.Service)
 }
 
-// Hold protects the blocks that a tree references from garbage collection, until the repository is closed or
-// many other trees have been held.
+// Hold protects from garbage collection the blocks that the Tree of Life t refers to. The protection lasts
+// until the repository is closed, or Hold has been called for many other trees.
 func (m Machine) Hold(t *directorytree.Tree) { walk.Retain(m.Inside(), t) }
 
 // AwaitSubmissions waits until this node accepts batches, and returns the batches accepted since the last
@@ -96,8 +96,9 @@ func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside(
 // HasRelayed reports whether the mempool holds batches of other nodes that may still need a block.
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
 
-// IsNewestRelayedOpen reports whether the most recently relayed batch is known to need a block. If so,
-// HasRelayed would still be true after DropDecided, so the caller can skip that much slower call.
+// IsNewestRelayedOpen reports whether the newest batch in [mempool.RelayedBatches] is known to be still
+// waiting for a block. If so, HasRelayed would still be true after DropDecided, so the caller can skip
+// DropDecided, which is much slower.
 func (m Machine) IsNewestRelayedOpen(ctx context.Context) bool {
 	return mempool.RelayedTo(m.Inside()).IsNewestOpen(ctx, m.Inside())
 }

@@ -46,9 +46,9 @@ type meter struct {
 // refBytes is the size that is charged for a branch or tag, in addition to its name.
 const refBytes = 128
 
-// measure returns a meter with the fee items of a change, which t.check must have accepted. system is the
-// block that holds the turn's system batches, or nil. The error wraps fees.ErrLimit or
-// directorytree.ErrInvalid if the change breaks a rule.
+// measure returns a [meter] that lists the fees for a delegate's change to the branches, tags and Directory.
+// t.check must have accepted the change. system is the block that holds the network's own contract calls in
+// this change, or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
 func (t *transition) measure(
 	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
 ) (*meter, error) {
@@ -161,7 +161,7 @@ func (m *meter) checkTargets(ctx context.Context, change *directorytree.Change) 
 	return nil
 }
 
-// addBlock adds the items of a stored block.
+// addBlock adds to m.items the charges for a stored block.
 func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 	receipts, err := m.ledger.Receipts(ctx, b.Block)
 	if err != nil {
@@ -185,8 +185,9 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 		if err != nil {
 			return err
 		}
-		// The delegate signs the batches that a merge or a decision creates on behalf of a user. They count
-		// as overhead.
+		// The delegate signs the batches that a merge or a conflict resolution creates on behalf of a user.
+		// Their usage is added to the block's overhead, instead of being charged to the delegate as their
+		// author.
 		if !e.IsNew || hasOverhead && e.Batch.Author.Key == m.producer && !e.isMerged {
 			overhead.Add(usage)
 		} else if err := m.addBatch(e.Batch, usage); err != nil {
@@ -210,14 +211,14 @@ func (m *meter) addBatch(b branch.Batch, usage fees.Usage) error {
 	return err
 }
 
-// blockEntry combines all entries of one batch in a block.
+// blockEntry combines all of a block's [object.Entry] values that list transactions of the same batch.
 type blockEntry struct {
 	fees.Entry
 	isMerged bool // the batch comes from the source of a merge
 }
 
-// readEntries returns the entries of a block, one for each batch. It leaves out the network's own calls,
-// and the free changes of the Directory.
+// readEntries returns a [blockEntry] for each batch of a block. It leaves out the network's own calls, and
+// the changes of the Directory that are exempt from fees.
 func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.Receipts) ([]blockEntry, error) {
 	free, err := m.findExemptions(ctx, b)
 	if err != nil {
@@ -255,8 +256,9 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 		joined.Total.Written += total.Written
 	}
 
-	// A block without an order ([object.Order]) can hold only transactions that its branch has not decided
-	// yet. So that branch need not be searched for the block's batches.
+	// A block without an order (an instruction such as a merge; see [object.Order]) can hold only
+	// transactions for which its branch has no verdict yet. So there is no need to search that branch for the
+	// block's batches.
 	except := b.Branch
 	if len(b.body.Orders) > 0 {
 		except = object.Hash{}
@@ -296,7 +298,7 @@ type receiptReader struct {
 	used uint64 // the number of receipts already read from runs[0]
 }
 
-// sumNext returns the sums of Cost and Written over the next receipts.
+// sumNext consumes the next count receipts, and returns the sums of their fields Cost and Written.
 func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
 	for count > 0 && len(r.runs) > 0 {
 		run := &r.runs[0]
@@ -313,7 +315,7 @@ func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
 }
 
 // addOverhead charges the costs of a block that no batch author pays. first is the index in m.items of the
-// block's first item, and usage is the part of the overhead that comes from the block's batches.
+// block's first charge, and usage is the part of these costs that comes from the block's batches.
 func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, first int) error {
 	own, err := m.blockBytes(ctx, b.Block)
 	if err != nil {
@@ -339,7 +341,8 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 		return err
 	}
 
-	// Add the overhead to the pusher's last batch, so that the limits signed in that batch cover it.
+	// Charge the block's overhead to the last batch paid for by the user who pushed, so that the fee limits
+	// signed in that batch also apply to the overhead.
 	payer, at := m.tariff.PayerOf(source.Producer.Key), len(m.items)-1
 	for at >= first && m.items[at].Payer != payer {
 		at--
@@ -431,7 +434,8 @@ func (m *meter) pushedBytes(ctx context.Context, source object.Hash) (uint64, er
 	return total, nil
 }
 
-// addRefs adds the new branches and tags. A branch that a push creates is part of that push's overhead.
+// addRefs adds the new branches and tags in change to the usage for which fees are charged. A branch that a
+// push creates is charged together with that push.
 func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error {
 	for _, b := range change.Branches {
 		if _, known := m.from.Branch(b.Name); known {

@@ -56,8 +56,8 @@ type serialFinder struct {
 	earlier, judged map[object.Hash]bool // by batch, in the last turn and in this turn
 }
 
-// isSerialBatch is hasSerialCall with a cache, so that a batch is decoded only once however many turns it
-// waits.
+// isSerialBatch reports whether a batch has a call that cannot declare the rows that it accesses. It caches
+// the result of hasSerialCall, so that a batch is decoded only once however long it waits for a block.
 func (f *serialFinder) isSerialBatch(a *branch.AcceptedBatch) bool {
 	isSerial, known := f.earlier[a.Batch.ID]
 	if !known {

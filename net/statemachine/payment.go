@@ -13,8 +13,8 @@ import (
 )
 
 // payment is a caller's signed consent to pay for a block, branch or tag that a delegate has made for them.
-// The signature also covers the head of the default branch before the turn, so the payment is valid in no
-// other turn.
+// The signature also covers the head that the default branch had before the delegate's turn to make blocks,
+// so the payment is valid in no other turn.
 type payment struct {
 	subject   object.Hash // the ID of a block or branch, or the hash of a tag's name
 	payer     key.Public
@@ -23,12 +23,13 @@ type payment struct {
 
 const (
 	domainPayment key.Domain = "aergo/payment/v1"
-	// maxPayments is the number of payments that fit into the extension of a system batch.
+	// maxPayments is the number of [payment] values that fit into the extension field of a batch with the
+	// network's own contract calls.
 	maxPayments = 400
 )
 
 // paymentID returns the hash that a caller signs to pay for subject, which identifies a block, branch or tag.
-// from is the tree before the turn.
+// The argument from is the Tree of Life before the delegate's current turn.
 func paymentID(subject object.Hash, from *directorytree.Tree) object.Hash {
 	governed, _ := from.Branch(from.Default)
 	return object.Sum(append(subject[:], governed.Head[:]...))
@@ -70,7 +71,8 @@ func encodePayments(payments []payment) []byte {
 	return data
 }
 
-// readPayments returns the verified payments in the first batch of a system block, which may be nil.
+// readPayments verifies and returns the payments in the first batch of b, the block with the network's own
+// calls of the governor (the system block). b may be nil.
 func (t *transition) readPayments(b *newBlock) ([]payment, error) {
 	if b == nil {
 		return nil, nil

@@ -72,7 +72,8 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *rep
 	return refusal, err
 }
 
-// checkout checks out the branch that a caller has checked out, if the sandbox has it.
+// checkout switches the sandbox to the branch that is checked out in the repository caller, if the sandbox
+// has that branch.
 func (s *Sandbox) checkout(ctx context.Context, caller *plumbing.Repository) error {
 	callerHead, err := caller.Refs.Head(ctx)
 	if err != nil {
@@ -131,11 +132,11 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 }
 
 // PrepareProposal makes blocks from the submissions in the mempool and from signed changes of the Directory,
-// on top of the changes made by Execute. It returns the tree that this node's delegate proposes. If nothing
-// has changed, that is the tree to which the sandbox was moved.
+// on top of the changes made by Execute. It returns the Tree of Life that this node's delegate proposes. If
+// nothing has changed, it returns the tree that [Sandbox.MoveTo] has set.
 //
-// It takes as many submissions as are likely to execute in the time within, but at least one batch for each
-// branch. Changes that have become invalid are left out.
+// The argument within is a time budget. PrepareProposal takes as many submissions as are likely to execute in
+// that time, but at least one batch for each branch. Changes that have become invalid are left out.
 func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission, within time.Duration) (*directorytree.Tree, error) {
 	defer pipeline.Of(s.home).Begin(pipeline.Propose)()
 
@@ -162,7 +163,8 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 	return next, err
 }
 
-// sealWaiting makes the blocks of the submissions and of the Directory's changes.
+// sealWaiting makes blocks for the submitted batches that are waiting, and a block for the given changes to
+// the Directory.
 func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, within time.Duration) error {
 	tariff, err := fees.At(ctx, s.home, s.at)
 	if err != nil {
@@ -175,8 +177,8 @@ func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, wi
 	if _, err := s.sealBatches(ctx, within); err != nil {
 		return err
 	}
-	// The Directory's block comes last. Branch blocks made after it would refer to the new Directory, but
-	// must refer to the Directory from before the turn.
+	// The Directory's block is made last. Branch blocks made after it would refer to the new Directory, but
+	// they must refer to the Directory as it was before this delegate's turn.
 	return s.sealDirectory(ctx, changes)
 }
 
@@ -214,8 +216,9 @@ func (s *Sandbox) waitingBatches(
 	return open, nil
 }
 
-// sealBatches makes a block on each branch of the batches that wait for it, and the system block, in a
-// network without fees. It returns how many batches are in blocks.
+// sealBatches makes a block on each branch from the batches that are waiting for that branch, in a network
+// without fees. It also makes the block with the network's own transactions. It returns how many batches it
+// has put in blocks.
 func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
 	c, err := charterOf(ctx, s.home, s.at)
 	if err != nil {
@@ -403,7 +406,7 @@ func (e *earlyCalls) mustWait(a *branch.AcceptedBatch) bool {
 	return true
 }
 
-// sealDirectory makes a block of the Directory of the signed changes that are valid.
+// sealDirectory adds a block to the Directory. The block holds each signed change in changes that is valid.
 func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) error {
 	var open []*branch.AcceptedBatch
 	for _, c := range changes {
@@ -424,8 +427,8 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 	})
 }
 
-// All nodes execute a delegate's blocks before the next delegate has its turn. So the time that recent blocks
-// have taken determines how many transactions of submissions a proposal may hold.
+// All nodes execute a delegate's blocks before the next delegate has its turn. So the number of submitted
+// transactions that a proposal may hold depends on how long recent blocks have taken to execute.
 const (
 	minTurnTransactions   = 1 << 8
 	firstTurnTransactions = 1 << 10 // before any block was timed
@@ -443,8 +446,8 @@ type blockSizer struct {
 	within   time.Duration // limit for the execution of a block; zero before the first turn
 }
 
-// startTurn starts a turn with a time limit for the execution of its blocks, and returns the limit in
-// transactions.
+// startTurn starts a delegate's turn, whose blocks must execute within the given time. It returns the maximum
+// number of transactions for that turn.
 func (p *blockSizer) startTurn(within time.Duration) uint64 {
 	p.within = within
 	if p.capacity == 0 {
@@ -453,7 +456,8 @@ func (p *blockSizer) startTurn(within time.Duration) uint64 {
 	return p.capacity
 }
 
-// record adapts the capacity to the time that a number of transactions took to execute.
+// record adjusts p.capacity, the number of transactions that a block may take, given how long a number of
+// transactions took to execute.
 func (p *blockSizer) record(transactions uint64, took time.Duration) {
 	within := p.within
 	if transactions <= firstTurnTransactions {

@@ -22,9 +22,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// ProcessProposal returns nil if producer may lead from the sandbox's tree to the tree next. It fetches
-// missing blocks from an untrusted source, executes them all, and stores them if the proposal is valid. The
-// sandbox does not move.
+// ProcessProposal returns nil if producer may propose the change from the sandbox's Tree of Life to the tree
+// next. It fetches missing blocks from an untrusted source, executes them all, and stores them if the
+// proposal is valid. The sandbox stays at its current tree.
 //
 // An error that wraps directorytree.ErrInvalid proves that the proposal is invalid, and no other source can
 // help. After any other error the proposal may still be valid. An AbsentFilesError means that the proposal

@@ -22,10 +22,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// Sandbox is a view of the repository at some tree, regardless of the repository's own refs. Changes in it
-// move refs only in memory, and write new objects to the repository's store. So delegates make and check
-// blocks with the same code as any other user, and nothing has to be undone if the other delegates reject a
-// block.
+// Sandbox is a view of the repository with the refs of a given Tree of Life, regardless of the repository's
+// own refs. Changes in it move refs only in memory, and write new objects to the repository's store. So
+// delegates make and check blocks with the same code as any other user, and nothing has to be undone if the
+// other delegates reject a block.
 //
 // A Sandbox is not safe for concurrent use. After an error its state is undefined, and it must be replaced.
 type Sandbox struct {
@@ -46,14 +46,16 @@ type Sandbox struct {
 	isSerial  map[object.Hash]bool // by waiting batch; see sortByTips
 }
 
-// Sandbox returns a sandbox at a tree. The error wraps ErrAbsent if the tree names blocks that are not here.
+// Sandbox returns a [Sandbox] that shows the repository with the branches, tags and Directory block of the
+// given tree. The error wraps ErrAbsent if the tree names blocks that this node does not have.
 func (m Machine) Sandbox(ctx context.Context, at *directorytree.Tree) (*Sandbox, error) {
 	s := &Sandbox{home: m.Inside()}
 	return s, s.MoveTo(ctx, at)
 }
 
-// MoveTo moves the sandbox to another tree, and discards the turn's due calls and payments. The error wraps
-// ErrAbsent if the tree names blocks that are not in the repository.
+// MoveTo sets the sandbox's branches, tags and Directory to the given Tree of Life. It discards the calls set
+// by [Sandbox.SetDue], and the payments collected for the delegate's current turn. The error wraps ErrAbsent
+// if the tree names blocks that are not in the repository.
 func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 	// Start afresh periodically, because the in-memory operation log grows with each use.
 	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses {
@@ -88,7 +90,7 @@ func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 }
 
 // clear replaces the sandbox's in-memory files with fresh ones. Afterwards the sandbox has no branches or
-// tags, and has the Directory of the given tree.
+// tags, and has the Directory that the given Tree of Life names.
 func (s *Sandbox) clear(ctx context.Context, to *directorytree.Tree) error {
 	var err error
 	if s.repo, err = s.home.Overlay(ctx, &overlay{Filesystem: s.home.FS, memory: memfs.New()}, s.datedHeads); err != nil {
@@ -145,7 +147,8 @@ func (s *Sandbox) setRefs(ctx context.Context, to *directorytree.Tree, change *d
 	return refs.SetHead(ctx, now, ref.Head{Branch: to.Default})
 }
 
-// commit sets the sandbox's tree to its current refs, and returns that tree.
+// commit takes a snapshot (a [directorytree.Tree]) of the sandbox's current refs, records it as the sandbox's
+// state, and returns it.
 func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	next, err := s.current(ctx)
 	if err != nil {
@@ -159,8 +162,8 @@ func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	return s.at, nil
 }
 
-// current returns the tree that the sandbox's refs represent. It rereads only the refs that have changed
-// since the last call.
+// current returns the sandbox's current branches, tags and Directory as a Tree of Life. It rereads only the
+// refs that have changed since the last call.
 func (s *Sandbox) current(ctx context.Context) (*directorytree.Tree, error) {
 	refs, c := s.repo.Refs, directorytree.Change{Service: s.repo.Config().DirectoryHead(), Default: s.at.Default}
 	s.edited = append(s.edited, refs.Edited()...)

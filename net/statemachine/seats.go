@@ -13,12 +13,12 @@ import (
 	"aergo/repo/key"
 )
 
-// SetSeated sets the delegates that package term has elected, who vote on the amendments that the next turn
-// proposes. It is nil, as at first, while the chain has no terms.
+// SetSeated sets the currently elected delegates (see package term). They vote on any amendments that the
+// next block proposes. delegates is nil, as it is initially, while the chain has no election terms.
 func (s *Sandbox) SetSeated(delegates []key.Public) { s.seated = delegates }
 
-// CheckVoters fails if a signed change proposes an amendment whose voters are not the delegates. seated is as
-// for SetSeated.
+// CheckVoters fails if a signed change of the Directory proposes an amendment whose voters are not the
+// delegates. seated lists the currently elected delegates, and is nil while the chain has no election terms.
 func (m Machine) CheckVoters(ctx context.Context, s repo.Submission, seated []key.Public) error {
 	a, err := mempool.ReadBatch(ctx, m.Inside(), s)
 	if err != nil {
@@ -48,7 +48,8 @@ func (t *transition) checkVoters(ctx context.Context) error {
 	return nil
 }
 
-// CountOrigins returns, for each server, how many batches of a valid turn name that server as their origin.
+// CountOrigins returns, for each server's key, how many batches of a delegate's turn name that server as the
+// place where they were submitted. from and to are the trees before and after the turn, which must be valid.
 // It skips batches that a merge brings in, since they were counted on the branch to which they were
 // submitted.
 func (m Machine) CountOrigins(ctx context.Context, from, to *directorytree.Tree) (map[key.Public]uint64, error) {

@@ -17,21 +17,22 @@ import (
 )
 
 // The network calls the functions (hooks) of its governor contract through batches of its own, the system
-// batches. They are all in the system block, the turn's last block on the default branch, which also holds
-// the turn's submissions for that branch.
+// batches. These batches are all in the system block, which is the last block that a delegate makes on the
+// default branch in one turn. That block also holds the turn's submissions for the default branch.
 //
 // The invariant is that a hook runs on the default branch only when it is due. So [transition] recomputes the
-// system batches of the system block, and rejects any other system batch on that branch. Another branch may
-// receive a system batch only by a merge, and only if the default branch has that batch. The call then runs
-// again on that branch's copy of the tables, which prevents conflicts with later calls. The repeated call
-// cannot be merged back into the default branch.
+// system batches of the system block, and rejects any other system batch on the default branch. Another
+// branch may receive a system batch only by a merge, and only if the default branch has that batch. The call
+// then runs again on the other branch's copy of the tables, which prevents conflicts with later calls. The
+// repeated call cannot be merged back into the default branch.
 
-// SetDue sets the system calls that the turn after the sandbox's tree must make, until the next MoveTo. The
-// producer and the validators of a turn must set the same calls. A turn that enacts an amendment or erases
-// values makes no system calls, so they stay due.
+// SetDue sets the system calls that a delegate must make in the turn that builds on the sandbox's Tree of
+// Life. The setting lasts until the next MoveTo. The producer and the validators of a turn must set the same
+// calls. A turn that enacts an amendment or erases values makes no system calls, so they stay due.
 func (s *Sandbox) SetDue(calls []governance.SystemCall) { s.due = calls }
 
-// newBlock is a block of a turn, with the batch of each entry.
+// newBlock is a block that a delegate has made in its turn, with the batch that each entry of the block's
+// body refers to.
 type newBlock struct {
 	branch.Block
 	body    *object.Body
@@ -61,8 +62,8 @@ func (b *newBlock) isOnlySystem() bool {
 		!slices.ContainsFunc(b.batches, func(batch branch.Batch) bool { return !batch.IsSystem() })
 }
 
-// checkSystemEntries checks that the system batches of a new block, which is not the system block, come from
-// the default branch by a merge.
+// checkSystemEntries checks a new block other than the block in which the network makes its own system calls.
+// Every batch of system calls in the new block must have been merged from the default branch.
 func (t *transition) checkSystemEntries(ctx context.Context, b *newBlock) error {
 	governed, _ := t.from.Branch(t.from.Default)
 	for i, batch := range b.batches {
@@ -84,8 +85,9 @@ func (t *transition) checkSystemEntries(ctx context.Context, b *newBlock) error 
 	return nil
 }
 
-// checkSystemCalls checks that the turn has the system batches that are due, and no others. It must be called
-// after t.check, and needs the stored objects of the change's tags.
+// checkSystemCalls checks that the blocks which a delegate proposes in its turn have the required system
+// batches, which hold the network's own calls, and no other system batches. It must be called after t.check,
+// and the objects to which the tags in change refer must be stored.
 func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree.Change) error {
 	governed, _ := t.to.Branch(t.from.Default)
 	var system *newBlock
@@ -141,7 +143,8 @@ func (t *transition) isBeforeErasure() bool {
 	return earlier < applied.Len()
 }
 
-// systemCheck recomputes the system batches of a turn.
+// systemCheck verifies the system batches in a delegate's proposal by computing them again. These are the
+// batches by which the network itself calls its governor.
 type systemCheck struct {
 	*transition
 	charter *governance.Charter
@@ -162,8 +165,9 @@ func (c systemCheck) runWithFees(ctx context.Context, change *directorytree.Chan
 	return c.run(ctx, c.due, fees.MakeBill(m.items))
 }
 
-// run checks the system batches of the system block. The first must reserve the funds for bill and make the
-// calls in due. The last must make the remaining calls of bill. The block must have no other system batch.
+// run checks the system batches in c.block, which hold the network's own calls. The first batch must reserve
+// the funds for the fees in bill, and make the calls listed in due. The last batch must make the remaining
+// calls that charge these fees. The block must have no other system batch.
 func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill fees.Bill) error {
 	governed, _ := c.to.Branch(c.from.Default)
 	b := &newBlock{}
@@ -204,7 +208,8 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 	return c.checkFunds(ctx, after, bill.Late)
 }
 
-// filterChargeable returns bill, or an empty bill if the governor lacks its fee hooks in the given state.
+// filterChargeable returns bill unchanged if the governor contract in the given state has the functions that
+// charge fees. Otherwise it returns an empty bill.
 func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill fees.Bill) (fees.Bill, error) {
 	if len(bill.Held)+len(bill.Late) == 0 {
 		return bill, nil
@@ -215,9 +220,10 @@ func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill f
 	return bill, nil
 }
 
-// checkBatch checks that an entry of the system block is the system batch for calls, leaving out calls whose
-// functions do not exist in the given state. It returns the number of entries that it has checked: 1, or 0 if
-// no call remains.
+// checkBatch checks one entry of the block that holds the network's own contract calls. The entry with the
+// given index must be a batch with exactly the given calls, except the calls of functions that do not exist
+// in the state tree passed as in. checkBatch returns the number of entries that it has checked: 1, or 0 if no
+// call remains.
 func (c systemCheck) checkBatch(
 	ctx context.Context, entry int, in state.Tree, parent branch.Block, calls []governance.SystemCall,
 ) (entries int, err error) {
@@ -248,13 +254,15 @@ func (c systemCheck) checkFunds(ctx context.Context, in state.Tree, groups []fee
 	return err
 }
 
-// hasSystemBatch reports whether an entry is a whole system batch of the producer, with the chunks of want.
+// hasSystemBatch reports whether the block's entry with the given index includes the whole of a system batch
+// (the network's own calls) that the block's producer has signed, and that has the same transactions as want.
 func (b *newBlock) hasSystemBatch(entry int, want *branch.PendingBatch) bool {
 	batch := b.batches[entry]
 	return batch.IsSystem() && batch.Author.Key == b.Producer.Key && slices.Equal(batch.Chunks, want.Closed) && b.isWhole(entry)
 }
 
-// isWhole reports whether an entry has all transactions of its batch, in their order.
+// isWhole reports whether the block's [object.Entry] with the given index has all transactions of its batch,
+// in their order.
 func (b *newBlock) isWhole(entry int) bool {
 	next := uint64(0)
 	for _, run := range b.body.Entries[entry].Runs {

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// transition checks the rules by which one tree follows another. consensus/directorytree/FORMAT.md lists
-// them. The new blocks have been executed already.
+// transition checks that one version of the Tree of Life may follow another, by the rules in
+// consensus/directorytree/FORMAT.md. The new blocks have been executed already.
 type transition struct {
 	repo      *plumbing.Repository
 	ledger    *branch.Ledger
@@ -28,7 +28,8 @@ type transition struct {
 	maxBlocks int        // the limit on new blocks per branch
 	due       []governance.SystemCall
 	seated    []key.Public // see Sandbox.SetSeated
-	// isUnfinished is set if the producer is yet to add submissions and the system block.
+	// isUnfinished is set if the producer's turn is not complete: the producer has yet to add the
+	// submissions, and the block with the network's own calls, such as for fees (the system block).
 	isUnfinished bool
 
 	blocks       []*newBlock // the new blocks of all branches and of the Directory, collected by check
@@ -81,9 +82,9 @@ func (t *transition) checkChains(ctx context.Context, change *directorytree.Chan
 	return t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{})
 }
 
-// checkProtected checks that protected branches still exist, and that a new rule begins at the head of its
-// branch. New blocks on such a branch cite the Directory in force, and have already been validated against
-// it.
+// checkProtected checks that protected branches still exist, and that a new protection rule takes effect from
+// the current head of its branch. New blocks on a protected branch name the Directory that is in force, and
+// have already been validated against that Directory.
 func (t *transition) checkProtected(ctx context.Context) error {
 	d, err := t.ledger.DirectoryAt(ctx, t.to.Service)
 	if err != nil {
@@ -99,7 +100,8 @@ func (t *transition) checkProtected(ctx context.Context) error {
 	return nil
 }
 
-// checkBranch checks that a known branch continues from its head, or that a new one begins properly.
+// checkBranch checks that an existing branch continues from its old head, and changes in no other way. It
+// leaves a new branch to checkNewBranch.
 func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 	old, known := t.from.Branch(b.Name)
 	if !known {
@@ -118,8 +120,8 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 }
 
 func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
-	// A new branch's ID must be derived from its root, name and nonce. Only branches from before the network
-	// was founded may begin with a block of their own instead.
+	// A new branch's ID must be derived from the block at which it starts (its root), its name and its nonce.
+	// Only a branch from before the network was founded may instead begin with a block of its own.
 	if b.ID != object.BranchID(t.ledger.Directory.Genesis, b.Root, string(b.Name), b.Nonce) {
 		return fmt.Errorf("%w: its ID does not match its root and name", directorytree.ErrInvalid)
 	}
@@ -169,9 +171,9 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 		"nothing was changed; start the branch at a commit that is on one of the network's branches; aergo log shows them")
 }
 
-// checkBlocks checks the blocks of the branch id from the block after, exclusive, up to head. The delegate
-// whose turn it is must have made them all, and they must cite the Directory as it was before the turn. The
-// Directory's own branch has the zero id.
+// checkBlocks checks the blocks of the branch with the given id, from head back to, but not including, the
+// block whose ID is in the argument after. The delegate whose turn it is must have made them all, and they
+// must refer to the Directory as it was before the turn. The Directory's own branch has the zero id.
 func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Hash) error {
 	start, err := t.ledger.Block(ctx, after)
 	if err != nil {
@@ -249,8 +251,8 @@ func (t *transition) isReachable(ctx context.Context, tree *directorytree.Tree, 
 	return false, nil
 }
 
-// headsOn returns the heads of a tree's branches and the blocks of its tags. The default branch comes first,
-// since most others begin on it.
+// headsOn returns the heads of the branches, and the blocks of the tags, in a Tree of Life. The default
+// branch comes first, since most other branches fork from it.
 func headsOn(tree *directorytree.Tree) iter.Seq[object.Hash] {
 	return func(yield func(object.Hash) bool) {
 		if first, _ := tree.Branch(tree.Default); !yield(first.Head) {

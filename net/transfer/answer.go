@@ -21,15 +21,16 @@ type objectServer struct {
 
 	sent func(objects int) // called with the number of objects in each part; may be nil
 
-	// queue holds the parts that are being compressed or wait to be sent, oldest first. spare holds unused
-	// parts for reuse.
+	// queue holds the messages of the answer that are being compressed or wait to be sent, oldest first.
+	// spare holds unused message buffers for reuse.
 	queue, spare []*outgoingPart
 }
 
 // maxQueuedParts limits how many parts of answers are compressed ahead of sending.
 const maxQueuedParts = 3
 
-// outgoingPart is one objects message of an answer, with its buffers.
+// outgoingPart is one of the messages, of the type [objects], in which the answer to a request is sent, with
+// its buffers.
 type outgoingPart struct {
 	part          objects
 	plain, packed []byte
@@ -114,8 +115,8 @@ func (a *objectServer) endReading(err error) error {
 	return err
 }
 
-// want answers a want request. It groups the objects into parts of about partBytes and queues them, sending
-// the oldest parts when the queue is full.
+// want answers a client's request for the objects with the given hashes. It groups the objects into parts of
+// about partBytes and queues the parts, sending the oldest parts when the queue is full.
 func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
 	p := a.newPart()
 	for i, h := range hashes {
@@ -148,8 +149,9 @@ func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
 	return a.enqueue(p)
 }
 
-// storedPart returns a part that holds one object in the compressed form in which it is stored. It returns
-// nil if the object is not compressed individually, or if the other side cannot decode that form.
+// storedPart returns a message ([outgoingPart]) that holds one object in the compressed form in which it is
+// stored. It returns nil if the object is not compressed individually, or if the peer cannot decode that
+// form.
 func (a *objectServer) storedPart(ctx context.Context, h object.Hash) *outgoingPart {
 	source, ok := a.source.(repo.StoredSource)
 	if !ok {
@@ -165,8 +167,8 @@ func (a *objectServer) storedPart(ctx context.Context, h object.Hash) *outgoingP
 	return p
 }
 
-// enqueue queues a part, starts compressing it if necessary, and sends the oldest parts if the queue is full.
-// An empty part is recycled instead.
+// enqueue queues p, a group of objects that is sent as one message, and starts compressing it if necessary.
+// If the queue is full, it sends the oldest groups. An empty group is kept for reuse instead.
 func (a *objectServer) enqueue(p *outgoingPart) error {
 	switch {
 	case len(p.part.Sizes) == 0:
@@ -184,13 +186,14 @@ func (a *objectServer) enqueue(p *outgoingPart) error {
 	return a.flush(maxQueuedParts - 1)
 }
 
-// pack compresses a part, and marks it as ready.
+// pack compresses p, one message of an answer to a request for objects, and marks it as ready to send.
 func (a *objectServer) pack(p *outgoingPart) {
 	p.packed = a.codec.pack(&p.part, p.plain, p.packed)
 	close(p.ready)
 }
 
-// newPart returns an empty part, reusing a spare one if possible.
+// newPart returns an empty [outgoingPart], for the next message of objects. It reuses a part from a.spare if
+// possible.
 func (a *objectServer) newPart() *outgoingPart {
 	p := &outgoingPart{}
 	if n := len(a.spare); n > 0 {
@@ -200,7 +203,7 @@ func (a *objectServer) newPart() *outgoingPart {
 	return p
 }
 
-// flush sends the oldest queued parts until at most keep remain.
+// flush sends the oldest queued messages of objects, until the queue is no longer than keep.
 func (a *objectServer) flush(keep int) error {
 	for len(a.queue) > keep {
 		p := a.queue[0]

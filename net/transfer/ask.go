@@ -18,8 +18,8 @@ type objectRequester struct {
 	scratch    []byte
 }
 
-// reply is one object of an answer. Its slices belong to the objectRequester, and are valid until the next
-// receive.
+// reply is one of the objects that the other side has sent in answer to a request. Its slices belong to the
+// objectRequester, and are valid until the next receive.
 type reply struct {
 	data, seal []byte // data is empty if the other side lacks the object
 	packed     []byte // the compressed form of data, if it was compressed individually

@@ -13,7 +13,8 @@ import (
 // answered by an attestReply. Both exist from versionAttest on.
 type attest struct{ repo.AttestRequest }
 
-// attestReply is the answer to an attest message.
+// attestReply is the answer to an [attest] message, which asks for the proof that a network's blocks are
+// final.
 type attestReply struct {
 	Finality []byte // an encoded lightclient.Finality; empty if there is no proof
 	Then     lightclient.Consistency
@@ -35,8 +36,8 @@ func (m *attestReply) read(r *object.Reader) {
 	m.Then = lightclient.ReadConsistency(r)
 }
 
-// Attest implements repo.Attester. A server before versionAttest runs no network, so its attestation is
-// empty.
+// Attest implements repo.Attester. A server whose protocol version is older than versionAttest cannot be part
+// of a network, so Attest returns an empty attestation for it.
 func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
 	var out repo.Attestation
 	err := c.withStream(ctx, func(w *wire) error {

@@ -26,8 +26,8 @@ func (g *gatherer) advance(ctx context.Context) error {
 	return nil
 }
 
-// fetchSegment fetches headers for advance, and returns the next blocks of the frontier. It may be called
-// again after a lost connection.
+// fetchSegment fetches the headers of the blocks in edge and of some of their ancestors, and returns the
+// missing blocks whose headers must be fetched next. It may be called again after a lost connection.
 func (g *gatherer) fetchSegment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
 	var lacking []object.Hash
 	for _, h := range edge {
@@ -101,10 +101,10 @@ func (g *gatherer) fetchHeaders(ctx context.Context, lacking, listed []object.Ha
 	return nil
 }
 
-// findMissing follows the block headers in the spool, starting from the blocks in edge, and returns the
-// reachable blocks whose headers are not in the spool. It omits the blocks in edge themselves: if such a
-// block is still missing, the other side does not have it, and the repository reports that when it needs the
-// block.
+// findMissing follows the block headers that have been received so far (see [spool]), starting from the
+// blocks in the argument edge. It returns the reachable blocks whose headers have not been received. It omits
+// the blocks in edge themselves: if such a block is still missing, the other side does not have it, and the
+// repository reports that when it needs the block.
 func (g *gatherer) findMissing(ctx context.Context, edge []object.Hash) (next []object.Hash, err error) {
 	queue := append([]object.Hash(nil), edge...)
 	for i := 0; i < len(queue); i++ {

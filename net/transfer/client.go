@@ -28,7 +28,7 @@ type ClientOptions struct {
 	// Spool is an existing folder for received objects that the repository has not stored yet. Transfers may
 	// share it, even concurrently, and resume from the objects that an interrupted one has left.
 	Spool billy.Filesystem
-	// MaxBytes limits the size of the spool; 0 means 64 GiB.
+	// MaxBytes limits the total size of the received objects in the folder Spool; 0 means 64 GiB.
 	MaxBytes int64
 	// Lineage is the hash that identifies the expected repository and all its clones. The server's repository
 	// must have this lineage, unless it is zero.
@@ -96,7 +96,7 @@ type Client struct {
 // Traffic counts the bytes sent and received over streams.
 type Traffic struct{ Sent, Received uint64 }
 
-// add adds the traffic of a wire, which may be nil.
+// add adds the bytes sent and received on the connection w, which may be nil.
 func (t *Traffic) add(w *wire) {
 	if w != nil {
 		t.Sent, t.Received = t.Sent+w.sent, t.Received+w.bytesRead
@@ -330,7 +330,8 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 	return c.merge(ctx, from, req, nil)
 }
 
-// merge requests a merge under by, another pusher's warrant, or in the client's own name if by is nil.
+// merge asks the server for a merge. The argument by is the signed request of another pusher on whose behalf
+// the client acts, or nil if the client acts in its own name.
 func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
 	_, _ = rand.Read(m.Nonce[:]) // rand.Read never fails
@@ -395,8 +396,8 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.So
 	}
 }
 
-// Close implements repo.Remote. If the transfer was interrupted, the spool is left for the next transfer to
-// resume from.
+// Close implements repo.Remote. If the transfer was interrupted, the files of received objects are kept, so
+// that the next transfer can resume from them.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -44,9 +44,10 @@ func (m *createReply) read(r *object.Reader) { m.Failed.readFrom(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {
-	// Create creates a repository with the given name, which has passed CheckRepository. It clones from, or
-	// creates an empty repository if from is nil. If the peer may not create repositories, it reads nothing
-	// from the peer, and fails with an error that wraps ErrNoCreator. A failure leaves nothing behind.
+	// Create creates a repository with the given name, which has passed CheckRepository. The repository is a
+	// clone of the remote in the parameter from, or is empty if that parameter is nil. If the peer may not
+	// create repositories, Create reads nothing from the peer, and fails with an error that wraps
+	// ErrNoCreator. A failure leaves nothing behind.
 	Create(ctx context.Context, peer, name string, from repo.Remote) error
 }
 
@@ -78,8 +79,8 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts C
 	return out.Failed.failure()
 }
 
-// offer serves the refs and objects of from, which may be nil, until the server reports the outcome of a
-// create. It returns that message.
+// offer serves the refs and objects of the repository from, which may be nil, until the server reports
+// whether it has created the new repository. It returns the server's message.
 func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message, error) {
 	began := time.Now()
 	m, err := c.serveObjects(ctx, w, noObjects{}, noObjects{})
@@ -100,7 +101,7 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 	return c.serveObjects(ctx, w, source, source)
 }
 
-// noObjects is the source of a client that has listed no refs.
+// noObjects is an empty source of objects. It stands for a client that has listed no refs.
 type noObjects struct{}
 
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }

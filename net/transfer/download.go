@@ -16,16 +16,17 @@ import (
 // versionDownload is the first protocol version in which a history can be downloaded as raw frames of packs.
 const versionDownload = 4
 
-// download is the message that requests everything reachable from Heads, as frames of packs. It is answered
-// by a series of frames messages, of which the last is empty.
+// download is the message that requests all objects reachable from Heads, in the compressed groups (frames)
+// in which pack files store them. It is answered by a series of [frames] messages, of which the last is
+// empty.
 type download struct {
 	Heads     []object.Hash
 	FromBytes uint64 // the server sends nothing if its packs are smaller than this
 	Skip      uint64 // frames already received before the stream was lost
 }
 
-// frames is the message that carries some of the pack frames of a download. repo/store/FORMAT.md specifies
-// their format.
+// frames is the message that answers a [download] with some of the requested objects, in the compressed
+// groups (frames) in which pack files store them. repo/store/FORMAT.md specifies their format.
 type frames struct{ Frames [][]byte }
 
 // maxFrameBytes exceeds the size of the largest frame of a pack.
@@ -166,8 +167,8 @@ func (d *downloadJob) run(w *wire, m *download) error {
 	}
 }
 
-// handleFrames buffers received frames, and delivers them once the connection has proved to be fast. It
-// returns errSlow if that takes too long.
+// handleFrames buffers the received groups of objects (pack frames), and delivers them once the connection
+// has proved to be fast. It returns errSlow if too few bytes arrive in the time allowed for that proof.
 func (d *downloadJob) handleFrames(received [][]byte) error {
 	if d.bytes == 0 {
 		d.began = time.Now()

@@ -80,7 +80,7 @@ var (
 	ErrNoCreator = problem.New("transfer.no-creator", "may not create repositories on this host")
 	// ErrTaken is returned when the name of a new repository, or a prefix of it, is in use.
 	ErrTaken = problem.New("transfer.taken", "already exists on the host")
-	// ErrBusy is returned when a server has reached its limit of conversations.
+	// ErrBusy is returned when a server has reached its limit of concurrent client sessions (conversations).
 	ErrBusy = problem.New("transfer.busy", "the remote is busy")
 	// ErrTooLarge is returned when a transfer exceeds a limit.
 	ErrTooLarge = problem.New("transfer.too-large", "transfer too large")
@@ -178,7 +178,7 @@ type RemoteError struct {
 	Text  string
 }
 
-// IsRemote marks the error for package problem.
+// IsRemote tells package problem that the error was reported by the other side of a connection.
 func (*RemoteError) IsRemote() {}
 
 // Error returns the other side's message, or the code if there is no message.
@@ -199,7 +199,8 @@ func (e *RemoteError) Is(target error) bool {
 	return false
 }
 
-// As extracts the fault, and the time to wait that a busy network has named.
+// As lets errors.As extract the [branch.Fault] of an invalid block, or the [mempool.BusyError] that says how
+// long to wait for a busy network.
 func (e *RemoteError) As(target any) bool {
 	switch target := target.(type) {
 	case *branch.Fault:
@@ -220,7 +221,8 @@ func (e *RemoteError) As(target any) bool {
 // refusal has the general code CodeDenied, so only its text identifies it.
 const noSeatSuffix = "has no seat among the delegates"
 
-// Explain returns the explanation of the fault, if the other side named one.
+// Explain returns a summary and a hint for the fault that the other side of the connection has reported, if
+// it has reported a fault.
 func (e *RemoteError) Explain() (summary, hint string) { return e.Fault.Explain() }
 
 // IsNoSeat reports whether a node of a network refused only because it is not a delegate.
@@ -270,7 +272,8 @@ func refuse(err error) *refusal {
 	return &refusal{Code: CodeInternal, Text: "internal error on the remote; its log has the details"}
 }
 
-// refusalOf returns the field Failed of an answer: zero for no error.
+// refusalOf converts err to the [refusal] that a reply carries in its field Failed. A nil error gives the
+// zero refusal.
 func refusalOf(err error) refusal {
 	if err == nil {
 		return refusal{}

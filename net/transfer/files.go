@@ -75,7 +75,8 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 	return nil
 }
 
-// bring handles a bring request. The client must have permission to write to the branch.
+// bring handles a client's request that the server store the contents of files. The client must have
+// permission to write to the branch.
 func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name string, m *bring) error {
 	if err := s.opts.Host.Allow(ctx, peer, name, Write, m.Branch); err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/state"
 )
 
-// role is the kind of object that a [link] refers to. It determines how a gatherer finds the further links in
-// that object.
+// role is the kind of object that a reference ([link]) points to. It determines how a [gatherer] finds the
+// further references in that object.
 type role uint8
 
 const (
@@ -27,13 +27,13 @@ type link struct {
 	role role
 }
 
-// gatherer fetches into a spool every object that is reachable from some roots and missing from the
-// repository.
+// gatherer fetches every object that is reachable from some roots and missing from the repository, and keeps
+// these objects in temporary files ([spool]).
 //
 // It first fetches the headers of the missing blocks, and then walks the objects of each block with a stack:
-// it requests many objects from the top of the stack, and pushes their links as they arrive. So the stack
-// holds only a few levels of trees at a time, however large the trees are. Beyond that, the gatherer holds
-// the IDs of the blocks and eight bytes for each object.
+// it requests many objects from the top of the stack and, as each arrives, pushes the objects that it refers
+// to. So the stack holds only a few levels of trees at a time, however large the trees are. Beyond that, the
+// gatherer holds the IDs of the blocks and eight bytes for each object.
 type gatherer struct {
 	ask   *objectRequester
 	spool *spool
@@ -57,7 +57,8 @@ type gatherer struct {
 	shrink     uint // runs without progress; each divides the request size by 4
 }
 
-// newGatherer begins a walk.
+// newGatherer returns a [gatherer] that downloads into s the missing objects that are reachable from the
+// starting points in w.
 func newGatherer(ctx context.Context, s *spool, w repo.Walk, onReceived func(int)) (*gatherer, error) {
 	g := &gatherer{spool: s, walk: w, onReceived: onReceived, seen: map[uint64]struct{}{}, limit: firstHistory}
 	for _, part := range []struct {
@@ -111,10 +112,12 @@ func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
 	}
 }
 
-// blocksPerPush is the number of blocks whose objects are pushed on the stack together.
+// blocksPerPush is the number of blocks whose objects are added at one time to the stack of objects to
+// request.
 const blocksPerPush = 64
 
-// pushOldestBlocks expands the oldest blocks in g.chain, which pushes their links on the stack.
+// pushOldestBlocks removes the oldest blocks from g.chain, and pushes the objects that they refer to on the
+// stack of objects to visit.
 func (g *gatherer) pushOldestBlocks(ctx context.Context) error {
 	n := min(len(g.chain), blocksPerPush)
 	at := len(g.chain) - n
@@ -149,11 +152,11 @@ func (g *gatherer) step(ctx context.Context) error {
 	})
 }
 
-// request pops links off the stack. It expands the objects that are already in the spool, and sends one
-// request for the others.
+// request pops references to objects off the stack. If an object is already in the spool of received objects,
+// request follows the references in it. It sends one request for all the other objects.
 func (g *gatherer) request(ctx context.Context) error {
-	// If the stack holds few links, split them among several requests. A single request for all of them would
-	// leave nothing to ask for while its answer is under way.
+	// If the stack holds few objects to fetch, split them among several requests. A single request for all of
+	// them would leave nothing to ask for while its answer is under way.
 	limit := min(g.requestSize(), max(64, len(g.stack)/4))
 	hashes := make([]object.Hash, 0, limit)
 	from := len(g.asked)
@@ -186,7 +189,8 @@ func (g *gatherer) request(ctx context.Context) error {
 // requestSize returns the maximum number of objects per request.
 func (g *gatherer) requestSize() int { return max(1, maxWant>>(2*g.shrink)) }
 
-// readSpooled returns an object from the spool, and false if it is absent or does not match its hash.
+// readSpooled returns an object from the temporary store of received objects ([spool]), and false if it is
+// absent or does not match its hash.
 func (g *gatherer) readSpooled(ctx context.Context, h object.Hash) ([]byte, bool) {
 	if !g.spool.has(h) {
 		return nil, false
@@ -195,8 +199,9 @@ func (g *gatherer) readSpooled(ctx context.Context, h object.Hash) ([]byte, bool
 	return data, err == nil && object.Sum(data) == h
 }
 
-// store verifies a received object and adds it to the spool. It skips an object that the other side lacks:
-// the repository requests it again when it needs it, and can then report what it was needed for.
+// store verifies a received object and adds it to the spool, the temporary store of fetched objects. It skips
+// an object that the peer lacks. The repository requests such an object again when the object is needed, and
+// can then report why it was needed.
 func (g *gatherer) store(h object.Hash, r reply) error {
 	if len(r.data) == 0 {
 		return nil
@@ -209,8 +214,8 @@ func (g *gatherer) store(h object.Hash, r reply) error {
 	return g.spool.put(h, r)
 }
 
-// push pushes links for the hashes that are missing from the repository and have not been seen before. The
-// last one is followed first.
+// push adds objects to the stack of objects to fetch. It adds only the hashes that are missing from the
+// repository and have not been seen before. The last hash is fetched first.
 func (g *gatherer) push(ctx context.Context, as role, hashes ...object.Hash) error {
 	for _, h := range hashes {
 		if g.walk.InPlaceOf != nil {
@@ -283,7 +288,8 @@ func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 	return nil
 }
 
-// pushBlobs pushes links to the pieces of large records and long values.
+// pushBlobs adds the objects that refs refer to, which are pieces of large records and long values, to the
+// objects that g has yet to request.
 func (g *gatherer) pushBlobs(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
 		var err error
@@ -403,8 +409,8 @@ func (g *gatherer) expandBatch(ctx context.Context, l link, data []byte) error {
 	return g.push(ctx, roleAny, b.Mark.Block)
 }
 
-// expandBodies reassembles the block bodies that were split into pieces, once all their pieces have arrived,
-// and pushes their links on the stack.
+// expandBodies reassembles the block bodies that were split into pieces, once all their pieces have arrived.
+// It pushes the objects that these bodies refer to on the stack of objects to fetch.
 func (g *gatherer) expandBodies(ctx context.Context) error {
 	bodies := g.bodies
 	g.bodies = nil
@@ -420,7 +426,8 @@ func (g *gatherer) expandBodies(ctx context.Context) error {
 	return nil
 }
 
-// spoolGetter adapts a spool to object.Getter, and verifies hashes.
+// spoolGetter adapts a [spool], the temporary storage of received objects, to object.Getter, and verifies
+// hashes.
 type spoolGetter struct{ spool *spool }
 
 // Get implements object.Getter.

@@ -21,10 +21,12 @@ const versionIdentify = 9
 // domainNode is the signing domain of an identity message.
 const domainNode key.Domain = "aergo/node/v1"
 
-// BoundStream is a Stream that can distinguish its server from all other servers.
+// BoundStream is a Stream with a channel binding: a value that ties the stream to the server at its other
+// end.
 type BoundStream interface {
 	Stream
-	// Binding returns a value that both ends know, and that no stream to another server has.
+	// Binding returns a value that both ends of the stream know, and that differs from the value of any
+	// stream to another server.
 	Binding() (object.Hash, error)
 }
 
@@ -39,8 +41,8 @@ type Identifier interface {
 // message.
 type identify struct{}
 
-// identity is the message with the key of the server's owner, and that key's signature over the stream's
-// binding. Both are zero if the server has no such key.
+// identity is a message with the key of the server's owner, and that key's signature over a value that
+// identifies this stream. Both are zero if the server has no such key.
 type identity struct {
 	Key       key.Public
 	Signature key.Signature
@@ -63,9 +65,10 @@ func (m *identity) read(r *object.Reader) {
 	}
 }
 
-// sourceFor returns the view of from that the stream's server may read. If from has private files, it asks
-// the server to prove its identity, and returns the view for that key. Otherwise, or without a proof, it
-// returns from.
+// sourceFor returns a Source with the data that the server at the other end of w may read. If the argument
+// from has private files, sourceFor asks the server to prove its identity, and returns a Source that serves
+// the private files which the proven key may read. Otherwise, or without a proof, it returns the argument
+// unchanged.
 func (c *Client) sourceFor(w *wire, from repo.Source) (repo.Source, error) {
 	source, isPrivate := from.(remote.PrivateSource)
 	stream, isBound := w.stream.(BoundStream)
@@ -87,7 +90,8 @@ func (c *Client) sourceFor(w *wire, from repo.Source) (repo.Source, error) {
 	return source.For(answer.Key), nil
 }
 
-// identify answers an identify request with the proof of which person owns the repository's node.
+// identify answers a client that asks who runs this server's copy of the repository. It sends that person's
+// public key, and a signature that ties the key to this stream.
 func (s *Server) identify(ctx context.Context, w *wire, r Repository) error {
 	node, identifies := r.(Identifier)
 	stream, isBound := w.stream.(BoundStream)

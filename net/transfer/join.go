@@ -18,7 +18,8 @@ import (
 // versionJoin is the first version in which a push can use several streams.
 const versionJoin = 10
 
-// joinToken is the random token that ties extra streams to the request that invited them.
+// joinToken is a random token that ties a client's extra streams to the request for which the server asked
+// the client to open them.
 type joinToken [16]byte
 
 // invite is the message that asks a client to open extra streams. The client answers with an inviteReply.
@@ -55,8 +56,8 @@ func readToken(r *object.Reader) (token joinToken) {
 	return token
 }
 
-// invitationKey identifies an invitation. It includes the peer, so that only the peer that has made the
-// request can join it.
+// invitationKey identifies an invitation to add further streams to a transfer. It includes the peer, so that
+// only the peer that has requested the transfer can add streams.
 type invitationKey struct {
 	peer  string
 	token joinToken
@@ -75,7 +76,8 @@ type invitation struct {
 	ended   chan struct{} // closed when the request no longer uses any stream
 }
 
-// newInvitation returns the invitation of a request on w, which is not sent yet. The caller must end it.
+// newInvitation prepares an invitation, which asks the client to open extra streams for its request on w. The
+// invitation is not sent yet. The caller must call its method end.
 func (s *Server) newInvitation(w *wire, peer string) *invitation {
 	v := &invitation{
 		server: s, key: invitationKey{peer: peer}, version: w.version,
@@ -92,8 +94,8 @@ func (s *Server) newInvitation(w *wire, peer string) *invitation {
 	return v
 }
 
-// fetchBulk implements bulkFetcher. It sends the invite once enough data is queued, and fetches nothing if
-// the client opens no extra stream.
+// fetchBulk implements bulkFetcher. Once enough data is queued, it invites the client to open extra streams.
+// It fetches nothing if the client opens none.
 func (v *invitation) fetchBulk(ctx context.Context, main *objectRequester, q *bulkQueue) error {
 	if !v.isSent && q.leftBytes >= main.w.limits.streamBytes {
 		if err := v.send(main); err != nil {
@@ -123,7 +125,8 @@ func (v *invitation) send(main *objectRequester) error {
 	return err
 }
 
-// end withdraws the invitation, and releases the extra streams that have joined.
+// end stops accepting extra streams for the request, and releases the extra streams that the client has
+// already opened.
 func (v *invitation) end() {
 	v.server.mu.Lock()
 	defer v.server.mu.Unlock()
@@ -131,8 +134,9 @@ func (v *invitation) end() {
 	close(v.ended)
 }
 
-// join lends a stream to the request that has invited it, and returns when that request ends. If there is no
-// such request, the stream is closed without an error, since the request may simply have finished first.
+// join hands an extra stream, which a client has opened by invitation, to the running request that sent the
+// invitation. It returns when that request ends. If there is no such request, the stream is closed without an
+// error, since the request may simply have finished first.
 func (s *Server) join(w *wire, peer string, m *join) {
 	s.mu.Lock()
 	v := s.invitations[invitationKey{peer, m.Token}]
@@ -173,7 +177,8 @@ func (u *upload) countSent(objects int) {
 	}
 }
 
-// accept answers an invite. If the server is far away, it opens extra streams, which end with ctx.
+// accept answers the server's invitation to open extra streams for a push. If the server is far away, accept
+// opens these streams, which end with ctx.
 func (u *upload) accept(ctx context.Context, main *wire, m *invite) error {
 	if u.isInvited {
 		return fmt.Errorf("%w: a second invitation for further streams", ErrProtocol)

@@ -11,8 +11,9 @@ type limits struct {
 	answerBytes  int // the largest answer that a client accepts
 	merges       int // merge outcomes that a server remembers for repeated requests
 	mergeBytes   int // the largest merge outcome that a server remembers
-	// bodyBytes is the size of the largest block body whose links a gatherer follows. The objects that a
-	// larger body refers to are requested later, when the repository needs them.
+	// bodyBytes limits prefetching. If a block's body is at most this large, a [gatherer] also requests the
+	// objects that the body refers to. For a larger body they are requested later, when the repository needs
+	// them.
 	bodyBytes   int
 	spoolFiles  int           // files that a spool reads; file numbers have 16 bits, and one is its own
 	heartbeat   time.Duration // interval between keep-alives to a waiting client

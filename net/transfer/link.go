@@ -15,8 +15,8 @@ const versionLink = 9
 // linkNote is the message that announces that another ledger follows a branch. It is answered by a linkReply.
 type linkNote struct{ Branch ref.Name }
 
-// linkReply answers a linkNote. Its [exchange.Role] says where the blocks of the server's repository come
-// from.
+// linkReply is the server's answer to a [linkNote], which announces that another ledger follows a branch. The
+// [exchange.Role] in the reply says where the blocks of the server's repository come from.
 type linkReply struct{ Role exchange.Role }
 
 func (m *linkNote) size() int { return 2 }
@@ -49,7 +49,8 @@ func (c *Client) NoteLink(ctx context.Context, branch ref.Name) (role exchange.R
 	return role, err
 }
 
-// noteLink handles a linkNote by recording the link in the repository.
+// noteLink handles a [linkNote] message, by recording in the repository that another ledger follows one of
+// its branches.
 func (s *Server) noteLink(ctx context.Context, w *wire, r Repository, m *linkNote) (err error) {
 	var answer linkReply
 	if to, ok := r.(exchange.Linkable); ok {

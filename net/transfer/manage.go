@@ -46,7 +46,8 @@ func (m *manage) read(r *object.Reader) {
 	}
 }
 
-// manageReply answers a manage with the deleted or renamed branch, or with the reason for a failure.
+// manageReply is the response to a [manage] message. It holds the deleted or renamed branch, or the reason
+// for a failure.
 type manageReply struct {
 	Failed refusal
 	Branch ref.Branch

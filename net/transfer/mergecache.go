@@ -60,7 +60,8 @@ func (a *mergeCache) begin(ctx context.Context, key mergeKey) (*mergeAttempt, er
 	}
 }
 
-// end publishes the attempt's answer, or forgets the attempt if there is none.
+// end finishes an attempt at a merge. If the attempt has an answer, it stays in the cache for repeated
+// requests. Otherwise it is removed.
 func (t *mergeAttempt) end() {
 	a := t.cache
 	a.mu.Lock()

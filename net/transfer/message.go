@@ -89,21 +89,21 @@ const (
 type message interface {
 	// append appends the canonical encoding of the message, which begins with its number.
 	append(b []byte) []byte
-	// read decodes the fields after the number. It must not retain the reader's bytes; only the objects
-	// message does.
+	// read decodes the fields that follow the message's number. It must not retain the reader's bytes, except
+	// in the message type [objects].
 	read(r *object.Reader)
 	// size returns the number of elements in the encoded array, including the message number.
 	size() int
 }
 
-// hello opens a conversation.
+// hello is the client's first message on a stream. It names the repository that the client wants.
 type hello struct {
 	Min, Max   uint64 // the range of versions that the client supports
 	Repository string
 	Lineage    object.Hash // the lineage that the repository must have; zero for any
 }
 
-// welcome answers a hello.
+// welcome is the server's reply to the client's first message, [hello].
 type welcome struct {
 	Version uint64
 	repo.Home
@@ -126,8 +126,8 @@ type history struct {
 	Limit uint64
 }
 
-// blocks answers a history with block IDs in breadth-first order: each is a head, or is linked from an
-// earlier block in the list.
+// blocks is the reply to a [history] message. It lists block IDs in breadth-first order: each is one of the
+// requested heads, or is referred to by an earlier block in the list.
 type blocks struct{ IDs []object.Hash }
 
 // want is the message that requests objects. It is answered by one or more objects messages.
@@ -136,7 +136,7 @@ type want struct{ Hashes []object.Hash }
 // keepAlive is the message by which a server shows that it is still working on a request.
 type keepAlive struct{}
 
-// newMessage returns an empty message of the number, or nil if there is none.
+// newMessage returns an empty message of the kind that has the given number, or nil if there is no such kind.
 func newMessage(number uint64) message {
 	if number >= uint64(len(kinds)) {
 		return nil
@@ -241,7 +241,8 @@ func (m *refusal) append(b []byte) []byte {
 	return m.appendTo(appendHead(b, m, numberRefusal))
 }
 
-// appendTo appends the refusal's code, followed by a slash and the fault if there is one, and then its text.
+// appendTo appends the refusal's code and then its text. If m.Fault names a rule that a block breaks, the
+// code is followed by a slash and m.Fault.
 func (m *refusal) appendTo(b []byte) []byte {
 	code := string(m.Code)
 	if m.Fault != "" {

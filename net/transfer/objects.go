@@ -13,8 +13,8 @@ import (
 const (
 	// partBytes is the uncompressed size at which an objects message is sent.
 	partBytes = 512 << 10
-	// maxPartBytes bounds the payload of an objects message: one byte short of partBytes, plus the largest
-	// object and seal.
+	// maxPartBytes bounds the payload of a message that carries objects. In the worst case, the payload is
+	// one byte short of partBytes when an object and a seal of maximum size are added.
 	maxPartBytes = partBytes + store.MaxObjectBytes + store.MaxSealBytes
 	// packFromBytes is the smallest payload that is worth compressing.
 	packFromBytes = 128

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// pass calls fn, and then discards the objects that were spooled during the call. If fn fails, they stay for
-// the next transfer.
+// pass calls fn, and then discards the objects that were added to the temporary file during the call. If fn
+// fails, these objects are kept for the next transfer.
 func (s *spool) pass(fn func() error) error {
 	s.mu.Lock()
 	if s.own == nil {

@@ -17,7 +17,8 @@ type RightsWatcher interface {
 // Directory, for example when a key expires.
 const permitLifetime = 250 * time.Millisecond
 
-// permit caches a host's answer that the peer of a conversation may read. The zero permit is not valid.
+// permit caches a host's decision that the connected peer may read the repository. The zero permit is not
+// valid.
 type permit struct {
 	changed   <-chan struct{}
 	grantedAt time.Time
@@ -32,8 +33,9 @@ func (p *permit) isValid() bool {
 	}
 }
 
-// checkRequest checks that the peer of a conversation may still read. Only a submission may rely on the last
-// permit: it reads no objects, and the rights of its author are checked in any case.
+// checkRequest checks that the peer who sent the request m may still read the repository. Only for a
+// submission may it reuse last, the result of the previous check: a submission reads no objects, and the
+// rights of its author are checked in any case.
 func (s *Server) checkRequest(ctx context.Context, peer, name string, m message, last *permit) error {
 	watcher, watches := s.opts.Host.(RightsWatcher)
 	if _, submits := m.(*submit); !submits || !watches {

@@ -6,7 +6,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// refs is the message that answers a list with a repository's branches and tags.
+// refs is the reply to a [list] request. It holds a repository's branches and tags.
 type refs struct{ repo.RemoteRefs }
 
 func (m *refs) size() int { return 7 }
@@ -65,7 +65,8 @@ func (m *prunedRefs) read(r *object.Reader) {
 	}
 }
 
-// refsMessage returns the answer to a list in a version of the protocol.
+// refsMessage returns the response to a request to list the refs, in the form that the given version of the
+// protocol uses.
 func refsMessage(version uint64, all repo.RemoteRefs) message {
 	m := refs{refsFor(version, all)}
 	if version >= versionPruned && len(all.Boundary) > 0 {

@@ -19,7 +19,7 @@ import (
 // Action is a kind of access to a repository.
 type Action string
 
-// The actions.
+// The actions that a client may be allowed to perform on a repository.
 const (
 	Read  Action = "read"  // read its refs and all its objects
 	Write Action = "write" // merge into its branches
@@ -27,8 +27,8 @@ const (
 
 // Host provides the repositories that a Server serves.
 type Host interface {
-	// Repository returns the repository with the given name, which has passed CheckRepository, or an error
-	// that wraps repo.ErrNoRepository. ctx ends with the conversation.
+	// Repository returns the repository with the given name, or an error that wraps repo.ErrNoRepository. The
+	// name has passed CheckRepository. ctx ends when the exchange with the client ends.
 	Repository(ctx context.Context, name string) (Repository, error)
 	// Allow returns nil if a peer may perform an action on a repository, and otherwise an error that wraps
 	// ErrDenied. branch is the target of a write, and empty for a read. A peer that may not read is told that
@@ -58,7 +58,7 @@ type ServerOptions struct {
 	MaxPushBytes int64
 	// MaxConversations limits the number of concurrent conversations; 0 means 256.
 	MaxConversations int
-	// MaxPerPeer limits the number of concurrent conversations with one peer; 0 means 64.
+	// MaxPerPeer limits the number of streams that one peer may have served at the same time; 0 means 64.
 	MaxPerPeer int
 	// Timeouts limit the waits for clients.
 	Timeouts Timeouts
@@ -69,7 +69,7 @@ type ServerOptions struct {
 	limits limits
 }
 
-// Report is the outcome of a conversation.
+// Report is the outcome of serving one stream of requests from a peer.
 type Report struct {
 	Peer       string
 	Repository string // empty if the peer named no repository
@@ -179,7 +179,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	return s.serveRequests(ctx, w, r, peer, name)
 }
 
-// serveRequests answers a client that has been welcomed, until the conversation ends.
+// serveRequests answers the requests of a client that has completed the handshake, until the conversation
+// ends.
 func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer, name string) error {
 	a := &objectServer{w: w, codec: s.codec, source: r.Objects()}
 	var last permit
@@ -318,7 +319,7 @@ func noRepository(name string, cause error) error { return &absentError{name, ca
 func (e *absentError) Error() string { return fmt.Sprintf("repository %q: %v", e.name, e.cause) }
 func (e *absentError) Unwrap() error { return e.cause }
 
-// As yields the error that is sent to the peer.
+// As lets errors.As convert e to the [RemoteError] that is sent to the peer.
 func (e *absentError) As(target any) bool {
 	out, ok := target.(**RemoteError)
 	if ok {
@@ -373,8 +374,9 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 	return answer, nil
 }
 
-// withClientObjects calls fn with the objects of the client, and returns its error as a refusal, which is
-// zero if it has succeeded. err ends the conversation.
+// withClientObjects calls fn with a source of the client's objects. It returns fn's error as a refusal for
+// the client, or the zero refusal if fn has succeeded. If err is not nil, the exchange with the client must
+// end.
 func (s *Server) withClientObjects(
 	ctx context.Context, w *wire, peer, repository string, fn func(from *pushedSource) error,
 ) (_ refusal, err error) {

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store"
 )
 
-// source provides the objects of the peer at the other end of a stream. It stores them in a spool as they
-// arrive.
+// source provides the objects of the peer at the other end of a stream. It stores them in temporary files
+// ([spool]) as they arrive.
 type source struct {
 	spool         *spool
 	onReceived    func(sizeBytes int)                                              // called for each object gathered
@@ -32,7 +32,8 @@ func (s *source) gather(ctx context.Context, w repo.Walk, fetchBulk bulkFetcher)
 	return s.withRequester(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
 }
 
-// Get implements repo.Source. It reads the spool, and requests the object if it was not gathered.
+// Get implements repo.Source. It looks among the objects that have already been received, and requests the
+// object from the peer if it is not there.
 func (s *source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, _, err := s.object(ctx, h)
 	return data, err
@@ -83,7 +84,8 @@ func (e lackingError) Unwrap() []error {
 	return []error{&RemoteError{Code: CodeLacking, Text: e.Error()}, store.ErrNotFound}
 }
 
-// fetchOne requests one object, and adds it to the spool. data is nil if the other side does not have it.
+// fetchOne requests one object, and adds it to s, the temporary store for received objects. data is nil if
+// the other side does not have the object.
 func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, err error) {
 	if err := a.want([]object.Hash{h}); err != nil {
 		return nil, nil, err
@@ -125,8 +127,8 @@ func (c *Client) count(sizeBytes int) {
 	}
 }
 
-// ask runs a request for objects through withStream. If the request is interrupted, the spool is retained for
-// the next transfer.
+// ask runs a request for objects through withStream. If the request is interrupted, the objects received so
+// far (the [spool]) are retained for the next transfer.
 func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error {
 	err := c.withStream(ctx, func(w *wire) error { return fn(&objectRequester{w: w, codec: c.codec}) })
 

@@ -34,7 +34,8 @@ const (
 	spoolBufferBytes = 1 << 20
 
 	packedFlag = 1 << 15
-	// packedHeadBytes is the length of the uncompressed size that precedes compressed data.
+	// packedHeadBytes is the length of the field that precedes an object's compressed data and holds its
+	// uncompressed size.
 	packedHeadBytes = 4
 )
 
@@ -63,8 +64,8 @@ type spool struct {
 	bytes int64  // the size of all files, counted against maxBytes
 }
 
-// openSpool opens the spool in the root of fs, and indexes up to maxFiles files that earlier transfers have
-// left there.
+// openSpool opens the temporary store for received objects in the root of fs, and indexes up to maxFiles
+// files that earlier transfers have left there.
 func openSpool(fs billy.Filesystem, maxBytes int64, maxFiles int, c *codec) (*spool, error) {
 	s := &spool{fs: fs, maxBytes: maxBytes, codec: c, index: map[uint64]uint64{}}
 	infos, err := durable.List(fs, "")
@@ -88,7 +89,8 @@ func openSpool(fs billy.Filesystem, maxBytes int64, maxFiles int, c *codec) (*sp
 	return s, nil
 }
 
-// scan indexes the records of a file up to the first invalid one.
+// scan reads f, a file in which received objects are saved so that an interrupted transfer can resume. It
+// adds the objects to s.index, and stops at the first invalid record.
 func (s *spool) scan(number uint64, f billy.File) {
 	offset := int64(0)
 	for {
@@ -107,7 +109,7 @@ func (s *spool) scan(number uint64, f billy.File) {
 
 func prefix(h object.Hash) uint64 { return binary.BigEndian.Uint64(h[:]) }
 
-// errRecord is returned when a spool file has no valid record at an offset.
+// errRecord is returned when a temporary file of received objects has no valid record at an offset.
 var errRecord = errors.New("invalid record in the temporary transfer file")
 
 // unreadableError returns the error for an object that a spool has, but cannot read back.
@@ -116,7 +118,7 @@ func unreadableError(h object.Hash, cause error) error {
 		"a temporary file of the transfer cannot be read", "check that the disk has free space, and run the command again")
 }
 
-// record is an object in a spool.
+// record is a received object in a [spool], the temporary store of a transfer.
 type record struct {
 	hash object.Hash
 	// body is the object or, if packed is set, its uncompressed size followed by the compressed data.
@@ -151,7 +153,7 @@ func (r record) unpacked() (packed []byte, sizeBytes int) {
 	return r.body[packedHeadBytes:], int(binary.BigEndian.Uint32(r.body))
 }
 
-// plain returns the object of a record.
+// plain returns the received object that r holds, decompressing it if necessary.
 func (s *spool) plain(r record) ([]byte, error) {
 	if !r.packed {
 		return r.body, nil
@@ -172,8 +174,8 @@ func (s *spool) put(h object.Hash, r reply) error {
 	return s.add(h, len(r.data)+len(r.seal), len(r.data), len(r.seal), r.data, r.seal)
 }
 
-// add appends a record with the given size fields, whose contents are the concatenation of parts. counted is
-// the uncompressed size, which counts against maxBytes.
+// add appends a record for the object h to the [spool]. The record's header stores size and sealSize, and its
+// contents are the concatenation of parts. counted is the uncompressed size, which counts against maxBytes.
 func (s *spool) add(h object.Hash, counted, size, sealSize int, parts ...[]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,7 +225,8 @@ func (s *spool) createFile() error {
 func (s *spool) flush() error {
 	n, err := s.own.Write(s.buf)
 	if err != nil {
-		// The file no longer matches the index, so refuse all further records.
+		// After a failed write, the file no longer matches the index of its objects, so refuse all further
+		// objects.
 		s.maxBytes = 0
 		return fmt.Errorf("spool: %w", err)
 	}

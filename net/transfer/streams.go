@@ -8,13 +8,15 @@ import (
 	"aergo/repo/object"
 )
 
-// Over a long distance, one TCP connection carries only its window in each round trip, and a lost packet
-// halves that window. So a client that is far from its server fetches the bulk of a large transfer, which is
-// chunks and the pieces of files, over several connections. Each is an ordinary conversation, so the server
-// need not know of this. join.go does the same for pushes.
+// Over a long distance, one TCP connection carries only one congestion window of data in each round trip, and
+// a lost packet halves that window. So a client that is far from its server uses several connections to fetch
+// the bulk of a large transfer: the chunks of transactions and the pieces of files. Each connection is an
+// ordinary session of the protocol, so the server need not know that they belong together. join.go does the
+// same for pushes.
 //
-// The extra streams only fill the spool, in any order. The walk then visits the same objects, and asks over
-// the main stream for those that are missing. So an extra stream may be refused or fail at any time.
+// The extra streams only fill the [spool], the temporary store of received objects, in any order. The usual
+// traversal of the history then visits the same objects, and asks over the main stream for any that are
+// missing. So an extra stream may be refused or fail at any time.
 const (
 	maxStreams = 4
 	// maxBulk limits the number of objects that are set aside to be fetched over several streams in parallel.
@@ -30,12 +32,13 @@ type bulkObject struct {
 	sizeBytes int // an estimate
 }
 
-// bulkFetcher fetches as many objects of the queue as it can. An error is that of the main stream.
+// bulkFetcher fetches as many objects of the queue as it can. It returns an error only if the main stream
+// fails, not if an extra stream does.
 type bulkFetcher func(ctx context.Context, main *objectRequester, q *bulkQueue) error
 
-// pushBulk is like push, but may set the object aside to be fetched over several streams. sizeBytes is the
-// object's approximate size. The first objects of a transfer are never set aside, so that a small transfer
-// takes no more round trips than with one stream.
+// pushBulk queues an object for fetching, as push does, but may set the object aside to be fetched over
+// several streams. sizeBytes is the object's approximate size. The first objects of a transfer are never set
+// aside, so that a small transfer takes no more round trips than with one stream.
 func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeBytes uint64) error {
 	before := len(g.stack)
 	if err := g.push(ctx, as, h); err != nil || g.fetchBulk == nil || len(g.stack) == before {
@@ -50,8 +53,8 @@ func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeByt
 	return nil
 }
 
-// gatherBulk fetches the objects that pushBulk has set aside, and puts their links back on the gatherer's
-// stack.
+// gatherBulk fetches, over several parallel streams, the objects that pushBulk has collected in g.bulk. It
+// then puts them on g.stack, the stack of objects to visit.
 func (g *gatherer) gatherBulk(ctx context.Context) error {
 	if g.shrink == 0 { // otherwise the connection is too poor for large requests
 		q := &bulkQueue{minWindow: g.ask.w.limits.streamBytes / 2, store: g.store}
@@ -72,10 +75,12 @@ func (g *gatherer) gatherBulk(ctx context.Context) error {
 	return nil
 }
 
-// isFar reports whether the client should use several streams. The caller holds the lock.
+// isFar reports whether the round trip to the server is so long that the client should use several streams,
+// and the client is able to open more. The caller holds the lock.
 func (c *Client) isFar() bool { return c.opts.ExtraDial != nil && c.roundTrip >= c.opts.limits.farTime }
 
-// bulkFetcher returns a bulkFetcher if the server is far away, and otherwise nil.
+// bulkFetcher returns a function that fetches objects over extra streams if the connection to the server has
+// a high latency, and otherwise nil.
 func (c *Client) bulkFetcher() bulkFetcher {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,7 +109,8 @@ type extraStream struct {
 	past Traffic // the traffic of its earlier wires
 }
 
-// fetchBulk is a bulkFetcher.
+// fetchBulk implements [bulkFetcher]. It fetches the objects in q over the main stream and over extra streams
+// in parallel.
 func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *bulkQueue) error {
 	extras := int(min(int64(e.limit), q.leftBytes/main.w.limits.streamBytes))
 	q.streams = 1 + extras
@@ -165,9 +171,10 @@ func (q *bulkQueue) leave() {
 	q.streams--
 }
 
-// take returns the objects for the next request of a stream that is still waiting for awaitedBytes, or nil if
-// its window is full. A stream's window is half of its share of the remaining bytes. The windows thus shrink,
-// and the streams finish at about the same time even if their speeds differ.
+// take returns the objects that a stream should request next. awaitedBytes is how much the stream has
+// requested and not yet received. take returns nil if that amount has reached the stream's limit, which is
+// half of the stream's share of the remaining bytes. The limits thus shrink, and the streams finish at about
+// the same time even if their speeds differ.
 func (q *bulkQueue) take(awaitedBytes int64) []bulkObject {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -15,13 +15,15 @@ import (
 // client signs each push. The signature covers the whole request, and the Directory of the server that it was
 // meant for: a push to a colleague's clone cannot be turned into a push to the network.
 
-// versionWarrant is the first version in which a push can come with a warrant.
+// versionWarrant is the first protocol version in which a push can carry a [Warrant], the pusher's signature
+// under the request for a merge.
 const versionWarrant = 9
 
-// domainPush is the signing domain of warrants.
+// domainPush is the signing domain of a [Warrant], a pusher's signature under a request for a merge.
 const domainPush key.Domain = "aergo/push/v1"
 
-// warrantLifetime bounds how long a node can hold a push back, or repeat it.
+// warrantLifetime is how long a pusher's signed request ([Warrant]) is valid. It bounds how long a node can
+// delay the push, or repeat it.
 const warrantLifetime = 10 * time.Minute
 
 // Warrant is a pusher's signature under a request for a merge.
@@ -54,16 +56,16 @@ func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
 
 type warrantKey struct{}
 
-// WarrantOf returns the warrant of the push for which a Host or a Repository was called with ctx, or nil if
-// the push has none. The signature has been verified. The caller must check the warrant's Directory and
-// expiry before relying on it.
+// WarrantOf returns the [Warrant], the pusher's signed request for a merge, from the ctx that a Host or a
+// Repository receives during a push. It returns nil if the push has no warrant. The signature has been
+// verified. The caller must check the warrant's Directory and expiry before relying on it.
 func WarrantOf(ctx context.Context) *Warrant {
 	w, _ := ctx.Value(warrantKey{}).(*Warrant)
 	return w
 }
 
-// Forward is like Merge for a push that another pusher has signed. The error wraps ErrVersion if the server
-// does not support warrants.
+// Forward is like Merge, but passes on a push that someone else has requested. The argument by holds that
+// person's signature. The error wraps ErrVersion if the server does not support a [Warrant].
 func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	return c.merge(ctx, from, req, by)
 }
@@ -86,7 +88,8 @@ func (c *Client) sendWarrant(w *wire, req repo.RemoteMerge, by *Warrant) error {
 	return w.send(own)
 }
 
-// mergeWarranted handles the merge request that a client sends after a [Warrant].
+// mergeWarranted handles a merge request that is preceded by a [Warrant], the pusher's signature under that
+// request.
 func (s *Server) mergeWarranted(ctx context.Context, w *wire, r Repository, peer, name string, by *Warrant) error {
 	m, err := expect[*merge](w.receive(w.limits.requestBytes, w.timeouts.Turn))
 	if err != nil {

@@ -34,7 +34,7 @@ var ErrCut = problem.New("transfer.cut", "connection lost")
 var ErrProtocol = problem.New("transfer.protocol", "the other side violated the protocol")
 
 const (
-	// MaxFrameBytes is the size of the largest frame, without its head.
+	// MaxFrameBytes is the maximum size of a frame on the stream, not counting its header.
 	MaxFrameBytes = 4 << 20
 
 	headBytes = 4
@@ -113,7 +113,8 @@ func (w *wire) send(m message) error {
 		if n < len(rest) {
 			head |= moreFlag
 		}
-		// Write the head over the bytes just before the frame, which have already been sent.
+		// Write the frame's length prefix into the buffer just before the frame. The bytes that it overwrites
+		// are no longer needed.
 		frame := w.out[len(w.out)-len(rest)-headBytes:][:headBytes+n]
 		binary.BigEndian.PutUint32(frame, head)
 		if err := w.write(frame); err != nil {

@@ -57,8 +57,8 @@ func NewClient(to Address, opts ClientOptions) *Client {
 	return &Client{to: to, opts: opts, http: &http.Client{Transport: transport, CheckRedirect: noRedirects}}
 }
 
-// checkConnect returns an error with the status by which a forward proxy refuses CONNECT. net/http would drop
-// that status.
+// checkConnect returns an error if a forward proxy has refused a CONNECT request. The error includes the HTTP
+// status, which net/http would drop.
 func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http.Response) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
@@ -161,7 +161,8 @@ func (c *Client) introduce(stream *Stream, protocol string) (answer reply, err e
 	return answer, err
 }
 
-// post makes one request, and returns the state and the rest of its answer, which the caller closes.
+// post makes one HTTP request. It returns the first byte of the response body, which is a status ([state]),
+// and the rest of the body, which the caller closes.
 func (c *Client) post(ctx context.Context, head request, data []byte) (state, io.ReadCloser, error) {
 	body := append(head.append(make([]byte, 0, requestBytes+len(data))), data...)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.to.String()+pathSuffix, bytes.NewReader(body))

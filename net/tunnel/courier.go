@@ -52,8 +52,9 @@ func startCourier(c *Client, id streamID) *courier {
 	return k
 }
 
-// shutDown ends the courier's requests and notifies the server, which would otherwise retain the stream for a
-// while. If orderly is set, it first waits briefly for written data to be sent.
+// shutDown ends the HTTP requests that carry the stream, and tells the server that the stream is closed. The
+// server would otherwise retain the stream for a while. If orderly is set, shutDown first waits briefly for
+// written data to be sent.
 func (k *courier) shutDown(orderly bool) {
 	k.shutDownOnce.Do(func() {
 		if orderly {

@@ -60,7 +60,8 @@ type statusError struct {
 	location  string
 }
 
-// statusOf builds a statusError from a response that does not come from a Server.
+// statusOf builds a statusError from an HTTP response that was sent by something other than this package's
+// [Server], such as a proxy.
 func statusOf(responder string, resp *http.Response) *statusError {
 	e := &statusError{responder: responder, status: resp.StatusCode}
 	if to, err := resp.Location(); err == nil {

@@ -20,7 +20,7 @@ import (
 // client signs.
 const domain key.Domain = "aergo/tunnel/v1"
 
-// greetingWait bounds the handshake and the greeting together.
+// greetingWait limits the total time for the handshake and for the client's first message (the [greeting]).
 const greetingWait = 30 * time.Second
 
 // greeting is a client's first message. It names the protocol of the stream, and authenticates the client.

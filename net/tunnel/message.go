@@ -31,7 +31,7 @@ const (
 // streamID identifies a stream. The server chooses it at random.
 type streamID [16]byte
 
-// request is the head of a request's body.
+// request is the header with which the body of each HTTP request of a tunnel begins.
 type request struct {
 	verb   operation
 	stream streamID
@@ -47,7 +47,8 @@ func (r request) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, uint32(r.hold.Milliseconds()))
 }
 
-// parseRequest splits a body into its head and the bytes of the stream.
+// parseRequest splits the body of an HTTP request into its fixed-size header, returned as r, and the stream's
+// data that follows the header.
 func parseRequest(body []byte) (r request, data []byte, ok bool) {
 	if len(body) < requestBytes {
 		return request{}, nil, false

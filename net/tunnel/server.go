@@ -275,7 +275,8 @@ func (s *Server) serve(ses *session, repository string) {
 	s.opts.Handlers[hello.Protocol](s.life, from, stream)
 }
 
-// identify returns the key that a greeting proves, or why it is refused.
+// identify returns the public key that a client's [greeting] authenticates, by a token or a signature. If the
+// greeting is refused, it returns the reason instead.
 func (s *Server) identify(stream *Stream, hello greeting) (from key.Public, refusal string) {
 	if s.opts.Handlers[hello.Protocol] == nil {
 		return key.Public{}, refusedProtocol

@@ -47,14 +47,16 @@ func (j *callJob) layout(c *codec.Codec) {
 	c.Bool(&j.mayGuess)
 }
 
-// guess is an encoded question that the worker has answered from its cache, with the hash of the answer.
+// guess records a read of the ledger that the worker has answered from its cache instead of asking the
+// daemon. It holds the encoded request and the hash of the cached answer.
 type guess struct {
 	question []byte
 	sum      object.Hash
 }
 
-// callMessage is a message from the worker during a call. It holds the answers that the worker has guessed
-// since its last message, followed by either a question or the call's outcome.
+// callMessage is a message from the worker during a contract call. It lists the questions that the worker has
+// answered from its own cache since its last message (see [guess]). After them comes either a new question or
+// the call's outcome.
 type callMessage struct {
 	guesses []guess
 	body    []byte
@@ -122,7 +124,8 @@ func (p *Pool) sendCall(job callJob, view execution.View, m *execution.MergeCont
 	return roundTrips, err
 }
 
-// runCall runs a call once, and fills in out if all guesses were right.
+// runCall runs a contract call once on the worker. The worker may guess the answers to its questions about
+// the ledger instead of waiting for them, and out is filled in only if all these guesses were right.
 func (s *session) runCall(job *callJob, from *answerer, out *execution.Outcome) error {
 	r, err := s.run(kindCall, codec.Encode(job.layout), func(message []byte) ([]byte, error) {
 		question, err := from.checkGuesses(message)
@@ -177,7 +180,8 @@ func (s *Server) runCall(j *job, body []byte) ([]byte, error) {
 	return view.message(codec.Encode(func(c *codec.Codec) { layoutOutcome(c, &out) })), nil
 }
 
-// callCosts predicts from a function's last call whether the next is worth sending. It affects only speed.
+// callCosts uses the cost of a function's last call to predict whether the next call is worth sending to a
+// worker. It affects only speed.
 type callCosts struct {
 	mu        sync.Mutex
 	functions map[[32]byte]callCost // by digest

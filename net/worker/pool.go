@@ -28,7 +28,7 @@ type PoolOptions struct {
 	// MinSteps is the minimum cost, in execution steps, of a contract call that is sent to a worker. MinRows
 	// is the minimum number of rows of an aggregate that is sent to a worker.
 	MinSteps, MinRows uint64
-	// Jobs is the number of jobs that one block or aggregate runs concurrently.
+	// Jobs is how many contract calls of one block, or pieces of one aggregate, run on workers at once.
 	Jobs int
 	// Timeout is how long a worker may be silent during a job.
 	Timeout time.Duration
@@ -84,7 +84,7 @@ func NewPool(opts PoolOptions) *Pool {
 // refreshEvery is the pause between two calls of Refresh.
 const refreshEvery = 2 * time.Second
 
-// Run refreshes the pool until ctx ends, and then closes it.
+// Run calls Refresh periodically until ctx ends, and then closes the pool.
 func (p *Pool) Run(ctx context.Context) {
 	defer p.Close()
 	for ctx.Err() == nil {
@@ -93,7 +93,8 @@ func (p *Pool) Run(ctx context.Context) {
 	}
 }
 
-// Close closes the idle connections. Running jobs finish, and later jobs run in this process.
+// Close closes the idle connections to workers. Work that was already sent to a worker finishes, and later
+// work runs in this process.
 func (p *Pool) Close() { p.setWorkers(nil) }
 
 // Refresh resolves the addresses, and pings every worker to learn whether it is up. Only Refresh marks a
@@ -244,8 +245,9 @@ var (
 // maxAttempts bounds the workers that a job is sent to, so that a job which kills its worker spares the rest.
 const maxAttempts = 2
 
-// send runs a job of the named kind by calling fn, again if the worker is lost. The error is errNoWorker if
-// the caller must run the job itself, and otherwise the error of fn.
+// send picks a worker and calls fn to run a piece of work on it. name labels the kind of work in logs and
+// metrics. send tries again if the worker is lost. The error is errNoWorker if the caller must do the work
+// itself, and otherwise the error of fn.
 func (p *Pool) send(ctx context.Context, name string, affinity []byte, fn func(*session) error) error {
 	for range maxAttempts {
 		w := p.pick(affinity)
@@ -297,7 +299,7 @@ func (p *Pool) use(ctx context.Context, w *worker, fn func(*session) error) erro
 	return errLost
 }
 
-// acquire counts a job, and returns an idle connection or nil.
+// acquire increments the number of jobs running on w, and returns an idle connection to w, or nil.
 func (p *Pool) acquire(w *worker) *wire {
 	p.mu.Lock()
 	defer p.mu.Unlock()

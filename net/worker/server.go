@@ -47,8 +47,8 @@ func NewServer(opts ServerOptions) *Server {
 // greetingTimeout limits how long an unauthenticated client can hold a connection.
 const greetingTimeout = 10 * time.Second
 
-// Serve accepts daemons until ctx ends. It then closes l and all connections, and waits for running jobs,
-// whose daemons run them elsewhere.
+// Serve accepts connections from daemons until ctx ends. It then closes l and all connections, and waits for
+// the running jobs to end. The daemons that sent these jobs get no result, and run the jobs elsewhere.
 func (s *Server) Serve(ctx context.Context, l net.Listener) {
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
 	var conns sync.WaitGroup
@@ -91,7 +91,7 @@ func (s *Server) serveDaemon(conn net.Conn) {
 	}
 }
 
-// serveJob waits for a job and runs it. An error ends the connection.
+// serveJob waits for the daemon to send a piece of work, and runs it. An error ends the connection.
 func (s *Server) serveJob(w *wire) error {
 	k, body, err := w.receive()
 	if err != nil {
@@ -136,7 +136,8 @@ func (s *Server) run(j *job, k kind, body []byte) (result []byte, err error) {
 
 var errCanceled = errors.New("the daemon has canceled the job")
 
-// job is a running job's access to its daemon and to the cache. It implements columnar.Daemon.
+// job gives the call or aggregate that a worker is running access to the daemon that sent it, and to the
+// worker's cache. It implements columnar.Daemon.
 type job struct {
 	wire   *wire
 	cache  *cache
@@ -161,7 +162,7 @@ func (j *job) Ask(question []byte) ([]byte, error) {
 	return answer, err
 }
 
-// Cached returns the data that a job has stored under name with Keep.
+// Cached returns the data that has been stored in the worker's cache under name by a call of Keep.
 func (j *job) Cached(name string) ([]byte, bool) {
 	e, ok := j.cache.get(name)
 	j.count(ok)

@@ -7,7 +7,7 @@ import (
 	"aergo/internal/codec"
 )
 
-// session is the daemon's use of one connection.
+// session holds the daemon's state while it uses one connection to a worker.
 type session struct {
 	wire       *wire
 	metrics    *metrics
@@ -49,7 +49,8 @@ func (s *session) run(k kind, body []byte, answer func(question []byte) ([]byte,
 	}
 }
 
-// cancel ends a job, for which the worker may be waiting, and returns the cause.
+// cancel ends the contract call or aggregate that the worker is running, and returns cause. If isWaiting is
+// set, the worker is waiting for a message, and is told of the cancellation.
 func (s *session) cancel(isWaiting bool, cause error) error {
 	if isWaiting {
 		s.broken = s.wire.send(kindCancel, nil)
@@ -60,7 +61,7 @@ func (s *session) cancel(isWaiting bool, cause error) error {
 	return cause
 }
 
-// count adds a job's reads to the metrics of the workers' caches.
+// count adds the cache hits and misses of one request to a worker to the metrics of the workers' caches.
 func (s *session) count(hits, misses uint64) {
 	s.metrics.hits.Add(float64(hits))
 	s.metrics.misses.Add(float64(misses))

@@ -49,7 +49,8 @@ func (q *question) layout(c *codec.Codec) {
 	c.Check(q.method != methodIdentity && q.method != methodBearer || len(q.key) == object.PublicSize)
 }
 
-// answer holds the results of a method. Fields that the method does not return are zero.
+// answer holds the results of one method of the daemon's view of the state, which a worker has called. Fields
+// that the method does not return are zero.
 type answer struct {
 	ok     bool // for a scan: more rows may follow
 	data   []byte
@@ -82,13 +83,14 @@ const (
 	maxPageBytes  = 1 << 20
 )
 
-// answerer answers a worker's questions from the view of a call.
+// answerer serves a worker's read requests during a contract call, from the state that the call sees.
 type answerer struct {
 	view   execution.View
 	source execution.RowReader // may be nil
 }
 
-// checkGuesses checks the guesses in an encoded callMessage, and returns its body.
+// checkGuesses decodes a [callMessage], and returns its body. The message lists guesses: the results of reads
+// that the worker has taken from its cache. If a guess is wrong, the error is errWrongGuess.
 func (v *answerer) checkGuesses(message []byte) ([]byte, error) {
 	var m callMessage
 	if err := codec.Decode(message, m.layout); err != nil {
@@ -139,8 +141,9 @@ func (v *answerer) answer(encoded []byte) (_ []byte, err error) {
 	return codec.Encode(a.layout), err
 }
 
-// readPage returns the next rows of a scan, and whether more may follow. It reads ahead of the call, which is
-// harmless: a view records a scan by its prefix.
+// readPage returns the next rows of a scan, and whether more may follow. It may read rows that the contract
+// call never asks for. That is harmless, because the view records only the key prefix of a scan, not the rows
+// read.
 func (v *answerer) readPage(q *question) (rows []row, more bool, err error) {
 	seek, sizeBytes := q.seek, 0
 	err = v.view.Rows(q.key, func(key, data []byte) (bool, error) {
@@ -156,7 +159,7 @@ func (v *answerer) readPage(q *question) (rows []row, more bool, err error) {
 	return rows, more, err
 }
 
-// remoteView is the execution.View of a call on a worker.
+// remoteView is the execution.View through which a contract call reads the ledger while it runs on a worker.
 type remoteView struct {
 	job     *job
 	call    *callJob
@@ -167,7 +170,7 @@ type remoteView struct {
 	readBytes int
 }
 
-// read is a question that a call has asked, with the encoded answer.
+// read is a lookup or a scan that a contract call has requested, with the encoded answer.
 type read struct {
 	key    string
 	isScan bool
@@ -177,7 +180,8 @@ type read struct {
 // maxReadBytes bounds the reads that a call remembers.
 const maxReadBytes = 8 << 20
 
-// message returns an encoded callMessage with the new guesses.
+// message returns an encoded callMessage with body, and with the answers that have been guessed from the
+// cache since the last message.
 func (v *remoteView) message(body []byte) []byte {
 	m := callMessage{v.guesses, body}
 	v.guesses = nil
@@ -206,7 +210,9 @@ func (v *remoteView) ask(q question) (a answer) {
 	return a
 }
 
-// guessOrAsk returns the encoded answer to an encoded question, which has the given name in the cache.
+// guessOrAsk returns the encoded answer to an encoded question for the daemon. name is the question's key in
+// the cache. If guessing is allowed and the cached answer has been stable, it returns that answer and records
+// it as a guess. Otherwise it asks the daemon.
 func (v *remoteView) guessOrAsk(name string, question []byte) ([]byte, error) {
 	last, _ := v.job.cache.get(name)
 	isGuessed := last.isStable && v.call.mayGuess
@@ -224,9 +230,10 @@ func (v *remoteView) guessOrAsk(name string, question []byte) ([]byte, error) {
 	return data, err
 }
 
-// forgetChanged drops the cached answers that the call's effects make stale. A call runs twice on the same
-// rows: once when it is accepted, and again in its block. Getting the same answers twice would otherwise make
-// the worker reuse them as guesses, which would be wrong for the next call.
+// forgetChanged drops the cached results of reads that the call's writes make stale. A call runs twice on the
+// same rows: once when it is accepted, and again in its block. If a read gives the same result twice, the
+// worker guesses that result the next time instead of asking the daemon, and that guess would be wrong for
+// the next call.
 func (v *remoteView) forgetChanged(effects []execution.Effect) {
 	var changed []string
 	for i := range effects {

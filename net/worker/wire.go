@@ -35,7 +35,8 @@ const (
 	kindFailed
 )
 
-// maxBodyBytes bounds a message. A job that needs a larger message runs in the daemon.
+// maxBodyBytes bounds a message between a daemon and a worker. A call or aggregate that needs a larger
+// message runs in the daemon.
 const maxBodyBytes = 64 << 20
 
 var errTooLarge = fmt.Errorf("a message has more than %d bytes", maxBodyBytes)

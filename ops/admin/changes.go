@@ -40,9 +40,9 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	// A daemon signs its automatic announcement of an edition again after every other change to the
-	// Directory. That other change may be a vote by the daemon's owner for a later edition, which the
-	// announcement must not undo.
+	// A daemon automatically announces in the Directory which edition it supports, and signs that
+	// announcement again after every other change to the Directory. That other change may be a vote by the
+	// daemon's owner for a later edition, which the announcement must not undo.
 	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
 		return mempool.Submission{}, hint.With(fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing),
 			"no action is needed: the repository has already been upgraded further than this change asks")
@@ -140,7 +140,8 @@ func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return governance.CheckVotes(ctx, l, head, after.Amendments())
 }
 
-// CheckVoters is governance.CheckVoters for a signed change.
+// CheckVoters fails if a signed change to the Directory proposes an amendment whose voters are not the
+// current delegates; see [governance.CheckVoters].
 func CheckVoters(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch, seated []key.Public) error {
 	if !slices.ContainsFunc(a.Chunks, func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableAmendments) }) {
 		return nil

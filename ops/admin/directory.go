@@ -53,8 +53,9 @@ type DirectoryInfo struct {
 
 // DirectoryChange requests changes to the Directory. They are applied atomically.
 type DirectoryChange struct {
-	// Changes may omit values that have defaults: the signer's own name where a change declares a candidacy,
-	// casts a vote or names a repository, and the anchor (first value) of the signer's hash chain.
+	// Changes may omit values that have defaults. In a change that declares a candidacy, casts a vote or
+	// names a repository, the identity defaults to the signer. The anchor of a hash chain defaults to the
+	// first value of the signer's own chain.
 	Changes []directory.Change
 	Message string
 	As      string // identity that signs; empty for the repository's usual one
@@ -104,7 +105,9 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	return out, nil
 }
 
-// formerGrants computes DirectoryInfo.Former.
+// formerGrants returns the value of [DirectoryInfo.Former]: the changes that would give d the identities and
+// permissions of an upstream Directory with the same owner. It returns nil if d has identities or permissions
+// of its own, or a network.
 func formerGrants(d *directory.Directory) []directory.Change {
 	if len(d.Identities())+len(d.Grants()) > 0 || d.Network() != nil {
 		return nil

@@ -15,18 +15,19 @@ import (
 // after the clone was made. A fetch from the source therefore adds a block to the clone's Directory that
 // takes in the newest block of the source's Directory.
 
-// CanFollow reports whether [Follow] might take shown into the ledger's Directory. shown is the newest
-// Directory block that a remote advertises. Only Follow can decide for certain, once the block has been
-// fetched.
+// CanFollow reports whether [Follow] might merge a remote's Directory into the ledger's Directory. The
+// argument shown is the newest Directory block that the remote advertises. Only Follow can decide for
+// certain, once that block has been fetched.
 func CanFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
 	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
 
-// Follow adds a block to a clone's Directory that takes in shown, a block of the source repository's
-// Directory, so that contracts know the people added there. c must have received and validated shown. Follow
-// does nothing if the block is not from the clone's source, if it changes nothing that contracts can see, or
-// if the caller cannot seal blocks in this repository.
+// Follow lets a clone's contracts know the people who were added in the repository from which it was cloned
+// (its source). The argument shown is a block of the source's Directory, which c must have received and
+// validated. Follow adds a block to the clone's Directory that records shown as the source's newest known
+// Directory block. It does nothing if shown is not from the clone's source, if shown changes nothing that
+// contracts can see, or if the caller cannot seal blocks in this repository.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrBadTicket is returned for a ticket that cannot be parsed.
+// ErrBadTicket is returned if a delegate's ticket, the text that aergo network ticket prints, cannot be
+// parsed.
 var ErrBadTicket = problem.New("repo.bad-ticket", "invalid delegate ticket")
 
 // Ticket holds the details that a future delegate gives to the founder of a network. Nothing in it is secret.
@@ -55,8 +56,8 @@ func ParseTicket(s string) (Ticket, error) {
 	return t, nil
 }
 
-// TicketOf returns the ticket of a key, valid for any network that is founded from this repository or its
-// clones.
+// TicketOf returns the [Ticket] of a key: the details that a future delegate gives to a network's founder. It
+// is valid for any network that is founded from this repository or its clones.
 func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer consensus.Signer, address string) (Ticket, error) {
 	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
@@ -65,7 +66,8 @@ func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer c
 	return NewTicket(d.Lineage, name, signer, address), nil
 }
 
-// NewTicket returns the ticket of a key for the networks of a lineage, which is the identifier that a
+// NewTicket returns the [Ticket] with which the holder of signer's key can be added to a network as a
+// delegate. The ticket is valid for the networks of the given lineage, which is the identifier that a
 // repository shares with its clones. If lineage is zero, the ticket is valid for any network.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
 	return Ticket{Name: name, Key: signer.Public(), Anchor: hashchain.AnchorOf(signer, lineage, 0), Address: address}

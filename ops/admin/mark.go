@@ -12,8 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// branchMarker appends an empty block to each given branch, so that the branch's head has the edition and
-// cites the Directory of a ledger.
+// branchMarker appends an empty block to each given branch. The new head then states the edition of the field
+// ledger, and refers to that ledger's Directory.
 type branchMarker struct {
 	change *plumbing.Change
 	owner  branch.Signer

@@ -56,7 +56,8 @@ type NetworkInfo struct {
 
 	// ForeignSigners are the writers whose latest submission was signed on a commit that this node lacks.
 	ForeignSigners []string `json:",omitempty"`
-	// Writers counts the identities that may write on all branches. It is set only with ForeignSigners.
+	// Writers counts the identities that may write on all branches. It is set only if ForeignSigners is not
+	// empty.
 	Writers int `json:",omitempty"`
 }
 
@@ -108,7 +109,7 @@ type NetworkDelegate struct {
 	Rank     int  `json:",omitempty"` // position in the governor's ranking, from 1; 0 if unranked
 }
 
-// Label returns the name, or the first digits of the key if there is none.
+// Label returns the delegate's name or, if the delegate has no name, the first digits of its key.
 func (d NetworkDelegate) Label() string {
 	if d.Replaced {
 		return d.Name + " (old key)"

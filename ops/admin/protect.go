@@ -11,9 +11,9 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since the
-// change was signed. A delegate must check each change beforehand, because one such change would invalidate
-// the whole block.
+// CheckRules fails with directory.ErrBadChange if a signed change of the Directory protects a branch that has
+// moved since the change was signed. A delegate must check each change before putting it into a block,
+// because one such change would invalidate the whole block.
 func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	protects := func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableProtections) }
 	if !slices.ContainsFunc(a.Chunks, protects) {

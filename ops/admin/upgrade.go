@@ -146,11 +146,11 @@ func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.
 	return nil
 }
 
-// upgradeJob brings the branches of a repository to the edition of a ledger.
+// upgradeJob upgrades the branches of a repository to the edition of the ledger in its [branchMarker].
 type upgradeJob struct{ branchMarker }
 
-// run upgrades the branches, and returns the names of the branches that get a new block. next is the
-// configuration after the upgrade.
+// run upgrades the branches, and returns the names of the branches that get a new block. The argument next is
+// the repository's configuration after the upgrade.
 func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (marked []ref.Name, err error) {
 	r := u.change.Repo
 	if u.ledger, err = r.WithOptions(r.Opts, next).Ledger(ctx); err != nil {

@@ -43,7 +43,7 @@ var (
 const (
 	manifestFile = "manifest.json"
 	version      = 1
-	// maxManifestBytes is enough for a million files.
+	// maxManifestBytes limits the size of an archive's manifest. It is enough for a million files.
 	maxManifestBytes = 256 << 20
 )
 
@@ -149,7 +149,7 @@ func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes
 	return Entry{Beside: name, Bytes: sizeBytes, SHA256: hexSum(sum)}, nil
 }
 
-// MarkAsNode sets Manifest.IsNode.
+// MarkAsNode records that the archive is of a network's node, by setting Manifest.IsNode.
 func (w *Writer) MarkAsNode() { w.manifest.IsNode = true }
 
 // AddReference adds to the manifest a file that is stored outside the archive.

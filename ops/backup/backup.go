@@ -2,12 +2,12 @@
 // Directory, pending and accepted transactions, drafts, settings and the undo log. A bundle holds only
 // history, for transport as a file.
 //
-// Backing up a damaged repository fails, and a restore never overwrites an existing one. Private keys are not
-// copied. Neither is a delegate's record of its votes: a restored copy would lack votes that other nodes have
-// already received.
+// Backing up a damaged repository fails, and a restore never overwrites an existing repository. Private keys
+// are not copied. Neither is a delegate's record of its votes: a restored copy would lack votes that other
+// nodes have already received.
 //
-// Files are copied as they are stored. So the backup of an encrypted repository is encrypted with its keys,
-// and none is needed to check its sums, to prune it or to restore it.
+// Files are copied as they are stored, so the backup of an encrypted repository is encrypted with the
+// repository's keys. No key is needed to verify the backup's checksums, to prune the backup or to restore it.
 package backup
 
 import (
@@ -35,7 +35,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Kind is the kind of the archives that are backups.
+// Kind marks an archive as a backup.
 const Kind = archive.Backup
 
 // Result describes a backup.
@@ -87,7 +87,7 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 	return c.out, err
 }
 
-// sharedPack is a pack that an earlier backup stores outside its archive.
+// sharedPack is a pack file that an earlier backup has stored outside that backup's archive file.
 type sharedPack struct {
 	backup *archive.Folder
 	entry  archive.Entry

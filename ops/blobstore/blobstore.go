@@ -85,8 +85,8 @@ func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done
 	return fn(ref.Hash)
 }
 
-// walkFile is walkParts for a whole file. For a private file, it visits the content only if that is stored
-// locally.
+// walkFile visits the objects of a whole stored file, in the same way as walkParts. For a private file, it
+// visits the objects of the content only if the content is stored locally.
 func (s *Volumes) walkFile(ctx context.Context, ref object.FileRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
 	if err := walkParts(ctx, getterFunc(s.get), object.RootOf(ref), done, fn); err != nil {
 		return err
@@ -140,7 +140,8 @@ func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map
 	return out, nil
 }
 
-// CheckNamed calls CheckPresent for the value of each field.
+// CheckNamed checks that the stored files to which the fields refer are present, by calling CheckPresent for
+// the value of each field.
 func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
 	for i := range fields {
 		if err := CheckPresent(ctx, r, fields[i].Enc); err != nil {

@@ -19,7 +19,7 @@ type bufferPool struct {
 	free []*sharedBuffer
 }
 
-// sharedBuffer is memory for several objects.
+// sharedBuffer is a buffer from a [bufferPool] that holds the data of several objects until they are written.
 type sharedBuffer struct {
 	pool    *bufferPool
 	data    []byte

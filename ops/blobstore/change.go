@@ -20,7 +20,7 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// Volume describes a volume.
+// Volume holds the location of a volume, and statistics about the objects that it stores.
 type Volume struct {
 	Place     string
 	There     bool
@@ -121,8 +121,8 @@ func CheckLocation(ctx context.Context, location string) error {
 	return err
 }
 
-// Remove stops keeping a copy of the contents at a location. It leaves the files there for the user to
-// delete. It fails unless another volume has a complete copy.
+// Remove stops using the volume at location. It leaves the volume's files there for the user to delete. It
+// fails unless another volume has a complete copy of the contents.
 func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
 	if !slices.Contains(volumeLocations(r), location) {
 		return hint.With(fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
@@ -201,7 +201,7 @@ func (s *Volumes) repairPacks(ctx context.Context, v *volume) error {
 	})
 }
 
-// fillAll calls fill for each writable volume.
+// fillAll copies to each writable volume the objects that it lacks and that other volumes have.
 func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err error) {
 	s, err := Open(r)
 	if err != nil {

@@ -43,8 +43,8 @@ func FetchPrivate(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 	return missing, err
 }
 
-// fetch gets public files or, if heads is not nil, the contents of private files. heads maps each content to
-// its head.
+// fetch gets public files or, if heads is not nil, the contents of private files. heads maps each of these
+// contents to the public part of its file, the [object.PrivateHead].
 func fetch(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set, heads map[object.FileRef]*object.PrivateHead,
 ) (missing []object.FileRef, err error) {
@@ -169,8 +169,8 @@ func (f *fetchJob) fetchGroup() error {
 	})
 }
 
-// withPrefetch prefetches the objects that the walk ahead describes, and then runs fn. If the source caches
-// objects, it evicts them afterwards.
+// withPrefetch prefetches the objects that are selected by the argument ahead, and then runs fn. If the
+// source caches objects, they are evicted afterwards.
 func (f *fetchJob) withPrefetch(ahead exchange.Walk, fn func() error) error {
 	run := func() error {
 		if err := exchange.Gather(f.ctx, f.from, ahead); err != nil {

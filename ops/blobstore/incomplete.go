@@ -20,7 +20,7 @@ func IsIncomplete(r *plumbing.Repository) bool {
 }
 
 // SetIncomplete records whether file contents have yet to be fetched. The record is not cleared while any
-// files are deferred.
+// file that was passed to Defer has not been passed to Settle.
 func SetIncomplete(r *plumbing.Repository, yes bool) error {
 	d := deferredOf(r)
 	d.mu.Lock()
@@ -50,7 +50,8 @@ func deferredOf(r *plumbing.Repository) *deferredFiles {
 	return plumbing.Shared(r, func(*plumbing.Repository) *deferredFiles { return &deferredFiles{files: Set{}} })
 }
 
-// Defer marks a repository as incomplete until Settle is called with the files.
+// Defer records files whose contents are still missing, and marks the repository as incomplete until Settle
+// is called with these files.
 func Defer(r *plumbing.Repository, files []object.FileRef) error {
 	d := deferredOf(r)
 	d.mu.Lock()
@@ -59,7 +60,7 @@ func Defer(r *plumbing.Repository, files []object.FileRef) error {
 	return SetIncomplete(r, true)
 }
 
-// WithDeferred returns a set of files together with the deferred files.
+// WithDeferred returns the union of files and the files whose download has been postponed by [Defer].
 func WithDeferred(r *plumbing.Repository, files Set) Set {
 	d := deferredOf(r)
 	d.mu.Lock()

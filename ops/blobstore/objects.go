@@ -103,8 +103,8 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	return next, nil
 }
 
-// isPublicIn reports whether a store has an object that is not part of a private file. It reads only the
-// index.
+// isPublicIn reports whether the store has the object h, and h is not part of a private file. It reads only
+// the store's index.
 func isPublicIn(disk *store.Disk, h object.Hash) bool {
 	info, err := disk.Stat(context.Background(), h)
 	return err == nil && info.Kind != object.KindPrivate
@@ -262,8 +262,8 @@ func (o *objectStore) Share() (*store.SharedPacks, error) {
 	return o.Disk.Share()
 }
 
-// Frames implements store.FrameReader. Frames that a volume fails to supply are omitted; the receiver then
-// requests their objects by hash.
+// Frames implements store.FrameReader. If a volume fails to supply a frame (a compressed group of objects),
+// that frame is omitted; the receiver then requests its objects by hash.
 func (o *objectStore) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
 		return err
@@ -304,7 +304,8 @@ func (o *objectStore) Frames(ctx context.Context, wanted func(object.Hash) bool,
 	return nil
 }
 
-// Begin implements store.Store. While long values are in volumes, the writer sees them, too.
+// Begin implements store.Store. If the repository stores long values in volumes, the returned writer can also
+// read the values there.
 func (o *objectStore) Begin(ctx context.Context) (store.Writer, error) {
 	w, err := o.Disk.Begin(ctx)
 	if err != nil {
@@ -326,7 +327,7 @@ type packsWriter interface {
 	store.PackedWriter
 }
 
-// writer writes to the packs, and reads from the volumes, too.
+// writer writes objects to the repository's packs, and reads objects from both the packs and the volumes.
 type writer struct {
 	packsWriter
 	objects *objectStore
@@ -351,8 +352,9 @@ func (w *writer) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return w.objects.Seal(ctx, h)
 }
 
-// Has implements store.Reader. A receiver skips objects that are already stored, so the first lookup in the
-// volumes rereads them: another process may have removed objects before this process took the lock.
+// Has implements store.Reader. Its first lookup in the volumes drops their caches, because another process
+// may have removed objects before this process took the lock. A stale answer would make the receiver of a
+// transfer skip an object that is no longer stored.
 func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	if has, err := w.packsWriter.Has(ctx, h); has || err != nil {
 		return has, err

@@ -21,10 +21,10 @@ import (
 )
 
 // A copy of a repository has the same settings as the original, and so names the same volumes. Each volume
-// outside the repository's folder therefore has an owner. The volume records the fileIdentity of a claim file
-// below plumbing.VolumesFolder, and the repository with that very file is the owner. Only the owner writes to
-// the volume and removes garbage from it. Other copies only read it, until Repair gives them their own folder
-// at that location.
+// outside the repository's folder therefore has an owner. The owner is the repository that has a particular
+// claim file below plumbing.VolumesFolder: the volume records that file's fileIdentity, which a copy of the
+// file does not have. Only the owner writes to the volume and removes garbage from it. Other copies of the
+// repository only read the volume, until Repair gives them their own folder at that location.
 //
 // Volumes created by earlier versions have no owner. All copies write to them, and none removes anything.
 
@@ -37,13 +37,14 @@ const (
 	mayFree // may remove garbage as well as write
 )
 
-// claimFile returns the path of the file that holds the name suffix of the repository's folder at a location.
-// Backups omit this file.
+// claimFile returns the path of the local file that makes this repository the owner of its volume at
+// location. The name of the volume's folder ends in a suffix, which this file holds. Backups omit this file.
 func claimFile(location string) string {
 	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(location)).String()[:16])
 }
 
-// claimedSuffix returns the name suffix of a repository's folder at a location. It is usually empty.
+// claimedSuffix returns the suffix in the name of the folder that holds the repository's volume at location.
+// The suffix is usually empty.
 func claimedSuffix(r *plumbing.Repository, location string) (suffix string, err error) {
 	text, err := plumbing.ReadFile(crypt.Stored(r.FS), claimFile(location), 64)
 	if errors.Is(err, os.ErrNotExist) {
@@ -100,7 +101,8 @@ func (i fileIdentity) matches(b fileIdentity) bool {
 	return same >= 2
 }
 
-// accessTo returns a repository's access to a volume, which must be present.
+// accessTo returns the level of access ([volumeAccess]) that the repository r has to the volume v, which
+// depends on who owns the volume. The volume must be present.
 func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if v.location == OwnLocation {
 		return mayFree, nil
@@ -207,8 +209,8 @@ func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(c
 	return err
 }
 
-// IsStored reports whether a file in a repository's folder belongs to the object storage of the repository's
-// own volume.
+// IsStored reports whether name, a path within a repository's folder, is one of the files that store the
+// objects of the repository's own volume.
 func IsStored(name string) bool {
 	return path.Dir(name) == plumbing.ContentsFolder && (path.Ext(name) != "" || path.Base(name) == lastFile)
 }

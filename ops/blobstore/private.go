@@ -12,12 +12,14 @@ import (
 	"aergo/repo/store"
 )
 
-// A private file has a head, which is stored and transferred like the content of any file, and pieces, which
-// only its readers get; see package object. A repository that has the head is therefore complete.
+// A private file has a public part, called its head, and pieces that hold its content; see package object.
+// The head is stored and transferred like the content of any file, but only the file's readers get the
+// pieces. A repository therefore counts as complete if it has the head.
 //
-// A piece leaves this package only through a Reader, which consults its Gate for each piece. The gate uses
-// the list of readers in the piece itself, which the piece's hash covers. So a row or a head that claims
-// another user's content with a different list of readers gains no access.
+// A piece leaves this package only through a Reader, which asks its [Gate] whether each piece may be
+// released. The Gate uses the list of readers in the piece itself, which the piece's hash covers. So nobody
+// can gain access by writing a row or a head that refers to another user's content with a different list of
+// readers.
 
 // PrivateFile describes the private file that a Gate is asked about.
 type PrivateFile struct {
@@ -35,7 +37,8 @@ type Reader struct {
 	gate    Gate
 }
 
-// NewReader returns a reader for the recipient that gate represents.
+// NewReader returns a reader of r's stored files. gate decides which private files the recipient of the data
+// may read.
 func NewReader(r *plumbing.Repository, gate Gate) (*Reader, error) {
 	volumes, err := Open(r)
 	return &Reader{volumes, gate}, err
@@ -98,8 +101,8 @@ func (rd *Reader) Copy(ctx context.Context, to io.Writer, ref object.FileRef, of
 	return err
 }
 
-// newPrivateGetter returns a getter for the blobs inside the pieces of a private file. It consults the gate
-// before each piece, so a download stops as soon as access is revoked.
+// newPrivateGetter returns a getter for the blobs inside the pieces of a private file. It checks the reader's
+// permission (rd.gate) before each piece, so a download stops as soon as access is revoked.
 //
 // All pieces must have the same salt as the first. Otherwise a reader from whom the governing contract
 // withholds a file could create a root piece of their own that refers to the file's pieces, and read the
@@ -133,7 +136,8 @@ type Privacy struct {
 	IsHere       bool // the recipient may read the content, and it is stored locally
 }
 
-// Describe returns the recipient's access to a file. The result is zero if the file is public or absent.
+// Describe returns who may read a private file, and whether its content is stored here or is withheld from
+// the person or node that rd reads for. The result is zero if the file is public or absent.
 func (rd *Reader) Describe(ctx context.Context, ref object.FileRef) (Privacy, error) {
 	head, err := rd.volumes.headOf(ctx, ref)
 	if head == nil {
@@ -169,8 +173,8 @@ func (s *Volumes) topPieceOf(ctx context.Context, head *object.PrivateHead) (*ob
 	return nil, nil
 }
 
-// headOf returns the head of a private file. If the file is public or absent, it returns nil without reading
-// any object.
+// headOf returns the public header of a private file. If the file is public or absent, it returns nil without
+// reading any object.
 func (s *Volumes) headOf(ctx context.Context, ref object.FileRef) (*object.PrivateHead, error) {
 	if !s.isPrivate(ctx, ref.Hash) {
 		return nil, ctx.Err()
@@ -192,8 +196,8 @@ func (s *Volumes) isPrivate(ctx context.Context, h object.Hash) bool {
 	return err == nil && info.Kind == object.KindPrivate
 }
 
-// FindLackingPrivate returns the private files in a set whose heads are stored but whose contents are
-// incomplete. It omits the files that the gate withholds.
+// FindLackingPrivate returns the private files in a set whose public part ([object.PrivateHead]) is stored
+// but whose contents are incomplete. It omits the files to which gate denies access.
 func FindLackingPrivate(ctx context.Context, r *plumbing.Repository, files Set, gate Gate) (map[object.FileRef]*object.PrivateHead, error) {
 	if len(files) == 0 {
 		return nil, nil

@@ -20,7 +20,8 @@ func spreaderOf(r *plumbing.Repository) *spreader {
 	return plumbing.Shared(r, func(*plumbing.Repository) *spreader { return &spreader{} })
 }
 
-// SetSpreader makes Spread call fn, until end is called.
+// SetSpreader sets fn as the function by which [Spread] distributes the file contents of r to delegates.
+// Calling the returned function end removes fn.
 func SetSpreader(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	s := spreaderOf(r)
 	set := func(fn func(context.Context, []object.FileRef) error) {

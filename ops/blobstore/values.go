@@ -142,7 +142,8 @@ func (s *Volumes) CheckValues(r *plumbing.Repository, location string, values []
 	return nil
 }
 
-// Unpacked returns the hashes in values that are not in the packs. It modifies values.
+// Unpacked returns the hashes in values whose objects are not in the repository's pack files. It modifies
+// values.
 func Unpacked(r *plumbing.Repository, values []object.Hash) ([]object.Hash, error) {
 	inPacks, err := r.Store.Holds()
 	if err != nil {

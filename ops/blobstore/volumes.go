@@ -125,7 +125,7 @@ func (v *volume) bucketFolder() bucketFolder {
 	return s
 }
 
-// volumeCacheOf returns the volumes that an open repository has used.
+// volumeCacheOf returns the cache of the volumes that r has used since it was opened.
 func volumeCacheOf(r *plumbing.Repository) *volumeCache {
 	return plumbing.Shared(r, func(*plumbing.Repository) *volumeCache { return &volumeCache{all: map[string]*volume{}} })
 }
@@ -397,13 +397,13 @@ func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
 	return v.recordLastObject(last)
 }
 
-// lastFile is the file that records the hash of one object from the last committed write to a volume. An
-// unreadable tail of the packs counts as damage if that object lies in it. Otherwise the tail is the remains
-// of an interrupted write.
+// lastFile is the file that records the hash of one object from the last committed write to a volume.
+// Unreadable data at the end of the volume's pack files counts as damage if that object lies in the data.
+// Otherwise the data is the remains of an interrupted write.
 const lastFile = "last"
 
-// recordLastObject records h, an object of the last commit, in lastFile. A zero h means that all packs are
-// sealed, and removes the file.
+// recordLastObject writes h, the hash of an object from the volume's last committed write, to lastFile. A
+// zero h means that all packs are closed to further appends, and removes the file.
 func (v *volume) recordLastObject(h object.Hash) error {
 	if h.IsZero() {
 		return plumbing.Ignore(v.fs.Remove(lastFile), os.ErrNotExist)

@@ -22,7 +22,7 @@ type Writer struct {
 	gcMarker string // contents of collectedFile at the first write
 }
 
-// piece is an object of a file.
+// piece is one of the objects into which a stored file's content is split.
 type piece struct {
 	hash   object.Hash
 	data   []byte

@@ -86,8 +86,8 @@ func (b *Batch) add(from *Batch, row int) {
 	}
 }
 
-// IsIrregular reports whether the value of a row in a column is irregular. fields must be the fields with
-// which the batch was read.
+// IsIrregular reports whether a row's value in a column is irregular: it is not null, and has no defined
+// position in the column's sort order. fields must be the fields with which the batch was read.
 func (b *Batch) IsIrregular(fields []Field, column, row int) bool {
 	v := &b.Columns[column]
 	return v.irregular && !fields[column].isRegular(v.At(row))
@@ -116,7 +116,8 @@ func NewSplitter(fields []Field) *Splitter {
 	return s
 }
 
-// Split makes a batch hold a single row, given by its encoded key and fields.
+// Split splits one row, given by its encoded key and encoded fields, into columns. The row replaces the
+// contents of the given [Batch].
 func (s *Splitter) Split(to *Batch, tuple, row []byte) {
 	if to.Columns == nil {
 		to.Columns = make([]Vector, len(s.fields))
@@ -169,8 +170,8 @@ func (s *Splitter) put(to *Batch, column int, enc []byte) {
 	v.irregular = v.irregular || !s.fields[column].isRegular(enc)
 }
 
-// appendComponent appends a key component as an encoded value. An integer of more than 64 bits becomes the
-// bytes of its digits, which is an irregular value.
+// appendComponent appends a key component as an encoded value. An integer of more than 64 bits is appended as
+// a bytes value that holds its digits, which is irregular (see [Batch.IsIrregular]).
 func appendComponent(dst []byte, c key.Component) []byte {
 	if n, ok := c.Int(); ok {
 		return value.AppendInt(dst, n)

@@ -39,7 +39,8 @@ type cache struct {
 	isUsed   bool         // shared may hold columns of this cache
 }
 
-// cacheKey names a column of a part. The zero field stands for the keys of its rows.
+// cacheKey names one column of the rows in a subtree of the state ([state.Part]). If field is zero, it names
+// the keys of these rows.
 type cacheKey struct {
 	part  object.Hash
 	table string

@@ -8,7 +8,7 @@ import (
 // Operator compares two values.
 type Operator uint8
 
-// The operators.
+// The operators with which a filter can compare a column's value.
 const (
 	Equal Operator = iota
 	Less
@@ -27,7 +27,7 @@ func OperatorOf(sign string) Operator { return Operator(slices.Index(operatorSig
 // IsLowerBound reports whether the operator is > or >=.
 func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
 
-// Condition compares the values of a column with given ones. Null never satisfies it.
+// Condition compares the value in a column with the constants in Keys. A null value never satisfies it.
 type Condition struct {
 	Column   int // index into the fields that are read
 	Operator Operator
@@ -66,8 +66,8 @@ type filter struct {
 	key    []byte
 }
 
-// passes reports whether a row satisfies all conditions, or has an irregular value in any column that is
-// read.
+// passes reports whether a row satisfies all conditions. A row also passes if any column that is read has an
+// irregular value (see [Batch.IsIrregular]).
 func (f *filter) passes(b *Batch, row int) bool {
 	for column := range f.fields {
 		if b.IsIrregular(f.fields, column, row) {
@@ -84,7 +84,8 @@ func (f *filter) passes(b *Batch, row int) bool {
 	return true
 }
 
-// apply returns the rows with from <= row < to that pass. If every row of b qualifies, it returns b itself.
+// apply returns the rows of b that pass the filter and have an index in the range [from, to). If every row of
+// b qualifies, it returns b itself.
 func (f *filter) apply(b *Batch, from, to int) *Batch {
 	first := from // the first row that does not pass
 	if len(f.where) == 0 {

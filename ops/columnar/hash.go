@@ -23,8 +23,8 @@ type Hash struct {
 // HashRowBytes is the most memory that a Hash needs per row, not counting the keys.
 const HashRowBytes = 64
 
-// NewHash indexes a batch that was read with these fields by the columns in by, or by the rows' encoded
-// keys if by is nil.
+// NewHash builds a hash index of b, which must have been read with fields. It indexes the rows by the columns
+// listed in the argument by or, if that argument is nil, by their encoded keys.
 func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	h := &Hash{Batch: b, keys: b.Keys, seed: maphash.MakeSeed(), firsts: make([]int32, 2<<bits.Len(uint(b.Len())))}
 	if by != nil {

@@ -37,7 +37,8 @@ type Join struct {
 	ends    []int     // end of each value in cells, relative to the start of its result
 }
 
-// JoinColumn identifies a field of a join. Table 0 is the first table, and the lookups follow from 1.
+// JoinColumn identifies a field of one of the tables in a join. Table is 0 for the first table, and counts
+// from 1 for the tables whose rows are looked up.
 type JoinColumn struct{ Table, Field int }
 
 // Lookup is a table in which a join finds rows by their keys.
@@ -48,7 +49,7 @@ type Lookup struct {
 	// Key lists the columns of earlier tables that supply the key's components, which must be integers or
 	// texts.
 	Key []JoinColumn
-	// IsOptional keeps the results for which the table has no row, as LEFT JOIN does.
+	// IsOptional keeps a result row of the join even if this table has no matching row, as LEFT JOIN does.
 	IsOptional bool
 
 	work       uint64 // cost of the lookups so far; see PointWork
@@ -58,7 +59,7 @@ type Lookup struct {
 
 const noRow = -1
 
-// maxLookupBytes limits the size of the rows that one batch looks up in a table.
+// maxLookupBytes limits the size of the rows that a join looks up in a table at a time.
 const maxLookupBytes = 32 << 20
 
 // Each calls fn for each result row, in the order in which the first table's rows are read. cells holds the
@@ -116,7 +117,8 @@ func (j *Join) valueAt(c JoinColumn, result int) []byte {
 	return j.batches[c.Table].Columns[c.Field].At(int(row))
 }
 
-// joinBatch finds the results for the next batch of the first table, and reports whether there was a batch.
+// joinBatch reads the next group of rows ([Batch]) of the first table, and joins these rows with the other
+// tables. It reports whether there was such a group.
 func (j *Join) joinBatch() (bool, error) {
 	b, err := j.First.Next()
 	if b == nil || err != nil {
@@ -138,8 +140,8 @@ func (j *Join) joinBatch() (bool, error) {
 	return true, nil
 }
 
-// lookUp adds the matching rows of a table to the results. Unless the lookup is optional, it drops the
-// results without a match.
+// lookUp joins one more table to the partial results of the join, by finding the table's matching row for
+// each result. Unless l.IsOptional is set, it drops the results that have no match.
 func (j *Join) lookUp(l *Lookup, table int) error {
 	j.keys.Reset()
 	for result := range j.rows[0] {
@@ -168,7 +170,8 @@ func (j *Join) lookUp(l *Lookup, table int) error {
 	return nil
 }
 
-// addKey appends to j.keys the encoded key that a result refers to. If a component is null, it appends an
+// addKey appends to j.keys the encoded key to look up for one row of the join's result so far, given by its
+// index. The key consists of that row's values in the columns parts. If a component is null, it appends an
 // empty key, which matches no row.
 func (j *Join) addKey(parts []JoinColumn, result int) {
 	data := j.keys.data
@@ -219,7 +222,8 @@ func (j *Join) readRows(l *Lookup) (_ *Hash, err error) {
 	return hash, err
 }
 
-// readHash returns a hash of the rows of the reader's search, or nil if they take more than maxBytes.
+// readHash reads all rows that l.Reader selects into a hash table. It returns nil if the rows take more than
+// maxBytes.
 func (l *Lookup) readHash(maxBytes int) (*Hash, error) {
 	defer l.Reader.Stop()
 	all, ok, err := l.Reader.All(maxBytes)
@@ -232,8 +236,8 @@ func (l *Lookup) readHash(maxBytes int) (*Hash, error) {
 	return NewHash(all, nil, nil), nil
 }
 
-// fits reports whether every value in a batch is null or has the type of its field. This is stricter than
-// being regular: a number in a text column is regular, but does not fit.
+// fits reports whether every value in a batch is null or has the type of its field. This is stricter than the
+// test of [Batch.IsIrregular]: a number in a text column is not irregular, but does not fit.
 func (b *Batch) fits(fields []Field) bool {
 	for column, f := range fields {
 		v := &b.Columns[column]

@@ -43,7 +43,7 @@ func (j *shareJob) layout(c *codec.Codec) {
 	codec.Slice(c, &j.parts, func(h *object.Hash) { c.Array(h[:]) })
 }
 
-// shareResult is the result of a shareJob.
+// shareResult is a worker's answer to a [shareJob], which aggregates a part of a table's rows.
 type shareResult struct {
 	groups *summary // nil if the rows cannot be aggregated
 	read   uint64   // rows examined, including filtered ones
@@ -110,7 +110,8 @@ func layoutNumber(c *codec.Codec, n *decimal.Number) {
 	*n = decimal.NewFromBig(coefficient, scale)
 }
 
-// layoutIndexes encodes or decodes indexes into a slice of the given length, and checks their range.
+// layoutIndexes encodes or decodes a list of slice indexes, and checks that each is at least 0 and less than
+// length.
 func layoutIndexes(c *codec.Codec, indexes *[]int, length int) {
 	codec.Slice(c, indexes, func(i *int) {
 		codec.Int(c, i)

@@ -21,14 +21,15 @@ import (
 const (
 	shareParts    = 16
 	maxShareParts = 64
-	// maxShareBytes limits the column data that is sent for a share. Larger shares are aggregated in the
-	// daemon.
+	// maxShareBytes limits the column data that is sent to a worker for one share, the range of rows that the
+	// worker aggregates. Larger shares are aggregated in the daemon.
 	maxShareBytes = 16 << 20
 )
 
 var errShareTooLarge = errors.New("the columns are too large to send")
 
-// share is a run of tree parts that is being aggregated for a summary.
+// share is one portion of the work of an aggregation: consecutive subtrees of a table's rows, and the result
+// for these rows.
 type share struct {
 	parts []state.Part
 	done  chan struct{}
@@ -106,7 +107,8 @@ func (s *scan) nextShare() (*share, error) {
 	return sh, nil
 }
 
-// runShare aggregates a share with the grouping and measures of model, on a worker if possible.
+// runShare aggregates the rows of sh, one portion of the scan, on a worker if possible. It uses the same
+// GROUP BY columns and aggregate functions as model.
 func (s *scan) runShare(sh *share, model *summary) {
 	defer close(sh.done)
 	_, all := s.table.rows.State()
@@ -129,7 +131,8 @@ func (s *scan) runShare(sh *share, model *summary) {
 	sh.result, sh.err = job.run(load)
 }
 
-// run aggregates the job's parts, calling load for the rows of each.
+// run aggregates the rows in the subtrees of the table ([state.Part]) that j lists. It calls load for the
+// rows of each subtree.
 func (j *shareJob) run(load func(part int) (*Batch, error)) (shareResult, error) {
 	result := shareResult{groups: j.newSummary()}
 	choose := filter{fields: j.fields, where: j.where}
@@ -149,7 +152,8 @@ func (j *shareJob) run(load func(part int) (*Batch, error)) (shareResult, error)
 
 func (j *shareJob) newSummary() *summary { return newSummary(j.fields, j.by, j.measures, j.maxBytes) }
 
-// encodeParts answers a worker's request for parts: for each, the keys and then the columns.
+// encodeParts answers a worker's request for the rows in some subtrees of the table ([state.Part]). For each
+// subtree, the answer has the rows' keys and then their columns.
 func (j *shareJob) encodeParts(question []byte, load func(part int) (*Batch, error)) ([]byte, error) {
 	var wanted []int
 	if err := codec.Decode(question, func(c *codec.Codec) { layoutIndexes(c, &wanted, len(j.parts)) }); err != nil {
@@ -174,7 +178,8 @@ func (j *shareJob) encodeParts(question []byte, load func(part int) (*Batch, err
 	return codec.Encode(func(c *codec.Codec) { codec.Slice(c, &vectors, c.Bytes) }), nil
 }
 
-// Daemon is a worker's access to the daemon that has sent a job, and to its own cache.
+// Daemon gives a worker access to the daemon that has asked it to compute an aggregate, and to the worker's
+// own cache.
 type Daemon interface {
 	// Ask sends a question to the daemon, and returns the answer.
 	Ask(question []byte) ([]byte, error)
@@ -183,7 +188,8 @@ type Daemon interface {
 	Keep(name string, data []byte)
 }
 
-// RunSummary runs a job of plumbing.Offloader.Summarize on a worker, and returns its result.
+// RunSummary runs on a worker. It computes the part of an aggregation that the daemon has sent with
+// plumbing.Offloader.Summarize, encoded in job, and returns the encoded result.
 func RunSummary(job []byte, d Daemon) ([]byte, error) {
 	var j shareJob
 	if err := codec.Decode(job, j.layout); err != nil {
@@ -206,7 +212,8 @@ func RunSummary(job []byte, d Daemon) ([]byte, error) {
 	return codec.Encode(func(c *codec.Codec) { result.layout(c, &j) }), err
 }
 
-// fetchParts returns the encoded keys and columns of each part. It asks the daemon at most once.
+// fetchParts returns the encoded keys and columns of each subtree of rows ([state.Part]) that j is to
+// aggregate. It asks the daemon at most once.
 func (j *shareJob) fetchParts(d Daemon) ([][][]byte, error) {
 	var columns []string // cache name prefix of each column; the zero field is the keys
 	for _, f := range slices.Concat([]Field{{}}, j.fields) {
@@ -251,7 +258,7 @@ func (j *shareJob) fetchParts(d Daemon) ([][][]byte, error) {
 	return parts, nil
 }
 
-// vectors returns the keys and then the columns.
+// vectors returns the vector of b's keys, followed by the vector of each column.
 func (b *Batch) vectors() []*Vector {
 	all := []*Vector{&b.Keys}
 	for i := range b.Columns {

@@ -47,12 +47,13 @@ const (
 	tagText
 )
 
-// FirstKey sorts after the key of null, and before all other keys.
+// FirstKey is a sort key that comes after the sort key of null, and before the sort keys of all other values.
 const FirstKey = "\x01"
 
-// AppendKey appends the sort key of a regular value. Keys sort as their values do, equal values have equal
-// keys, and no key is a prefix of another. Null comes first. Numbers sort numerically, and before texts in
-// a column of any type. Dates sort by time, and everything else by its bytes.
+// AppendKey appends the sort key of a value, which must be null or have a defined position in the column's
+// sort order. Keys sort as their values do, equal values have equal keys, and no key is a prefix of another.
+// Null comes first. Numbers sort numerically, and before texts in a column of the type "any". Dates sort by
+// time, and everything else by its bytes.
 func (f *Field) AppendKey(dst, enc []byte) []byte {
 	if f.IsByAmount() {
 		if coefficient, scale, ok := value.AsSmall(enc); ok {
@@ -120,7 +121,8 @@ func appendAmount(dst, coefficient []byte, scale int) []byte {
 	return append(dst, invert)
 }
 
-// appendEscaped appends the key of a text: its bytes, with 0xff after each zero, and two zeros.
+// appendEscaped appends the sort key of a text: its bytes, with 0xff after each zero byte, followed by two
+// zero bytes.
 func appendEscaped(dst, text []byte) []byte {
 	dst = append(dst, tagText)
 	for {

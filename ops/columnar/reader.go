@@ -27,8 +27,8 @@ func (t *Table) renameFields(stored []byte) []byte {
 	return stored
 }
 
-// A reader starts with a small batch, since a query may need only a few rows, and doubles the size each time.
-// Beyond lastBatchRows it reads whole parts of the tree.
+// A reader starts with a small batch of rows, since a query may need only a few, and doubles the size each
+// time. Beyond lastBatchRows, each batch is a whole subtree of the state ([state.Part]).
 const (
 	firstBatchRows = 8
 	lastBatchRows  = 128
@@ -81,7 +81,8 @@ func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 	}
 }
 
-// Keys is like Range, for the rows with these encoded keys, in this order.
+// Keys is like Range, but selects the rows whose encoded keys are listed in tuples, in the order of that
+// list.
 func (r *Reader) Keys(tuples [][]byte, where []Condition) {
 	r.Stop()
 	r.filter.where, r.tuples = where, tuples
@@ -148,7 +149,8 @@ func (r *Reader) next() (*Batch, error) {
 	return r.filter.apply(r.batch, 0, r.batch.Len()), r.cursor.Err()
 }
 
-// All returns the rest of the search as one batch, or false if that would exceed maxBytes.
+// All returns all remaining rows of the current search as one [Batch], or false if that would exceed
+// maxBytes.
 func (r *Reader) All(maxBytes int) (*Batch, bool, error) {
 	all := newBatch(len(r.filter.fields))
 	for all.SizeBytes() <= min(maxBytes, MaxBatchBytes) {

@@ -11,12 +11,13 @@ import (
 	"aergo/repo/state"
 )
 
-// maxTaskParts is the most parts that one goroutine reads. Neighboring parts share the frames of a pack, so
-// they are best read together.
+// maxTaskParts is the maximum number of a table's subtrees ([state.Part]) that one goroutine reads.
+// Neighboring subtrees are stored in the same compressed frames of a pack file, so they are best read
+// together.
 const maxTaskParts = 8
 
-// maxTaskBytes limits the column data of a task with several parts, estimated from the size of the previous
-// part.
+// maxTaskBytes limits the column data that one task of a scan reads, if the task covers several subtrees of
+// rows ([state.Part]). The data's size is estimated from the size of the previous subtree.
 const maxTaskBytes = 2 << 20
 
 // scan reads a range of keys part by part. Goroutines read ahead of the caller, and the read-ahead grows as
@@ -39,7 +40,7 @@ type scan struct {
 	tasks     []*task // oldest first
 }
 
-// task is a run of consecutive parts that one goroutine reads.
+// task is a sequence of consecutive subtrees of a table's rows ([state.Part]) that one goroutine reads.
 type task struct {
 	parts []state.Part
 	done  chan struct{}
@@ -65,8 +66,8 @@ func newScan(r *Reader, from, to []byte) *scan {
 	return s
 }
 
-// next returns the rows of the next part, or nil after the last part. read is the number of rows examined
-// since the previous call.
+// next returns the rows of the table's next subtree ([state.Part]), or nil after the last subtree. read is
+// the number of rows examined since the previous call.
 func (s *scan) next() (b *Batch, read int, err error) {
 	for {
 		if err := s.startTasks(); err != nil || len(s.tasks) == 0 {
@@ -88,7 +89,8 @@ func (s *scan) next() (b *Batch, read int, err error) {
 	}
 }
 
-// startTasks starts tasks until all processors have enough to do.
+// startTasks starts goroutines that read the next parts of the table, until enough are queued to keep all
+// processors busy.
 func (s *scan) startTasks() error {
 	for !s.ended && len(s.tasks) <= 2*runtime.GOMAXPROCS(0) && len(s.tasks) <= s.started/2 {
 		t := &task{done: make(chan struct{})}
@@ -109,7 +111,8 @@ func (s *scan) startTasks() error {
 	return nil
 }
 
-// nextPart takes the first part off the rest of the range, and returns false if there is none.
+// nextPart returns the next subtree of the state in the scanned key range, and advances past it. It returns
+// false if no subtree is left.
 func (s *scan) nextPart() (state.Part, bool, error) {
 	tree, _ := s.table.rows.State()
 	part, ok, err := tree.PartAt(s.ctx, s.rest.From)
@@ -143,7 +146,7 @@ func (s *scan) runTask(t *task) {
 	}
 }
 
-// loadPart returns the table's rows in a part, from the cache if possible.
+// loadPart returns the table's rows that lie in the subtree part, from the cache if possible.
 func (s *scan) loadPart(part state.Part, scratch *Batch) (*Batch, error) {
 	if err := s.ctx.Err(); err != nil {
 		return nil, err
@@ -167,7 +170,8 @@ func (b *Batch) rank(tuple []byte) int {
 	return sort.Search(b.Len(), func(row int) bool { return bytes.Compare(b.Keys.At(row), tuple) >= 0 })
 }
 
-// cachedRows returns the table's rows in a part, if the cache has all columns.
+// cachedRows returns the table's rows in a subtree of the state, if the cache has all the columns that the
+// scan reads.
 func (s *scan) cachedRows(part state.Part) (*Batch, bool) {
 	if s.table.shown {
 		return nil, false

@@ -9,8 +9,8 @@ import (
 	"aergo/table/value"
 )
 
-// Function is an aggregate function. All but Rows ignore nulls, and all but Rows and Count are null if no
-// value remains.
+// Function is an aggregate function. Every function except [Rows] ignores nulls. Every function except Rows
+// and [Count] returns null if there is no value other than null.
 type Function uint8
 
 // The aggregate functions.
@@ -36,7 +36,8 @@ type Formula struct {
 	Number      decimal.Number
 }
 
-// Size limits of a summary. Beyond them, aggregating early gains little.
+// Limits on the groups into which a table's rows are aggregated before the rest of a query sees them. Beyond
+// these limits, aggregating early gains little.
 const (
 	maxGroups     = 1 << 18
 	maxGroupBytes = 64 << 20
@@ -82,7 +83,7 @@ type summary struct {
 	key          []byte
 }
 
-// total is the running value of one measure for one group.
+// total is the running value of one aggregate ([Measure]) for one group of rows.
 type total struct {
 	count   int64
 	sum     decimal.Number
@@ -163,7 +164,7 @@ func (s *summary) groupIndex(b *Batch, row int) int {
 	return index
 }
 
-// accumulate adds a row to the total of measure m.
+// accumulate adds a row of b to t, the running total of the aggregate m.
 func (s *summary) accumulate(m *Measure, t *total, b *Batch, row int) {
 	switch {
 	case m.Function == Rows:
@@ -246,7 +247,8 @@ func (s *summary) hasTies() bool {
 	return false
 }
 
-// finish returns the first row of each group, with the measures appended as columns.
+// finish returns the first row of each group, with the group's aggregate values (counts, sums and extremes)
+// appended as columns.
 func (s *summary) finish() (*Batch, error) {
 	if s.hasTies() {
 		return nil, ErrNoSummary

@@ -23,8 +23,8 @@ type CallRequest struct {
 	table.Call
 	Words  []string // arguments as text, instead of Args; parsed by the parameters' types
 	DryRun bool
-	// Trace makes the call a dry run that reports its steps. A refusal is then reported in the result, not as
-	// an error.
+	// Trace makes the call a dry run that returns a trace of its execution. A refusal is then reported in the
+	// result, not as an error.
 	Trace bool `json:",omitempty"`
 	// Record adds the call to the pending transactions even if the function writes nothing, so that its
 	// result can be proved.
@@ -95,7 +95,7 @@ func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
 // Is makes errors.Is(err, edit.ErrRefused) true.
 func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
 
-// Hint says how to run an upgrade.
+// Hint tells the user how to make a contract's upgrade function run.
 func (e upgradedError) Hint() string {
 	if e.isModule {
 		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new contract, and migrate when it replaces a module"
@@ -107,8 +107,8 @@ func (e upgradedError) Hint() string {
 // that it calls still may.
 func MayBeReadOnly(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
-// parseArguments parses req.Words according to the types of the function's parameters. c is nil if the
-// contract is not a program.
+// parseArguments parses req.Words according to the types of the function's parameters. c is nil if no
+// contract with functions has the requested name.
 func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract, req *CallRequest) ([][]byte, error) {
 	if c == nil {
 		if _, err := readContract(ctx, r, req.Contract, req.At); err != nil {

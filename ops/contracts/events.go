@@ -189,8 +189,9 @@ func (s *eventStream) blocksSince(ctx context.Context, b branch.Block, from even
 	return blocks, nil
 }
 
-// emitBlock calls s.fn for the matching events of a block. emitted is the number of events to skip at the
-// start of the block. Events that were already delivered on a [mergedChain] are skipped too.
+// emitBlock calls s.fn for the events of a block that match the stream's filter. emitted is the number of
+// events to skip at the start of the block. It also skips events that the stream has already delivered from
+// another chain of blocks (see [mergedChain]).
 func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int) error {
 	var merged []mergedChain
 	for _, chain := range s.merged {
@@ -216,7 +217,8 @@ func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int
 	})
 }
 
-// wasEmitted reports whether the n-th event of a call was already delivered to the caller on a [mergedChain].
+// wasEmitted reports whether the n-th event of the call tx was already delivered to the caller, from a chain
+// of blocks that the branch used to follow and has since merged ([mergedChain]).
 func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
 	for _, chain := range s.merged {
 		batch, err := s.ledger.Batch(ctx, tx.Batch)

@@ -70,8 +70,8 @@ func (c *Contract) IsProgram() bool { return c.Kind == vm.KindProgram }
 // closed, and keep the program closed.
 func (c *Contract) Closing(closed bool) table.Spec { return closeSpec(c.Name, closed) }
 
-// Describe returns the interface of a program. The error wraps edit.ErrNoFunction if the contract is not a
-// program.
+// Describe returns the interface of a contract that has functions. The error wraps edit.ErrNoFunction if the
+// contract has none.
 func (c *Contract) Describe() (*lang.Interface, error) {
 	if b, ok := lookupBuiltin(c.Name); ok && c.Kind == kindBuiltin {
 		return b.New(b.Name).Describe(), nil
@@ -191,7 +191,8 @@ func (v Service) Contract(ctx context.Context, name, at string) (Contract, error
 	return c, err
 }
 
-// setStatus sets c.Closed and c.Waits from the state s.
+// setStatus reads from the state s whether the contract is closed, and which upgrade function must run first,
+// if any. It stores the answers in c.Closed and c.Waits.
 func (c *Contract) setStatus(ctx context.Context, s query.Snapshot) error {
 	found, closed, err := findProgram(ctx, s, c.Name)
 	c.Closed = closed

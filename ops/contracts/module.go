@@ -90,7 +90,8 @@ func addModuleHint(err error, c *vm.Contract, function string) error {
 	return err
 }
 
-// unusedMessageError returns the error for setting a contract with a message that no function receives.
+// unusedMessageError returns the error for a request that sets a contract and supplies a message, although no
+// WebAssembly module is instantiated or migrated with that message.
 func unusedMessageError(contract string) error {
 	err := fmt.Errorf("%w: a message is only used to instantiate a new module, or to migrate to a different one", ErrArguments)
 	return hint.With(err, "omit the message: aergo contract set "+contract+" FILE")

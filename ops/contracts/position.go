@@ -20,7 +20,7 @@ type eventPosition struct {
 	emitted int
 }
 
-// allEmitted is the event count of a position after all events of its block.
+// allEmitted is used as the count of emitted events in a position that lies after all events of its block.
 const allEmitted = math.MaxInt
 
 // A branch can move to a merge block whose second parent is the branch's former head, as it does after a
@@ -39,7 +39,8 @@ func (p eventPosition) String() string {
 	return fmt.Sprintf("%s.%d", p.block, p.emitted)
 }
 
-// formatPositions formats a position, followed by the positions reached on merged chains.
+// formatPositions formats a position in a branch's stream of events, followed by the position reached on each
+// [mergedChain].
 func formatPositions(at eventPosition, merged []mergedChain) string {
 	parts := []string{at.String()}
 	for _, l := range merged {

@@ -124,9 +124,10 @@ func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 	return nil
 }
 
-// closeCallees handles a closed contract, which only an administrator can change. It ensures that every
-// contract that this contract calls by name, directly or indirectly, is closed too. It closes callees without
-// tables, which affects no rows, and fails for an open callee with tables.
+// closeCallees ensures that a closed contract, which only an administrator can change, depends only on closed
+// contracts. It visits every contract that the named contract calls by name, directly or indirectly. If such
+// a callee is not closed, closeCallees closes it if it has no tables, which affects no rows, and otherwise
+// fails.
 func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 	c, closed, err := s.findContract(name)
 	if !closed || seen[name] {
@@ -147,8 +148,8 @@ func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 	return nil
 }
 
-// closeCallee closes a contract that the closed contract caller calls. It fails if the callee does not exist,
-// or is open and has tables.
+// closeCallee closes a contract because it is called by a closed contract, whose name is the argument caller.
+// It fails if the called contract does not exist, or if it is not closed and has tables.
 func (s *deployment) closeCallee(caller string, out lang.ExternalFunction) error {
 	called, closed, err := s.findContract(out.Contract)
 	refusal := &lang.Error{Message: caller + " " + vm.CallsOpen + ": "}

@@ -66,8 +66,8 @@ func Compile(ctx context.Context, source []byte) ([]sql.CaseResult, error) {
 	return out, err
 }
 
-// Plain converts the result of a program's test case to a [sql.CaseResult], the type used for the tests of
-// resolvers. There, Want equals Got if the case passes.
+// Plain converts the result of a contract's test case to a [sql.CaseResult], the type used for the tests of
+// resolvers. In that type, a case has passed if its fields Want and Got are equal.
 func Plain(t cases.LineResult) sql.CaseResult {
 	out := sql.CaseResult{
 		Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps,

@@ -46,7 +46,8 @@ type Table struct {
 	hasComma  bool // the file uses a decimal comma
 }
 
-// Table returns the formats of a table. A table that does not exist has none.
+// Table returns the formats in which a table's values are displayed. A table that does not exist has no
+// formats.
 func (r *Revision) Table(ctx context.Context, name string) (*Table, error) {
 	if t, ok := r.tables[name]; ok {
 		return t, nil
@@ -64,15 +65,17 @@ func (r *Revision) Table(ctx context.Context, name string) (*Table, error) {
 	return t, nil
 }
 
-// readForm fills t from the form of the file that shows the named table. A file's row names only its main
-// table, so the other sheets of workbooks are searched last.
+// readForm fills t from the form of the working file that holds the named table. A file's row in
+// query.TrackedFilesTable names only the file's main table, so the other sheets of workbooks are searched
+// last.
 func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 	files, err := r.reader.Table(ctx, query.TrackedFilesTable, r.rev)
 	if err != nil {
 		return err
 	}
 
-	// A file's row keeps the table's original name, which for a renamed table is its ID.
+	// The table of tracked files refers to a table by its ID, the name that it was created with, even after
+	// the table has been renamed.
 	state, err := r.reader.State(ctx, r.rev)
 	if err != nil {
 		return err

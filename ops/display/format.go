@@ -6,7 +6,7 @@ import (
 	"aergo/table/value"
 )
 
-// Format says how the values of a cell look. The zero value shows them in plain form.
+// Format says how the values of a cell look. The zero Format applies no number or date format to them.
 //
 // A value has three texts. For 0.310497 in a workbook's cell with the format 0.0%, they are:
 //
@@ -21,11 +21,12 @@ type Format struct {
 	TextDates locale.Layout  // for a workbook column that stores dates as text
 }
 
-// IsPlain reports whether the text, shown and exact forms of every value are identical in this format.
+// IsPlain reports whether, in this format, every value is written the same way for programs, for display and
+// for editing; see [Format].
 func (f Format) IsPlain() bool { return f.Number == nil && f.TextDates == "" }
 
-// Plain returns a format in which AppendText, AppendShown and AppendExact all give the same result as
-// f.AppendText.
+// Plain returns f without the number and date formats of a workbook. In the result, AppendText, AppendShown
+// and AppendExact all give the same text as f.AppendText.
 func (f Format) Plain() Format { return Format{Notation: f.Notation} }
 
 // AppendText appends the text of an encoded value.
@@ -76,10 +77,10 @@ func (f Format) append(dst, enc []byte, number, date func(f *numfmt.Format, dst,
 // Text returns the result of AppendText.
 func (f Format) Text(enc []byte) string { return string(f.AppendText(nil, enc)) }
 
-// Shown returns the result of AppendShown.
+// Shown is like [Format.AppendShown], but returns the text as a string.
 func (f Format) Shown(enc []byte) string { return string(f.AppendShown(nil, enc)) }
 
-// Exact returns the result of AppendExact.
+// Exact is like [Format.AppendExact], but returns the text as a string.
 func (f Format) Exact(enc []byte) string { return string(f.AppendExact(nil, enc)) }
 
 // Contrast returns the shown texts of some values, or their exact texts if two different values would look

@@ -26,7 +26,8 @@ func RowName(fields []value.Field, key string) string {
 	return ""
 }
 
-// DifferenceName returns the name of a row that differs. get reads a row of the later revision.
+// DifferenceName returns the display name of a row that differs between two revisions. get reads a row of the
+// later revision.
 func DifferenceName(d query.Difference, get func(key string) (query.Row, error)) string {
 	return RowName(FieldsOf(d, get), keytext.Format(d.Key))
 }

@@ -22,7 +22,8 @@ type Draft struct {
 	// is finished.
 	Sent   object.Hash
 	SentTo ref.Name // the proposal's branch, if the batch was sent as a proposal
-	// Rows are in the order in which they were first edited, which is the order of their transactions.
+	// Rows holds the edited rows in the order in which they were first edited. A commit makes their
+	// transactions in the same order.
 	Rows []*Row
 }
 
@@ -67,7 +68,7 @@ func (d *Draft) SizeBytes() (n int) {
 	return n
 }
 
-// DropSent removes the rows that are part of the batch d.Sent.
+// DropSent removes the draft's rows that a commit has already put into a batch (d.Sent).
 func (d *Draft) DropSent() {
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool { return !r.Unsent })
 }

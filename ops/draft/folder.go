@@ -28,7 +28,7 @@ type Folder struct {
 	locks string           // disk folder for the lock files; empty if no other process has access
 }
 
-// Of returns the drafts of a repository.
+// Of returns the [Folder] that stores a repository's drafts.
 func Of(r *plumbing.Repository) Folder {
 	f := Folder{crypt.Stored(r.FS), r.Opts.DerivedPath}
 	if !r.IsDurableWhenSynced() && f.locks != "" {

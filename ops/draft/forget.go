@@ -64,7 +64,7 @@ func (f Folder) eraseIn(ctx context.Context, name Name, u ErasedValues) error {
 	return f.Write(name, d)
 }
 
-// removeFrom removes the values from a draft, and reports whether it had any.
+// removeFrom removes the erased values that u describes from a draft, and reports whether the draft had any.
 func (u ErasedValues) removeFrom(d *Draft) (had bool) {
 	id := hex.EncodeToString(u.Tuple)
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {

@@ -250,7 +250,8 @@ func (a *specAuthor) add(i int, specs []table.Spec) error {
 	return err
 }
 
-// finish moves the widened columns, the exceptions and the counter tallies to a.out.
+// finish adds to a.out the reports collected so far: the columns whose type was widened, the values that do
+// not fit their column's type, and the tallies of counter edits.
 func (a *specAuthor) finish() {
 	a.out.Counters.Join(a.counter.Take())
 	a.out.Grown = append(a.out.Grown, a.normalizer.grown...)
@@ -258,8 +259,8 @@ func (a *specAuthor) finish() {
 	a.out.Exceptions = a.normalizer.exceptions
 }
 
-// specWriter encodes transactions, runs each on an overlay that holds the effects of the earlier ones, and
-// appends it to the pending list.
+// specWriter encodes transactions, runs each on an overlay that holds the changes of the earlier
+// transactions, and appends it to the pending batch.
 type specWriter struct {
 	ctx         context.Context
 	change      *plumbing.Change
@@ -315,7 +316,8 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		if compaction == nil {
 			continue
 		}
-		// Rewrite the list in a separate transaction, so that the append or removal still merges on its own.
+		// Compact the list in a separate transaction, so that the user's transaction, which appends or
+		// removes elements, can still be merged independently.
 		if _, err := w.write(i, []table.Spec{*compaction}); err != nil {
 			return false, err
 		}

@@ -181,7 +181,8 @@ func (w *CallWriter) signedAt() uint64 {
 	return w.Repo.Now()
 }
 
-// try runs a call without changing the overlay, and returns its transaction, encoded with names.
+// try runs a contract call without changing the overlay, and returns the call's transaction. The parameter
+// names supplies the dictionary of names with which the transaction is encoded.
 func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, CallResult, error) {
 	var out CallResult
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
@@ -248,7 +249,7 @@ func refusedCallError(outcome *execution.Outcome, stated, allowed uint64) error 
 	return refusal
 }
 
-// changedRows returns the table rows that an outcome changes.
+// changedRows returns the table rows that a contract call changes, given the outcome of running the call.
 func (w *CallWriter) changedRows(outcome *execution.Outcome) ([]query.Difference, error) {
 	schemas := query.NewSchemas(w.Ctx, w.Overlay)
 	var out []query.Difference

@@ -70,7 +70,8 @@ type Current struct {
 	Pending *branch.PendingBatch // nil if no transactions are pending
 }
 
-// ReadCurrent begins a change of the checked-out branch or its pool.
+// ReadCurrent reads the checked-out branch, its head and its uncommitted transactions, at the start of a
+// change c that will modify them.
 func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error) {
 	on.Branch, on.Head, err = c.OnCurrentBranch(ctx)
 	if err != nil {

@@ -123,7 +123,8 @@ func joinType(types map[string]value.Type, name string, t value.Type) value.Type
 	return t
 }
 
-// convertValue converts a value for column c. now is nil if the value can stay as it is.
+// convertValue converts the encoded value enc to the type of column c. The result named now is the converted
+// value, or nil if enc can stay as it is.
 func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, fits bool) {
 	t := c.Type
 	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {
@@ -138,8 +139,8 @@ func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, f
 	return now, fits
 }
 
-// ConvertValue converts a value to the type of column c, and reports whether it can. now is nil if the value
-// can stay as it is.
+// ConvertValue converts the encoded value enc to the type of column c, and reports whether that is possible.
+// The first result is the converted value, or nil if enc can stay as it is.
 func ConvertValue(c table.Column, enc []byte) (now []byte, fits bool) {
 	t := c.Type
 	if t.Fits(enc) || t == value.TypeText && t.Join(normalize.TypeOf(enc)) == t {

@@ -17,8 +17,8 @@ type CounterWriter struct {
 	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
 }
 
-// NewCounterWriter returns a CounterWriter for the transactions that s has normalized. tree is the state to
-// which the overlay of s adds its writes.
+// NewCounterWriter returns a CounterWriter for the transactions that s has normalized. tree is the stored
+// state beneath the overlay that s reads.
 func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *CounterWriter {
 	var openCells *conflicts.Set // opened when the first counter is edited
 	isOpen := func(row []byte, field string) (is bool, err error) {
@@ -33,12 +33,13 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 	return &CounterWriter{rewriter: table.CounterRewriter{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
-// Write rewrites a normalized transaction, and calls write with each resulting transaction. It reports
-// whether the last of them changed anything. write must have no effect when it fails with ErrRefused.
+// Write converts the edits of counters in a normalized transaction to incr operations, and calls write with
+// each resulting transaction. It reports whether the last of these transactions changed anything. write must
+// have no effect when it fails with ErrRefused.
 //
 // A merge applies a transaction of several operations entirely or not at all, but merges a single put field
-// by field. So when a single put turns into a put and an addition, they are written as two transactions,
-// unless a rule needs both at once.
+// by field. So when a single put turns into a put and an incr, they are written as two transactions, unless a
+// rule needs both at once.
 func (c *CounterWriter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.rewriter.Count(specs)
 	c.last = nil

@@ -19,14 +19,14 @@ type Base struct {
 	Pending *branch.PendingBatch // nil if there are none
 }
 
-// Base returns the script's current state, for a draft to build on.
+// Base returns the script's current state, on which a [Draft] can be built.
 func (s *Script) Base() Base {
 	s.readOwnWrites()
 	return Base{Ledger: s.ledger, Head: s.head, Pending: s.top().pending}
 }
 
-// ExpectMore tunes the script for many small steps. Each step re-executes the transactions since the state
-// was last stored, so the script stores the state more often.
+// ExpectMore tunes the script for many small rounds of writes. Each round re-executes the transactions since
+// the state was last stored, so the script stores the state more often.
 func (s *Script) ExpectMore() { s.maxReplay = 16 }
 
 // A Draft is a script that takes no lock and stores nothing: its writes stay in memory, and only its caller
@@ -62,8 +62,9 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 	return &Draft{Script: s, scratch: scratch}, nil
 }
 
-// Savepoint returns a savepoint for RollbackTo. Only writes after the first savepoint are recorded. Columns
-// may change right after a savepoint, even if rows changed before it.
+// Savepoint returns a savepoint for RollbackTo. The draft records only the writes that follow its first
+// savepoint. A table's columns may be changed right after a savepoint, even if rows were changed before that
+// savepoint.
 func (d *Draft) Savepoint() int {
 	t := d.top()
 	if len(d.levels) == 1 || t.hasWrites() {
@@ -106,7 +107,7 @@ func (d *Draft) DeferReferences() {
 	}
 }
 
-// DefersReferences reports whether DeferReferences has taken effect.
+// DefersReferences reports whether a call of DeferReferences has postponed the checks of foreign keys.
 func (d *Draft) DefersReferences() bool { return d.defersReferences }
 
 // IsEmpty reports whether the draft has recorded no writes.

@@ -12,8 +12,8 @@ import (
 )
 
 // WriteTo replays the recorded writes on s. If asOne is set, the row changes between two schema changes form
-// one transaction. split reports that there were too many for that, and that they were written as requested
-// instead.
+// one transaction. split reports that there were too many row changes for one transaction, so that they were
+// written as the separate transactions that the draft recorded.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
 	for _, t := range d.levels {
@@ -28,7 +28,8 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	return r.isSplit, err
 }
 
-// draftReplay writes a draft to a script, which enforces all rules after each transaction.
+// draftReplay replays the writes that a [Draft] has recorded on a [Script], which enforces all rules after
+// each transaction.
 type draftReplay struct {
 	script           *Script
 	asOne            bool
@@ -38,8 +39,9 @@ type draftReplay struct {
 	isSplit bool
 }
 
-// changeSchema writes the queued rows, and then a schema change. Rows whose referenced rows are still missing
-// are postponed until after the change, provided that it affects a different table.
+// changeSchema writes the queued rows, and then applies a schema change. A queued row that refers to a row
+// which does not exist yet is postponed until after the schema change, provided that the change is to a
+// different table.
 func (r *draftReplay) changeSchema(req schemaStep) error {
 	if refusal := r.flush(); refusal != nil {
 		if !r.defersReferences || !errors.Is(refusal, ErrBreaksRule) {
@@ -90,7 +92,8 @@ func (r *draftReplay) tryAsOne() (fits bool, err error) {
 	return !errors.Is(err, table.ErrTooManyOps), err
 }
 
-// maxPasses bounds the passes of writeInPasses, and so the depth of a large cascade.
+// maxPasses is the maximum number of passes in writeInPasses. It therefore limits how many levels of foreign
+// keys a large cascading change can span.
 const maxPasses = 16
 
 // writeInPasses writes rows that are too many for one transaction, and that break references in the order in

@@ -90,8 +90,8 @@ type otherKey struct {
 	row int // index into duplicateSearch.rows
 }
 
-// add queues the other spellings of an added row's key, except spellings of a type that no key of the table
-// has.
+// add takes the key of an added row, and queues other ways to write the same key, so that they are looked up
+// as possible duplicates. It skips the variants of a type, text or integer, that no key of the table has.
 func (s *duplicateSearch) add(k []byte) error {
 	_, name, tuple, err := rowkey.Split(k)
 	if err != nil {

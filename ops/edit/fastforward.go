@@ -86,8 +86,8 @@ func (m *mergeJob) leavesItsChain(ctx context.Context, target, source branch.Blo
 		return true, nil
 	}
 
-	// A repository that was shared in a folder keeps the IDs of its branches, so only the Directory
-	// distinguishes its blocks from local ones.
+	// When a repository is shared in a folder, the shared copy keeps the IDs of the branches. So only the
+	// Directory that a block refers to distinguishes the copy's blocks from local blocks.
 	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
 	if err != nil || isLinked && source.Branch == m.target.ID && cited.Genesis == l.Directory.Genesis {
 		return false, err

@@ -111,8 +111,8 @@ func hasUnit(text []byte) bool {
 	return ok && n.Unit != "" && !n.Dash
 }
 
-// parseAs parses text as a number or bool if t is such a type. If that fails, it returns enc, the encoding of
-// text.
+// parseAs parses text as a number if t is a numeric type, or as a bool if t is the type bool, and returns the
+// encoded value. For other types, or if parsing fails, it returns enc, the encoding of text.
 func parseAs(t value.Type, text, enc []byte) []byte {
 	way := locale.Words
 	switch {

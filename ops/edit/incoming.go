@@ -10,10 +10,12 @@ import (
 	"aergo/repo/object"
 )
 
-// maxIncomingRuns bounds exchange.MergeResult.Incoming.
+// maxIncomingRuns limits the number of entries in exchange.MergeResult.Incoming, the list of the transactions
+// that a merge brings.
 const maxIncomingRuns = 1000
 
-// listMerged lists the incoming transactions of a merge block in its report. entries are the block's.
+// listMerged adds the incoming transactions of a merge block to out, the merge's report. entries lists the
+// batches in that block, with their verdicts.
 func listMerged(ctx context.Context, l *branch.Ledger, entries []object.Entry, out *exchange.MergeResult) error {
 	for _, e := range entries {
 		if e.Order == 0 {
@@ -49,7 +51,8 @@ func listForwarded(ctx context.Context, l *branch.Ledger, plan *merge.Plan, out 
 	return nil
 }
 
-// addIncoming appends runs of a batch to the list, and counts the transactions that no longer fit.
+// addIncoming appends ranges of a batch's transactions to out.Incoming. Once that list is full, it counts the
+// remaining transactions in out.Unlisted.
 func addIncoming(out *exchange.MergeResult, batch branch.Batch, runs []object.Run) {
 	for _, run := range runs {
 		if len(out.Incoming) == maxIncomingRuns {

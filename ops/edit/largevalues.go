@@ -62,7 +62,7 @@ func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spe
 			continue // encoding the operation will report the error
 		}
 		row, _, err := overlay.Row(k)
-		// Execution needs a contract's source inline.
+		// A contract's source must stay in its row to be executed, so it is never stored as a long value.
 		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable {
 			err = largevalue.ShortenSpec(&specs[i], row, s.put)
 		}
@@ -105,7 +105,8 @@ func (s *LargeValueWriter) compactLists(overlay *branch.Overlay, spec *table.Spe
 	return &table.Spec{Code: table.Put, Table: spec.Table, Key: spec.Key, Fields: fields}, nil
 }
 
-// hasLong reports whether the fields may need shortening, because one value is long or all together are.
+// hasLong reports whether some of the fields' values may have to be stored outside the row, because one value
+// is long or all values together are long.
 func hasLong(fields []value.Field) bool {
 	for i := range fields {
 		if len(fields[i].Enc) >= 512 {

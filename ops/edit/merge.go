@@ -335,7 +335,8 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		}
 	}
 	if !sameBranch && !editions.Of(l.Edition).CellMerge {
-		// An unresolved conflict on another branch must not change rows here.
+		// Do not fast-forward to a source that has unresolved conflicts which this branch lacks. Such
+		// conflicts must not change this branch's rows.
 		if same, err := sharesConflicts(ctx, l, head, source); err != nil || !same {
 			return false, err
 		}

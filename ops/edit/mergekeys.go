@@ -81,7 +81,8 @@ func columnNames(s *table.Schema, fields []string) []string {
 	return names
 }
 
-// findKeyChanges returns the tables that must be merged under the key of the merge base.
+// findKeyChanges returns the tables whose rows must be merged under the key that they had at the merge base:
+// both sides have changed their rows, and at least one side has changed their key.
 func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode) ([]keyChange, error) {
 	if !editions.Of(l.Edition).ComparesStates || len(p.Bases) == 0 {
 		return nil, nil
@@ -115,7 +116,8 @@ func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode o
 	return out, nil
 }
 
-// findKeyChange examines one table. It returns nil if an ordinary merge can handle it.
+// findKeyChange examines whether either side of a merge has changed the key of the named table. It returns
+// nil if an ordinary merge can handle the table.
 func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tree, mode object.Mode) (*keyChange, error) {
 	var schemas [3]*table.Schema
 	var keys [3][]string
@@ -225,8 +227,8 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 	return false, err
 }
 
-// mergeByBaseKeys implements makeBlocks for tables whose keys have changed. The receiver is a copy, because
-// its plan and ledger are replaced.
+// mergeByBaseKeys implements makeBlocks for a merge in which the key columns of some tables have changed. It
+// takes m by value, because it replaces m.plan and m.ledger.
 func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if m.repo.Config().Network {
 		return hint.With(fmt.Errorf("table %s: %w on one side, and both sides changed rows", tables[0].name(), ErrKeyChanged),
@@ -275,8 +277,9 @@ type keySetter struct {
 	plan   *merge.Plan // the plan of the merge that the user requested
 }
 
-// setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
-// base keys otherwise. It returns head if they have these keys already.
+// setKeys makes a block on top of head that sets the key columns of the tables: to the columns that they will
+// have after the merge if isMerged is set, and otherwise to the columns that they had at the merge base. It
+// returns head if the tables have these key columns already.
 func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
 	p := branch.NewPendingBatch(head)
 	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
@@ -336,8 +339,8 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName
 	return changeSchema(k.ctx, change, on, tree, drop, new(SchemaChangeResult))
 }
 
-// explainMisfits returns the error of a merge whose rows could not be moved to the given key. The error does
-// not wrap ErrColumns, because the user requested no schema change.
+// explainMisfits returns the error for a merge whose rows could not be converted to the given key columns.
+// The error does not wrap ErrColumns, because the user requested no schema change.
 func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
 	if !errors.Is(cause, ErrColumns) {
 		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
@@ -377,8 +380,8 @@ func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 		"merge with --ours or --theirs; or, to resolve each conflict separately: "+t.adviseOldKey(k.plan))
 }
 
-// seal makes a block of p. Its batch is marked as made by a merge, so that later merges treat it cell by
-// cell.
+// seal signs the pending batch p, and makes a block of it on top of head. The batch is marked as made by a
+// merge, so that later merges treat it cell by cell.
 func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.PendingBatch, message string) (branch.Block, error) {
 	signer, err := k.repo.Sealer(k.ctx, k.ledger)
 	if err != nil {

@@ -110,9 +110,9 @@ func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, 
 	return before, after, nil
 }
 
-// checkSourceApplied checks after, the schema edits that are to follow the merge. It fails if they assume a
-// change from the source that the merge did not apply. With --ours it does not fail, but changes the edit to
-// the target's value.
+// checkSourceApplied checks the schema edits that are to follow the merge, which are in the argument after.
+// It fails if such an edit assumes a change from the source that the merge did not apply. With --ours it does
+// not fail, but makes that edit write the target's value.
 func (m *mergeJob) checkSourceApplied(ctx context.Context, merged state.Tree, refused *merge.SchemaConflictError, after schemaEdits) error {
 	for _, c := range refused.Conflicts {
 		_, row, err := readSchemaRow(ctx, merged, c.Table)
@@ -148,7 +148,7 @@ func commitSchemaEdits(
 	}
 
 	// Use preconditions instead of forcing the writes. Merging a forced write parses the target's schema, so
-	// a repair could not be merged into a branch that is still damaged.
+	// forced writes that repair a schema could not be merged into a branch whose schema is still damaged.
 	p := branch.NewPendingBatch(c.Head)
 	author := table.NewAuthor(p.Open).Follow(l.Edition)
 	view := branch.NewOverlay(ctx, l.Runtime, l.State(c.Head))
@@ -175,7 +175,7 @@ func commitSchemaEdits(
 	return block, err
 }
 
-// defineSpec returns the Define operation that has the given effect on a table's schema row.
+// defineSpec returns the Define operation that changes the schema row of the named table as effect describes.
 func defineSpec(name string, effect execution.Effect) table.Spec {
 	spec := table.Spec{Code: table.Define, Table: name}
 	for _, f := range effect.Fields {
@@ -188,8 +188,9 @@ func defineSpec(name string, effect execution.Effect) table.Spec {
 	return spec
 }
 
-// schemaEffect returns the effect that sets fields of a table's schema row. A value that contradicts the rest
-// of the row is adjusted: a column that has become the key cannot be dropped, whichever side is chosen.
+// schemaEffect returns the row change that sets the given fields of a table's schema row. A value that
+// contradicts the rest of the row is adjusted: a column that has become the key cannot be dropped, whichever
+// side of the merge is chosen.
 func schemaEffect(ctx context.Context, tree state.Tree, name string, fields map[string][]byte) (execution.Effect, error) {
 	k, row, err := readSchemaRow(ctx, tree, name)
 	if err != nil {

@@ -214,8 +214,9 @@ func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 	return s.checkForced(spec)
 }
 
-// checkForced refuses a forced operation with a value that does not fit its column. Execution refuses such
-// values in other operations, but from edition 3 on it accepts them in a forced one.
+// checkForced refuses an operation with the flag table.Force if one of its values does not fit its column.
+// The check is needed from edition 3 on, because execution then refuses such values only in operations
+// without that flag.
 func (s *Normalizer) checkForced(spec *table.Spec) error {
 	if spec.Flags&table.Force == 0 || !editions.Of(s.edition).SchemaCells {
 		return nil
@@ -233,8 +234,9 @@ func (s *Normalizer) checkForced(spec *table.Spec) error {
 	return nil
 }
 
-// columnOf returns the column for a field name, and whether it exists. The old name of a renamed column is an
-// error. The name of a dropped column gets a new column if the table accepts any field.
+// columnOf returns the column for a field name, and whether it exists. Using the old name of a renamed column
+// is an error. Using the name of a dropped column creates a new column of that name, if the table accepts
+// undeclared fields.
 func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error) {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {

@@ -32,8 +32,8 @@ func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (
 	return &openConflicts{disputes, open}, err
 }
 
-// resolve records the effects of a transaction, and reports whether it resolves a conflict. Such a
-// transaction is worth signing even if it changes no row.
+// resolve updates the set of unresolved conflicts for the row changes (effects) of a transaction, and reports
+// whether the transaction resolves a conflict. Such a transaction is worth signing even if it changes no row.
 func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) (bool, error) {
 	resolves := u.edition1.Decides(tx, dict)
 	for i := range effects {
@@ -43,8 +43,9 @@ func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []exec
 }
 
 // restoreHiddenRows adapts operations on hidden rows, which one side of a merge deleted and the other edited.
-// An edit restores such a row with its hidden fields, and a deletion confirms that it is gone. Each operation
-// in before must run first, as a separate transaction.
+// An edit restores such a row with its hidden fields, and a deletion confirms that the row is gone. The
+// adapted operations are returned in ready. The operations that are returned in before must run first, each
+// as a separate transaction.
 func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Schemas) (before, ready []table.Spec) {
 	if !u.edition2.IsWatching() {
 		return nil, specs
@@ -79,7 +80,8 @@ func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Sch
 }
 
 // HasMisfits reports whether the schema, which may be nil, refuses one of the stored fields of a row, for
-// instance because its column has been dropped. Writing it again takes a forced operation and edition 3.
+// instance because the field's column has been dropped. Such a field can be written again only by a forced
+// operation, and only from edition 3 on.
 func HasMisfits(schema *table.Schema, fields []value.Field) bool {
 	return slices.ContainsFunc(fields, func(f value.Field) bool {
 		return schema.FitsIn(table.TypesEdition, f.Name, f.Enc) != object.ReasonNone

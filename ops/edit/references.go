@@ -31,8 +31,9 @@ func (ch *schemaChanger) matchReferencedKeys() error {
 	return nil
 }
 
-// integersReferringToText returns the integer columns that the requested rules make refer to a text key, with
-// their type changed to text. It skips invalid rules, which addRule reports.
+// integersReferringToText finds the integer columns that would refer to a text key under the requested
+// reference rules. It returns these columns with their type changed to text. It skips invalid rules, which
+// addRule reports.
 func (ch *schemaChanger) integersReferringToText() (columns []table.Column) {
 	for _, r := range ch.req.Rules {
 		if r.Kind != string(lang.RuleReferences) || ch.before == nil {

@@ -109,7 +109,7 @@ func (ch *schemaChanger) declareGeneratedKey() error {
 	return nil
 }
 
-// generatedKeys assigns keys to the rows of a table that loses its own key.
+// generatedKeys assigns generated keys to the rows of a table that is changed to have no key columns.
 type generatedKeys struct {
 	next  func() string
 	byRow map[string]string // generated key by encoded former key

@@ -53,7 +53,8 @@ func (f *resultFinder) observe(index uint64, tx *object.Transaction, in *object.
 	return err
 }
 
-// results returns the set of candidates that write only formula results.
+// results returns the indexes of the transactions in f.candidates that write only the results of spreadsheet
+// formulas.
 func (f *resultFinder) results() (map[uint64]bool, error) {
 	found := map[uint64]bool{}
 	for index, ops := range f.candidates {
@@ -64,8 +65,9 @@ func (f *resultFinder) results() (map[uint64]bool, error) {
 	return found, f.records.Err()
 }
 
-// FindResultWrites checks some transactions of the batch id, whose indexes the parameter among lists. It
-// returns the set of indexes of the transactions that write only the results of workbook formulas.
+// FindResultWrites finds the transactions that write only the results of workbook formulas, and returns the
+// set of their indexes. It examines the transactions of the batch id whose indexes are listed in the last
+// argument.
 func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id object.Hash, among []uint64) (map[uint64]bool, error) {
 	batch, err := l.Batch(ctx, id)
 	if err != nil {
@@ -78,10 +80,10 @@ func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id
 	return f.results()
 }
 
-// MaterialisePending executes pending transactions on head. It returns them without the transactions that no
-// longer apply and only write formula results or copy rows from another ledger (quotes). Both kinds can be
-// regenerated, and neither is a user's edit. The error wraps branch.ErrStale if any other transaction does
-// not apply.
+// MaterialisePending executes pending transactions on head, and returns them. It leaves out a transaction
+// that no longer applies, if that transaction only writes formula results or copies rows from another ledger
+// (quotes). Both kinds can be regenerated, and neither is a user's edit. The error wraps branch.ErrStale if
+// any other transaction does not apply.
 func MaterialisePending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch, head branch.Block,
 ) (*branch.PendingBatch, error) {

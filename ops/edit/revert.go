@@ -35,8 +35,8 @@ type RevertResult struct {
 type SkippedTx struct {
 	Transaction exchange.TxID
 	Why         string // a message for the user
-	// Table, Key and Field identify the cell or row that has changed since. They are empty if the transaction
-	// was skipped for another reason.
+	// Table, Key and Field identify the cell or row that has changed since the transaction wrote it. They are
+	// empty if the transaction was skipped for another reason.
 	Table string
 	Key   []rowkey.Component
 	Field string
@@ -143,8 +143,8 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
 }
 
-// traceItems returns the effects of the selected transactions, oldest first. Blocks do not store effects, so
-// it re-executes the blocks that applied them.
+// traceItems returns the changes that the selected transactions made to rows, oldest first. Blocks do not
+// store these changes, so it re-executes the blocks that applied the transactions.
 func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.TxTrace, error) {
 	open := runset.ByBatch(items)
 	var blocks [][]branch.TxTrace
@@ -210,7 +210,8 @@ type reverter struct {
 	log     revertLog // nil if the edition does not mark reverts
 }
 
-// newReverter returns a reverter on head, and the effects of the selected transactions, oldest first.
+// newReverter returns a reverter on head, and the changes that the selected transactions have made to rows,
+// oldest first.
 func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) (*reverter, []branch.TxTrace, error) {
 	applied, err := traceItems(ctx, l, head, items)
 	if err != nil {
@@ -229,7 +230,8 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 		return nil
 	}
 
-	// A number may have its old value by chance, so additions count as undone only if all rows are as before.
+	// A number may have its old value by chance. So a transaction's additions count as already undone only if
+	// all its rows have the values that they had before the transaction.
 	isUndone, err := u.isUndone(t)
 	if err != nil || isUndone {
 		return err
@@ -296,9 +298,10 @@ func (u *reverter) isUndone(t *branch.TxTrace) (bool, error) {
 	return true, nil
 }
 
-// invertEffect returns the operations that undo e. before and after are the row as it was before and after e.
-// If the row already equals before, it returns no operations, unless isCounted is set, which means that the
-// branch's revertLog shows e to be still in effect.
+// invertEffect returns the operations that undo e, a transaction's change to one row. before and after are
+// the row as it was before and after e. If the row already equals before, invertEffect returns no operations,
+// unless isCounted is set. isCounted means that, according to the branch's [revertLog], e has not been
+// reverted yet.
 func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCounted bool) ([]table.Op, error) {
 	kind, name, tuple, err := rowkey.Split(e.Key)
 	if err != nil {
@@ -334,8 +337,8 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCou
 	return u.invertFields(e, put, current, before, after)
 }
 
-// keepMisfits forces op, which restores a deleted row, if the row has values in columns that have since been
-// dropped or retyped. These values are restored with the row.
+// keepMisfits sets the flag Force on op, which restores a deleted row, if the row has values in columns that
+// have since been dropped or given another type. These values are then restored with the row.
 func (u *reverter) keepMisfits(op *table.Op, row []byte) error {
 	schema, err := query.NewSchemas(u.ctx, u.overlay).Of(op.Table)
 	if HasMisfits(schema, table.FieldList(row)) {

@@ -26,7 +26,8 @@ type markedTx struct {
 	object.Revert
 }
 
-// isDone reports whether the branch is already in the state that r would produce.
+// isDone reports whether the revert r would change nothing, because its original transaction is already
+// reverted or, if r restores it, is already in effect.
 func (log revertLog) isDone(r object.Revert) bool {
 	reverts, isKnown := log[r.Original]
 	count := 1
@@ -161,10 +162,10 @@ func WithoutRepeatedReverts(
 	return runset.Without(items, repeated), nil
 }
 
-// retraceReverts takes the traces (the recorded effects) of the chosen transactions of a merge. It returns
-// them with the trace of each revert replaced by the effects that the revert had for its author. A merge may
-// substitute another revert for it, so that it has no effect in the merge block, but it can still be
-// reverted.
+// retraceReverts takes traces, the row changes that the chosen transactions made in a merge block. It returns
+// them with the changes of each revert replaced by the changes that the revert made for its author. A merge
+// may substitute one revert for another. The replaced revert then changes nothing in the merge block, but a
+// user must still be able to revert it.
 func retraceReverts(ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection) ([]branch.TxTrace, error) {
 	reverts, err := findReverts(ctx, l, chosen)
 	if err != nil || reverts == nil {

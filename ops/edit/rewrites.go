@@ -19,14 +19,16 @@ type Rewrite struct {
 }
 
 const (
-	// maxRewrites limits the rewrites that a draft records. A draft with more is taken to depend on the whole
-	// state.
+	// maxRewrites is how many writes of unchanged values (see [Rewrite]) a draft records. A draft with more
+	// such writes is taken to depend on the whole state.
 	maxRewrites = 100_000
-	// maxGuardBytes limits the size of a value that WriteGuarded repeats.
+	// maxGuardBytes limits the size of a cell's value that WriteGuarded writes again, unchanged, to give a
+	// transaction a precondition on that cell.
 	maxGuardBytes = 1 << 10
 )
 
-// NoteRewrite records that the draft depends on a row as if it had changed the row.
+// NoteRewrite records a write that leaves a row's values as they are. The draft then depends on that row as
+// if the write had changed it.
 func (d *Draft) NoteRewrite(r Rewrite) {
 	d.rewriteCount++
 	if d.rewriteCount > maxRewrites {
@@ -36,7 +38,8 @@ func (d *Draft) NoteRewrite(r Rewrite) {
 	t.rewrites = append(t.rewrites, r)
 }
 
-// WrittenKeys returns the state keys of the rows that the draft changes or rewrites.
+// WrittenKeys returns the state keys of the rows that the draft changes, or sets to the values that they
+// already have (see [Rewrite]).
 func (d *Draft) WrittenKeys() [][]byte {
 	var keys [][]byte
 	for _, specs := range d.writes() {
@@ -52,7 +55,8 @@ func (d *Draft) WrittenKeys() [][]byte {
 	return keys
 }
 
-// writes returns the recorded transactions, plus a placeholder with only the table and key for each rewrite.
+// writes returns the recorded transactions. For each recorded write that left a row's values unchanged (a
+// rewrite), it adds a placeholder that has only the table and the key.
 func (d *Draft) writes() [][]table.Spec {
 	var all [][]table.Spec
 	for _, t := range d.levels {
@@ -64,10 +68,11 @@ func (d *Draft) writes() [][]table.Spec {
 	return all
 }
 
-// WriteGuarded is like WriteTo with asOne, for a transaction that may be applied to a later state than the
-// script's. The transaction begins by setting the rewritten cells to their current values. That changes
-// nothing, but gives it preconditions on these cells. A draft that changes no row still adds no transaction,
-// and the guards are left out if they would not fit.
+// WriteGuarded is like [Draft.WriteTo] with asOne set, for a transaction that may be applied to a later state
+// than the state that s reads. The transaction begins with guards: operations that set the cells of each
+// [Rewrite] to their current values. A guard changes nothing, but gives the transaction preconditions on
+// these cells. A draft that changes no row still adds no transaction, and the guards are left out if they
+// would make too many operations.
 func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
 	var rows [][]table.Spec
 	var rewrites []Rewrite
@@ -98,8 +103,8 @@ func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
 	return d.WriteTo(s, true)
 }
 
-// guardOf returns a put of the current values of a rewrite's cells. It omits large values and files, and is
-// empty if the row does not exist yet.
+// guardOf returns a put that sets the columns named by the [Rewrite] r to the values that they have now. The
+// put omits large values and files, and is empty if the row does not exist yet.
 func (s *Script) guardOf(r Rewrite) (table.Spec, error) {
 	guard := table.Spec{Code: table.Put, Table: r.Table, Key: r.Key}
 	fields, exists, err := s.Row(r.Table, r.Key)

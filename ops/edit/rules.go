@@ -37,7 +37,7 @@ type Rule struct {
 // ErrRule means that a rule is not valid for a table.
 var ErrRule = problem.New("repo.rule", "invalid rule")
 
-// RuleOf converts a rule that is defined in AERGOSQL.
+// RuleOf converts a rule that is defined in the contract language AERGOSQL to a [Rule].
 func RuleOf(d lang.Rule) (Rule, error) {
 	enc, err := d.Default.Append(nil)
 	return Rule{Kind: string(d.Kind), Name: d.Name, Columns: d.Columns, Check: d.Check, Table: d.Table, Key: d.Key, Default: enc}, err

@@ -28,8 +28,9 @@ type SchemaChange struct {
 	Table  string
 	Rename []ColumnRename
 	Drop   []string
-	// Columns are the names and types of columns to add, or to redeclare. A date column with Found set
-	// accepts exceptions, and becomes a text column in editions without dates.
+	// Columns are the names and types of columns to add, or to redeclare. If a date column has
+	// [table.Column.Found] set, it also accepts values that are not dates, and it becomes a text column in
+	// editions without date types.
 	Columns []table.Column
 	// DateOrder is "dmy" if the texts that become dates have the day first, and "mdy" if they have the month
 	// first. If it is empty, the order must be evident from the texts.
@@ -92,7 +93,8 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 	return out, err
 }
 
-// changeSchema adds the transactions for req to on.Pending, whose state is tree.
+// changeSchema adds the transactions that carry out req to the pending transactions in on.Pending. tree is
+// the state after these pending transactions.
 func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req schemaStep, out *SchemaChangeResult) error {
 	tree = tree.Cached(state.NewCache(on.Ledger.Objects, authorCacheBytes))
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
@@ -191,7 +193,8 @@ func (ch *schemaChanger) run() error {
 // writeSchema adds the transaction that turns ch.before into ch.next, if they differ.
 func (ch *schemaChanger) writeSchema() error { return ch.writeDifference(ch.before, ch.next) }
 
-// writeDifference adds the transaction that turns the schema from, which may be nil, into to.
+// writeDifference adds the transaction that changes a table from one schema to another. The old schema, from,
+// may be nil.
 func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	spec := table.Spec{Code: table.Define, Table: ch.req.Table, Unset: ch.unset}
 	var had []value.Field

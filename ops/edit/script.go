@@ -51,7 +51,8 @@ type level struct {
 	rewrites []Rewrite // only in a Draft
 }
 
-// authorRows limits the rows that a specAuthor holds in memory before it is replaced.
+// authorRows is the number of rows that a [specAuthor] may hold in memory. Beyond that, the script replaces
+// it by a new specAuthor.
 const authorRows = 50_000
 
 // errDryRun aborts the change at the end of a dry run.
@@ -99,7 +100,8 @@ func (s *Script) State() (query.Snapshot, error) {
 	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
 }
 
-// readOwnWrites makes the ledger read the change's uncommitted objects.
+// readOwnWrites makes s.ledger also see the objects that s.change has written but not yet committed to the
+// store.
 func (s *Script) readOwnWrites() {
 	if w := s.change.Writer; w != nil && s.ledger.Objects != store.Reader(w) {
 		own := *s.ledger
@@ -108,8 +110,8 @@ func (s *Script) readOwnWrites() {
 	}
 }
 
-// storeState executes t's pending transactions and stores the state, if many were added since it was last
-// stored.
+// storeState executes the pending transactions in t and stores the resulting state, if many transactions were
+// added since a state was last stored.
 func (s *Script) storeState(t *level) error {
 	if t.pending.Count()-t.pending.Done.Count <= cmp.Or(s.maxReplay, branch.MaterialiseTransactions) {
 		return nil
@@ -126,7 +128,8 @@ func (s *Script) storeState(t *level) error {
 	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
 }
 
-// setTime makes the pending transactions run at the script's time, which is fixed at its first call.
+// setTime makes the pending transactions run at the time s.now, which the first call of setTime reads from
+// the clock.
 func (s *Script) setTime() {
 	if s.now == 0 {
 		s.now = s.repo.Now()
@@ -141,7 +144,7 @@ func (s *Script) setTime() {
 	}
 }
 
-// author returns the specAuthor of the top level, creating it if needed.
+// author returns the [specAuthor] of the script's innermost nesting [level], creating it if needed.
 func (s *Script) author() (*specAuthor, error) {
 	t := s.top()
 	if t.author != nil && t.written < authorRows {

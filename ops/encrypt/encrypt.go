@@ -48,8 +48,8 @@ func StatusOf(c *crypt.Cipher, state crypt.State) Status {
 	return Status{true, c.KeyID(), c.Recipients(), state != crypt.Complete}
 }
 
-// Plan returns the cipher and the state with which the change begins. now is the current cipher, or nil for
-// an unencrypted folder.
+// Plan returns the cipher and the [crypt.State] that a folder gets when this change of its encryption begins.
+// now is the current cipher, or nil for an unencrypted folder.
 func (ch Change) Plan(now *crypt.Cipher, state crypt.State, opts plumbing.Options) (*crypt.Cipher, crypt.State, error) {
 	for _, recipient := range ch.Remove {
 		if !slices.Contains(now.Recipients(), recipient) {

@@ -18,11 +18,13 @@ import (
 // Delegates agree on the tag of an erasure as on any other tag. They all still have the values, so each
 // delegate recomputes the erasure independently, and refuses a proposal that differs.
 
-// ErrOther is returned if an erasure's record differs from the result of erasing its values.
+// ErrOther is returned if the record of an erasure does not match the record that results from erasing the
+// listed values again locally.
 var ErrOther = errors.New("the erasure changes more than the values that it lists")
 
-// Check validates an erasure that another delegate proposes. It fails if the signer may not erase the values,
-// or if the record differs from the one that erasing them produces. r is the repository without the erasure.
+// Check validates an erasure that another delegate proposes. It fails if the signer may not erase the values.
+// It also recomputes the erasure of these values, and fails if the result differs from the record in e. r is
+// the repository without the erasure.
 func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.SignedRecord, nowMillis uint64) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -54,7 +56,8 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	return nil
 }
 
-// recomputeErasure looks for the values of an erasure of one row, and rewrites the objects that hold them.
+// recomputeErasure searches for the values that the erasure e removes, and rewrites the objects that hold
+// them. It fails unless e covers exactly one row.
 func recomputeErasure(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.SignedRecord, heads ...object.Hash,
 ) (Findings, error) {
@@ -104,8 +107,9 @@ func sortedRecord(r *erasure.Record) erasure.Record {
 	}
 }
 
-// isCoveredBy reports whether found, the list that this node has computed, equals the list in an erasure's
-// record. In a partial clone, found may be a subset.
+// isCoveredBy compares record, a list that an erasure states, with found, the same list as this node has
+// computed it. In a full clone it reports whether the two are equal, and in a partial clone whether found is
+// a subset of record.
 func isCoveredBy[T comparable](record, found []T, isFullClone bool) bool {
 	if isFullClone {
 		return slices.Equal(record, found)

@@ -101,8 +101,9 @@ func authorize(
 			if covered[p.Object] {
 				continue
 			}
-			// Has also returns true for an absent object whose replacement is stored for another reason. So
-			// confirm that a local block really uses the object.
+			// Objects.Has also returns true for an object that is absent, if the object that replaces it
+			// happens to be stored for another reason. So confirm that a local block really uses the original
+			// object.
 			has, err := l.Objects.Has(ctx, p.Object)
 			if err == nil && has && others == nil {
 				others, err = localObjects(ctx, r, l, received)
@@ -162,9 +163,9 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 	return nil
 }
 
-// canAdminister reports whether the signer of e is an administrator of a repository, or of a repository that
-// it was cloned from. cited is the Directory of the first repository. If others contains a newer version of
-// any of these Directories, that version decides.
+// canAdminister reports whether the signer of e is an administrator in the Directory cited, or in the
+// Directory of any repository that the repository of cited was cloned from. If the argument others contains a
+// newer version of one of these Directories, the newer version decides.
 func canAdminister(e erasure.SignedRecord, cited *directory.Directory, others ...*directory.Directory) bool {
 	for at := cited; at != nil; at = at.Upstream {
 		if newestVersion(at, others).Permission(e.Tagger.Key, directory.AnyBranch, e.TimeMillis) >= directory.Admin {

@@ -10,7 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// fixedNames is a table.Namer for the existing dictionary of a chunk. It never adds a name.
+// fixedNames is a [table.Namer] that looks names up in the name dictionary of an existing chunk of
+// transactions. It never adds a name.
 type fixedNames map[string]int
 
 // Name implements table.Namer.

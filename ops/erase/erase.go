@@ -96,7 +96,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	return out, err
 }
 
-// errNoValues is returned if no block contains a value of the target.
+// errNoValues is returned if no block contains any of the values that are to be erased.
 var errNoValues = errors.New("nothing to erase")
 
 // targetResolver determines the target of an erasure. It is called with the repository locked.
@@ -249,7 +249,7 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return nil
 }
 
-// sign signs found, the record of an erasure, and fills in e.
+// sign signs the erasure record in the argument found, and sets e's counts and tag names.
 func (e *Result) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
 	signer, err := c.Repo.Signer(ctx, c.Repo.Opts.Identity)
 	if err != nil {
@@ -279,8 +279,8 @@ func IsInterrupted(r *plumbing.Repository) bool {
 	return err == nil
 }
 
-// resolveTarget returns the Target for a request. The target matches every value of the requested fields
-// except their current values.
+// resolveTarget returns the [Target] that says which values a request erases: every value of the requested
+// fields except their current values.
 func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
 	out := Target{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
@@ -443,7 +443,8 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	return unmarkErasing(r)
 }
 
-// Finish is Purge for a caller that holds no lock.
+// Finish takes the repository's locks and calls [Purge], which removes the objects that erasures have
+// replaced. The caller must hold no lock.
 func Finish(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
 	unlock, err := AcquireAll(ctx, r)
 	if err != nil {

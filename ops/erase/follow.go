@@ -12,12 +12,14 @@ import (
 	"aergo/repo/store"
 )
 
-// Two erasures can replace the same object. If the signer of the later erasure knew of the earlier erasure,
-// the final replacement lacks the values of both. If the erasures were made concurrently in two repositories,
-// the final replacement still has the values of the earlier erasure. A repository that receives both erases
-// these values again, in an additional record.
+// Two erasures can each replace the same object by a copy without some values. If the signer of the later
+// erasure knew of the earlier erasure, the final copy lacks the values that either has erased. If the
+// erasures were made concurrently in two repositories, the final copy still has the values that the earlier
+// erasure removed. So a repository that receives both erasures erases these values again, in an additional
+// record.
 
-// Combine returns the erasures of a repository together with fresh, in the order in which they apply.
+// Combine returns a set of the erasures that r already has and the new erasures in fresh, in the order in
+// which they apply.
 func Combine(ctx context.Context, r *plumbing.Repository, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	known, err := plumbing.ReadErasures(ctx, r)
 	all := slices.Concat(known, fresh)
@@ -89,8 +91,8 @@ func (d *redaction) rewriteLocalWork(ctx context.Context, r *plumbing.Repository
 	return d.out, eraseTypedValues(ctx, r, d.out)
 }
 
-// reintroducedErasures returns the known erasures whose values are still present in the final replacement of
-// one of their objects.
+// reintroducedErasures returns the erasures in known whose values have come back: another erasure has also
+// replaced one of their objects, and the final replacement still contains the values.
 func reintroducedErasures(
 	ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.SignedRecord,
 ) ([]erasure.SignedRecord, error) {
@@ -111,8 +113,8 @@ func reintroducedErasures(
 	return out, nil
 }
 
-// isInReplacements looks at the objects that the erasure r has replaced and that another erasure has replaced
-// too. It reports whether any of the values to be erased occurs in the final replacement of such an object.
+// isInReplacements handles objects that were replaced both by the erasure r and by another erasure. It
+// reports whether the final replacement of any such object still contains one of the values to be erased.
 func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
 	anyReplacementHas := func(list []erasure.Replacement, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {

@@ -19,7 +19,8 @@ import (
 // the rows, or a comment in a YAML or TOML file. Earlier versions of these parts are erased entirely if they
 // contain an erased value.
 
-// minWordBytes keeps short values such as "no" from matching by chance.
+// minWordBytes is the minimum length of an erased value that is searched for in the text around a file's
+// rows. It keeps short values such as "no" from matching by chance.
 const minWordBytes = 4
 
 // wordPattern returns a pattern that matches erased values as whole words. Numbers and short values are left
@@ -39,7 +40,8 @@ func wordPattern(words []string) *regexp.Regexp {
 	return pattern
 }
 
-// surroundingText returns the text around the rows that a field of a tracked file's row holds, if any.
+// surroundingText takes one field of the row that describes a working file. If that field stores text from
+// around the file's rows, such as title lines, surroundingText returns the text.
 func surroundingText(field string, enc []byte) []byte {
 	data, isBytes := value.AsBytes(enc)
 	switch {
@@ -55,8 +57,9 @@ func surroundingText(field string, enc []byte) []byte {
 	return []byte(strings.Join(frame.Frame{field: enc}.Lines(field), "\n"))
 }
 
-// frameTarget returns the Target for the row that tracks a text file. It warns the user if the current
-// version of the file still contains an erased value.
+// frameTarget returns the [Target] for erasing values from the stored text that surrounds the rows of a text
+// file. That text is kept in the file's row in the table of tracked files. frameTarget warns the user if the
+// current version of the text still contains an erased value.
 func frameTarget(r *plumbing.Repository, path string, row query.Row, words *regexp.Regexp, readValue func([]byte) ([]byte, error)) Target {
 	hasWord := func(field string, enc []byte) bool {
 		enc, err := readValue(enc)

@@ -12,8 +12,8 @@ import (
 // contain an erased value. Their preconditions may refer to one, and would then fail on the erased state. And
 // their stored result is a state that contains the value, even if they only change other rows.
 
-// rewritePools adds to c a rewrite of every pool, without its stored result, and returns the pools' new
-// contents for redactPending.
+// rewritePools adds to c a rewrite of each branch's uncommitted transactions that discards the stored result
+// of executing them. It returns the new contents, for redactPending to erase values from.
 func rewritePools(c *plumbing.Change) ([]*branch.PendingBatch, error) {
 	names, err := c.Repo.PendingBranches()
 	if err != nil {

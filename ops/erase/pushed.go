@@ -48,7 +48,7 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return nil
 }
 
-// checkBlock returns ErrErased if the state or the transactions of a block hold one of the values.
+// checkBlock returns ErrErased if the state or the transactions of a block hold an erased value.
 func (d *redaction) checkBlock(ctx context.Context, id object.Hash) error {
 	b, err := d.ledger.Block(ctx, id)
 	if err != nil || b.Branch.IsZero() {

@@ -34,14 +34,14 @@ var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the re
 type Target struct {
 	Table string
 	Tuple []byte // the encoded key
-	// Is reports whether an earlier value of a field is to be erased.
+	// Is reports whether enc, a value that the field has had in the history, is to be erased.
 	Is     func(field string, enc []byte) bool
 	Reason string
 	// Nulls is the set of fields whose type cannot hold the placeholder text of an erasure. Their erased
 	// values become null instead.
 	Nulls map[string]bool
-	// Done holds the erasures that are being adopted from another repository. An object that they have put in
-	// place of an original is rewritten only if it still has one of the values.
+	// Done holds the erasures that are being taken over from another repository. If one of them has already
+	// replaced an object, the replacement is rewritten only if it still has one of the values to erase.
 	Done *erasure.Set
 	// Heads are additional blocks whose history is searched, besides that of the refs.
 	Heads []object.Hash
@@ -114,7 +114,8 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Tar
 	}
 }
 
-// rewriteState rewrites a block's state if the row, or one of its open conflicts, has one of the values.
+// rewriteState rewrites a block's state if the row to erase from, or one of that row's open conflicts, has
+// one of the values to erase.
 func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 	root := b.Header.State
 	if _, done := d.states[root]; done {
@@ -181,9 +182,9 @@ func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root obje
 	return edits, nil
 }
 
-// recountEdits returns the edit that corrects a state's count of transactions with values listed in conflicts
-// (see [conflicts.ListedCount]), after edits have changed its conflict records. A cell whose values are all
-// erased is no longer in conflict.
+// recountEdits returns the edit that corrects a counter in the state, after the given edits have changed the
+// state's conflict records. The counter is the number of transactions that wrote a candidate value of a
+// conflict (see [conflicts.ListedCount]). A cell whose values are all erased is no longer in conflict.
 func recountEdits(ctx context.Context, from store.Reader, root object.Hash, edits []state.Edit) ([]state.Edit, error) {
 	if len(edits) == 0 {
 		return nil, nil
@@ -200,7 +201,7 @@ func recountEdits(ctx context.Context, from store.Reader, root object.Hash, edit
 	return conflicts.Recount(ctx, before, after)
 }
 
-// redactRow returns a row without the values.
+// redactRow returns a row in which the erased values have been replaced.
 func (d *redaction) redactRow(row []byte) ([]byte, error) {
 	fields := table.FieldList(row)
 	for i := range fields {
@@ -243,14 +244,15 @@ func (d *redaction) isErasureText(enc []byte) bool {
 	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
 }
 
-// recordHash records the precondition hashes of a value or row before and after the erasure.
+// recordHash maps the hash of a value or row before the erasure to its hash after the erasure. These are the
+// hashes by which the preconditions of transactions name values (see [value.Seen]).
 func (d *redaction) recordHash(before, after []byte) {
 	old, fresh := value.Seen(before), value.Seen(after)
 	d.newHashes[string(old[:])] = fresh[:]
 }
 
-// replacementHash translates a precondition hash to the hash of the erased version. It returns any other hash
-// unchanged.
+// replacementHash takes seen, the hash by which a precondition identifies a value or row. If the erasure
+// changes that value or row, it returns the hash of the changed version. Otherwise it returns seen.
 func (d *redaction) replacementHash(seen []byte) []byte {
 	if fresh, ok := d.newHashes[string(seen)]; ok {
 		return fresh
@@ -258,8 +260,8 @@ func (d *redaction) replacementHash(seen []byte) []byte {
 	return seen
 }
 
-// rewriteTransactions rewrites the chunks of a block's batches, and adds the block to the record if it can no
-// longer be executed.
+// rewriteTransactions removes the erased values from the transactions in a block's batches. If the block can
+// then no longer be executed, it lists the block in the erasure's record.
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
 	body, err := d.ledger.Body(ctx, b)
 	if err != nil {
@@ -301,8 +303,9 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 	return nil
 }
 
-// dropAccessLists replaces a block's access lists, if it has any, with an empty record. Calls derive keys
-// from the values that they read, in ways that cannot be recognized from the keys.
+// dropAccessLists replaces a block's access lists, if it has any, with an empty record. The lists may reveal
+// an erased value: a call can compute row keys from the values that it reads, and such keys cannot be told
+// apart from other keys.
 func (d *redaction) dropAccessLists(h object.Hash) error {
 	if h.IsZero() || d.replaced[h] {
 		return nil
@@ -348,8 +351,8 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 	return by, nil
 }
 
-// loadRedactedChunk returns a chunk with the values removed, or nil if the chunk has none or is not stored
-// locally.
+// loadRedactedChunk returns the chunk h with the erased values removed, or nil if the chunk has none of these
+// values or is not stored locally.
 func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
 	data, err := from.Get(ctx, h)
 	if err != nil {

@@ -83,7 +83,8 @@ type MergeResult struct {
 	// excluded on the target, and that are still undecided. They are not counted in Already. For a
 	// cherry-pick it lists the requested transactions that are excluded on the target.
 	Overruled []Exclusion
-	// Needs are the transactions that a conflicting cherry-pick builds on and does not include.
+	// Needs is set if a cherry-pick conflicts. It lists the transactions that the picked transactions build
+	// on, but that were not picked themselves.
 	Needs []Need
 	// Doubled lists the first few rows that the merge has added although the target already has them under a
 	// different spelling of the key.
@@ -134,8 +135,8 @@ type Exclusion struct {
 	Field       string
 	Block       object.Hash // the block that first excluded the transaction, unless that is the queried block
 	Words       string      // the message of the resolver, if it excluded the transaction
-	// OtherFields lists the row's other fields that are open for the transaction and have no Exclusion of
-	// their own.
+	// OtherFields lists the other fields of the row in which the same transaction has an unresolved conflict,
+	// and for which no separate Exclusion is reported.
 	OtherFields []string `json:",omitempty"`
 	// Partial says that only the write to this cell was excluded, and the rest of the transaction applies.
 	Partial bool
@@ -160,8 +161,9 @@ func ExclusionOf(batch object.Hash, x object.Exclusion) Exclusion {
 // ByCell splits x into one exclusion for each element of open, which lists the transaction's cells with
 // unresolved conflicts. It returns x alone if open is empty.
 //
-// A transaction that was excluded as a whole is not split as long as the cell that x names is unresolved. If
-// the conflict is about a new rule, x is not split either, since it names a row that breaks the rule.
+// There are two cases in which x is not split. One is a transaction that was excluded as a whole, while the
+// cell that x names is still unresolved. The other is a conflict about a new rule, where x names a row that
+// breaks the rule.
 func (x Exclusion) ByCell(open []branch.Dispute) []Exclusion {
 	isOfRow := func(d branch.Dispute) bool { return len(d.Key) > 0 && rowkey.Kind(d.Key[0]) == rowkey.KindRow }
 	if len(open) == 0 || x.Reason == object.ReasonRule && !slices.ContainsFunc(open, isOfRow) {
@@ -188,7 +190,7 @@ func (x Exclusion) ByCell(open []branch.Dispute) []Exclusion {
 	return out
 }
 
-// otherFields returns the other open fields of the row of open[i].
+// otherFields returns the other fields that are in conflict in the same row as open[i].
 func otherFields(open []branch.Dispute, i int) (fields []string) {
 	for j := range open {
 		if j != i && open[i].Field != "" && open[j].Field != "" && bytes.Equal(open[j].Key, open[i].Key) {

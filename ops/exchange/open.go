@@ -51,7 +51,8 @@ func (c *OpenCell) Fingerprint() string {
 // has not applied.
 type Claim struct {
 	Version // only By is set if Waits is true
-	// Waits is true if the claim is a waiting transaction, which must be applied as a whole or not at all.
+	// Waits is true if this alternative is a waiting transaction, which must be applied as a whole or not at
+	// all.
 	Waits      bool
 	Operations []Operation
 }
@@ -74,7 +75,8 @@ type Version struct {
 	// Edited are the fields in which a row differs from the row that the other side has deleted. A field that
 	// the edit has removed has the absent value.
 	Edited []value.Field `json:",omitempty"`
-	// Words describe a Value that people cannot read, such as a workbook or a chart.
+	// Words is a description of Value in plain words. It is set if people cannot read the value itself, such
+	// as a workbook or a chart.
 	Words string `json:",omitempty"`
 	// Delta says how Value is applied: added to a number (table.Incr), or appended to or removed from a list.
 	// For a plain value it is table.Put.

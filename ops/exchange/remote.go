@@ -14,7 +14,8 @@ import (
 // Remote is the interface through which a repository talks to another one, on the same file system
 // (Options.OpenPath) or over a network (Options.Dial).
 type Remote interface {
-	// Home identifies the repository. Its cost does not grow with the repository.
+	// Home returns the repository's lineage and the newest block of its Directory. The cost of the call does
+	// not grow with the size of the repository.
 	Home(ctx context.Context) (Home, error)
 	// Refs identifies the repository, and returns its branches and tags.
 	Refs(ctx context.Context) (RemoteRefs, error)
@@ -59,7 +60,7 @@ type BranchEditor interface {
 // it; see [Linkable].
 type Role uint8
 
-// The roles of a linked repository.
+// The values of [Role], which say where a repository's blocks come from.
 const (
 	RoleOrigin Role = iota // the owner or the delegates seal the blocks
 	RoleShared             // a shared folder, where each writer seals the merge of their push
@@ -100,7 +101,8 @@ type PackedSource interface {
 	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
 }
 
-// StoredSource is a Source that returns objects in whichever way they are compressed.
+// StoredSource is a Source that can return an object in the compressed form in which it is stored, whichever
+// encoding that is.
 type StoredSource interface {
 	Source
 	// Stored is like Packed, but may also return an object in the columnar encoding, as store.StoredReader
@@ -120,16 +122,18 @@ type FrameSource interface {
 
 // CachingSource is a Source that caches received objects until the connection ends.
 type CachingSource interface {
-	// Pass calls fn, and then evicts the objects received during the call, which the caller has stored.
+	// Pass calls fn, and then evicts from the cache the objects received during the call. The caller must
+	// have stored these objects by then.
 	Pass(fn func() error) error
 }
 
-// Gatherer is a Source with a high cost for each request, such as one over a network. It is notified before a
-// walk which objects the walk will need, so that it can fetch them ahead, many at a time.
+// Gatherer is a Source with a high cost for each request, such as a source across a network. Before a
+// traversal of its objects ([Walk]) it is told which objects will be needed, so that it can fetch them ahead,
+// many at a time.
 type Gatherer interface {
 	Source
-	// Gather prefetches the objects of a walk. It may skip objects that it cannot fetch; Get then reports the
-	// error. It stores nothing in the repository, and leaves verification to Get's caller.
+	// Gather prefetches the objects that w describes. It may skip objects that it cannot fetch; Get then
+	// reports the error. It stores nothing in the repository, and leaves verification to Get's caller.
 	Gather(ctx context.Context, w Walk) error
 }
 
@@ -150,8 +154,8 @@ type Walk struct {
 	// Rebuilt says that the states and verdict trees of blocks are not needed, because executing the blocks
 	// rebuilds them. Blocks of the Directory are an exception.
 	Rebuilt bool
-	// Rows are the keys of the rows that are needed, nil for all of them. If it is set, neither the
-	// transactions of batches nor the trees and receipts of blocks are needed.
+	// Rows holds the key ranges of the rows that are needed, or nil if all rows are needed. If Rows is not
+	// nil, neither the transactions of batches nor the blocks' transaction trees and receipts are needed.
 	Rows []state.Span
 }
 
@@ -209,7 +213,8 @@ type TagConflict struct {
 	Ours, Theirs object.Hash // the block that each side names
 }
 
-// Gather makes a source prefetch the objects of a walk, if the source is a Gatherer.
+// Gather asks a source to prefetch the objects that w describes. It does nothing unless the source is a
+// [Gatherer].
 func Gather(ctx context.Context, from Source, w Walk) error {
 	g, ok := from.(Gatherer)
 	if !ok || len(w.Heads)+len(w.Parts)+len(w.States)+len(w.Bodies) == 0 {

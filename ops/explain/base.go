@@ -144,9 +144,10 @@ func earlierDependencies(ctx context.Context, l *branch.Ledger, batch branch.Bat
 // their branch moves on.
 const maxBaseBlocks = 1 << 10
 
-// searchBase handles the rows that do not match a transaction's preconditions in mark, the block that its
-// batch names as seen. It searches the ancestors of that block for versions of these rows that do match. A
-// row without a match is left unchanged.
+// searchBase looks for the versions of rows that a transaction's author saw. mark is the block that the
+// transaction's batch names as seen. For each row that does not match the transaction's preconditions in that
+// block, it searches the block's ancestors for a version that does, and stores it in d.authorRows. A row
+// without a match is left unchanged.
 func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark branch.Block) error {
 	var open []*table.Op
 	for i := range d.ops {

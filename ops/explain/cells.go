@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// Location is a field, or a row as a whole, about which an operation and a branch disagree.
+// Location identifies a field, or a whole row, at which an operation conflicts with the state of a branch.
 type Location struct {
 	op     int    // number of the operation
 	Field  string // empty for the row as a whole
@@ -23,8 +23,8 @@ type Location struct {
 }
 
 // findDisagreements returns every location in which the branch's rows contradict the operations of the
-// transaction, by the rules of table.Runner.Run. Of several operations on one row only the first is checked,
-// since the others work on its result.
+// transaction, by the rules of table.Runner.Run. If several operations touch the same row, only the first is
+// checked, since the later operations work on its result.
 func (b *conflictBuilder) findDisagreements() []Location {
 	var out []Location
 	lenient := len(b.ops) == 1 && b.ops[0].Flags&table.Exact == 0
@@ -41,8 +41,8 @@ func (b *conflictBuilder) findDisagreements() []Location {
 	return out
 }
 
-// Disagreements returns the locations in which a row contradicts one operation. If lenient is set, a field in
-// which another author has written the same value is no contradiction.
+// Disagreements returns each [Location] at which row breaks a precondition of op. If lenient is set, it
+// ignores a field in which another author has written the same value as op.
 func Disagreements(op *table.Op, row []byte, lenient bool) []Location {
 	exists := row != nil
 	switch op.Code {
@@ -82,7 +82,8 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Location {
 	return out
 }
 
-// exactDisagreements returns the locations in which a row contradicts an exact append or remove.
+// exactDisagreements returns the fields in which a row breaks the precondition of an append or remove that
+// has the flag [table.Exact]: the element to append is already present, or the element to remove is absent.
 func exactDisagreements(op *table.Op, row []byte) []Location {
 	if op.Code == table.Incr || op.Flags&table.Exact == 0 {
 		return nil
@@ -151,9 +152,10 @@ func isCompared(r object.Reason) bool {
 	return false
 }
 
-// comparedLocations is conflictLocations for a merge that compared cells. It returns the cell that the block
-// names, followed by the other cells that the merge left open. It omits cells that still have the value that
-// the author saw: they are open only because the transaction is atomic.
+// comparedLocations is the variant of conflictLocations for a merge that compared the two sides cell by cell.
+// It returns the cell that the block records as the reason for the exclusion, followed by the transaction's
+// other cells that the merge left in conflict. It omits cells that still have the value that the author saw:
+// they are in conflict only because the transaction is atomic.
 func (b *conflictBuilder) comparedLocations(first Location) []Location {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
 		first.reason = b.changeReason(first.op, first.Field)
@@ -198,7 +200,8 @@ func argOf(op *table.Op, field string) *table.Arg {
 	return nil
 }
 
-// addCells adds the cells at some locations to the conflict, with all versions but without their writers.
+// addCells adds the cells at the given locations to the conflict. Each cell gets its base value and the
+// values of both sides, but not who wrote these values.
 func (b *conflictBuilder) addCells(locations []Location) error {
 	for _, p := range locations {
 		op := &b.ops[p.op]
@@ -216,8 +219,8 @@ func (b *conflictBuilder) addCells(locations []Location) error {
 	return nil
 }
 
-// shownFields returns the names of the fields to show for a location. For a changed row these are the fields
-// that differ, if they are known. The empty name means the row as a whole.
+// shownFields returns the names of the fields to show for a conflict at p. If the conflict is that the row
+// has changed, these are the fields that differ, if they are known. The empty name means the row as a whole.
 func (b *conflictBuilder) shownFields(op *table.Op, p Location) []string {
 	if p.Field != "" || p.isWholeRow {
 		return []string{p.Field}
@@ -242,7 +245,8 @@ func (b *conflictBuilder) shownFields(op *table.Op, p Location) []string {
 	return fields
 }
 
-// versionIn returns the version of a field, or of the row as a whole, in a known row.
+// versionIn returns the [Version] of a field in row, or of the whole row if field is empty. The result is
+// marked as known. A nil row means that the row does not exist.
 func versionIn(row []byte, field string) Version {
 	v := Version{Known: true, Exists: row != nil}
 	if field == "" {
@@ -253,7 +257,8 @@ func versionIn(row []byte, field string) Version {
 	return v
 }
 
-// writtenVersion returns the version that an operation writes to a field, or to the row as a whole.
+// writtenVersion describes the value that an operation writes to a field or, if field is empty, to the row as
+// a whole.
 func writtenVersion(op *table.Op, field string) Version {
 	v := Version{Known: true, Exists: op.Code != table.Del}
 	if op.Code.IsDelta() {
@@ -287,8 +292,8 @@ func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 	fieldwise := op.Code == table.Put || op.Code == table.Define
 	switch first := &b.ops[b.first[string(op.Key)]]; {
 	case first != op:
-		// The preconditions of op describe the result of an earlier operation, so check the row against the
-		// first operation on it.
+		// The preconditions of op describe the result of an earlier operation of the same transaction. So
+		// check the row against the preconditions of the transaction's first operation on that row.
 		v.Known = matchesPreconditions(first, held.row)
 	case op.Flags&table.Force != 0, !fieldwise && op.Code != table.Insert && op.Code != table.Replace && op.Code != table.Del:
 		// The operation has no precondition, so assume that the author saw the row found here.

@@ -75,7 +75,8 @@ func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (
 	return out, err
 }
 
-// addCircumstances fills in the [Circumstances] of each branch's verdict on the transaction that s describes.
+// addCircumstances fills in, for each branch, how the branch came to its verdict on the transaction that s
+// describes; see [Circumstances].
 func addCircumstances(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, s *Story) error {
 	for i := range s.Fates {
 		f := &s.Fates[i]
@@ -136,9 +137,9 @@ func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return err
 }
 
-// formerReason returns why a transaction was originally excluded, if it was later dropped or replayed on this
-// branch, or dropped on the source of a merge. It returns nil if no earlier block of the branch or source in
-// question has excluded it.
+// formerReason returns why a transaction was originally excluded. It applies to a transaction that was later
+// dropped or replayed on this branch, or dropped on the source of a merge. It returns nil if no earlier block
+// of the branch that dropped or replayed the transaction has excluded it.
 func formerReason(ctx context.Context, l *branch.Ledger, f *Fate, decided branch.Block, tx exchange.TxID) (*exchange.Exclusion, error) {
 	switch {
 	case f.Order == nil:
@@ -155,7 +156,7 @@ func formerReason(ctx context.Context, l *branch.Ledger, f *Fate, decided branch
 	return nil, nil
 }
 
-// entryDecides reports whether an entry of a block decides a transaction.
+// entryDecides reports whether e, an entry of a block, holds a verdict on the transaction tx.
 func entryDecides(e *object.Entry, tx exchange.TxID) bool {
 	return e.Batch == tx.Batch && runset.Has(e.Runs, tx.Index)
 }

@@ -50,8 +50,9 @@ type Conflict struct {
 	// Cells are the cells in conflict. The first is the cell that the block names as the cause of the
 	// exclusion. Each of the others would have excluded the transaction, too.
 	Cells []Cell
-	// IsListed is true if the branch has merged the transaction, but keeps or once kept its values as
-	// alternatives in cells with a conflict. Cells then holds these cells.
+	// IsListed is true if the branch has merged the transaction, but the values that the transaction wrote
+	// are, or once were, listed only as alternatives in conflicting cells. The field Cells then holds these
+	// cells.
 	IsListed bool
 }
 
@@ -124,9 +125,9 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.MergeResul
 }
 
 // conflictsOf returns the conflicts of transactions that the given block has excluded, or that would be
-// excluded if they ran after it. If deep is set, each conflict has all its cells, each with the base, our and
-// their version. Values that a cell keeps as alternatives are read from the first block in later that has
-// them, or else from the given block.
+// excluded if they ran after it. If deep is set, each conflict lists all its cells, with three versions of
+// each: the base, ours and theirs. The competing values that are stored with a conflicting cell are read from
+// the first block in the list later that has them, or else from the given block.
 func conflictsOf(
 	ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*lazyRecords,
 ) ([]Conflict, error) {

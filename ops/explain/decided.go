@@ -65,9 +65,10 @@ func DecidedCells(
 	return DescribeSince(ctx, l, from, to, cells)
 }
 
-// decidedCell returns a new record for the cell of the earlier record was, with its shown value taken from
-// row. gone lists the alternatives that the cell no longer has. The new record's Others are the alternatives
-// that lost, chosen from gone and the previously shown value.
+// decidedCell returns a record of a cell after its conflict was decided. The argument was is the cell's
+// record from before the decision, and row holds the value that the cell shows now. gone lists the
+// conflicting values that the cell no longer has. The field Others of the result holds the values that lost,
+// chosen from gone and the previously shown value.
 func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchange.TxID) bool) *OpenRecord {
 	o := &OpenRecord{Row: was.Row, Field: was.Field}
 	o.setRow(row, cellmerge.Row{})
@@ -124,8 +125,8 @@ func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *
 	return err
 }
 
-// mergeWithoutChoice returns the block of a merge that leaves its conflicts open. If there can be no such
-// block, it returns the target.
+// mergeWithoutChoice returns the block that the merge would have made if it had left its conflicts
+// unresolved. If there can be no such block, it returns g.Before, the target's head before the merge.
 func (g MergeBlocks) mergeWithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer) (branch.Block, error) {
 	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, g.Before, g.Source)
 	if err != nil {

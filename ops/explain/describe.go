@@ -32,9 +32,9 @@ type describer struct {
 	// searches holds the history searches for the authors of values that no conflict record attributes, keyed
 	// by the block where each search starts.
 	searches map[object.Hash]*writerSearch
-	// blockLookups maps a Writer that was built from a conflict record to the result of a history search for
-	// the same Writer. Conflict records do not say in which block a value was written, so the block is copied
-	// from that result.
+	// blockLookups is used to fill in the block of each [Writer] that was built from a conflict record, since
+	// these records do not say in which block a value was written. It maps such a Writer to the result of a
+	// history search for the same write, from which the block is copied.
 	blockLookups map[*Writer]**Writer
 	nodes        *state.Cache
 }
@@ -55,8 +55,8 @@ func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*O
 	return DescribeSince(ctx, l, at, at, cells)
 }
 
-// DescribeSince is like Describe, but the cells' alternatives come from an earlier block than the block that
-// is described. The parameters earlier and at are these two blocks.
+// DescribeSince is like Describe, but uses two blocks. It describes the cells as of the block at, and takes
+// their conflicting values from the older block earlier.
 func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	d := newDescriber(ctx, l, at)
 	d.earlier = earlier
@@ -130,7 +130,8 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	return c, ignoreMissing(err)
 }
 
-// setShown stores the version that a cell shows in *to. Its writer may be nil until resolveWriters is called.
+// setShown stores in *to the value that the branch shows in the cell o. to.By, the writer of that value, may
+// be nil until resolveWriters is called.
 func (d *describer) setShown(ctx context.Context, o *OpenRecord, to *Version) (err error) {
 	*to = versionOf(o.Field, o.Shown.Value)
 	if to.By, err = d.findWriter(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
@@ -170,7 +171,8 @@ func (d *describer) queueWriterSearch(from branch.Block, o *OpenRecord, to **Wri
 	s.open = append(s.open, &openCell{[]byte(o.Row), o.Field, to})
 }
 
-// resolveWriters finds the writers that no record names.
+// resolveWriters searches the history for the writers of the values for which the conflict records name no
+// transaction.
 func (d *describer) resolveWriters(ctx context.Context) error {
 	for _, s := range d.searches {
 		if err := ignoreMissing(s.walkBack(ctx)); err != nil {
@@ -193,7 +195,7 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// lazyRecords is a block whose records are read when they are first needed.
+// lazyRecords is a block whose conflict records are read when they are first needed.
 type lazyRecords struct {
 	block   branch.Block
 	records *Records
@@ -216,8 +218,8 @@ func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exc
 	return r.records.Listing(tx), nil
 }
 
-// addListedCells sets the cells of each conflict whose transaction has values listed in the block's open
-// cells.
+// addListedCells fills in the cells of each conflict in the list open. These are the unresolved cells at
+// r.block in which the conflict's transaction wrote one of the competing values.
 func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open []*conflictBuilder) error {
 	d := newDescriber(ctx, l, r.block)
 	for _, c := range open {
@@ -235,8 +237,8 @@ func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open
 	return d.resolveWriters(ctx)
 }
 
-// addListedCells sets the cells of c from the open cells that list values of its transaction. Fields keep
-// their stored names.
+// addListedCells fills in c.Cells from the conflicting cells in which c's transaction wrote one of the
+// candidate values. Fields keep the names under which they are stored.
 func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*OpenRecord) error {
 	c.IsListed, c.Cells = true, make([]Cell, len(cells))
 	for i, o := range cells {

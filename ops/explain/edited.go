@@ -24,7 +24,8 @@ func versionsOf(c *exchange.OpenCell) []*Version {
 	return all
 }
 
-// setEdited sets Version.Edited for the sides of a cell that keep a row which another side has deleted.
+// setEdited handles a conflict in which one side has deleted a row. For each side that keeps the row, it sets
+// Version.Edited to the fields that this side has edited.
 func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) error {
 	if o.Field != cellmerge.Existence || d.earlier.ID != d.at.ID { // a decision gives up the whole row
 		return nil
@@ -79,8 +80,9 @@ func changedFields(before, now []value.Field) (out []value.Field) {
 	return out
 }
 
-// fieldsWrittenBy returns the fields of the row version v that its writer's transaction names. This covers
-// only the newest edit, but works in a shallow clone that lacks the state in which the row was deleted.
+// fieldsWrittenBy returns the fields of the row version v that the transaction which wrote v mentions in its
+// operations. This covers only the newest edit of the row, but it also works in a shallow clone that lacks
+// the state in which the row was deleted.
 func (d *describer) fieldsWrittenBy(ctx context.Context, v *Version, row string) ([]value.Field, error) {
 	if v.By == nil {
 		return nil, nil

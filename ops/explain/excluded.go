@@ -74,7 +74,8 @@ func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, le
 	return out, nil
 }
 
-// DisputedAt returns the transactions in open disputes at a block, each with the disputed cells.
+// DisputedAt returns the transactions that are involved in unresolved conflicts at a block, each with its
+// conflicting cells.
 func DisputedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID][]branch.Dispute, error) {
 	list, err := l.Disputes(ctx, b)
 	disputed := map[exchange.TxID][]branch.Dispute{}
@@ -98,8 +99,8 @@ func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exch
 	})
 }
 
-// LeftOutAt returns the transactions that are excluded at a block or in an open dispute, and the disputed
-// cells of the latter.
+// LeftOutAt returns the transactions that at block b are excluded or are part of an unresolved conflict about
+// a cell. For each transaction in such a conflict, the second result lists the conflicting cells.
 func LeftOutAt(
 	ctx context.Context, l *branch.Ledger, b branch.Block,
 ) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
@@ -121,8 +122,8 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// MarkPartial sets Partial on the exclusions in a remote's merge result. The result does not carry the flag,
-// so it is read from the merge's block.
+// MarkPartial sets Partial on each exclusion in a remote's merge result whose transaction was applied except
+// for some cells. The result does not carry that flag, so it is read from the merge's block.
 func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -143,9 +144,10 @@ func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries [
 	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return x.Decided }), err
 }
 
-// findExclusions calls fn for each block that has excluded transactions in open, the latest block first, with
-// the exclusions in block order. It removes these transactions from open. Transactions excluded before the
-// boundary of a shallow clone come last, and name no block.
+// findExclusions finds the blocks that excluded the transactions in the set open. It calls fn once for each
+// such block, the latest block first, with that block's exclusions in their order, and removes these
+// transactions from the set. Transactions that were excluded before the boundary of a shallow clone come
+// last, and their exclusions name no block.
 func findExclusions(
 	ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error,
 ) error {
@@ -172,9 +174,9 @@ func findExclusions(
 	return nil
 }
 
-// takeFromRecords returns exclusions for the transactions in the set open, and clears the set. It builds them
-// from the conflict records of head. The parameter missing is a block whose body the clone lacks, along with
-// the bodies of its ancestors.
+// takeFromRecords returns an exclusion for each transaction in the argument open, and then empties open. It
+// builds the exclusions from the conflict records of the block head. It is used when the clone has only the
+// headers of the block passed as missing and of that block's ancestors.
 func takeFromRecords(
 	ctx context.Context, l *branch.Ledger, head, missing branch.Block, open map[exchange.TxID]bool,
 ) ([]exchange.Exclusion, error) {
@@ -233,8 +235,9 @@ func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open 
 	return list, nil
 }
 
-// describeExclusion decodes an exclusion of block b. The row and field of an inherited exclusion come from
-// the block that first excluded the transaction, if the clone has that block.
+// describeExclusion decodes an exclusion of block b. If b only took over the exclusion from a merged branch,
+// the row and field come from the block that first excluded the transaction, provided that the clone has that
+// block.
 func describeExclusion(
 	ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion,
 ) (exchange.Exclusion, error) {
@@ -273,8 +276,8 @@ func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body
 	return body, nil
 }
 
-// exclusionIn returns the body's exclusion of a transaction, or nil if there is none, and whether the
-// exclusion is partial.
+// exclusionIn returns the record in a block's body of why a transaction was excluded, or nil if there is no
+// such record. partial is true if the transaction was applied except for some cells.
 func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion, partial bool) {
 	for i := range body.Entries {
 		e := &body.Entries[i]
@@ -287,7 +290,8 @@ func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion,
 	return nil, false
 }
 
-// isPartial reports whether an entry applies a transaction except for some cells.
+// isPartial reports whether, according to the verdicts in e, the transaction with the given index was applied
+// except for some cells.
 func isPartial(e *object.Entry, index uint64) bool {
 	verdict, _ := runset.VerdictOf(e.Runs, index)
 	return verdict == object.VerdictPartial
@@ -318,8 +322,9 @@ func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entrie
 	return list, err
 }
 
-// OldestFirst returns the exclusions, as of a block, of the transactions in the set open, the oldest
-// exclusion first. They are followed by the conflicts that merges have brought from their sources.
+// OldestFirst returns the exclusions of the transactions in the set open, as they stand at the given block.
+// The exclusions made by the branch's own blocks come first, oldest first. They are followed by the conflicts
+// that merges have brought from their sources.
 func OldestFirst(ctx context.Context, l *branch.Ledger, at branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	var lists [][]exchange.Exclusion
 	err := findExclusions(ctx, l, at, open, func(list []exchange.Exclusion) error {

@@ -22,8 +22,9 @@ type firstConflicts struct {
 	leading []*OpenRecord // the first cells in the order of rows and fields, without their values
 }
 
-// findFirstConflicts summarizes the merge's open cells. It returns nil if the merge does not meet the
-// conditions of firstConflicts.
+// findFirstConflicts summarizes the cells that the merge has left in conflict. It returns nil unless neither
+// branch had conflicts before the merge, no transaction waits, and no schema is in conflict; see
+// [firstConflicts].
 func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (*firstConflicts, error) {
 	for i, b := range [...]branch.Block{g.Before, g.Source, g.After} {
 		tree := l.State(b)

@@ -67,8 +67,8 @@ func indexHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, x
 	return nil
 }
 
-// indexAncestors adds a block and its ancestors, ancestors first, blocksPerWrite at a time. If it is
-// interrupted, the index still has all ancestors of each block in it.
+// indexAncestors adds a block and its ancestors to the transaction index x, ancestors first, blocksPerWrite
+// at a time. If the work is interrupted, the index still has all ancestors of every indexed block.
 func indexAncestors(ctx context.Context, l *branch.Ledger, x *derived.Index, head object.Hash, blocksPerWrite int) error {
 	var missing []branch.Block
 	seen := map[object.Hash]bool{}

@@ -31,8 +31,8 @@ type UndecidedCounts struct {
 // merge, and the source. After may equal Before or Source.
 type MergeBlocks struct{ Before, Source, After branch.Block }
 
-// Report adds to m the cells that the merge leaves open and the transactions that it has taken back. It reads
-// only the open cells that the merge has changed or that the exclusions in m name.
+// Report adds to m the cells that the merge leaves open, and the target's transactions that the merge has
+// undone. It reads only the open cells that the merge has changed, or that the exclusions in m name.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	first, err := g.findFirstConflicts(ctx, l)
 	if err != nil {
@@ -44,7 +44,8 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	return g.compareRecords(ctx, l, m)
 }
 
-// compareRecords is the general case of Report: it compares the conflict records of the three blocks.
+// compareRecords is the general case of [MergeBlocks.Report]: it compares the conflict records of the merge's
+// source, of the target before the merge, and of the merge block.
 func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	var u UndecidedCounts
 	rows, err := conflicts.Differing(ctx, l.State(g.Before), l.State(g.After))
@@ -115,8 +116,8 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	return u, g.reportGivenUp(ctx, l, changed, m)
 }
 
-// markDecided sets Decided on the exclusions of m whose transactions are not open, and removes such
-// transactions from m.Overruled.
+// markDecided sets Decided on each exclusion of m whose transaction is no longer in an unresolved conflict,
+// according to isOpen. It also removes such transactions from m.Overruled.
 func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
 	isDecided := func(x exchange.Exclusion) bool { return x.Table != "" && !isOpen(x.Transaction) }
 	m.Overruled = slices.DeleteFunc(m.Overruled, isDecided)
@@ -125,7 +126,8 @@ func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
 	}
 }
 
-// describeWithRows is Describe for cells that were read without their rows.
+// describeWithRows is like Describe, for conflict records that were read without their table rows. It reads
+// these rows first.
 func describeWithRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	var rows []string
 	for _, o := range cells {

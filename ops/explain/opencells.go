@@ -10,7 +10,7 @@ import (
 	"aergo/ops/query"
 )
 
-// OpenCellsRequest selects open cells.
+// OpenCellsRequest selects the cells with unresolved conflicts to list.
 type OpenCellsRequest struct {
 	At    string // revision; empty for the checked-out branch
 	Table string // empty for all tables
@@ -20,12 +20,12 @@ type OpenCellsRequest struct {
 const pageRows = 512
 
 // OpenCells calls fn for every cell with an unresolved conflict at a revision, ordered by row and field, with
-// schemas first. A transaction that is held back but not by any row, or that was excluded under edition 0, is
-// reported as a cell without a table.
+// schemas first. A transaction that waits for a reason that concerns no particular row, or that was excluded
+// under edition 0, is reported as a cell without a table.
 //
-// It keeps in memory the keys of all rows with conflicts, but the values of only one page. It needs only the
-// state at the revision. In a shallow clone, the result can therefore lack only authors, and the values of
-// conflicts from edition 1.
+// It keeps in memory the keys of all rows with conflicts, but the values of only a limited number of rows at
+// a time. It needs only the state at the revision. So in a shallow clone, only two things can be missing from
+// the result: the authors, and the values of conflicts from edition 1.
 func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest, fn func(exchange.OpenCell) error) error {
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
@@ -82,7 +82,8 @@ func describeEach(ctx context.Context, l *branch.Ledger, at branch.Block, cells 
 	return err
 }
 
-// eachWithoutCell calls fn for each undecided transaction that no cell has a record of.
+// eachWithoutCell calls fn for each transaction that has an unresolved conflict but appears in no cell's
+// conflict record.
 func eachWithoutCell(ctx context.Context, r *recordReader, fn func(exchange.OpenCell) error) error {
 	txs, err := undecidedWithoutCell(ctx, r.ledger, r.block)
 	if err != nil {

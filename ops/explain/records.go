@@ -22,10 +22,12 @@ import (
 type OpenRecord struct {
 	Row   string // state key; empty for waiting transactions that no row blocks
 	Field string // stored name of the field; empty for the row's existence
-	// Fields is the encoded row as the branch shows it, or would if it were not hidden; nil if there is none.
+	// Fields is the encoded row as the branch shows it. For a hidden row, it is the row that the branch would
+	// show if the row were visible. It is nil if there is no row.
 	Fields   []byte
 	IsHidden bool
-	// HasRivals says that the options are different rows, which were created under the same key.
+	// HasRivals says that the conflict's alternatives (Shown and Others) are different rows, which were
+	// created under the same key.
 	HasRivals bool
 	Shown     Option
 	Others    []Option
@@ -37,14 +39,16 @@ type Option struct {
 	// Value is the encoded value, or nil if the value is absent. For a row as a whole it is the encoded row.
 	Value []byte
 	Waits bool
-	// IsEarlier is true if the option comes from a dispute of edition 1.
+	// IsEarlier is true if this candidate value comes from a conflict that was recorded in the format of
+	// edition 1.
 	IsEarlier bool
 	// IsUnknown says that the value is in a block that a shallow clone lacks. It is set only when conflicts
-	// are listed; other readers fail instead.
+	// are read in order to list them; reading them for any other purpose fails instead.
 	IsUnknown bool
 }
 
-// Same reports whether two options are the same value of the cell, regardless of their authors.
+// Same reports whether a and b, two [Option] values of a conflicting cell, stand for the same value,
+// regardless of their authors.
 func (o *OpenRecord) Same(a, b Option) bool {
 	switch {
 	case a.Waits || b.Waits:
@@ -90,11 +94,13 @@ func (r *Records) Cell(row, field string) *OpenRecord {
 	return r.byCell[conflictsv1.Cell{Key: row, Field: field}]
 }
 
-// Against returns the unresolved cells that hold tx back, or that show a different value than tx wrote.
+// Against returns the cells with unresolved conflicts that make tx wait, or that show a different value than
+// tx wrote.
 func (r *Records) Against(tx exchange.TxID) []*OpenRecord { return r.byTx[tx] }
 
-// Listing returns the cells in which a cell-by-cell merge has kept a value of tx as an alternative. It omits
-// cells that hold tx back as a whole, and conflicts from edition 1.
+// Listing returns the conflicting cells that list a value written by tx among their competing values, as a
+// cell-by-cell merge records them. It omits the cells because of which the whole of tx waits unapplied, and
+// conflicts from edition 1.
 func (r *Records) Listing(tx exchange.TxID) []*OpenRecord {
 	return slices.DeleteFunc(slices.Clone(r.byTx[tx]), func(o *OpenRecord) bool {
 		x, _ := o.Of(tx)
@@ -102,7 +108,8 @@ func (r *Records) Listing(tx exchange.TxID) []*OpenRecord {
 	})
 }
 
-// Of returns a transaction's alternative to the shown value, and false if it has none.
+// Of returns the value that tx contributes to the conflict, among the values that the table does not show. It
+// returns false if tx has no such value.
 func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 	if at := slices.IndexFunc(o.Others, func(x Option) bool { return x.Tx == tx }); at >= 0 {
 		return o.Others[at], true
@@ -123,14 +130,14 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 	return reader.read(ctx, reader.withBlockingRows(rows))
 }
 
-// RecordsOf is like RecordsAt for some rows, by state key. The result has all conflicts of edition 1, and may
-// have transactions that wait because of other rows.
+// RecordsOf is like RecordsAt, but reads the conflict records only of the rows with the given state keys. The
+// result still has all conflicts of edition 1, and may have transactions that wait because of other rows.
 func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
 	return readRecordsOf(ctx, l, b, rows, false)
 }
 
-// readRecordsOf implements RecordsOf. If skipsShown is set, it does not read table rows for open fields,
-// whose records then lack Fields and the shown value.
+// readRecordsOf implements RecordsOf. If skipsShown is set, it does not read the table row of a field that is
+// in conflict. The record of such a conflict then lacks Fields, and the value that the branch shows.
 func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows []string, skipsShown bool) (*Records, error) {
 	isIndexed, err := conflicts.IsIndexed(ctx, l.State(b))
 	if err != nil {
@@ -150,7 +157,7 @@ func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows [
 	return reader.read(ctx, rows)
 }
 
-// blockingRows returns the rows that keep some transactions waiting at any of the blocks.
+// blockingRows returns the rows because of which a transaction in txs waits, at any of the given blocks.
 func blockingRows(ctx context.Context, l *branch.Ledger, txs []cellmerge.Tx, blocks ...branch.Block) (rows []string, err error) {
 	for _, b := range blocks {
 		tree := conflicts.Cached(l.State(b))
@@ -167,7 +174,7 @@ func blockingRows(ctx context.Context, l *branch.Ledger, txs []cellmerge.Tx, blo
 	return rows, nil
 }
 
-// recordReader reads the records of a block, row by row.
+// recordReader reads the conflict records in a block's state, row by row.
 type recordReader struct {
 	ledger           *branch.Ledger
 	block            branch.Block
@@ -222,8 +229,8 @@ func (r *recordReader) loadWaiting(ctx context.Context, row string) error {
 	return err
 }
 
-// newListReader returns a reader that tolerates the objects missing from a shallow clone, and the sorted keys
-// of all rows that have records.
+// newListReader returns a reader of conflict records that tolerates the objects missing from a shallow clone.
+// It also returns the sorted keys of all rows that have such records.
 func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, []string, error) {
 	r, err := newRecordReader(ctx, l, b, false)
 	if err != nil {
@@ -234,16 +241,16 @@ func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*reco
 	return r, r.withBlockingRows(rows), err
 }
 
-// withBlockingRows returns rows together with the rows that keep a transaction waiting or have a dispute of
-// edition 1, ascending and without duplicates.
+// withBlockingRows returns the given rows, plus every row whose conflict keeps a transaction waiting, and
+// every row with an unresolved conflict from edition 1. The result is ascending and has no duplicates.
 func (r *recordReader) withBlockingRows(rows []string) []string {
 	all := slices.Concat(rows, slices.Collect(maps.Keys(r.waiting)), slices.Collect(maps.Keys(r.edition1Disputes)))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// read returns the records of the given rows, which must be distinct. The empty key selects the waiting
-// transactions that no row blocks.
+// read returns the conflict records of the rows with the given state keys, which must be distinct. The empty
+// key selects the waiting transactions that do not wait because of any particular row.
 func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error) {
 	out := &Records{Standings: r.statuses, byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
 	recorded, err := conflicts.RecordedRows(ctx, r.tree, rows)
@@ -316,8 +323,8 @@ func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells [
 	return rows, err
 }
 
-// setRow fills in the cell's row and values from shown, the row in the table, and from recorded, the row's
-// conflict record.
+// setRow fills in o.Fields and the competing values of the conflicting cell o. The argument shown is the row
+// as the table shows it, and the argument recorded is the row's conflict record.
 func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 	if o.Row == "" {
 		return
@@ -345,9 +352,10 @@ func cellOf(row []byte, field string) []byte {
 	return v
 }
 
-// addEdition1Disputes adds disputes of edition 1 to the records. Such disputes store no values, so a
-// transaction's value is read from the merged head that brought it. A transaction without such a head, or an
-// excluded atomic transaction, is recorded as waiting.
+// addEdition1Disputes adds unresolved conflicts in the format of edition 1 (disputes) to the records. That
+// format stores no values, so a transaction's value is read from the source head of the merge that brought
+// the transaction. A transaction without such a head, or an excluded atomic transaction, is recorded as
+// waiting.
 func (r *recordReader) addEdition1Disputes(ctx context.Context, to *Records, disputes []conflictsv1.Dispute) error {
 	for _, d := range disputes {
 		o := to.cell(string(d.Key), d.Field)

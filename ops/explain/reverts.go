@@ -8,8 +8,9 @@ import (
 	"aergo/repo/object"
 )
 
-// repeatedRevertFinder recognizes a revert that a merge has given up in favor of another revert of the same
-// transaction. The rows do not change in that case, so the revert is not reported as taken back.
+// repeatedRevertFinder recognizes the case in which two reverts undo the same transaction, and a merge
+// discards one of them in favor of the other. The rows do not change in that case, so the discarded revert is
+// not reported as undone by the merge.
 type repeatedRevertFinder struct {
 	MergeBlocks
 	chunks  branch.ChunkReader

@@ -71,8 +71,8 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 	return strings.Join(clauses, ", "), nil
 }
 
-// setDefinedName fills in the versions of a column's name that are stored as absent. An absent name means the
-// name in the column's definition, which is where edition 2 stores a new name.
+// setDefinedName fills in the missing values in a conflict about a column's name. An absent value stands for
+// the name in the column's definition, which is where edition 2 stores a new name.
 func setDefinedName(o *OpenRecord, c *exchange.OpenCell) {
 	part, id, _ := table.SplitPartField(o.Field)
 	if part != table.NamePart {
@@ -117,12 +117,12 @@ func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string
 	return strings.Join(clauses, ", "), nil
 }
 
-// phrase describes a change in two parts, so that a sentence need not repeat the first: "renamed
-// qty" and "to count".
+// phrase describes a change in two parts, such as "renamed qty" and "to count", so that a sentence about two
+// such changes need not repeat the first part.
 type phrase struct {
 	action, outcome string
-	// isOtherTable is true for a change to another table. Such a change is shown only if its author has not
-	// also changed this table.
+	// isOtherTable is true if the change is to a table other than the table whose schema is in conflict. Such
+	// a change is shown only if its author has not also changed the table in conflict.
 	isOtherTable bool
 }
 
@@ -177,8 +177,8 @@ func (w schemaPhraser) columnName(id string) string {
 	return c.Name
 }
 
-// describeTransaction describes a transaction that a conflict lists in support of the value v for a field of
-// the schema.
+// describeTransaction describes a transaction that is involved in a conflict about a field of the schema. v
+// is the candidate value for which the conflict lists the transaction.
 func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.Op, words []exchange.Operation) phrase {
 	_, id, _ := table.SplitPartField(field)
 	subject := "table " + w.tableName()

@@ -19,11 +19,12 @@ import (
 // trackedRow is a row on one side of a conflict, with the last writer of each field.
 type trackedRow struct {
 	row []byte // nil if the row does not exist
-	// by maps a field's name to the last replayed transaction that wrote the field. The empty name means the
-	// row as a whole. Fields that are missing from the map were written before the replay.
+	// by maps a field's name to the last transaction that wrote the field, among the transactions that have
+	// been applied to this copy of the row. The empty name means the row as a whole. Fields that are missing
+	// from the map were written before these transactions.
 	by map[string]exchange.TxID
-	// at is the block in which searchBase has found the row. It is nil if the row comes from the block that
-	// the batch's author saw when signing (see [object.Mark]).
+	// at is the earlier block in which searchBase has found this version of the row. It is nil if the row
+	// comes from the block that the batch's author saw when signing (see [object.Mark]).
 	at *branch.Block
 }
 
@@ -132,7 +133,7 @@ func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder)
 		return from, nil
 	}
 
-	// The block is executed again only if it writes one of the rows.
+	// The block is executed again only if it writes one of the rows whose conflicts are being explained.
 	wanted := func(key []byte) bool { return rows[string(key)] != nil }
 	if err := eachWrite(ctx, s.ledger, s.block, s.body, wanted, func(declaredWrite) error { return errStop }); !errors.Is(err, errStop) {
 		return from, err
@@ -148,7 +149,8 @@ func (b *conflictBuilder) captureRows(rows map[string]*trackedRow) {
 	}
 }
 
-// matchesRecorded reports whether the branch's row has the conflicting content that the block records.
+// matchesRecorded reports whether the branch's row has the content that, according to the block's record of
+// the exclusion, the transaction conflicted with.
 func (b *conflictBuilder) matchesRecorded() bool {
 	if b.Op >= uint64(len(b.ops)) {
 		return true
@@ -164,8 +166,8 @@ func (b *conflictBuilder) matchesRecorded() bool {
 	return (row != nil) == (b.Reason == object.ReasonRowExists)
 }
 
-// replay executes the deciding block again, and copies the rows before each transaction that the block has
-// excluded.
+// replay executes again the block that gave the verdicts. For each transaction that the block has excluded,
+// it copies the rows as they were just before that transaction.
 func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows map[string]*trackedRow) error {
 	order := newBlockOrder(s.body)
 	waiting := slices.Clone(open)
@@ -199,8 +201,9 @@ func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows m
 	return nil
 }
 
-// captureRowsBefore copies the rows as they are before the transaction. A merge that compares cells does so
-// before it executes any transaction, so rows captured earlier are kept if they match the block's record.
+// captureRowsBefore copies the rows as they are before the transaction runs. There is one exception. A merge
+// that compares cells makes the comparison before it executes any transaction. For such a merge, the rows
+// that were copied earlier are kept, if they match the conflict that the block has recorded.
 func (b *conflictBuilder) captureRowsBefore(rows map[string]*trackedRow) {
 	if !b.compared || !b.matchesRecorded() {
 		b.captureRows(rows)

@@ -52,7 +52,7 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	}
 	b, err := chain.Block(ctx, st.Head)
 	if errors.Is(err, store.ErrNotFound) && !plumbing.IsLacking(err) {
-		// This happens to a folder that was copied during a commit.
+		// The head's block can be missing if the repository's folder was copied during a commit.
 		return st, fmt.Errorf("commit %s, %w %s, is missing: %w", st.Head.Short(), ErrNewest, h.Branch+h.Tag, err)
 	}
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A conflict about whether a table is dropped also causes conflicts about whether its rows exist, and the
-// rules that refer to it. Users see a single conflict: listings show only the conflict about the table, and
-// deciding it decides the dependent conflicts too.
+// A conflict about whether a table is dropped also causes conflicts about whether its rows exist, and about
+// the rules that refer to the table. Users see a single conflict: listings show only the conflict about the
+// table, and deciding it decides the dependent conflicts too.
 
 // IsExistenceIn reports whether o is a conflict about whether a row of the table exists.
 func IsExistenceIn(o *OpenRecord, tableID string) bool {
@@ -21,8 +21,8 @@ func IsExistenceIn(o *OpenRecord, tableID string) bool {
 	return name == tableID && len(key) > 0 && o.Field == cellmerge.Existence
 }
 
-// FollowsTable reports whether the conflict o is undecided only because of drop, the conflict about whether
-// the table exists.
+// FollowsTable reports whether the conflict o is undecided only because the conflict drop is undecided. drop
+// is the conflict about whether the table with the ID tableID exists.
 func FollowsTable(o *OpenRecord, tableID string, drop *OpenRecord) bool {
 	var cell cellmerge.Cell
 	for _, x := range drop.options() {
@@ -31,12 +31,14 @@ func FollowsTable(o *OpenRecord, tableID string, drop *OpenRecord) bool {
 	return o.dependsOn() == tableID && o.isRemovedBy(cell)
 }
 
-// options returns the values of the cell, the shown one first.
+// options returns the competing values of the conflicting cell, starting with the value that the branch
+// shows. It omits the values of transactions that wait.
 func (o *OpenRecord) options() []Option {
 	return slices.DeleteFunc(append([]Option{o.Shown}, o.Others...), func(x Option) bool { return x.Waits })
 }
 
-// dependsOn returns the ID of the table whose drop may have opened the cell, or "" if there is none.
+// dependsOn returns the ID of a table such that dropping that table may have caused the conflict o, or "" if
+// there is no such table.
 func (o *OpenRecord) dependsOn() string {
 	name, key := splitStateKey(o.Row)
 	if len(key) > 0 && o.Field == cellmerge.Existence {
@@ -50,15 +52,16 @@ func (o *OpenRecord) dependsOn() string {
 	return ""
 }
 
-// isRemovedBy reports whether some alternatives of the conflict o remove the value, and all of these come
-// from the transactions that drop lists as dropping the table.
+// isRemovedBy reports whether the conflict o has alternatives that remove the value, and all of them were
+// written as part of dropping the table. The argument drop is the schema cell that lists the transactions
+// which drop the table.
 func (o *OpenRecord) isRemovedBy(drop cellmerge.Cell) bool {
 	removals := slices.DeleteFunc(o.options(), func(x Option) bool { return x.Value != nil })
 	return len(removals) > 0 && !slices.ContainsFunc(removals, func(x Option) bool { return !drop.IsPartOfDrop(cellmerge.Tx(x.Tx)) })
 }
 
-// withoutFollowers returns cells without the cells that are open only because a table's existence is in
-// conflict.
+// withoutFollowers filters a list of conflicting cells. It omits each cell that is in conflict only because
+// the branches disagree on whether a table is dropped.
 func withoutFollowers(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord) ([]*OpenRecord, error) {
 	drops := map[string]cellmerge.Cell{"": nil}
 	var kept []*OpenRecord

@@ -137,7 +137,8 @@ func followsEdition1(ctx context.Context, l *branch.Ledger, b branch.Block) (boo
 	if b.Height == 0 {
 		return false, nil
 	}
-	// Editions never decrease along a chain, so the oldest of the blocks decides.
+	// Editions never decrease along a chain, so it is enough to check the edition of the oldest block in the
+	// range.
 	oldest, err := l.Back(ctx, b, min(b.Height, maxOpenBlocks)-1)
 	if err != nil {
 		return false, err

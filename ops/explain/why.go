@@ -120,8 +120,8 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return out, err
 }
 
-// selectRange returns, oldest first, the transactions that were applied by the first-parent chain of to since
-// from. An empty revision is the checked-out head.
+// selectRange returns, oldest first, the transactions that were applied in the revision range from..to,
+// following only first parents. An empty revision is the checked-out head.
 func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to string) ([]object.Selection, error) {
 	base, err := r.Resolve(ctx, from)
 	if err != nil {
@@ -235,8 +235,9 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 	return s, nil
 }
 
-// DecidedBy returns the transaction that name refers to, and the last block up to head that decided it. The
-// hash is zero if there is no such block, or the clone lacks it.
+// DecidedBy looks up a transaction by name. It returns the transaction's ID, and the hash of the last block
+// up to head that gave the transaction a verdict. The hash is zero if there is no such block, or the clone
+// lacks it.
 func DecidedBy(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string,
 ) (exchange.TxID, object.Hash, error) {
@@ -290,7 +291,8 @@ func verdictOn(
 	}
 }
 
-// fillFromBlock reports whether block b decides tx, and if so sets the fate's block, height and reason.
+// fillFromBlock reports whether block b gives tx a verdict. If so, it sets f's block and height to b's, and
+// f's reason to the cause of any exclusion.
 func (f *Fate) fillFromBlock(b branch.Block, body *object.Body, tx exchange.TxID) bool {
 	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return entryDecides(&e, tx) }) {
 		return false
@@ -314,7 +316,7 @@ func Transaction(ctx context.Context, r *plumbing.Repository, name string) (Stor
 	return s, err
 }
 
-// FindTransaction is Transaction, and also returns the batch that holds the transaction.
+// FindTransaction is like the function [Transaction], but also returns the batch that holds the transaction.
 func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (Story, branch.Batch, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

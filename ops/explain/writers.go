@@ -30,9 +30,9 @@ type openCell struct {
 	to    **Writer
 }
 
-// addCell adds a cell of the row held to the search, which will store the cell's writer in *to. If a replayed
-// transaction wrote the cell, addCell sets *to immediately instead, with block as the writer's block unless
-// block is nil.
+// addCell adds one cell to the search, which will store the cell's last writer in *to. The argument held is
+// the cell's row. If held already records the transaction that wrote the cell, addCell sets *to immediately
+// instead. In that case the argument block, unless it is nil, is recorded as the writer's block.
 func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, held *trackedRow, block *branch.Block, to **Writer) error {
 	tx, known := held.by[field]
 	if !known {
@@ -81,7 +81,7 @@ func (s *writerSearch) walkBack(ctx context.Context) error {
 	return nil
 }
 
-// keys returns the state keys of the open cells, ascending.
+// keys returns the state keys of the cells whose writers have not been found yet, ascending.
 func (s *writerSearch) keys() [][]byte {
 	keys := make([][]byte, len(s.open))
 	for i, q := range s.open {
@@ -91,7 +91,8 @@ func (s *writerSearch) keys() [][]byte {
 	return slices.CompactFunc(keys, bytes.Equal)
 }
 
-// matchBlock sets the writers of the cells that a block has changed.
+// matchBlock examines the block at. It finds the cells that this block has changed, among the cells whose
+// writer is still unknown, and records who wrote each of them.
 func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, after map[string]*trackedRow) error {
 	changed := map[string][]*openCell{}
 	var left []*openCell
@@ -131,7 +132,8 @@ func sameCell(a, b []byte, field string) bool {
 	return value.Same(cellOf(a, field), cellOf(b, field))
 }
 
-// writes reports whether the write may change a field, or any field if the name is empty.
+// writes reports whether t, a write in a transaction's access list, may change the named field. It is always
+// true if the name is empty, which stands for any field.
 func (t *declaredWrite) writes(field string) bool {
 	switch {
 	case field == "":

@@ -54,7 +54,8 @@ func eachWrite(
 	})
 }
 
-// effectWrites returns the write accesses of an effect.
+// effectWrites returns a write access for each field that the row change e modifies, or a single write access
+// if e changes the row as a whole.
 func effectWrites(e *execution.Effect) (all []execution.Access) {
 	if e.Kind != execution.EffectFields {
 		return []execution.Access{{Key: e.Key, Part: execution.PartRow, Mode: execution.Write}}

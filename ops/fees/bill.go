@@ -1,9 +1,10 @@
 // Package fees computes the fees that a network's writers owe. The governor sets the prices and keeps the
-// accounts; this package measures usage, checks it against the authors' offers, and turns it into system
-// calls.
+// accounts; this package measures usage, checks it against the fees that the authors have offered, and turns
+// it into calls that the network itself makes to the governor (system calls).
 //
-// A turn of a delegate has Items, which a Tariff prices. MakeBill adds them up by payer, and the Bill gives
-// the calls that open and close the turn's system block. consensus/directorytree/FORMAT.md has the rules.
+// The changes that a delegate makes in one turn are listed as [Item] values, which a [Tariff] prices.
+// MakeBill adds them up by payer. The resulting [Bill] gives the first and last calls of the system block,
+// the block that charges the turn's fees. consensus/directorytree/FORMAT.md has the rules.
 package fees
 
 import (
@@ -23,7 +24,8 @@ import (
 var (
 	// ErrFunds says that a payer's funds do not cover a fee.
 	ErrFunds = problem.New("fee.funds", "not enough funds for the fee")
-	// ErrLimit says that a batch needs more than its author has signed for.
+	// ErrLimit says that a batch's fee or use of resources exceeds a limit that its author has signed in the
+	// batch's offer.
 	ErrLimit = problem.New("fee.limit", "over the signed limit")
 	// ErrUnsigned says that a change has a cost, and nobody has signed an agreement to pay it.
 	ErrUnsigned = problem.New("fee.unsigned", "this network charges fees, and no new commit or signature of yours pays for this change")
@@ -43,7 +45,8 @@ const (
 	// reserve and charge. Lines are grouped because a call for each payer would cost more than the transfer
 	// that it pays for.
 	GroupLines = 256
-	// LineSteps is the number of steps that a call of reserve or charge may take for each of its lines.
+	// LineSteps is the number of steps that a call of the governor's function reserve or charge may take for
+	// each payer ([Line]) in the call.
 	LineSteps = 20_000
 )
 
@@ -54,13 +57,15 @@ type Item struct {
 	Usage Usage
 	Offer object.Offer
 	Fee   uint64 // see SetPrice
-	// IsInSystemBlock is true if the item runs in the turn's system block, after the calls that reserve
-	// funds. Its fee is then still unknown when the funds are reserved.
+	// IsInSystemBlock is true if the charged change runs in the system block, the block of a delegate's turn
+	// in which fees are reserved and charged. The change runs after the calls that reserve funds, so its fee
+	// is still unknown when the funds are reserved.
 	IsInSystemBlock bool
 }
 
-// SetPrice sets the item's fee from the price of its usage. The error wraps ErrLimit if the usage or the fee
-// is above a limit of its offer.
+// SetPrice sets the fee for a change (an [Item]) to price plus the payer's tip. price is the cost of the
+// resources that the change uses. The error wraps ErrLimit if the usage or the fee is above a limit in
+// Item.Offer.
 func (it *Item) SetPrice(price uint64) error {
 	it.Fee = Add(price, it.Offer.Tip)
 	for _, limit := range [...]struct {
@@ -79,12 +84,12 @@ func (it *Item) SetPrice(price uint64) error {
 	return nil
 }
 
-// IsLate reports whether the item is charged without a reserve, from the funds that are left after it has
-// run.
+// IsLate reports whether the fee for this change is taken from the funds that its payer has left after the
+// change has been applied, instead of being set aside beforehand.
 func (it *Item) IsLate() bool { return it.IsInSystemBlock && it.Offer.MaxFee == 0 }
 
-// Needs returns the funds that the item requires: the signed maximum if that is reserved before the item
-// runs, and otherwise the fee.
+// Needs returns the funds that the payer must have for the item: the signed Offer.MaxFee if that amount is
+// reserved before the item runs, and otherwise the actual fee.
 func (it *Item) Needs() uint64 {
 	if it.IsInSystemBlock && !it.IsLate() {
 		return it.Offer.MaxFee
@@ -97,31 +102,34 @@ func NewFundsError(payer string, needs, has uint64) error {
 	return fmt.Errorf("%w: %s needs %d, but has %d", ErrFunds, payer, needs, has)
 }
 
-// Line is the sum of one payer's items. It covers either the items for which funds are reserved in advance
-// (held items), or the items that are charged only afterwards (late items).
+// Line is one payer's line on a bill: the total usage and fee of that payer's changes (see [Item]). It covers
+// either the changes for which funds are reserved in advance (held items), or the changes that are charged
+// only afterwards (late items).
 type Line struct {
 	Payer      string
 	Usage      Usage
 	Needs, Fee uint64
 }
 
-// Group holds the lines of one call. The governor accepts or refuses them together.
+// Group holds the per-payer totals ([Line]) that are passed to the governor in one call. The governor accepts
+// or refuses them together.
 type Group struct {
 	Lines     []Line
 	IsRefused bool // the governor has refused to reserve the held lines, or to charge the late lines
 }
 
-// Bill lists the costs of a turn, sorted by payer.
+// Bill lists the fees for one turn of a delegate, sorted by payer.
 //
-// The invariant is that each successful reserve is followed by exactly one charge of at most that amount, in
-// the same block. So no funds stay held between turns.
+// The invariant is that each successful reservation of a payer's funds is followed by exactly one charge of
+// at most that amount, in the same block. So no funds stay held between turns.
 type Bill struct {
 	Held []Group // reserved before the submissions of the system block, and charged after them
 	Late []Group // charged without a reserve
 }
 
-// MakeBill adds up items whose fees are set. It is a pure function, and the order of the items does not
-// matter. Bill.Opening needs no fees of the items in the system block.
+// MakeBill adds up the fees of items by payer. Their fees must be set, except that [Bill.Opening] does not
+// need the fees of items with IsInSystemBlock set. MakeBill is a pure function, and the order of the items
+// does not matter.
 func MakeBill(items []Item) Bill {
 	return Bill{Held: groupLines(items, false), Late: groupLines(items, true)}
 }
@@ -152,8 +160,8 @@ func groupLines(items []Item, isLate bool) (groups []Group) {
 	return groups
 }
 
-// Opening returns the calls that begin the system block: one call of the governor's function reserve for each
-// group in Held.
+// Opening returns the calls that begin the system block, the block in which the network itself calls the
+// governor. There is one call of the governor's function "reserve" for each element of b.Held.
 func (b Bill) Opening() (calls []governance.SystemCall) {
 	for _, g := range b.Held {
 		calls = append(calls, g.newCall(governance.HookReserve, func(l Line) []uint64 { return []uint64{l.Needs} }))
@@ -161,8 +169,9 @@ func (b Bill) Opening() (calls []governance.SystemCall) {
 	return calls
 }
 
-// Closing returns the calls of the governor's function charge that end the system block: one for each group
-// in Held whose funds have been reserved, and then one for each group in Late. Call ReadOpening first.
+// Closing returns the calls of the governor's function "charge" that end a block of the network's own calls.
+// There is one call for each group of fees in b.Held whose funds have been reserved, and then one call for
+// each group in b.Late. Call ReadOpening first.
 func (b Bill) Closing() (calls []governance.SystemCall) {
 	for _, g := range b.Held {
 		if !g.IsRefused {
@@ -179,7 +188,8 @@ func (l Line) listCharge(reserved uint64) []uint64 {
 	return []uint64{l.Fee, reserved, l.Usage.Steps, l.Usage.Stored, l.Usage.Sent}
 }
 
-// newCall returns a call of hook with one list for each line: the payer, followed by the result of numbersOf.
+// newCall returns a call of the governor's function named hook. The call's argument has one list for each
+// [Line] of g: the line's payer, followed by the result of numbersOf.
 func (g Group) newCall(hook string, numbersOf func(Line) []uint64) governance.SystemCall {
 	lines := make([][]byte, len(g.Lines))
 	for i, l := range g.Lines {
@@ -192,11 +202,14 @@ func (g Group) newCall(hook string, numbersOf func(Line) []uint64) governance.Sy
 	return governance.SystemCall{Function: hook, Args: [][]byte{value.AppendList(nil, lines...)}, Steps: LineSteps * uint64(len(lines))}
 }
 
-// ReadOpening sets IsRefused of the held groups from the verdicts of the opening calls, which are ascending.
+// ReadOpening sets IsRefused for the elements of b.Held, whose fees are reserved in advance. The argument
+// verdicts holds, in ascending order, the verdicts of the calls that reserve these fees at the start of the
+// block (see [Bill.Opening]).
 func (b Bill) ReadOpening(verdicts []object.Run) { readRefusals(b.Held, verdicts, 0) }
 
-// ReadClosing sets IsRefused of the late groups from the verdicts of the closing calls. Call ReadOpening
-// first.
+// ReadClosing sets IsRefused for the groups of payers in b.Late, whose fees are charged without having been
+// reserved first. verdicts are the verdicts of the calls that charge the fees at the end of the block. Call
+// ReadOpening first.
 func (b Bill) ReadClosing(verdicts []object.Run) {
 	charges := uint64(0)
 	for _, g := range b.Held {
@@ -214,7 +227,8 @@ func readRefusals(groups []Group, verdicts []object.Run, first uint64) {
 	}
 }
 
-// Shortfall is a line whose payer has insufficient funds. It is an error that wraps ErrFunds.
+// Shortfall is a [Line], the total of one payer's fees, that exceeds the payer's funds. It is an error that
+// wraps ErrFunds.
 type Shortfall struct {
 	Line
 	Funds uint64
@@ -224,9 +238,9 @@ func (s Shortfall) Error() string { return s.Unwrap().Error() }
 
 func (s Shortfall) Unwrap() error { return NewFundsError(s.Payer, s.Needs, s.Funds) }
 
-// FindShortfalls returns the lines whose payers lack the funds, among the groups that the governor has
-// refused. A valid block has no such lines. If all payers of a refused group have enough, the refusal is the
-// governor's fault, and these payers pay nothing.
+// FindShortfalls returns each [Line] whose payer lacks the funds, among the groups whose fees the governor
+// has refused to reserve or to charge. A valid block has no such lines. If all payers of a refused group have
+// enough, the refusal is the governor's fault, and these payers pay nothing.
 func FindShortfalls(groups []Group, fundsOf func(payer string) (uint64, error)) (short []Shortfall, err error) {
 	for _, g := range groups {
 		if !g.IsRefused {
@@ -245,10 +259,10 @@ func FindShortfalls(groups []Group, fundsOf func(payer string) (uint64, error)) 
 	return short, nil
 }
 
-// ChooseRefusals returns the batches that a block must leave out because of the shortfalls, each with its
-// reason. Only the items in submitted can be left out. Each payer keeps at most the earlier half of their
-// items, so that a block needs few attempts. If a payer has no such items, the shortfall is returned as the
-// error.
+// ChooseRefusals returns the batches that a block must leave out because their payers lack funds, each with
+// its reason. Only the batches in submitted can be left out. Each payer in short keeps at most the earlier
+// half of their batches, so that few attempts are needed to make the block. If such a payer has no batches
+// that can be left out, their [Shortfall] is returned as the error.
 func ChooseRefusals(short []Shortfall, submitted []Item, isLate bool) (map[object.Hash]error, error) {
 	refusals := map[object.Hash]error{}
 	for _, s := range short {

@@ -38,8 +38,8 @@ type Exemptions struct {
 	proposed map[string]int  // number of amendments in the free batches, by proposer
 }
 
-// Take reports whether b, the next batch of the block, is free, and counts its writes against the limits. It
-// reads the batch's chunks from objects.
+// Take reports whether b, the next batch of the block, is exempt from fees, and counts the batch's writes
+// against the limits on exempt writes. It reads the batch's chunks from objects.
 func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.Batch) (bool, error) {
 	if !e.Directory.MayAmend(b.Author.Key) || b.NamesValues() {
 		return false, nil
@@ -88,7 +88,8 @@ func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b br
 	return slices.CompactFunc(keys, bytes.Equal), nil
 }
 
-// takeRow reports whether a row may be written for free, and counts it.
+// takeRow reports whether the row with the state key k may be written free of fees, and counts the write.
+// Each row can be written for free only once per block.
 func (e *Exemptions) takeRow(k []byte) (bool, error) {
 	kind, table, tuple, _ := rowkey.Split(k) // the table is empty if the key is malformed
 	if kind != rowkey.KindRow || table != directory.TableAmendments && table != directory.TableBallots || e.taken[string(k)] {

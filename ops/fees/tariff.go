@@ -37,13 +37,14 @@ type Tariff struct {
 	heads   []head // nil until first needed
 }
 
-// head is the block of a branch or tag.
+// head is the block that a branch or tag points to.
 type head struct {
 	branch.Block
 	branch object.Hash // zero for a tag
 }
 
-// At returns the tariff of the turn after a tree, or nil if that turn charges no fees.
+// At returns the tariff for the delegate's turn that builds on tree, a Tree of Life. It returns nil if that
+// turn charges no fees.
 func At(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
 	cache, at := plumbing.Shared(r, newCache), tariffKey{tree, r.Erasures()}
 	if t, ok := cache.Get(at); ok {
@@ -82,7 +83,8 @@ type tariffKey struct {
 	erased *erasure.Set
 }
 
-// tariffCacheSize is enough for the trees on which a node accepts, makes and checks blocks at the same time.
+// tariffCacheSize is the number of cached tariffs. Each belongs to one Tree of Life, and the number is enough
+// for all the trees on which a node accepts, makes and checks blocks at the same time.
 const tariffCacheSize = 8
 
 func newCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
@@ -90,7 +92,8 @@ func newCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
 	return cache
 }
 
-// State returns the state of the default branch at the tariff's tree.
+// State returns the state of the default branch in t.Tree, that is, before the delegate's turn whose fees t
+// calculates.
 func (t *Tariff) State() state.Tree { return t.state }
 
 // PayerOf returns the name by which contracts know the holder of a key.
@@ -101,7 +104,8 @@ func (t *Tariff) PayerOf(k directory.Key) string {
 	return "key:" + hex.EncodeToString(k[:])
 }
 
-// NewItem returns the item of a batch, without its usage. The error wraps ErrLimit if its offer is malformed.
+// NewItem returns the [Item] by which the batch b is charged, without the measured usage. The error wraps
+// ErrLimit if the batch's offer of a fee is malformed.
 func (t *Tariff) NewItem(b branch.Batch) (Item, error) {
 	offer, err := b.Offer()
 	if err != nil {
@@ -110,7 +114,8 @@ func (t *Tariff) NewItem(b branch.Batch) (Item, error) {
 	return Item{Payer: t.PayerOf(b.Author.Key), Batch: b.ID, Offer: offer}, err
 }
 
-// Price returns the price of a usage. It is 0 if the governor gives no answer.
+// Price returns the price that the governor sets for using the resources in u. It is 0 if the governor gives
+// no answer.
 func (t *Tariff) Price(ctx context.Context, u Usage) (uint64, error) {
 	return t.prices.get(u, func() (uint64, error) {
 		price, err := t.Charter.AskAmount(ctx, t.state, nil, governance.AskPrice, u.encode()...)
@@ -118,7 +123,8 @@ func (t *Tariff) Price(ctx context.Context, u Usage) (uint64, error) {
 	})
 }
 
-// SetFee sets the fee of an item; see Item.SetPrice.
+// SetFee sets the fee of a change that must be paid for, from the price of the resources that the change
+// uses; see Item.SetPrice.
 func (t *Tariff) SetFee(ctx context.Context, it *Item) error {
 	price, err := t.Price(ctx, it.Usage)
 	if err != nil {
@@ -127,8 +133,9 @@ func (t *Tariff) SetFee(ctx context.Context, it *Item) error {
 	return it.SetPrice(price)
 }
 
-// MeasureItem returns the priced item of an entry, whose chunks are in objects. The error wraps ErrLimit if
-// the usage or the fee exceeds the batch's offer.
+// MeasureItem measures the resources that the transactions of e use, and returns an [Item] with that usage
+// and its fee. It reads the transactions from objects. The error wraps ErrLimit if the usage or the fee
+// exceeds the limit that the batch's author has set in its [object.Offer].
 func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Entry) (Item, error) {
 	it, err := t.NewItem(e.Batch)
 	if err != nil {
@@ -141,13 +148,13 @@ func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Entry
 	return it, err
 }
 
-// Funds returns the most that a payer can pay at the tariff's tree.
+// Funds returns the largest amount that a payer can pay, as of the state from which t was read.
 func (t *Tariff) Funds(ctx context.Context, payer string) (uint64, error) {
 	return t.funds.get(payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
 }
 
-// FundsIn is like Funds, but reads the state in, overlaid with changes, which may be nil. Funds are unlimited
-// if the governor gives no answer.
+// FundsIn is like Funds, but reads the state tree that the parameter in gives, with changes applied on top.
+// changes may be nil. Funds are unlimited if the governor gives no answer.
 func (t *Tariff) FundsIn(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, payer string) (uint64, error) {
 	funds, err := t.Charter.AskAmount(ctx, in, changes, governance.AskFunds, value.AppendText(nil, payer))
 	if errors.Is(err, governance.ErrNoAnswer) {
@@ -161,9 +168,10 @@ func (t *Tariff) FindShortfalls(ctx context.Context, in state.Tree, groups []Gro
 	return FindShortfalls(groups, func(payer string) (uint64, error) { return t.FundsIn(ctx, in, nil, payer) })
 }
 
-// FindKnown returns the IDs of the batches that already have a verdict on a branch or tag of the tariff's
-// tree. Their authors have paid for them, and anyone with a copy could otherwise make them pay again. It
-// skips the branch whose ID is except, unless except is zero.
+// FindKnown returns the IDs of the batches that already have a verdict on a branch or tag in the Tree of Life
+// that t is based on. The authors have already paid for these batches, and anyone with a copy of a batch
+// could otherwise make its author pay again. FindKnown skips the branch whose ID is the argument except,
+// unless that is zero.
 func (t *Tariff) FindKnown(ctx context.Context, batches []branch.Batch, except object.Hash) (map[object.Hash]bool, error) {
 	heads, err := t.readHeads(ctx)
 	if err != nil {
@@ -220,7 +228,7 @@ func (t *Tariff) filterOlder(
 	return older, nil
 }
 
-// readHeads returns the blocks of the tree's branches and tags.
+// readHeads returns the blocks that the branches and tags of the Tree of Life (t.Tree) point to.
 func (t *Tariff) readHeads(ctx context.Context) ([]head, error) {
 	t.headsMu.Lock()
 	defer t.headsMu.Unlock()
@@ -251,7 +259,8 @@ type memo[K comparable] struct {
 	answers map[K]uint64
 }
 
-// maxAnswers limits the size of a memo, whose keys come from untrusted input.
+// maxAnswers limits how many of the governor's answers are cached, because the cache's keys come from
+// untrusted input.
 const maxAnswers = 1 << 14
 
 func (m *memo[K]) get(k K, ask func() (uint64, error)) (uint64, error) {

@@ -29,7 +29,7 @@ func (u Usage) encode() [][]byte {
 // sealBytes is the size of a signature.
 const sealBytes = uint64(len(key.Signature{}))
 
-// SignedBytes returns the bytes that are sent for a signed record.
+// SignedBytes returns the size of a record plus the size of its signature.
 func SignedBytes(record []byte) uint64 { return uint64(len(record)) + sealBytes }
 
 // Entry holds the transactions of a batch on which one block has given a verdict.
@@ -40,7 +40,8 @@ type Entry struct {
 	IsNew bool           // no node had the batch before, so all of it is sent
 }
 
-// Measure returns the usage of an entry. It reads the batch's chunks from objects.
+// Measure returns the resources, such as steps and bytes, that a batch uses in a block and that fees are
+// charged for. e describes the batch and its verdicts. The batch's chunks are read from objects.
 func Measure(ctx context.Context, objects object.Getter, e Entry) (Usage, error) {
 	u := Usage{Steps: e.Total.Cost, Stored: e.Total.Written}
 	if e.IsNew {
@@ -68,8 +69,8 @@ func Measure(ctx context.Context, objects object.Getter, e Entry) (Usage, error)
 	return u, nil
 }
 
-// operationBytes returns the size of the operations in the chunk's transactions that are applied according to
-// the verdicts in runs. first is the index of the chunk's first transaction.
+// operationBytes returns the size of the table operations in a chunk. It counts only the transactions that
+// are applied, according to the verdicts in runs. first is the index of the chunk's first transaction.
 func operationBytes(chunk *object.Chunk, first uint64, runs []object.Run) (size uint64) {
 	for _, run := range runs {
 		if run.Verdict == object.VerdictExcluded || run.Verdict == object.VerdictDropped {
@@ -84,7 +85,8 @@ func operationBytes(chunk *object.Chunk, first uint64, runs []object.Run) (size 
 	return size
 }
 
-// contentBytes returns the size of the long values and files that a chunk names.
+// contentBytes returns the total size of the long values and files that the transactions in chunk, a part of
+// the batch b, refer to.
 func contentBytes(b branch.Batch, chunk *object.Chunk) (size uint64) {
 	if !b.NamesValues() {
 		return 0

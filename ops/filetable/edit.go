@@ -20,8 +20,8 @@ import (
 // PutRequest holds the options of PutFiles.
 type PutRequest struct {
 	Table string // empty for DefaultTable
-	// Mirror, if not nil, names a folder, or the whole table if it is "". Files in it that are not in the
-	// stream are removed.
+	// Mirror, if not nil, names a folder of the table, or the whole table if it is "". Files in that folder
+	// that are not among the files being put are removed.
 	Mirror *string
 	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is
 	// "anyone". If it is empty, each file gets the readers of the file that it replaces.

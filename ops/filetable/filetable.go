@@ -47,7 +47,8 @@ const (
 	executableColumn = "executable"
 )
 
-// maxPathBytes leaves room for the table's name in a state key.
+// maxPathBytes is the maximum length of a stored file's path. It leaves room for the table's name, which is
+// part of the same key in the state.
 const maxPathBytes = 1 << 10
 
 // CheckPath fails with ErrPath unless p is a relative, slash-separated path without empty, "." or ".."
@@ -199,7 +200,7 @@ type API interface {
 // Verbs implements API for one repository.
 type Verbs struct{ in *plumbing.Repository }
 
-// Of returns the operations for a repository.
+// Of returns a [Verbs] that runs this package's operations on r.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
 // ListFiles calls List on the repository.

@@ -92,8 +92,8 @@ func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn 
 	return eachFile(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
 }
 
-// eachFile calls fn for the file at req.Path, or for each file in that folder. If the function matches is not
-// nil, it selects the files instead: fn is called for each file of the table for whose path it returns true.
+// eachFile calls fn for the file at req.Path or, if that is a folder, for each file in it. If the predicate
+// matches is not nil, eachFile instead calls fn for each file of the table whose path the predicate accepts.
 func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
 	schema, err := query.Schema(ctx, r, req.Table, req.At)
 	if err != nil {

@@ -46,8 +46,8 @@ func (unsupportedError) Hint() string {
 	return "try again once all delegates run a newer version of aergo; in a clone, run aergo pull after the network's next block"
 }
 
-// fewRows is the maximum number of rows that are edited like individual commands. Larger edits are executed
-// in portions, like an import.
+// fewRows is the maximum number of rows in an edit that is executed in the same way as a command that changes
+// a single row. Larger edits are executed in portions, like an import.
 const fewRows = 256
 
 // editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
@@ -137,7 +137,8 @@ func (req *rowEdits) transactions(schema *table.Schema) [][]table.Spec {
 	return out
 }
 
-// rowEditor turns a large number of edits into transactions, and feeds them to an ingest.
+// rowEditor turns a large number of edits into transactions, and passes them to a [branch.Ingest], which adds
+// them to the pending transactions.
 type rowEditor struct {
 	ctx     context.Context
 	repo    *plumbing.Repository

@@ -18,7 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// contentWriter stores the contents of files for the paths of a table, each for its readers.
+// contentWriter stores the contents of the files that are added to a table, and restricts each private file
+// to its readers.
 type contentWriter struct {
 	*blobstore.Writer
 	repo    *plumbing.Repository
@@ -31,8 +32,9 @@ type contentWriter struct {
 	readers      string // readers of all files unless keepsReaders is set; empty for everybody
 }
 
-// newContentWriter returns a writer for a table as of a revision. readerList is a list for readers.Resolve,
-// or empty to keep the readers of each path. The caller must flush and close the writer.
+// newContentWriter returns a writer that stores the contents of files for a table as of the revision at.
+// readerList says who may read the files, in the syntax of [readers.Resolve]. If it is empty, each path keeps
+// its current readers. The caller must flush and close the writer.
 func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at, readerList string) (*contentWriter, error) {
 	name, columns, err := tableAt(ctx, r, tableName, at)
 	if err != nil {
@@ -135,7 +137,8 @@ func (w *contentWriter) storeSalted(from io.Reader, readers string) (object.File
 	return w.StorePrivate(from, object.Label{Readers: readers, Salt: salt})
 }
 
-// resalt stores the content of a private file again, with a new salt. The file may still be unflushed.
+// resalt stores the content of a private file again, with a new salt. It flushes w first, since the content
+// may have been written only just now.
 func (w *contentWriter) resalt(ctx context.Context, ref object.FileRef, readers string) (out object.FileRef, err error) {
 	if err := w.Flush(); err != nil {
 		return out, err

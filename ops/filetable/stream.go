@@ -37,12 +37,12 @@ type Packer struct {
 	part []byte
 }
 
-// NewPacker returns a packer.
+// NewPacker returns a [Packer] that writes to out.
 func NewPacker(out io.Writer) *Packer {
 	return &Packer{out: bufio.NewWriterSize(out, partBytes+binary.MaxVarintLen64), part: make([]byte, partBytes)}
 }
 
-// Add writes a file.
+// Add writes a file's header and content to the stream.
 func (p *Packer) Add(h Header, from io.Reader) error {
 	head, err := json.Marshal(h)
 	if err == nil {

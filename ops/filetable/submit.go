@@ -16,8 +16,9 @@ type Placement struct {
 	IsNew bool   // fail with table.ErrRowExists if the path already has a file
 }
 
-// Store stores the content for the file's path as of a revision, and sets the file's hash, size and readers.
-// readers is as in a PutRequest.
+// Store stores the content read from the argument from, and sets the file's hash, size and readers. The
+// argument at is the revision in which the file's path is looked up. readers says who may read the file, as
+// [PutRequest.Readers] does.
 func (p *Placement) Store(ctx context.Context, r *plumbing.Repository, at, readers string, from io.Reader) error {
 	w, err := newContentWriter(ctx, r, p.Table, at, readers)
 	if err != nil {

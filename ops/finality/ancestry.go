@@ -9,14 +9,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// Ancestry determines which blocks are final on a walk towards the root, in a repository that delegates run.
+// Ancestry determines which blocks are final during a walk from a head back towards the first block, in a
+// repository that delegates run.
 type Ancestry struct {
 	ledger       *branch.Ledger
 	heads        []ref.Branch // the local branches, whose heads are final
 	reachedFinal bool         // the walk has reached a final block, and all of its ancestors are final
 }
 
-// NewAncestry returns an Ancestry for one walk, nil if the owner runs the repository alone.
+// NewAncestry returns an [Ancestry] for use in one walk over the history. It returns nil if the repository is
+// not run by a network.
 func NewAncestry(ctx context.Context, r *plumbing.Repository) (*Ancestry, error) {
 	if !r.Config().Network {
 		return nil, nil

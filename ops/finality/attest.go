@@ -27,8 +27,8 @@ type Attester interface {
 	Attest(ctx context.Context, known AttestRequest) (Attestation, error)
 }
 
-// Attest returns the newest proof of finality. known describes an earlier proof that the caller may have,
-// whose parts are omitted.
+// Attest returns the newest proof of finality. known describes an earlier proof that the caller may have, so
+// that the result can omit the parts that the caller has already.
 func Attest(ctx context.Context, r *plumbing.Repository, known AttestRequest) (Attestation, error) {
 	f, err := Newest(ctx, r)
 	if f == nil || err != nil {
@@ -41,7 +41,8 @@ func Attest(ctx context.Context, r *plumbing.Repository, known AttestRequest) (A
 	return out, err
 }
 
-// ProveConsistency proves that the log of the first now blocks begins with the log of the first then blocks.
+// ProveConsistency proves that the log of final blocks at a later size extends the log at an earlier size.
+// The parameter then is the earlier number of blocks, and the parameter now is the later number.
 func ProveConsistency(ctx context.Context, r *plumbing.Repository, then, now uint64) (lightclient.Consistency, error) {
 	ids, err := Blocks(ctx, r)
 	if err != nil {

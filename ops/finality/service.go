@@ -11,7 +11,7 @@ import (
 // Service provides the operations of this package for one repository.
 type Service struct{ in *plumbing.Repository }
 
-// Of returns the operations for a repository.
+// Of returns a [Service] that runs this package's operations on r.
 func Of(r *plumbing.Repository) Service { return Service{r} }
 
 // SetFinality calls Set on the repository: it stores the proof f, and the IDs of the final blocks up to the

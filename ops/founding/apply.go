@@ -20,8 +20,8 @@ import (
 // A founding file is applied in two steps. The lines that use $founder or $seats are applied when the network
 // is founded. All other lines are applied when the ledger is created.
 
-// directoryChanges returns the changes that the file makes to the Directory, except for the grants to
-// $founder.
+// directoryChanges returns the changes that the founding file makes to the Directory. It omits the
+// permissions that the file grants to the placeholder $founder.
 func (f *File) directoryChanges() []directory.Change {
 	changes := []directory.Change{{FoundingFile: f.Text}}
 	for _, l := range f.limits {
@@ -73,8 +73,8 @@ func (f *File) install(ctx context.Context, r *plumbing.Repository) error {
 	return commit(ctx, r, "Found the ledger from file "+f.Hash().Short())
 }
 
-// callForNetwork makes the calls that need the network, and leaves them pending. A call with $founder is made
-// once for every founder.
+// callForNetwork makes the founding file's contract calls that can run only once the network exists, and
+// leaves them uncommitted. A call that contains the placeholder $founder is made once for every founder.
 func (f *File) callForNetwork(ctx context.Context, r *plumbing.Repository, founders []string, seats int) error {
 	for _, c := range f.calls {
 		if !c.needsNetwork() {

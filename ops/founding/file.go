@@ -41,7 +41,8 @@ func isPlaceholder(text string) bool {
 	return text == ownerName || text == founderName || text == seatsNumber
 }
 
-// File is a founding file.
+// File is a parsed founding file: the TOML file with the settings, contracts and members from which a ledger
+// and its network are created.
 type File struct {
 	Text    string
 	Network []directory.Setting // sorted by name; includes the governor

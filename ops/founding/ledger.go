@@ -74,7 +74,8 @@ func (f *File) genesisSettings() *directory.GenesisSettings {
 	return s
 }
 
-// fill applies the file to an empty ledger. The identity author sets the contracts and makes the calls.
+// fill applies the founding file to an empty ledger. The parameter author names the identity that sets the
+// file's contracts and makes its calls.
 func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) error {
 	owner, changes := r.Opts.Identity, f.directoryChanges()
 	if author != owner {
@@ -100,8 +101,9 @@ func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) 
 	if err := checkGovernor(ctx, r, f.Governor()); err != nil {
 		return err
 	}
-	// The file can never be corrected later, so test the calls that need the network now. They stay pending,
-	// and are not copied to the real repository.
+	// The file from which the ledger is set up can never be corrected later. So test now the file's contract
+	// calls that are meant for a network. These calls stay pending, and are not copied to the real
+	// repository.
 	network, err := NewNetwork(f.Network, DefaultSlot, 1)
 	if err != nil {
 		return err
@@ -177,5 +179,6 @@ func (c copyInitializer) Fill(ctx context.Context, r *plumbing.Repository, w sto
 	return r.SetFirstBranch(ctx, b)
 }
 
-// Abandon leaves the files for the next attempt: without a configuration they are not a repository.
+// Abandon is called after a failure. It removes nothing, and leaves the folder's files for the next attempt.
+// Without a configuration file, these files do not count as a repository.
 func (copyInitializer) Abandon(billy.Filesystem) error { return nil }

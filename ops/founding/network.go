@@ -17,7 +17,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrPending says that the founders cannot be seated on a branch with uncommitted changes.
+// ErrPending says that a network's founding delegates cannot be installed because the branch has uncommitted
+// changes.
 var ErrPending = problem.New("founding.pending", "there are uncommitted changes")
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
@@ -32,9 +33,10 @@ func FoundNetwork(ctx context.Context, r *plumbing.Repository, req admin.FoundRe
 	return ChangeDirectory(ctx, r, change)
 }
 
-// ChangeDirectory is like admin.ChangeDirectory. For a change that founds a network it also checks the
-// governor, and applies the founding file's lines about the founders to the checked-out branch. The branch
-// and the Directory move together, since no later commit could be made without the network.
+// ChangeDirectory is like admin.ChangeDirectory. For a change that founds a network, it also checks the
+// governor. If the ledger was set up from a founding file, it applies that file's instructions about the
+// founding delegates to the checked-out branch. The branch and the Directory are updated in one operation,
+// since afterwards only the network can make a commit.
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.DirectoryChange) (out admin.DirectoryChangeResult, err error) {
 	at := slices.IndexFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
 	if at < 0 {
@@ -100,8 +102,8 @@ func keepRights(d *directory.Directory, changes []directory.Change) (kept []dire
 	return kept
 }
 
-// updateByDraft runs the function found on a scratch repository (an overlay of r) that has only the
-// checked-out branch. It then copies the overlay's branch and Directory to r in one change.
+// updateByDraft calls the parameter found with a scratch repository, which is an overlay of r that has only
+// the checked-out branch. It then copies the scratch repository's branch and Directory to r in one change.
 func updateByDraft(ctx context.Context, r *plumbing.Repository, found func(draft *plumbing.Repository) error) error {
 	return r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		before, err := r.CurrentBranch(ctx)
@@ -134,7 +136,8 @@ func updateByDraft(ctx context.Context, r *plumbing.Repository, found func(draft
 	})
 }
 
-// newDraft returns an overlay of the repository with one branch. The caller holds the repository's lock.
+// newDraft returns a scratch repository on top of r (see [plumbing.Repository.Overlay]) whose only branch is
+// b. The caller holds the lock of r.
 func newDraft(ctx context.Context, r *plumbing.Repository, b ref.Branch) (*plumbing.Repository, error) {
 	draft, err := r.Overlay(ctx, memfs.New(), func(ctx context.Context, l *branch.Ledger) ([]plumbing.DatedBlock, error) {
 		head, err := l.Block(ctx, b.Head)

@@ -12,7 +12,7 @@ import (
 // DefaultSlot is the default length of a slot, several times the latency of a message around the world.
 const DefaultSlot = 250 * time.Millisecond
 
-// The other defaults of a new network.
+// The defaults of a new network, apart from DefaultSlot.
 const (
 	instantSlot        = 300 * time.Millisecond // the time that a leader of the engine instant has before it is replaced
 	defaultSeats       = 7                      // more delegates can be elected later; each seat makes rounds longer

@@ -76,7 +76,8 @@ func cutPiece(text string) (piece, rest string, err error) {
 		rest = text[at:]
 	}
 
-	// Other search engines treat these as operators, so matching them as words would find the wrong rows.
+	// Other search engines treat AND, NOT and a leading minus as operators, so matching them as words would
+	// find the wrong rows.
 	piece = text[:len(text)-len(rest)]
 	if piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
 		return "", "", fmt.Errorf("%.40s is not supported in a pattern: all words must match", piece)

@@ -32,13 +32,14 @@ import (
 // of the ranking.
 const maxAsked = 256
 
-// Charter holds the rules for the next block of the delegates' chain. It is immutable.
+// Charter holds the decisions of a network's governance that apply to the delegates' next block, such as who
+// may make it and which amendment it must enact. It is immutable.
 type Charter struct {
 	Directory *directory.Directory
 	// Due is the amendment that the next block has to enact; nil for none.
 	Due *directory.Amendment
-	// Unknown wraps directory.ErrUnknownSetting if this version of aergo does not support the settings of
-	// Due. Otherwise it is nil.
+	// Unknown is an error that wraps directory.ErrUnknownSetting if the amendment in the field Due has a
+	// setting that this version of aergo does not support. Otherwise it is nil.
 	Unknown error
 	// Denied lists the candidates that the governor bars from election.
 	Denied []key.Public
@@ -59,7 +60,8 @@ type Charter struct {
 	inputs   []input               // inputs of the governor and of the proposed governors
 }
 
-// At returns the charter at a block of the Directory and a head of the default branch.
+// At returns the [Charter], the rules that govern a network, as of two blocks: the argument service is a
+// block of the Directory, and the argument head is a block of the default branch.
 func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
 	cache := plumbing.Shared(r, newCache)
 	at := charterKey{service, head, r.Erasures()}
@@ -113,8 +115,8 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 	return c, c.findDue(ctx, top)
 }
 
-// recordNoAnswer adds a notice and returns nil if err wraps ErrNoAnswer. It returns any other error
-// unchanged.
+// recordNoAnswer handles an error that wraps [ErrNoAnswer]: it adds a message about the error to c.Notices,
+// and returns nil. It returns any other error unchanged.
 func (c *Charter) recordNoAnswer(err error) error {
 	if !errors.Is(err, ErrNoAnswer) {
 		return err
@@ -294,14 +296,15 @@ func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[
 	return priorities, nil
 }
 
-// charterKey is the cache key of a charter. It includes the erasures, because an erasure changes the contents
-// of old states.
+// charterKey is the key under which a [Charter], the rules for the delegates' next block, is cached. It
+// includes the erasures, because an erasure changes the contents of old states.
 type charterKey struct {
 	service, head object.Hash
 	erased        *erasure.Set
 }
 
-// charterCacheSize is enough for the blocks that are not final yet.
+// charterCacheSize is the number of [Charter] values that are cached. It is enough for the blocks that are
+// not final yet.
 const charterCacheSize = 128
 
 func newCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {

@@ -32,17 +32,17 @@ func (c *Charter) ChargesFees() bool {
 	return !slices.ContainsFunc(feeFunctions(), func(function string) bool { return !c.HasHook(function) })
 }
 
-// CanChargeIn reports whether the governor still has the hooks for fees in a later state, in which an
-// administrator may have replaced it. The charter must have a governor.
+// CanChargeIn reports whether the governor contract still has the functions that reserve and charge fees in
+// the later state in, where an administrator may have replaced the contract. c must have a governor.
 func (c *Charter) CanChargeIn(ctx context.Context, in state.Tree) (bool, error) {
 	runtime := c.governor.runtime()
 	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, in), c.governor.name)
 	return found != nil && isPublic(found, HookReserve) && isPublic(found, HookCharge), err
 }
 
-// AskAmount calls a function of the governor in the state in, overlaid with changes, which may be nil. It
-// returns the result, capped at math.MaxInt64. The charter must have a governor. The error wraps ErrNoAnswer
-// if the function fails, or returns anything but a non-negative integer.
+// AskAmount calls a function of the governor, and returns its result, capped at math.MaxInt64. The function
+// reads the state given by the argument in, overlaid with changes, which may be nil. c must have a governor.
+// The error wraps ErrNoAnswer if the function fails, or returns anything but a non-negative integer.
 func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, function string, args ...[]byte) (uint64, error) {
 	g, names := c.governor, object.NewChunkBuilder()
 	runtime := g.runtime()

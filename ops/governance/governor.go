@@ -62,7 +62,7 @@ func (e noAnswerError) Error() string { return e.why }
 
 func (noAnswerError) Unwrap() error { return ErrNoAnswer }
 
-// governor is the governing contract in one state.
+// governor is the contract that governs a network, together with the snapshot of the ledger on which it runs.
 type governor struct {
 	name     string
 	contract *vm.Contract
@@ -81,10 +81,10 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 	return g, err
 }
 
-// contractAt is like governorAt, but does not require a governor's functions.
+// contractAt is like governorAt, but also accepts a contract that has none of a governor's functions.
 func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
-	// Answers must not depend on a clock, so a function that reads the time gets the earliest time that the
-	// next block can have.
+	// The contract's results must not depend on a clock, so a function that reads the time gets the earliest
+	// time that the next block can have.
 	l := r.NewLedger(r.Store, d)
 	next := branch.After(head, head.TimeMillis+1)
 	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.CachedState(head), Next: next}}
@@ -110,7 +110,7 @@ func (g *governor) call(ctx context.Context, function string, args ...[]byte) ([
 	return g.callWithin(ctx, QuestionSteps, function, args...)
 }
 
-// callWithin is call with another budget of steps.
+// callWithin is like the method call, but limits the contract function to the given number of steps.
 func (g *governor) callWithin(ctx context.Context, steps uint64, function string, args ...[]byte) ([]byte, error) {
 	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: steps}
 	out, err := edit.TryCall(ctx, g.repo, g.state, call, &directory.Key{})
@@ -136,8 +136,9 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 	return true, noAnswerError{function + " returned neither true nor false"}
 }
 
-// filterAllowed returns the identities for whose names function returns true. If the function fails for any
-// name, or allows no identity, it returns all of them with an error.
+// filterAllowed calls the governor's function of the given name with the name of each identity in all, and
+// returns the identities for which it returns true. If the function fails for any name, or allows no
+// identity, filterAllowed returns all identities together with an error.
 func (g *governor) filterAllowed(
 	ctx context.Context, function string, all []*directory.Identity, more ...[]byte,
 ) ([]*directory.Identity, error) {

@@ -35,7 +35,8 @@ var (
 	// ErrOpenGovernor says that a contract cannot be proposed or approved as governor, since writers could
 	// change its answers.
 	ErrOpenGovernor = errors.New("a governor has to be closed")
-	// ErrGovernorInput says that a writer has tried to change the answers of a governor.
+	// ErrGovernorInput says that a writer has tried to change a contract or table on which the governor's
+	// decisions depend.
 	ErrGovernorInput = errors.New("only an administrator changes a governor and its tables")
 )
 
@@ -55,7 +56,7 @@ type input struct {
 	amendment *directory.Amendment // the amendment that proposes the governor; nil if it is in force
 }
 
-// String returns the name of the input, with its kind.
+// String names a table or contract that the governor uses, as in "table NAME" or "contract NAME".
 func (in input) String() string {
 	switch {
 	case in.IsTable:
@@ -66,7 +67,8 @@ func (in input) String() string {
 	return "contract " + in.Name
 }
 
-// describeOpen says how writers can influence the governor through an open input.
+// describeOpen returns a sentence that says how writers can influence the governor through this input, a
+// table or contract that the governor uses and that is not closed.
 func (in input) describeOpen() string {
 	switch {
 	case in.IsTable:
@@ -105,7 +107,8 @@ func proposedGovernor(a *directory.Amendment) string {
 	return ""
 }
 
-// findInputs returns the inputs of a governor in the state after a block.
+// findInputs returns the contracts and tables that a governor contract can use, in the state after the block
+// head.
 func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, governor string, by *directory.Amendment) ([]input, error) {
 	runtime, knowsContracts := l.Runtime.(*vm.Runtime)
 	if governor == "" || !knowsContracts {
@@ -116,9 +119,9 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	if err != nil {
 		return nil, err
 	}
-	// The hooks end_term and convict call optional contracts whose names are in a variable. These calls do
-	// not count as inputs: from a closed contract, which only administrators can change, such a call reaches
-	// only other closed contracts.
+	// The governor's functions end_term and convict call optional contracts whose names are in a variable.
+	// These calls add no [input]: from a closed contract, which only administrators can change, such a call
+	// reaches only other closed contracts.
 	ofHooks, err := runtime.NamedInputs(view, governor, termHooks())
 
 	var inputs []input
@@ -157,8 +160,8 @@ func (c *Charter) readInputs(ctx context.Context, l *branch.Ledger, head branch.
 }
 
 // CheckVotes fails with ErrOpenGovernor if a change of the ledger's Directory proposes or approves a governor
-// that has an open input at head, the head of the default branch. after lists the amendments after the
-// change.
+// that depends on a contract or table that is not closed. It checks this at head, the head of the default
+// branch. The argument after lists the amendments as they are after the change.
 func CheckVotes(ctx context.Context, l *branch.Ledger, head branch.Block, after []directory.Amendment) error {
 	before := l.Directory.Amendments()
 	for i := range after {
@@ -172,7 +175,8 @@ func CheckVotes(ctx context.Context, l *branch.Ledger, head branch.Block, after 
 	return nil
 }
 
-// CheckClosed fails with ErrOpenGovernor if a governor has an open input at the head of the default branch.
+// CheckClosed fails with ErrOpenGovernor if, at the head of the default branch, the governor's answers depend
+// on a contract or table that every writer can change or create.
 func CheckClosed(ctx context.Context, l *branch.Ledger, head branch.Block, governor string) error {
 	inputs, err := findInputs(ctx, l, head, governor, nil)
 	for _, in := range inputs {
@@ -183,9 +187,10 @@ func CheckClosed(ctx context.Context, l *branch.Ledger, head branch.Block, gover
 	return err
 }
 
-// CheckBatch fails with ErrGovernorInput if a writer's batch has changed an open input in a trial run. before
-// and after are the changed rows before and after that run. The check only gives submitters early feedback: a
-// batch can act differently in its block, so CheckBlocks is authoritative.
+// CheckBatch fails with ErrGovernorInput if, in a trial run, a writer's batch has changed a contract or table
+// that the governor depends on and that is not closed. before and after are the changed rows before and after
+// that run. The check only gives submitters early feedback: a batch can act differently in its block, so
+// CheckBlocks is authoritative.
 func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Rows, nowMillis uint64) error {
 	for _, in := range c.inputs {
 		if !in.IsOpen || !in.isGuarded(nowMillis) || c.Directory.Administers(author.Key) {
@@ -200,9 +205,9 @@ func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Ro
 	return nil
 }
 
-// CheckBlocks fails with ErrGovernorInput if a writer changes a governor's input in the new blocks of the
-// default branch. These blocks lead from the charter's head, from, to the new head, to, and l must be able to
-// read them.
+// CheckBlocks fails with ErrGovernorInput if, in the new blocks of the default branch, a writer changes a
+// governor's input: a contract or table on which the governor's answers depend. The argument from is the head
+// at which c was read, and to is the new head. l must be able to read the blocks between them.
 //
 // Closed inputs, which writers normally cannot change, are checked too if the blocks contain a batch of an
 // administrator: one merge can bring an administrator's transaction that opens a contract, and a writer's
@@ -229,13 +234,16 @@ func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to br
 	return nil
 }
 
-// writerEntry is an entry of a block whose batch is by neither an administrator nor the network.
+// writerEntry holds the transactions that a block takes from one batch, if that batch is signed by neither an
+// administrator nor the network.
 type writerEntry struct {
 	batch branch.Batch
 	runs  []object.Run
 }
 
-// readWriterEntries returns the writers' entries in the blocks after from, up to to.
+// readWriterEntries returns the entries of the batches that ordinary writers have signed, in the blocks that
+// follow the block from, up to and including the block to. hasAdministrator reports whether an administrator
+// has also signed a batch in these blocks.
 func (c *Charter) readWriterEntries(
 	ctx context.Context, l *branch.Ledger, from, to branch.Block,
 ) (entries []writerEntry, hasAdministrator bool, err error) {
@@ -263,7 +271,8 @@ func (c *Charter) readWriterEntries(
 	return entries, hasAdministrator, nil
 }
 
-// findModified returns the guarded inputs that differ between two states.
+// findModified returns the contracts and tables that differ between two states and on which a governor
+// depends. It considers only governors that are in force or can still come into force.
 func (c *Charter) findModified(ctx context.Context, before, after state.Tree, nowMillis uint64) ([]input, error) {
 	var modified []input
 	errDiffers := errors.New("differs")
@@ -286,7 +295,8 @@ func (c *Charter) findModified(ctx context.Context, before, after state.Tree, no
 	return modified, nil
 }
 
-// check refuses the entry if an applied transaction can have modified an input.
+// check returns an error if an applied transaction of the block entry e may have changed one of the inputs in
+// modified. An input is a contract or table on which a governor's answers depend.
 func (e writerEntry) check(ctx context.Context, l *branch.Ledger, modified []input) error {
 	for _, run := range e.runs {
 		if !run.Verdict.Applied() {
@@ -306,8 +316,9 @@ func (e writerEntry) check(ctx context.Context, l *branch.Ledger, modified []inp
 	return nil
 }
 
-// mayBeChangedBy reports whether a transaction can change the input in a way that closing it would forbid.
-// Blocks do not record the tables that a call has written, so every call counts as a change of an open table.
+// mayBeChangedBy reports whether a transaction can change the contract or table in a way that closing it
+// would forbid. Blocks do not record the tables that a call has written, so every call counts as a change of
+// a table that is not closed.
 func (in input) mayBeChangedBy(runtime branch.Runtime, tx *object.Transaction, chunk *object.Chunk) (found bool) {
 	if tx.Kind == object.TransactionCall {
 		return in.IsTable && in.IsOpen

@@ -13,18 +13,19 @@ import (
 	"aergo/table/value"
 )
 
-// Contracts can restrict who receives data. Their answers never make a block invalid: each node asks before
-// it sends data, in the state of its own final blocks.
+// Contracts can restrict who receives data. Their answers never make a block invalid: before a node sends
+// data, it calls the contract on the state of the node's own final blocks.
 
 const (
 	// blocksTopic is the argument of a governor's may_receive that means the ledger as a whole.
 	blocksTopic = "blocks"
-	// mayRead is the function of a contract that a private file names among its readers:
-	// (name TEXT, topic TEXT) RETURNS BOOLEAN.
+	// mayRead is the name of the function that is called when a private file lists a contract among its
+	// readers. Its signature is (name TEXT, topic TEXT) RETURNS BOOLEAN.
 	mayRead = "may_read"
 )
 
-// currentCharter returns the charter after the final blocks, and nil if there is no governor.
+// currentCharter returns the [Charter], the rules that govern the network, as of the newest final block. It
+// returns nil if there is no governor.
 func currentCharter(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (*Charter, error) {
 	if n := d.Network(); n == nil || n.Governor == "" {
 		return nil, nil

@@ -63,8 +63,9 @@ func (c *Charter) newElection(atMillis uint64) *term.Election {
 	return e
 }
 
-// AskElection returns c.Election with the governor's ranking and number of seats. It runs the governor, so
-// callers ask only when a term begins. notices explain the answers that are ignored.
+// AskElection returns c.Election with the ranking of candidates and the number of seats that the governor
+// contract chooses. It runs that contract, so callers use it only when a term begins. notices has an
+// explanation for each answer of the contract that was ignored.
 func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []string, err error) {
 	if !c.HasHook(askDelegates) {
 		return c.Election, nil, nil
@@ -104,7 +105,7 @@ func (c *Charter) askUnseat(ctx context.Context, records []term.Record) ([]strin
 	return c.governor.callNames(ctx, askUnseat, c.encodeReport(records))
 }
 
-// callNames returns the answer of a function that lists names.
+// callNames calls a function of the governor that returns a list of names, and returns that list.
 func (g *governor) callNames(ctx context.Context, function string, args ...[]byte) ([]string, error) {
 	answer, err := g.callWithin(ctx, rankingSteps, function, args...)
 	if err != nil {
@@ -126,7 +127,8 @@ func (g *governor) callNames(ctx context.Context, function string, args ...[]byt
 	return names, nil
 }
 
-// seats returns the governor's number of seats, and 0 if it has no such function.
+// seats asks the governor for the number of delegates' seats. It returns 0 if the governor does not define
+// the function for that (askSeats).
 func (g *governor) seats(ctx context.Context) (int64, error) {
 	if !g.hasFunction(askSeats) {
 		return 0, nil
@@ -157,8 +159,10 @@ func (c *Charter) TermCalls(due term.Calls) []SystemCall {
 	return calls
 }
 
-// encodeReport returns the list of [name, made, missed, convicted, originated], by name. A delegate that has
-// replaced its key during the term has one line for both keys.
+// encodeReport encodes a list with one entry per delegate, sorted by name. An entry holds the delegate's
+// name, the numbers of blocks that it has made and missed, whether it was convicted, and the number of
+// batches that were submitted to its node. A delegate that has replaced its key during the term has one entry
+// for both keys.
 func (c *Charter) encodeReport(records []term.Record) []byte {
 	byName := map[string]term.Record{}
 	for _, r := range records {

@@ -36,9 +36,9 @@ func isPublic(c *vm.Contract, function string) bool {
 }
 
 // DraftSystemCalls returns the transactions that make the given calls to the governor, and writes their
-// chunks to w. It uses the governor's code in the state in, and leaves out the calls of functions that this
-// code lacks. The result depends on nothing else, so a validator gets the same chunks as the producer of the
-// block after parent.
+// chunks to w. It reads the governor's code from the state passed as the argument in, and leaves out the
+// calls of functions that this code lacks. The result depends on nothing else, so a validator gets the same
+// chunks as the producer of the block after parent.
 func (c *Charter) DraftSystemCalls(
 	ctx context.Context, w store.Writer, in state.Tree, parent branch.Block, calls []SystemCall,
 ) (*branch.PendingBatch, error) {

@@ -52,8 +52,8 @@ type Warning struct {
 	Text     string
 }
 
-// Governance is the code of warnings about the governing contract and adopted changes. There may be several
-// at a time.
+// Governance is the code of warnings about the governor contract and about adopted changes of the network's
+// settings. There may be several such warnings at a time.
 const Governance = "governance"
 
 // Green reports whether the network is healthy, so that submissions to the node can become final.
@@ -97,8 +97,9 @@ const (
 	behindTime   = 10 * time.Second
 )
 
-// isForked reports whether most writers sign on commits that the node lacks. No single writer and no minority
-// can stop a node this way.
+// isForked reports whether most writers, and at least two, have signed batches on top of commits that the
+// node lacks. Requiring that many keeps a single writer or a minority from stopping a node by making it
+// appear forked.
 func isForked(n admin.NetworkInfo) bool {
 	return len(n.ForeignSigners) >= 2 && 2*len(n.ForeignSigners) > n.Writers
 }
@@ -214,7 +215,8 @@ func peerWarnings(n admin.NetworkInfo) []Warning {
 // maxNamedSigners bounds the names in the warning of markWarnings.
 const maxNamedSigners = 5
 
-// markWarnings names the writers who sign on commits that the node lacks.
+// markWarnings returns a warning that names the writers who have signed changes based on commits that the
+// node lacks.
 func markWarnings(n admin.NetworkInfo) []Warning {
 	if len(n.ForeignSigners) == 0 {
 		return nil
@@ -227,8 +229,8 @@ func markWarnings(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: "foreign-commits", Text: words.Clean(names) + " signed changes on commits that this node does not have"}}
 }
 
-// producerWarnings warns if none of the delegates that the governing contract allows to produce the next
-// block is able to produce it.
+// producerWarnings returns a warning if the governing contract allows only certain delegates to produce the
+// next block, and none of them both has a seat and is reachable.
 func producerWarnings(n admin.NetworkInfo) []Warning {
 	can := func(d admin.NetworkDelegate) bool {
 		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
@@ -242,8 +244,9 @@ func producerWarnings(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: Governance, Text: text}}
 }
 
-// workWarnings returns warnings about a backlog of submissions under a green verdict. Submissions that no
-// block includes do not turn the verdict red, or a submission to a deleted branch would keep it red forever.
+// workWarnings returns warnings about a backlog of submissions, if the health verdict v is green (healthy).
+// Submissions that no block includes cause only a warning. If they turned the verdict red, a submission to a
+// deleted branch would keep it red forever.
 func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 	var all []Warning
 	if v.Green() && n.Queue.Busy {

@@ -14,20 +14,22 @@ import (
 	"aergo/table"
 )
 
-// Adoption records which aspects of a local file follow the [Layout] that all clones share, even if nothing
-// is stored for that aspect yet. It is zero for a file that was added before layouts were shared. Such a file
-// keeps its own row order and formatting until a shared layout is stored.
+// Adoption records which aspects of a local file, such as its row order, follow the [Layout] that all clones
+// share. An aspect can follow that layout before anything is stored for it. Adoption is zero for a file that
+// was added before layouts were shared. Such a file keeps its own row order and formatting until a shared
+// layout is stored.
 type Adoption struct {
 	Order    bool `json:"order,omitempty"`
 	Spelling bool `json:"spelling,omitempty"`
-	// Frame covers the content around the rows: the lines below a CSV table, or the members around the rows
-	// of a JSON file. A file keeps its own version of that content until it has been stored for all clones.
+	// Frame is set if the file has adopted the shared version of the content around its rows: the lines below
+	// a CSV table, or the members around the rows of a JSON file. A file keeps its own version of that
+	// content until a version has been stored for all clones.
 	Frame bool `json:"frame,omitempty"`
 }
 
-// HasFrame reports whether a file should use shared, the frame (the content around the rows) that is stored
-// for all clones, instead of own, its present frame. It should if it has already adopted the shared frame, or
-// would lose nothing by adopting it.
+// HasFrame reports whether a file should use the frame that all clones share (the argument shared) instead of
+// the frame that it has now (the argument own). A frame is a file's content around its rows. The file should
+// use the shared frame if it has already adopted that frame, or would lose nothing by adopting it.
 func (a Adoption) HasFrame(own, shared frame.Frame) bool {
 	own = own.WithoutTitle()
 	return a.Frame || len(own) == 0 || len(frame.Changed(own, shared.WithoutTitle())) == 0
@@ -38,18 +40,18 @@ func (a Adoption) HasFrame(own, shared frame.Frame) bool {
 type ArrangeRequest struct {
 	Schema   *table.Schema
 	Adoption Adoption
-	// Columns lists the fields in the column order that all clones share, or is nil. A file that keeps its
-	// own formatting of values is given that order only if IsNewForm is set.
+	// Columns lists the fields in the column order that all clones share, or is nil. If a file keeps its own
+	// formatting of values, its columns are put in this order only if IsNewForm is set.
 	Columns   []string
 	IsNewForm bool
 	Frame     frame.Frame // the shared frame
 	KeepTitle bool        // keep the file's title, since no title is shared, not even an empty one
-	// Changes lists the rows that aergo has changed in a file that was already in the shared layout. It is
-	// nil if the whole file must be arranged.
+	// Changes lists the rows that aergo has changed, if the file already had the layout that the repository
+	// stores for all clones. It is nil if the whole file must be brought into that layout.
 	Changes change.List
 }
 
-// Arrangement is a file in the shared layout.
+// Arrangement is a file that has been rewritten in the layout that all clones share.
 type Arrangement struct {
 	Data     []byte
 	Reading  ReadSettings
@@ -59,7 +61,7 @@ type Arrangement struct {
 	Before, After frame.Frame
 }
 
-// Arrange returns a version of the file in the shared layout.
+// Arrange returns a version of the file f in the layout l, which all clones share.
 func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arrangement, error) {
 	patches, s, err := l.load(ctx)
 	if err != nil {
@@ -90,8 +92,8 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 	}
 	if d != nil {
 		to := spelling.Target{Order: out.Order, Columns: req.Columns}
-		// The text between two rows is stored with the first row, so it is misplaced once rows are added or
-		// removed.
+		// The file's text between two rows is stored with the earlier row, so it may end up in the wrong
+		// place once rows are added or removed.
 		if hasSameRows || req.Changes != nil && !s.HasRowNotes() {
 			to.Rows = f.rowsIn(req.Changes)
 		}
@@ -162,7 +164,7 @@ func (f File) rowsIn(changes change.List) spelling.RowSet {
 	return rows
 }
 
-// readingOf returns the settings with which a rendered version of the file is read.
+// readingOf returns the settings with which to read text, a version of the file that aergo has generated.
 func (f File) readingOf(text spelling.Text, shared sharedSettings, schema *table.Schema) ReadSettings {
 	r := f.Reading.Renamed(nil)
 	r.Encoding, r.Delimiter, r.Decimal, r.Sheet = shared.Encoding, shared.Delimiter, shared.Decimal, shared.Sheet

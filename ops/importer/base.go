@@ -17,13 +17,15 @@ type Export struct {
 	Name     string // for errors
 	Data     []byte
 	Revision string
-	// AddsToCounters adds the differences in counters to the table, as for a working file. Otherwise counters
-	// are set to the file's numbers, so that importing it twice is harmless.
+	// AddsToCounters makes the import add to each counter the amount by which the user has changed it in the
+	// file, as is done for a working file. Otherwise counters are set to the file's numbers, so that
+	// importing the file twice is harmless.
 	AddsToCounters bool
 }
 
-// RunSince is like Run for an edited export. It keeps the changes that others have made since the export. If
-// they have changed the same cells, it fails with change.ErrDisputed and changes nothing.
+// RunSince is like Run, for a file that was exported at an earlier revision and then edited. It keeps the
+// changes that other users have made to the table since the export. If these users have changed the same
+// cells as the file, it fails with change.ErrDisputed and changes nothing.
 func RunSince(ctx context.Context, api API, file Export, req Request) (out Result, err error) {
 	e, v, err := copyAt(ctx, api, file.Revision, req.Table, req.Format)
 	if err != nil {
@@ -100,7 +102,8 @@ func copyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *V
 		return nil, nil, fmt.Errorf("table %s at %s: %w", tableName, rev, err)
 	}
 
-	// If a text column has become a date column since rev, read the file's rows as the table has them now.
+	// If a text column has become a date column since rev, match the rows of a file without a key column
+	// against the table's rows as they are now. A row that has been deleted since is taken from rev.
 	if slices.ContainsFunc(old.Schema.Columns, func(c table.Column) bool {
 		now, _ := e.Table.Schema.For(c.Field())
 		return now.Type.IsDate() && !c.Type.IsDate()

@@ -11,16 +11,17 @@ import (
 	"aergo/repo/state/key"
 )
 
-// excerpterOf returns the named workbook format and its Excerpter, which is nil if the format does not
-// support excerpts.
+// excerpterOf returns the named workbook format and its Excerpter. The Excerpter is nil if the format cannot
+// make excerpts, which are copies of a workbook without its unchanged rows.
 func excerpterOf(formatName string) (workbook.Format, workbook.Excerpter) {
 	f, _ := formats.Workbook(formatName) // an unknown name gives a nil Excerpter
 	cutter, _ := f.Kind.(workbook.Excerpter)
 	return f, cutter
 }
 
-// newWorkbookIndex is NewIndex for a workbook. Rows are never added to or removed from its excerpts, since
-// that would renumber the other rows.
+// newWorkbookIndex is NewIndex for a workbook. The index allows reading a workbook with some rows left out
+// (an excerpt). Rows are never added to or removed from such an excerpt, since that would renumber the other
+// rows.
 func (f File) newWorkbookIndex(scale pieces.Scale) *Index {
 	kind, _ := excerpterOf(f.Format)
 	req, err := kind.NewExcerptRequest(f.Data, f.Rows, f.Options, scale.LeadRows)

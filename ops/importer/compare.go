@@ -160,8 +160,8 @@ type TableChanges struct {
 	IsAll   bool // Changes is complete: the schema has not changed
 }
 
-// ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
-// the result: the block can be gone after an undo and a garbage collection.
+// ChangedSince returns a table's changes since the given block, or no changes if block is "". The block can
+// be gone after an undo and a garbage collection, so callers may ignore the error and use the result anyway.
 func ChangedSince(ctx context.Context, api API, tableName, block string) (s TableChanges, err error) {
 	if block == "" {
 		return s, nil
@@ -184,9 +184,9 @@ func ChangedSince(ctx context.Context, api API, tableName, block string) (s Tabl
 	return s, err
 }
 
-// Beyond returns the changes that turn f, a version of the file, into the table. Their keys are written as in
-// f. It compares the columns that f or any of the versions in others has. If since.IsAll is set, it reads no
-// rows of the table.
+// Beyond returns the changes that would make f, a version of the file, equal to the table. The keys in these
+// changes are spelled as in f. It compares each column that occurs in f or in one of the further versions in
+// others. If since.IsAll is set, it reads no rows of the table.
 func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others ...File) (all change.List, err error) {
 	c := newComparison(f, func(back *format.Change) (err error) {
 		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}

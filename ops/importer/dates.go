@@ -19,8 +19,9 @@ import (
 // A column of cells like 01/02/2024 stays text until the user says whether the day or the month comes first.
 // If the file is already imported, that choice applies to the table's whole column.
 
-// ConvertDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
-// adds the result to out. It is a separate operation that follows the import.
+// ConvertDates converts the file's columns to dates if they are text only because the order of day and month,
+// which req.Dates now gives, was unknown. It adds the result to out. It is a separate operation that follows
+// the import.
 func ConvertDates(ctx context.Context, api API, req Request, out *Result) error {
 	if req.Dates == "" {
 		return nil

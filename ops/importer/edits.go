@@ -56,8 +56,9 @@ func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error
 	return e.computeEdits()
 }
 
-// MatchWith identifies the rows of a file without a key column again. This time it matches them against the
-// rows of e.Copy after the changes in version have been applied.
+// MatchWith applies to a file without a key column, whose rows are identified by matching them with known
+// rows. It repeats that matching against another version of the rows: the stored copy e.Copy, after applying
+// the changes listed in the argument version.
 func (e *Edits) MatchWith(version change.List) (err error) {
 	if len(version) == 0 || !e.File.HidesKey() || e.Copy.Reading.Known == nil {
 		return nil
@@ -71,7 +72,8 @@ func (e *Edits) MatchWith(version change.List) (err error) {
 	return e.computeEdits()
 }
 
-// computeEdits compares the copy and the file, which must both have been read.
+// computeEdits compares the user's file with the stored version from which the user's edits started (e.Copy).
+// Both must have been read.
 func (e *Edits) computeEdits() (err error) {
 	if e.Copy, err = e.Copy.withKeysOf(e.File); err != nil {
 		return err
@@ -107,8 +109,9 @@ func (e *Edits) computeEdits() (err error) {
 	return nil
 }
 
-// tableChanges takes the changes between e.Copy and e.File, and gives their columns the table's names. It
-// also adds the changes in columns that e.Copy lacks or has under another name.
+// tableChanges converts the changes between the stored version e.Copy and the edited version e.File so that
+// they use the table's column names instead of the file's. It also adds the changes in columns that e.Copy
+// lacks or has under another name.
 func (e *Edits) tableChanges(all change.List) change.List {
 	before := e.Copy.Names.Reversed()
 	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
@@ -199,7 +202,8 @@ func zerosError(lost *normalize.LostZeros) error {
 	return fmt.Errorf("%w: %q became %q", normalize.ErrZeros, keytext.Format(lost.Before), keytext.Format(lost.After))
 }
 
-// Merge merges the edits with the changes made to the table since the copy.
+// Merge merges the file's edits with the changes made to the table since e.Copy, the stored version of the
+// file from which the edits started.
 func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.MergeResult, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)

@@ -28,20 +28,23 @@ import (
 //
 // Every step that needs more than the excerpt contains fails with ErrExcerpt.
 
-// ErrExcerpt says that an excerpt is not enough. The caller then starts again with the whole file.
+// ErrExcerpt says that a reduced copy of a file, with only some of its rows, is not enough for the operation.
+// The caller then starts again with the whole file.
 var ErrExcerpt = errors.New("the whole file is needed")
 
-// excerpt holds the information about the whole file that a File needs if it is an excerpt.
+// excerpt describes the whole file for a [File] that holds only some of the file's rows. The omitted runs of
+// rows are called gaps.
 type excerpt struct {
 	isSorted bool   // the whole file is sorted by key
 	leadRows int    // minimum number of rows above the first gap
 	gaps     []gap  // ascending; only for a text file
 	whole    []byte // nil until File.Whole has assembled it
-	// expand returns the whole workbook for an edited excerpt. It is nil for a text.
+	// expand takes an edited excerpt of a workbook, and returns the whole workbook with these edits. It is
+	// nil for a text file.
 	expand func(data []byte) ([]byte, error)
 }
 
-// gap is a run of rows that an excerpt of a text lacks.
+// gap is a run of consecutive rows that was left out when an excerpt was cut from a text file.
 type gap struct {
 	at            int // the offset in the excerpt
 	text          []byte
@@ -69,14 +72,15 @@ func (f File) signature() string {
 		opt.Encoding, opt.Delimiter, opt.Decimal, opt.HeaderRow, opt.Sheet, f.Reading.Dates, f.Reading.Below)
 }
 
-// ReadCopyExcerpt reads the excerpt of the copy.
+// ReadCopyExcerpt parses x.Copy into e.Copy. x.Copy holds some rows of the stored version of the file from
+// which the user's edits started.
 func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
 	e.Copy, err = v.Read(e.Table, v.Reading, x.Copy)
 	if err != nil || !x.index.Describes(e.Copy) {
 		return ErrExcerpt
 	}
-	// Later versions are read with the date formats detected in the copy, and that affects the notes. So read
-	// the copy with them, too.
+	// Later versions of the file are read with the date formats that were detected in the stored copy, and
+	// the formats affect the notes that reading produces. So read the copy again with the same formats.
 	if !maps.Equal(e.Copy.Reading.Layouts, v.Reading.Layouts) {
 		if e.Copy, err = v.Read(e.Table, e.Copy.Reading, x.Copy); err != nil {
 			return ErrExcerpt
@@ -86,8 +90,8 @@ func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
 	return e.Copy.findGapKeys()
 }
 
-// findGapKeys sets the keys of the rows before and after each gap. It fails with ErrExcerpt if a gap is not
-// between two rows.
+// findGapKeys records, for each range of rows that the excerpt f omits (a gap), the keys of the rows before
+// and after it. It fails with ErrExcerpt if a gap is not between two rows.
 func (f File) findGapKeys() error {
 	gaps, previous := f.excerpt.gaps, -1
 	if len(gaps) == 0 {
@@ -106,8 +110,8 @@ func (f File) findGapKeys() error {
 	return nil
 }
 
-// CheckExcerpts must be called after Find on excerpts. It fails with ErrExcerpt unless the whole files would
-// give the same edits and notes.
+// CheckExcerpts must be called if Find was run on excerpts instead of whole files. It fails with ErrExcerpt
+// unless Find would give the same edits and notes for the whole files.
 func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 	if e.File, err = e.Copy.carryGapsTo(e.File); err != nil {
 		return err
@@ -129,7 +133,7 @@ func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 	return nil
 }
 
-// Revise reads an edited version of an excerpt.
+// Revise reads data, an edited version of f, where f is an excerpt: a file with some of its rows left out.
 func (f File) Revise(data []byte) (File, error) {
 	if bytes.Equal(data, f.Data) {
 		return f, nil
@@ -141,8 +145,9 @@ func (f File) Revise(data []byte) (File, error) {
 	return f.carryGapsTo(next)
 }
 
-// carryGapsTo returns next, a later version of the excerpt f, with the gaps of f. It fails with ErrExcerpt
-// unless the conditions at the top of this file hold.
+// carryGapsTo takes next, a later version of the excerpt f, and returns it with f's record of the rows that
+// the excerpt leaves out (its gaps). It fails with ErrExcerpt unless the conditions at the top of this source
+// file hold.
 func (f File) carryGapsTo(next File) (File, error) {
 	x := f.excerpt
 	staysSorted := x.isSorted && slices.IsSorted(next.Rows.InputOrder())
@@ -221,7 +226,8 @@ func (f File) notes() []string {
 	})
 }
 
-// checkCovers fails with ErrExcerpt if f is an excerpt, and any of the given rows may be in a gap.
+// checkCovers fails with ErrExcerpt if f holds only some of its file's rows, and any of the given rows may be
+// among the omitted rows.
 func (f File) checkCovers(rows change.List) error {
 	if f.excerpt == nil {
 		return nil
@@ -236,8 +242,9 @@ func (f File) checkCovers(rows change.List) error {
 	return nil
 }
 
-// checkOrder fails with ErrExcerpt if f is an excerpt whose rows cannot be placed in the shared order. The
-// position of an added or removed row is known only if that order is by key.
+// checkOrder fails with ErrExcerpt if f holds only some of its file's rows, and all rows are needed to put
+// the file into the row order that the clones share. Without all rows, the position of an added or removed
+// row is known only if the shared order is by key.
 func (f File) checkOrder(patches []roworder.Patch, a Adoption, hasSameRows bool) error {
 	movesRows := func(p roworder.Patch) bool { return p.Base == roworder.Descending || len(p.Moves) > 0 }
 	if f.excerpt == nil || a.Order && (hasSameRows || f.excerpt.isSorted && !slices.ContainsFunc(patches, movesRows)) {

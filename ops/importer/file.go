@@ -78,8 +78,8 @@ func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 	return f, nil
 }
 
-// ReadOwn is like Read for a version that aergo has written or imported. It tolerates columns that had other
-// types at that time, even declared ones.
+// ReadOwn is like Read for an earlier version of the file, which aergo has written or imported. It tolerates
+// columns whose types have changed since then, even columns with a declared type.
 func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = "" // Order applies only to the current version of the file
@@ -174,7 +174,7 @@ func (f File) UnknownTo(schema *table.Schema) (names []string) {
 	return names
 }
 
-// row is a row of a file.
+// row is one row of a file, with its position, its encoded key and its encoded fields.
 type row struct {
 	at          int
 	tuple, data []byte

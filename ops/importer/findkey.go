@@ -35,8 +35,8 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 
-	// The table already has rows, so the detected column must hold the same keys as they have. Only a column
-	// that was recognized as the key by its name is trusted to do so.
+	// The table already has rows, so the values of the detected key column must match the keys of these rows.
+	// That is assumed only if the column was recognized as the key by its name.
 	if (im.before.texts || im.before.integers) && !found.Named {
 		return nil, hint.With(fmt.Errorf("table %s: %w: no key column was given", req.Table, edit.ErrColumns),
 			"name the column that identifies each row, with --key COLUMN")

@@ -33,9 +33,10 @@ func (f File) Frame() frame.Frame {
 	return d.Frame()
 }
 
-// withLayout returns the transaction that tracks a new file. It consists of put, extended by the file's
-// content around its rows, and of the entries of the file's [Layout]. Using a single transaction means that a
-// crash cannot split these writes, and that aergo add makes as many transactions as in earlier releases.
+// withLayout returns the transaction that starts tracking a new file. The transaction consists of the
+// operation given as put, extended to store the text around the file's rows, followed by the operations that
+// store the file's [Layout]. Using a single transaction means that a crash cannot split these writes, and
+// that aergo add makes as many transactions as in earlier releases.
 func (im *importer) withLayout(ctx context.Context, put table.Spec, schema *table.Schema) ([]table.Spec, error) {
 	if !HasLayout(im.req.Format, im.before.Edition) {
 		return []table.Spec{put}, nil

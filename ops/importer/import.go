@@ -80,7 +80,7 @@ type importer struct {
 	restyled autoconvert.Tally
 }
 
-// read reads the file. Columns of the schema have the types that it states.
+// read reads the file to import. A column that the table's schema declares is read with its declared type.
 func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	req, t := &im.req, &im.before.Table
 	if len(req.Key) == 0 && !HasKey(t.Schema) {
@@ -304,7 +304,8 @@ func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 }
 
 // notes returns a note for each column in which several changed cells look like a spreadsheet's reformatting.
-// Without a base that cannot be verified, so the import applies the changes.
+// That suspicion cannot be verified without the version of the table from which the file was made, so the
+// import applies the changes.
 func (im *importer) notes() (notes []string) {
 	const advice = "if a spreadsheet only reformatted them, import the file with --base HEAD"
 	for _, kind := range im.restyled.Kinds() {

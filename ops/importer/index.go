@@ -18,29 +18,33 @@ type Index struct {
 	pieces.Scale
 	Signature string `json:"signature"`
 	IsSorted  bool   `json:"sorted"` // the rows are in the order of their keys
-	// Marks divide a text into sections. The first has the header and the leading rows.
+	// Marks divide a text file into sections. The first section has the header and the leading rows.
 	Marks []Mark `json:"marks,omitempty"`
-	// Book holds the data for cutting excerpts of a workbook. It is nil for a text file.
+	// Book specifies which rows to keep when a workbook is reduced to an excerpt with fewer rows. It is nil
+	// for a text file.
 	Book *workbook.ExcerptRequest `json:"book,omitempty"`
 }
 
-// Mark is the start of a section. Every section except the first starts at a row.
+// Mark is the start of a section, one of the stretches into which an [Index] divides a file. Every section
+// except the first starts at a row.
 type Mark struct {
 	At  int    `json:"at"`
 	Key []byte `json:"key,omitempty"` // key of the section's first row
-	// IsPinned says that the section belongs in every excerpt, because it has a row without which the file
-	// would be parsed differently (see the table's Witnesses method).
+	// IsPinned says that this section of the file must be kept in every excerpt (a copy of the file with runs
+	// of rows left out). The section has a row without which the file would be parsed differently; see the
+	// table's Witnesses method.
 	IsPinned bool `json:"pinned,omitempty"`
 }
 
-// CanIndex reports whether excerpts can be taken of a file with these settings.
+// CanIndex reports whether a file with these settings can be read in excerpts, that is, with some of its rows
+// left out.
 func (r *ReadSettings) CanIndex() bool {
 	_, cutter := excerpterOf(r.Format)
 	return r.IsText() || cutter != nil
 }
 
-// NewIndex returns the index of the whole file, also if f is an excerpt. It returns nil for a file that has
-// to be read as a whole.
+// NewIndex returns the [Index] of the whole file, even if f holds only some of the file's rows. It returns
+// nil if runs of the file's rows cannot be read separately.
 func (f File) NewIndex(scale pieces.Scale) *Index {
 	dialect := f.Rows.Dialect()
 	hasLineFeeds := dialect.LineEnd != "\r" && !strings.HasPrefix(strings.ToLower(dialect.Encoding), "utf-16")
@@ -83,12 +87,15 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 	return x
 }
 
-// Describes reports whether f was parsed in the same way as the copy for which the index was built.
+// Describes reports whether f was parsed in the same way as the stored version of the file for which x was
+// built.
 func (x *Index) Describes(f File) bool { return x.Signature == f.signature() }
 
-// CanFind reports whether it is worth cutting an excerpt to apply the given changes of the table.
+// CanFind reports whether the rows affected by the given table changes can be located cheaply in the file, so
+// that it is worth editing an excerpt instead of the whole file.
 func (x *Index) CanFind(rows change.List) bool {
-	// Searching an unsorted text for more keys would cost as much as reading it.
+	// Searching an unsorted text file for more than this many keys would cost as much as reading the whole
+	// file.
 	const maxSearches = 64
 	added, _, removed := rows.Count()
 	return x.IsSorted || added+removed == 0 && (x.Book != nil || len(rows) <= maxSearches)
@@ -107,14 +114,15 @@ func (f File) rowStarts(yield func(row, at int) bool) {
 	}
 }
 
-// StoredText is a copy that is stored in pieces.
+// StoredText is aergo's stored copy of a text file, split into pieces that can be loaded separately.
 type StoredText struct {
 	Pieces []pieces.Piece
 	Load   func(p pieces.Piece) ([]byte, error)
 }
 
-// CutText returns excerpts of a copy and of its file. They contain the rows in which the two differ and, most
-// likely, the rows that the given changes name.
+// CutText returns excerpts, versions with some rows left out, of a text file and of its stored earlier
+// version (the argument copied). The excerpts contain the rows in which the two versions differ. Most likely
+// they also contain the rows that the changes in the last argument affect.
 func (x *Index) CutText(copied StoredText, file []byte, rows change.List) (*Excerpts, error) {
 	now := x.Cut(file)
 	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), index: x}
@@ -166,8 +174,9 @@ func (s StoredText) appendRange(dst []byte, from, to int) ([]byte, error) {
 	return dst, nil
 }
 
-// findGaps returns the runs of sections that an excerpt can omit. A section is omitted only if it and both
-// its neighbors are unchanged in the file, so that the rows around each gap are unchanged too.
+// findGaps returns the byte ranges of the file that an excerpt, a copy without some rows, can omit. x.Marks
+// divides the file into sections. A section is omitted only if it and both its neighbors are unchanged in the
+// file, so that the rows around each omitted range are unchanged too.
 func (x *Index) findGaps(common []pieces.Run, wanted map[int]bool) (gaps []pieces.Run) {
 	for i := 1; i+1 < len(x.Marks); i++ {
 		from, to := x.Marks[i].At, x.Marks[i+1].At
@@ -191,12 +200,14 @@ func (x *Index) findGaps(common []pieces.Run, wanted map[int]bool) (gaps []piece
 	return gaps
 }
 
-// sectionAt returns the number of the section that contains an offset of the copy.
+// sectionAt returns the number of the section (see [Mark]) that contains the given offset in the stored copy
+// of the file.
 func (x *Index) sectionAt(offset int) int {
 	return sort.Search(len(x.Marks), func(i int) bool { return x.Marks[i].At > offset }) - 1
 }
 
-// marksIn returns the marks of a gap, counted from its start.
+// marksIn returns each [Mark] that lies in g, a byte range that an excerpt omits. Their offsets are relative
+// to the start of g.
 func (x *Index) marksIn(g pieces.Run) []Mark {
 	marks := slices.Clone(x.Marks[x.sectionAt(g.From):x.sectionAt(g.To)])
 	for i := range marks {
@@ -205,8 +216,8 @@ func (x *Index) marksIn(g pieces.Run) []Mark {
 	return marks
 }
 
-// sectionsWith returns the sections that are likely to contain the given rows, or to receive them.
-// File.checkCovers verifies the guess later.
+// sectionsWith returns the numbers of the file's sections (runs of consecutive rows) that are likely to
+// contain the given rows, or to receive them. File.checkCovers verifies the guess later.
 func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run) map[int]bool {
 	wanted := map[int]bool{}
 	for _, c := range rows {

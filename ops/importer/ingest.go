@@ -47,7 +47,7 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 	return p, err
 }
 
-// Rows calls fn for each row of query.LayoutTable if tableName names it, and otherwise for each row of t.
+// Rows calls fn for each row of the table t. If tableName is query.LayoutTable, it reads that table instead.
 func (t *currentTable) Rows(ctx context.Context, tableName, _ string, fn func(query.Row) error) error {
 	defer func() { t.atKey = nil }()
 	if tableName != query.LayoutTable {
@@ -63,7 +63,8 @@ func (t *currentTable) Rows(ctx context.Context, tableName, _ string, fn func(qu
 	})
 }
 
-// storedRow returns a row in its stored form. The row that Rows is visiting needs no lookup.
+// storedRow returns the row with the given encoded key, in its stored form. If that is the row that the
+// method Rows is currently visiting, it is returned without a lookup.
 func (t *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, error) {
 	if bytes.Equal(tuple, t.atKey) {
 		return t.atRow, nil
@@ -95,13 +96,14 @@ type ingest struct {
 	largeValues edit.LargeValueWriter
 
 	tx object.Transaction
-	// author and template are reset to nil for each chunk, which has its own dictionary of names.
+	// author and template are reset to nil for each [object.Chunk] of transactions, because each chunk has
+	// its own dictionary of table and field names.
 	author   *table.Author
 	template *table.Template
 }
 
-// newIngest returns the ingest that will add the transactions for the file's rows. schema is the table's new
-// schema, which has all of the file's columns.
+// newIngest returns the [ingest] that streams the file's rows into the table as transactions. schema is the
+// table's new schema, which has all of the file's columns.
 func (im *importer) newIngest(
 	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, schema *table.Schema,
 ) (*ingest, error) {
@@ -129,7 +131,8 @@ func (im *importer) newIngest(
 	return in, err
 }
 
-// addRow adds an operation on a row, whose fields have the names of their columns.
+// addRow adds an operation on a row. The fields in spec carry column names, which addRow replaces with the
+// stored field names.
 func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	for i, f := range spec.Fields {
 		column := in.columns[f.Name]

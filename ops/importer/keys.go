@@ -11,8 +11,8 @@ import (
 	"aergo/table/normalize"
 )
 
-// keyMatcher finds a row of a file by the table's key, even if the file writes the same key in another
-// notation: see package normalize.
+// keyMatcher finds the row of a file that has a given key of the table, even if the file writes that key in
+// another notation: see package normalize.
 type keyMatcher struct {
 	rows         *format.Table
 	types        []key.Type     // types of the key's columns; 0 for any type
@@ -48,7 +48,8 @@ func newKeyMatcher(rows *format.Table) *keyMatcher {
 	return s
 }
 
-// findVariant returns the row that has a key in another spelling.
+// findVariant returns the index of a row whose key is the same as the encoded key tuple, but is spelled
+// differently (see [normalize.KeyVariants]).
 func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
 	if len(m.nonCanonical) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCanonicalKey(tuple)) {
 		return 0, false
@@ -76,7 +77,7 @@ func (f File) isOtherRow(schema *table.Schema, i int, tuple []byte) bool {
 	return query.SpellingOf(schema).TellsApart(own, other)
 }
 
-// hasTypes reports whether the parts of a key have the types that the file's have.
+// hasTypes reports whether the components of an encoded key have the same types as the file's key columns.
 func (m *keyMatcher) hasTypes(tuple []byte) bool {
 	if len(m.types) == 1 && tuple[0] == m.tag { // avoids decoding the keys of most rows
 		return true
@@ -107,7 +108,7 @@ func (m *keyMatcher) keyForNewRow(tuple []byte) []byte {
 	return key.Append(nil, comps...)
 }
 
-// Keyed returns changes of the table with their keys spelled as in the file.
+// Keyed returns a copy of the given changes to the table, with each key written as the file writes it.
 func (f File) Keyed(all change.List) change.List {
 	all = slices.Clone(all)
 	for i := range all {

@@ -22,7 +22,7 @@ import (
 	"aergo/table/value"
 )
 
-// The fields of rows in query.LayoutTable. Each row has one of them.
+// The fields of rows in query.LayoutTable. Each row has exactly one of these fields.
 const (
 	orderField    = "order"    // a roworder.Patch
 	spellingField = "spelling" // a change of a spelling.Spelling
@@ -70,7 +70,8 @@ func ReadLayouts(ctx context.Context, api rowReader) (*Layouts, error) {
 	return all, err
 }
 
-// Of returns the layout of a file.
+// Of returns the [Layout], the row order and spelling, of the working file at path that shows the named
+// table.
 func (all *Layouts) Of(tableName, path string) *Layout {
 	file := [2]string{tableName, path}
 	if all.byFile[file] == nil {
@@ -99,8 +100,9 @@ func (l *Layout) Digest() string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// each calls fn with the entries of one kind, oldest first. It skips entries that are not bytes, such as
-// erased ones, and fn must skip entries that it cannot decode, so that all clones get the same layout.
+// each calls fn with the layout's entries that are stored in the given field, oldest first. It skips entries
+// whose value is not a byte string, such as erased entries. fn must skip entries that it cannot decode, so
+// that all clones get the same layout.
 func (l *Layout) each(ctx context.Context, field string, fn func(data []byte)) error {
 	for _, e := range l.entries {
 		if e.field != field {
@@ -130,7 +132,8 @@ func (l *Layout) load(ctx context.Context) (patches []roworder.Patch, s *spellin
 	return patches, s, err
 }
 
-// newEntry returns the transaction that adds an entry.
+// newEntry returns the transaction that adds a row to query.LayoutTable for this file, with data in the given
+// field.
 func (l *Layout) newEntry(field string, data []byte) []table.Spec {
 	const randomLength = 12
 	comps := []key.Component{key.Text(l.table), key.Text(l.path), key.Uint(l.clock + 1), key.Text(rand.Text()[:randomLength])}
@@ -138,7 +141,8 @@ func (l *Layout) newEntry(field string, data []byte) []table.Spec {
 	return []table.Spec{{Code: table.Put, Table: query.LayoutTable, Key: comps, Fields: fields}}
 }
 
-// orderTransactions returns the transactions that store a patch, and delete the patches that it replaces.
+// orderTransactions returns the transactions that store p, a change of a file's row order, and that delete
+// the earlier changes which p replaces.
 func (l *Layout) orderTransactions(p roworder.Patch) (all [][]table.Spec) {
 	for _, e := range l.entries {
 		if p.IsSort() && e.field == orderField {
@@ -148,7 +152,8 @@ func (l *Layout) orderTransactions(p roworder.Patch) (all [][]table.Spec) {
 	return append(all, l.newEntry(orderField, p.Encode()))
 }
 
-// HasLayout reports whether the layout of files in a format is shared in a repository of an edition.
+// HasLayout reports whether a repository of the given edition stores the layout of files in the named format,
+// so that all clones share it.
 func HasLayout(formatName string, edition uint64) bool {
 	return editions.Of(edition).LongValues && formats.CanReorder(cmp.Or(formatName, csvName))
 }

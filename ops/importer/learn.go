@@ -26,13 +26,13 @@ type LayoutEdit struct {
 	// file is new.
 	Copy     File
 	Adoption Adoption
-	// IsCurrent is true if Copy has the current shared layout. IsStale is true if the user has edited a
-	// version older than Copy, and saved it in place of Copy.
+	// IsCurrent is true if Copy has the layout that the repository currently stores for all clones. IsStale
+	// is true if the user has edited a version older than Copy, and saved it in place of Copy.
 	IsCurrent, IsStale bool
 }
 
-// Transactions returns the transactions that share the layout of a file. If only cells were edited, it costs
-// one pass over the text of the rows.
+// Transactions returns the transactions that store a file's layout in the repository, for all clones to use.
+// If only cells were edited, it costs one pass over the text of the rows.
 func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.Spec, err error) {
 	patches, s, err := l.load(ctx)
 	if err != nil {
@@ -61,8 +61,9 @@ func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.
 	return all, nil
 }
 
-// orderChange returns the patch that turns the stored order of rows, given as patches, into the order of the
-// file. It also reports whether a patch is needed.
+// orderChange returns a patch that turns the stored order of the rows into their order in the file, and
+// reports whether a patch is needed. The parameter patches holds the earlier patches, which define the stored
+// order.
 func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func() []roworder.Mark) (p roworder.Patch, needed bool) {
 	order := e.File.Rows.InputOrder()
 	if len(patches) == 0 && slices.IsSorted(order) && (e.Copy.Rows == nil || e.Adoption.Order) {
@@ -128,8 +129,9 @@ func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func(
 	return s.Change(), err
 }
 
-// isPlain reports whether a file is written the way aergo writes new files, and so needs no spelling notes.
-// Rows that are not in the set rows are assumed to be plain.
+// isPlain reports whether a file is formatted the way aergo writes new files, so that no notes on its
+// formatting need to be stored. Only the rows in the argument rows are checked, and the others are assumed to
+// be formatted that way.
 func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
 	dialect, opt := f.Rows.Dialect(), f.Options
 	if !f.Reading.IsText() || len(dialect.Notations) > 0 || dialect.Preamble+opt.Encoding != "" || opt.Delimiter+opt.Decimal != 0 {
@@ -171,7 +173,8 @@ func (f File) sharedSettings(schema *table.Schema) sharedSettings {
 	return r
 }
 
-// fields returns the field of each of the file's columns. A new column gets the field that it will have.
+// fields maps the name of each of the file's columns to the name of the field that stores the column in rows.
+// For a column that is not in the table yet, it gives the field name that the column will get.
 func (f File) fields(schema *table.Schema) map[string]string {
 	fields := map[string]string{}
 	for i, c := range f.Rows.Columns() {
@@ -187,7 +190,8 @@ func (f File) fields(schema *table.Schema) map[string]string {
 	return fields
 }
 
-// document parses the file into a spelling.Document. marks may be nil if no note is read or written.
+// document parses the file into a spelling.Document. The function marks returns the hashes that identify the
+// file's rows. It may be nil if the caller neither reads nor writes recorded spellings.
 func (f File) document(schema *table.Schema, marks func() []roworder.Mark) (spelling.Document, error) {
 	names := spelling.Names{Row: func(i int) roworder.Mark { return marks()[i] }, Fields: f.fields(schema)}
 	return formats.NewDocument(cmp.Or(f.Format, csvName), f.Data, f.Rows, f.Options, names)
@@ -209,9 +213,9 @@ func (f File) marks() func() []roworder.Mark {
 	return sync.OnceValue(func() []roworder.Mark { return f.marksFrom(nil, nil) })
 }
 
-// marksFrom returns the hashes that identify the rows of f. later holds these hashes for a later version of
-// the file, and old, a result of pairRows, gives the number in f of each row of that version. The hashes of
-// rows that both versions have are reused.
+// marksFrom returns the hashes of the keys of f's rows. To save work, it copies the hashes that are already
+// known from a later version of the file. later[i] is the hash of row i of that version. old[i], a result of
+// pairRows, is the number of the same row in f, or negative if f lacks the row.
 func (f File) marksFrom(later []roworder.Mark, old []int) []roworder.Mark {
 	marks := make([]roworder.Mark, f.Rows.Len())
 	for row, was := range old {

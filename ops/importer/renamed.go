@@ -140,7 +140,8 @@ func (s *columnSimilarity) observe(was, is string) {
 	s.hasSeveralValues = s.hasSeveralValues || is != s.first
 }
 
-// detectRenames finds the columns that have another name in the file, and reads it again with their types.
+// detectRenames finds the table's columns that have another name in the file. If there are any, it parses the
+// file again, so that the renamed columns are read with the types that they have in the table.
 func (e *Edits) detectRenames(v *View) (err error) {
 	as := View{Columns: v.Columns.Clone()}
 	e.WasCalled = change.Names{}

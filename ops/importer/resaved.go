@@ -20,8 +20,9 @@ import (
 // numeric codes, the new format of the column is recorded as its layout, and is used to read its edited and
 // new cells as well.
 
-// userEdits filters all, the changes from a to b, down to the user's edits. It returns notes on the changes
-// that are only a spreadsheet's reformatting, and records the layouts that it detects in b.
+// userEdits takes the list of all changes from the file version a to the version b, and returns only the
+// user's edits. It leaves out the changes that are only a spreadsheet's reformatting, and returns messages
+// about them. It also records in b the date layouts that it detects.
 func userEdits(a, b File, all change.List) (change.List, []string, error) {
 	tally := autoconvert.Tally{}
 	for i := range all {
@@ -61,7 +62,8 @@ func userEdits(a, b File, all change.List) (change.List, []string, error) {
 	}), notes, nil
 }
 
-// countChangedCells counts the cells of a change that had a value.
+// countChangedCells adds to tally the old and the new text of each cell that c changes. It skips cells that
+// had no value before.
 func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 	for _, f := range c.Fields {
 		if f.Before != nil {
@@ -108,7 +110,8 @@ func (f File) countTexts(name string, matches func(text string) bool) (n int) {
 	return n
 }
 
-// plainValue converts a value of a column from the file's format of dates or codes to the table's.
+// plainValue converts a date, or a code with leading zeros, from the way that the file writes it in the given
+// column to the form that tables store, such as 2024-01-13 or 00150.
 func (f File) plainValue(column string, enc []byte) []byte {
 	if layout := f.Reading.Dates[column]; layout != "" && enc != nil {
 		if text, ok := autoconvert.Plain(layout, change.PlainText(enc)); ok {
@@ -118,8 +121,8 @@ func (f File) plainValue(column string, enc []byte) []byte {
 	return enc
 }
 
-// AsWritten translates changes of the table into the file's keys, column names, and formats of dates and
-// codes.
+// AsWritten converts changes of the table to the way in which the file writes them. It uses the file's keys
+// and column names, and the file's formats for dates and for fixed-width numbers such as postal codes.
 func (f File) AsWritten(all change.List) change.List {
 	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
 		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {
@@ -189,8 +192,8 @@ func (e *Edits) notesOnDates() (notes []string) {
 	return notes
 }
 
-// codeWidths returns the number of digits of each of the given columns whose codes the file writes without
-// leading zeros.
+// codeWidths finds, among the given columns, the columns of fixed-width codes, such as postal codes, that the
+// file writes without their leading zeros. It returns the full number of digits for each such column.
 func (r ReadSettings) codeWidths(columns []string) map[string]int {
 	digits := map[string]int{}
 	for _, name := range columns {
@@ -201,8 +204,9 @@ func (r ReadSettings) codeWidths(columns []string) map[string]int {
 	return digits
 }
 
-// restoreKeyZeros restores the leading zeros that a spreadsheet has dropped from the keys since version a. It
-// does so only where all codes of a column had the same length.
+// restoreKeyZeros restores the leading zeros that a spreadsheet has dropped from the keys in f since the
+// earlier version of the file, the argument a. It does so only where all keys in a column had the same
+// length.
 func (f File) restoreKeyZeros(a File) File {
 	lost := normalize.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
 	if lost == nil {

@@ -20,9 +20,10 @@ import (
 	"aergo/table/derived"
 )
 
-// The results of a workbook's formulas are not the user's edits. They stay out of Edits.Changes, so they are
-// never disputed and say nothing about the version that a file descends from. PlanResults then decides for
-// each cell whether the file's result or the table's fits the merged row.
+// The results of a workbook's formulas are not the user's edits, so they are left out of Edits.Changes. They
+// therefore never conflict, and are not used to infer from which version of the file the user's edits
+// started. PlanResults later decides for each cell which result fits the merged row: the result in the file
+// or the result in the table.
 
 // findCalculations reads the formulas of a working file, unless that has been done.
 func (e *Edits) findCalculations() (err error) {
@@ -47,7 +48,8 @@ func (f File) hasFormula(all []workbook.Calculation, tuple []byte, column string
 	return has
 }
 
-// splitResults divides changes into the changes of typed cells and the changes of formula cells.
+// splitResults divides changes into two lists: changes of cells whose values the user has entered, and
+// changes of cells that a formula calculates.
 func (e *Edits) splitResults(all change.List) (typed, results change.List) {
 	if len(e.Calculations) == 0 {
 		return all, nil
@@ -93,8 +95,9 @@ func (e *Edits) SeparateResults(edits, results change.List) change.List {
 	return slices.Concat(edits.Then(ofNewRows), others)
 }
 
-// Disputes returns the disputed cells of a merge with the table's changes. It omits the rows that the file
-// has deleted and in which the table has changed only results of formulas.
+// Disputes returns the cells that conflict in m, the result of merging the file's edits with the table's
+// changes (the argument theirs). It omits the rows that the file has deleted and in which the table has
+// changed only results of formulas.
 func (e *Edits) Disputes(m change.MergeResult, theirs change.List) change.Cells {
 	if len(e.Calculations) == 0 || len(m.Disputed) == 0 {
 		return m.Disputed
@@ -113,12 +116,14 @@ func (e *Edits) Disputes(m change.MergeResult, theirs change.List) change.Cells 
 type FormAge int
 
 const (
-	// FormCurrent means that the file has all shared changes.
+	// FormCurrent means that the file has all the changes to its form that the repository stores for all
+	// clones.
 	FormCurrent FormAge = iota
-	// FormBehind means that the file lacks shared changes, and may have changes of its own.
+	// FormBehind means that the file lacks some changes to its form that the repository stores for all
+	// clones. The file may also have changes of its own.
 	FormBehind
-	// FormReverted means that the user has saved an older version of the file over a version that had shared
-	// changes. These changes will be applied to the file again.
+	// FormReverted means that aergo had written changes from the repository into the file, and the user has
+	// since saved an older version over it. These changes will be applied to the file again.
 	FormReverted
 )
 
@@ -150,8 +155,8 @@ type fileFormula struct {
 	rows map[int]bool // as in workbook.Calculation
 }
 
-// PlanResults returns the changes that the results in a workbook make to its table. edits are the changes
-// that the table gets from the user's edits.
+// PlanResults returns the changes to a table that come from the calculated results of the formulas in its
+// workbook. edits are the changes that the table gets from the user's edits.
 func (e *Edits) PlanResults(ctx context.Context, edits change.List, age FormAge) (ResultPlan, error) {
 	if err := e.findCalculations(); err != nil || !e.File.IsWorkbook() || !editions.Of(e.Table.Edition).LongValues {
 		return ResultPlan{}, err
@@ -190,7 +195,8 @@ func (t *Table) readRecord(ctx context.Context) (*derived.Record, error) {
 	return record, err
 }
 
-// tableName returns the table's name for a column of a file; "" for a key or a dropped column.
+// tableName returns the name that a file's column has in the table, or "" for a key column or a dropped
+// column.
 func (p *resultPlanner) tableName(f File, column string) string {
 	if format.ColumnIndex(f.Rows.Columns(), column) < 0 { // the column was omitted, since its formulas have no results
 		return column
@@ -198,7 +204,8 @@ func (p *resultPlanner) tableName(f File, column string) string {
 	return f.Names[column]
 }
 
-// formulasOf returns the formulas of a file by the fields of the table.
+// formulasOf returns the formulas of a file, with the file's column names translated to the names of the
+// table's fields.
 func (p *resultPlanner) formulasOf(file File, all []workbook.Calculation) (formulas []fileFormula) {
 	fields := func(columns []string) (out []string) {
 		for _, column := range columns {
@@ -250,8 +257,8 @@ func (p *resultPlanner) updateFormulas(age FormAge) error {
 	return err
 }
 
-// mergeResults records from which inputs the file's formula results were calculated. It then adds to the plan
-// the results that match the inputs in the table's rows.
+// mergeResults records the input values from which each formula result in the file was calculated. It then
+// adds to the plan the file's results that should replace the table's results; see mergeRow.
 func (p *resultPlanner) mergeResults(ctx context.Context, edits change.List) error {
 	saved := p.fileRows()
 	merged, err := p.tableRows(ctx, edits)
@@ -285,7 +292,9 @@ func (p *resultPlanner) addFacts(f fileFormula, saved []derived.Row, typed map[s
 			p.record.AddResult(f.Formula, row)
 		case hasFormula:
 			hasAllResults = false
-		// Another workbook may have a formula in this cell. aergo writes its result here as a plain value.
+		// Another workbook with the same table may have a formula in this cell, and aergo writes that
+		// formula's result into this workbook as a constant. So a constant counts as typed in by the user
+		// only if the user has changed it, or if it is not recorded as a formula's result.
 		case change.FieldIn(typed[string(row.Tuple)], f.name) != nil || !p.record.IsResult(row, f.Field):
 			p.record.AddTyped(row, f.Field)
 		}
@@ -309,11 +318,13 @@ func (p *resultPlanner) lacksRangeChange(saved, now derived.Row) bool {
 	return false
 }
 
-// mergeRow chooses, for each formula, between the result in saved, the row on the given line of the file, and
-// the result in now, the table's row. A result that was calculated from the inputs that the table now has
-// wins. If that holds for both or for neither, the file's result wins if it is in recalculated, the results
-// that have changed since the copy. If it holds for both, the file's result also wins if the formula reads
-// other rows, and these are the same in the file and the table (hasSameRanges).
+// mergeRow chooses, for each formula, between the file's result and the table's result. saved is the row on
+// the given line of the file, and now is the table's row.
+//
+// If only one of the two results was calculated from the table's current inputs, that result wins. Otherwise
+// the file's result wins if it is in recalculated, the results that have changed since the stored copy of the
+// file. If both results fit the current inputs, the file's result also wins if the formula reads other rows,
+// and these rows are the same in the file and the table (hasSameRanges).
 func (p *resultPlanner) mergeRow(saved derived.Row, line int, now derived.Row, recalculated *format.Change, hasSameRanges bool) {
 	withResults := derived.Row{Tuple: now.Tuple, Values: maps.Clone(now.Values)} // the row with the file's results
 	var differing []fileFormula
@@ -349,8 +360,9 @@ func (p *resultPlanner) mergeRow(saved derived.Row, line int, now derived.Row, r
 	}
 }
 
-// keepsTyped reports whether a colleague has typed a value over a formula that this file still has. Only a
-// user who enters the formula again replaces that value.
+// keepsTyped reports whether a cell keeps a value that someone has typed over its formula in another
+// workbook, although this file still has the formula. Only a user who enters the formula again replaces that
+// value.
 func (p *resultPlanner) keepsTyped(f fileFormula, saved, now derived.Row) bool {
 	if now.Values[f.Field] == nil || !p.record.IsTyped(now, f.Field) {
 		return false

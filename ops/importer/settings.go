@@ -39,8 +39,8 @@ type ReadSettings struct {
 	Order string `json:"-"`
 	// Layouts holds, by column, the date format that the file used most recently.
 	Layouts map[string]locale.Layout `json:"layouts,omitempty"`
-	// Dates are the formats in which a spreadsheet has rewritten dates and codes in text columns: see
-	// autoconvert.Plain.
+	// Dates holds the formats to which a spreadsheet program has automatically converted dates and codes in
+	// text columns: see autoconvert.Plain.
 	Dates map[string]string `json:"dates,omitempty"`
 	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
 	Below int `json:"below,omitempty"`
@@ -55,7 +55,7 @@ type ReadSettings struct {
 // IsText reports whether the file is CSV or TSV.
 func (r *ReadSettings) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
 
-// Request returns the import that reads the file in the same way.
+// Request returns an import request that reads the file with the settings in r.
 func (r *ReadSettings) Request() Request {
 	req := Request{
 		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
@@ -68,7 +68,8 @@ func (r *ReadSettings) Request() Request {
 	return req
 }
 
-// Renamed returns a copy for the file after some of its columns have got new names.
+// Renamed returns a copy of r in which the settings for single columns use the columns' new names. names maps
+// old names to new names.
 func (r ReadSettings) Renamed(names map[string]string) ReadSettings {
 	r.Dates, r.Layouts = renameKeys(r.Dates, names), renameKeys(r.Layouts, names)
 	return r
@@ -84,9 +85,9 @@ func renameKeys[T any](of map[string]T, names map[string]string) map[string]T {
 	return out
 }
 
-// options returns the options for parsing a file for a table of an edition. Declared columns keep their
-// types; the others are inferred, starting from their current types. stated is nil for a table without a
-// schema.
+// options returns the options for parsing a file. stated is the schema of the file's table, or nil if the
+// table has no schema, and edition is the repository's edition. Columns with a declared type keep it. The
+// types of the other columns are inferred, starting from their current types.
 func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
@@ -108,7 +109,8 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 	if stated != nil {
 		opt.AnyCase = true
 		for _, c := range stated.Columns {
-			// A cell of CSV does not show by itself that it is a list or bytes.
+			// The text of a CSV cell does not reveal that its value is a list or bytes, so such a type cannot
+			// be inferred from the file.
 			keepsType := req.Format == jsonName || c.Type != value.TypeList && c.Type != value.TypeBytes && c.Type != value.TypeAny
 			if c.Found && keepsType {
 				opt.Found[c.Name] = c.Type
@@ -182,7 +184,8 @@ func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err er
 	return r.buildFile(data, rows, opt)
 }
 
-// buildFile gives the rows that have been read their keys, if the file shows none, and sorts them.
+// buildFile returns a [File] for the rows that were read from data, sorted by key. If the file has no key
+// column, it first assigns keys to the rows.
 func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
 	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
 	f.keys = sync.OnceValue(func() *keyMatcher { return newKeyMatcher(rows) })
@@ -247,8 +250,8 @@ func isKeyless(opt format.Options) bool { return keyless.Is(opt.Key) || opt.Head
 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 
-// ShowsUnicode reports whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of
-// UTF-16.
+// ShowsUnicode reports whether a text is valid UTF-8 and has at least one non-ASCII character, or begins with
+// the byte order mark of UTF-16.
 func ShowsUnicode(text []byte) bool {
 	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) ||
 		bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))

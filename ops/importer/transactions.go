@@ -20,8 +20,8 @@ type schemaExtension struct {
 	grown  []edit.WidenedColumn // columns that have outgrown their types
 }
 
-// extendSchema returns the table's schema extended by the given columns of a file. Explicitly stated types
-// are kept, and the types in statedTypes count as stated from now on.
+// extendSchema returns the table's schema extended by the given columns of a file. A type that a user has
+// declared, as opposed to an inferred type, is kept. The types in statedTypes count as declared from now on.
 func (t *Table) extendSchema(columns []format.Column, statedTypes map[string]value.Type) schemaExtension {
 	g, next := schemaExtension{schema: t.Schema.Copy()}, t.Schema.Next()
 	if !HasKey(t.Schema) {
@@ -70,8 +70,8 @@ func (t *Table) schemaTransaction(schema *table.Schema) [][]table.Spec {
 	return [][]table.Spec{{{Code: table.Define, Table: t.Name, Fields: fields}}}
 }
 
-// specOf returns the operation for a change of a row. An edit of a counter in add becomes an increment; any
-// other edit sets the value.
+// specOf returns the operation for a change of a row. If the argument add lists a counter column, an edit of
+// that column becomes an increment; any other edit sets the value.
 func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, err error) {
 	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil, KeepsUnits: true}
 	if spec.Key, err = key.Decode(c.Tuple); c.Removed {

@@ -16,7 +16,7 @@ import (
 // runBytes is the memory limit for sorting entries. Beyond it, sorted runs are spilled to temporary files.
 const runBytes = 64 << 20
 
-// build writes the file with all entries that an index has in a table's state.
+// build writes a new file for the index d, with the entries for all rows of t.
 func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) error {
 	draft, err := f.createTemp() // do this first, to fail early in a read-only folder
 	if err != nil {

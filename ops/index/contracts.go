@@ -112,7 +112,8 @@ func followsErasures(ctx context.Context, tree state.Tree, erasures *erasure.Set
 	return err == nil && object.Sum(root) == erasures.Resolve(tree.Root())
 }
 
-// find tries the plans in order, and returns the keys of the first plan that finds no more than most rows.
+// find tries the index searches in plans in order, and returns the keys from the first search whose number of
+// rows does not exceed the limit most.
 func (open *tableIndexes) find(ctx context.Context, t *query.TableReader, plans []plan, most int) ([][]byte, bool) {
 	open.mu.Lock()
 	defer open.mu.Unlock()
@@ -136,10 +137,10 @@ func (open *tableIndexes) find(ctx context.Context, t *query.TableReader, plans 
 	return nil, false
 }
 
-// findInBlock is Lookup.Find for a tree whose reader belongs to a running block, and is invalid after it. So
-// an index that stays open keeps only the root of its state, without a reader. The next search lends it its
-// own reader, which can read that state if the state was stored, or is an earlier state of the same block or
-// transfer.
+// findInBlock is like Lookup.Find, for a search by a block that is being executed. The reader of the state
+// tree's nodes then belongs to that block, and is invalid afterwards. So an index that stays open keeps only
+// the root hash of its state, without a reader. The next search reads the index's state through that search's
+// own reader. This works if the state was stored, or is an earlier state of the same block or transfer.
 func findInBlock(ctx context.Context, l *Lookup, s Search, most int) ([][]byte, bool, error) {
 	tree, _ := l.table.State()
 	if x := l.finder.open[l.folder.id]; x != nil {

@@ -132,7 +132,7 @@ func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte 
 	return binary.BigEndian.AppendUint16(append(dst, tuple...), uint16(len(tuple)))
 }
 
-// entriesOf returns all entries of a row, ascending.
+// entriesOf returns all entries that the index d has for a row of b, in ascending order.
 func (d *Definition) entriesOf(b *columnar.Batch, row int) [][]byte {
 	if d.isOfWords {
 		return d.wordEntries(b, row)
@@ -155,9 +155,11 @@ func tupleOf(entry []byte) ([]byte, bool) {
 // Search selects rows by the values in their indexed columns. The values are given as sort keys: see
 // columnar.Field.AppendKey.
 type Search struct {
-	// Equal lists, for each of the leading columns, the keys that a row may have there.
+	// Equal lists, for each of the index's leading columns, the sort keys of the values that a row may have
+	// in that column.
 	Equal [][][]byte
-	// From and To are the least and the greatest key in the next column; nil for no bound.
+	// From and To are the least and the greatest sort key allowed in the column that follows the columns of
+	// Equal. Each is nil for no bound.
 	From, To []byte
 }
 
@@ -165,7 +167,8 @@ type Search struct {
 // first are ignored if they would need more ranges.
 const maxSpans = 1024
 
-// spans returns the ranges of entries that match the search, plus the range of rows with irregular values.
+// spans returns the key ranges of the index entries that match the search, plus the range for rows with
+// irregular values (see [columnar.Batch.IsIrregular]).
 func (s Search) spans() []state.Span {
 	cut := func(prefix, k []byte) []byte { return slices.Concat(prefix, k[:min(len(k), maxKeyBytes)]) }
 	prefixes := [][]byte{nil}

@@ -106,14 +106,14 @@ type file struct {
 	blocks []block
 }
 
-// block is the directory's record of one block of entries.
+// block describes one contiguous group of entries in an index file, as the file's table of contents lists it.
 type block struct {
 	offset, length uint64
 	sum            uint64
 	first          []byte
 }
 
-// openFile reads the directory of a file.
+// openFile opens an index file, and reads its table of contents.
 func openFile(path string, seal object.Hash, cipher *crypt.Cipher) (*file, error) {
 	disk, err := os.Open(path)
 	if err != nil {

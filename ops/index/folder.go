@@ -21,7 +21,8 @@ import (
 // indexesFolder is the subfolder of the folder for derived data that holds the indexes.
 const indexesFolder = "indexes"
 
-// keptStates is the number of states for which an index keeps files, not counting their base files.
+// keptStates is the number of states for which an index keeps a file. Files on which these files build are
+// kept in addition.
 const keptStates = 8
 
 // folder is the folder that holds the files of one index [Definition].
@@ -40,7 +41,8 @@ func folderOf(t *query.TableReader, d *Definition) folder {
 	return folder{repo: r, erased: erased, cipher: r.Cipher(), id: id, path: path}
 }
 
-// prefixOf returns the prefix of folder names for the given hash of erasures.
+// prefixOf returns the prefix of the names of index folders. erased is a hash that identifies the erasures in
+// effect.
 func prefixOf(erased object.Hash) string { return erased.String()[:8] + "-" }
 
 // removeErased removes the index folders that were built when the repository had a different set of erasures.
@@ -68,7 +70,8 @@ func (n fileName) String() string {
 	return n.state.String() + "-" + n.base.String()
 }
 
-// baseFile returns the name of the full file that n is based on, or n itself if it is a full file.
+// baseFile returns n if n names a file that holds a whole index. If that file holds only changes, it returns
+// the name of the file with the whole index to which the changes apply.
 func (n fileName) baseFile() fileName {
 	if n.base.IsZero() {
 		return n
@@ -133,8 +136,8 @@ func discard(draft billy.File) {
 	_ = os.Remove(draft.Name()) // Sweep retries on failure
 }
 
-// write writes entries to the temporary file draft, renames it to n, and removes the oldest files. Its errors
-// wrap ErrUnavailable.
+// write writes the entries of an index to the temporary file draft, renames the file to n, and removes the
+// oldest index files. Its errors wrap ErrUnavailable.
 func (f folder) write(ctx context.Context, draft billy.File, n fileName, all entryIterator) error {
 	err := errors.Join(writeFile(draft, f.seal(n), all), f.inheritPermissions(draft), draft.Close())
 	if err == nil {
@@ -144,8 +147,8 @@ func (f folder) write(ctx context.Context, draft billy.File, n fileName, all ent
 		return unavailableError(err)
 	}
 
-	// An erasure is recorded first, and then removes all index files. So either this check sees the erasure,
-	// or the erasure sees this file.
+	// An erasure is recorded first, and then removes all index files. So either the check below sees the
+	// erasure, or the erasure sees the index file that was just written, and removes it.
 	f.repo.RefreshErasures(ctx)
 	if f.repo.Erasures().Sum() != f.erased {
 		f.remove(n)
@@ -167,7 +170,8 @@ func (f folder) inheritPermissions(draft billy.File) error {
 	return err
 }
 
-// removeAllExcept removes all files except the files in kept and their base files.
+// removeAllExcept removes all index files except the files in kept. If a kept file holds only changes, the
+// file with the whole index to which they apply is kept too.
 func (f folder) removeAllExcept(kept []fileName) {
 	for _, n := range f.list() {
 		if !slices.ContainsFunc(kept, func(k fileName) bool { return k == n || k.baseFile() == n }) {

@@ -46,12 +46,14 @@ func (x *index) close() {
 	x.delta.close()
 }
 
-// changesFrom returns an iterator over the entries added and removed since the base file, starting at least.
+// changesFrom returns an iterator over the entries added and removed since the index's base file was written.
+// It skips the entries that sort before the argument least.
 func (x *index) changesFrom(least []byte) entryIterator {
 	return mergeRuns(x.delta.entriesFrom(least), iterateFrom(x.changes, least))
 }
 
-// entriesFrom returns an iterator over the state's entries that are not less than least.
+// entriesFrom returns an iterator over the index's entries, starting at the first entry that is not less than
+// the argument least.
 func (x *index) entriesFrom(least []byte) entryIterator {
 	return mergeRuns(x.base.entriesFrom(least), x.changesFrom(least))
 }
@@ -64,7 +66,7 @@ func (f *Finder) Close() {
 	f.open = nil
 }
 
-// Lookup is an index for a table at a revision.
+// Lookup searches one index of a table, as the table is at one revision.
 type Lookup struct {
 	finder *Finder
 	table  *query.TableReader
@@ -72,7 +74,8 @@ type Lookup struct {
 	folder folder
 }
 
-// In returns the lookup for an index that Of or OfWords has returned for the table. It reads nothing yet.
+// In returns a [Lookup] that searches the table t by the index d. d must be a result of the function Of or
+// OfWords for that table. In reads nothing yet.
 func (f *Finder) In(t *query.TableReader, d *Definition) *Lookup {
 	return &Lookup{finder: f, table: t, def: d, folder: folderOf(t, d)}
 }
@@ -111,9 +114,9 @@ func (l *Lookup) close() {
 	delete(l.finder.open, l.folder.id)
 }
 
-// Find returns the encoded keys of the rows that may match a search, in ascending order. ok is false if their
-// number exceeds the limit most. Rows with a value that does not fit the type of its column are always
-// included.
+// Find returns the encoded keys of the rows that may match a search, in ascending order. The parameter most
+// limits the number of keys, and ok is false if there are more. Rows with a value that does not fit the type
+// of its column are always included.
 func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for range 2 {
 		x, err := l.index(ctx)

@@ -25,8 +25,8 @@ func iterateFrom(all []entry, least []byte) entryIterator {
 	return iterate(all[at:])
 }
 
-// mergeRuns merges two sorted runs of entries. An entry that is in both was added in one and removed in the
-// other, so it is omitted.
+// mergeRuns merges two sorted sequences of index entries. An entry that is in both sequences was added by one
+// and removed by the other, so it is omitted.
 func mergeRuns(a, b entryIterator) entryIterator {
 	runs := [2]entryIterator{a, b}
 	var heads [2]entry
@@ -59,7 +59,7 @@ func mergeRuns(a, b entryIterator) entryIterator {
 	}
 }
 
-// mergeAllRuns is mergeRuns for one run or more.
+// mergeAllRuns is like mergeRuns, but merges any number of sorted runs. runs must not be empty.
 func mergeAllRuns(runs []entryIterator) entryIterator {
 	if len(runs) == 1 {
 		return runs[0]
@@ -67,7 +67,7 @@ func mergeAllRuns(runs []entryIterator) entryIterator {
 	return mergeRuns(mergeAllRuns(runs[:len(runs)/2]), mergeAllRuns(runs[len(runs)/2:]))
 }
 
-// mergeLists is mergeRuns for lists.
+// mergeLists merges two sorted slices of index entries, as mergeRuns merges two iterators.
 func mergeLists(a, b []entry) []entry {
 	all := make([]entry, 0, len(a)+len(b))
 	next := mergeRuns(iterate(a), iterate(b))

@@ -21,11 +21,13 @@ import (
 const (
 	fewRows  = 256
 	moreRows = 8192
-	// tableShare is the minimum ratio of a table's rows to the rows of a difference, and of a base file's
-	// entries to the entries of its delta file.
+	// tableShare limits incremental updates of an index. A table must have at least this many rows for each
+	// row that differs between two states, and a base file at least this many entries for each entry of its
+	// delta file.
 	tableShare = 16
-	// rewriteShare decides when a new index file is worth writing. It is the maximum number of entries to
-	// write for each changed row that later queries then need not read.
+	// rewriteShare decides when a new index file is worth writing. A new file spares later queries from
+	// reading the rows that have changed. It is written only if that takes at most rewriteShare index entries
+	// for each of these rows.
 	rewriteShare = 2048
 	// maxChangedRows limits the number of rows in the difference between two states, which is held in memory.
 	maxChangedRows    = 1 << 18
@@ -57,8 +59,8 @@ type opener struct {
 	def    *Definition
 }
 
-// update returns the index of a state, derived from the files of another state if one is close enough, and
-// otherwise rebuilt.
+// update returns the index for the table's state in t. If index files exist for another state that differs in
+// few enough rows, it derives the index from these files. Otherwise it builds the index from the rows.
 func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error) {
 	count, err := t.Count(ctx, nil, nil)
 	if err != nil {
@@ -108,8 +110,9 @@ func (o opener) build(ctx context.Context, t *query.TableReader) (*index, error)
 	return o.openFiles(fileName{state: tree.Root()}, tree)
 }
 
-// openNearest returns the index of the table's state, derived from the files of a state that differs in no
-// more than most rows. It returns nil if there are no such files.
+// openNearest returns an index for the table's current state by updating the index files of another state.
+// The argument most limits the number of rows in which the two states may differ. It returns nil if there are
+// no such files.
 func (o opener) openNearest(ctx context.Context, t *query.TableReader, most int) *index {
 	chain, err := o.folder.repo.Chain()
 	if err != nil {
@@ -137,8 +140,8 @@ func (o opener) openNearest(ctx context.Context, t *query.TableReader, most int)
 	return nil
 }
 
-// openFiles opens the files of a state. On failure it removes the file n, and returns an error that wraps
-// ErrUnavailable.
+// openFiles opens the index file n, which indexes the rows in tree, and its base file if n holds only
+// changes. On failure it removes the file n, and returns an error that wraps ErrUnavailable.
 func (o opener) openFiles(n fileName, tree state.Tree) (*index, error) {
 	x := &index{def: o.def, name: n, tree: tree}
 	var err error
@@ -209,8 +212,8 @@ func appendMissing(changes []entry, all, others [][]byte, isRemoved bool) []entr
 	return changes
 }
 
-// save writes a file for the state of an index, if that is worthwhile and possible. It returns the index to
-// use from now on: the reopened files, or x itself.
+// save writes x to an index file for the repository state that x covers, if that is worthwhile and possible.
+// It returns the index to use from now on: an index opened from the saved files, or x itself.
 func (o opener) save(ctx context.Context, x *index) *index {
 	changed := uint64(len(x.changes))
 	if x.delta != nil {
@@ -247,7 +250,7 @@ func (o opener) save(ctx context.Context, x *index) *index {
 	return saved
 }
 
-// isStored reports whether the packs of a repository have a state.
+// isStored reports whether the object store of r has the state whose root hash is root.
 func isStored(ctx context.Context, r *plumbing.Repository, root object.Hash) (bool, error) {
 	chain, err := r.Chain()
 	if err != nil {

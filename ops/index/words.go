@@ -17,9 +17,10 @@ func OfWords(name string, fields []columnar.Field) *Definition {
 	return &Definition{Table: name, fields: fields, isOfWords: true}
 }
 
-// wordEntries returns the sorted entries for the words of a row. Each has the word and a zero byte in place
-// of the sort keys. A long value is stored outside the row and is not read here, so its row gets an entry
-// with irregularMark, which every search matches.
+// wordEntries returns the sorted index entries for the words of a row. An entry begins with the word and a
+// zero byte, where an entry of an ordinary index has the sort keys of its columns. A long value is stored
+// outside the row and is not read here, so its row gets an entry that begins with irregularMark, which every
+// search matches.
 func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	tuple := b.Keys.At(row)
 	var data, text []byte // buffers for all entries, and for one value's text

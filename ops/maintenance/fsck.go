@@ -45,12 +45,12 @@ type FsckReport struct {
 	Problems       []Problem
 }
 
-// Fsck reads every stored byte, and reports damage to packs, refs,
-// pools and the operation log, missing objects, and schemas that a merge has damaged. It
-// changes nothing. Verify checks whether blocks are valid.
+// Fsck reads every stored byte, and changes nothing. It reports missing objects, schemas that a merge has
+// damaged, and damage to packs, refs, uncommitted transactions and the operation log. To check whether blocks
+// are valid, use Verify.
 //
-// Others may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck checks again
-// with the locks held.
+// Other processes may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck
+// checks again with the locks held.
 func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	before := writeStamp(r)
 	report, err := fsckOnce(ctx, r)
@@ -200,7 +200,8 @@ func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.St
 	return err
 }
 
-// describeSharers describes the clones that share a damaged file; empty if there are none.
+// describeSharers returns a text that lists the clones which share a damaged file through hard links. It
+// returns "" if there are none.
 func describeSharers(r *plumbing.Repository, file string) string {
 	names, more := durable.OtherNames(r.FS, file)
 	if more > 0 {
@@ -349,7 +350,8 @@ func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 		f.report("", &missingFileError{ref})
 	}
 
-	// No repository has to hold the content of a private file.
+	// A repository is not required to hold the content of a private file, so missing content is counted, but
+	// not reported as damage.
 	everything := func(context.Context, blobstore.PrivateFile) error { return nil }
 	private, err := blobstore.FindLackingPrivate(ctx, f.repo, files, everything)
 	if err != nil {

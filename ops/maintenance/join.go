@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// smallPackBytes is the size below which a pack counts as small.
+	// smallPackBytes is the size below which a pack counts as small, and so may be merged with other packs by
+	// JoinPacks.
 	smallPackBytes = 8 << 20
 	// ManyPacks is the number of small packs from which JoinPacks should join them.
 	ManyPacks = 32

@@ -30,7 +30,7 @@ type poolHistory struct {
 	ended    bool          // older operations refer to deleted files with the same numbers
 }
 
-// poolWrite is an operation that has written to a pool.
+// poolWrite is an entry of the operation log that has changed a branch's uncommitted transactions.
 type poolWrite struct {
 	id     string
 	before wal.Position // the pool's position before the operation
@@ -76,7 +76,8 @@ func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) 
 	return all, nil
 }
 
-// addOlder adds the next older operation.
+// addOlder adds an entry of the operation log, and its change to the pool, to h. Entries must be added newest
+// first.
 func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 	s := poolWrite{id: operationKey(e)}
 	_ = json.Unmarshal(ch.Before, &s.before) // Before is empty for a pool without files
@@ -129,7 +130,8 @@ func (b *poolBackup) journal(t *poolHistory) *journal.Journal {
 	return journal.New(b.files, t.folder())
 }
 
-// includes reports whether the backup was made after an operation.
+// includes reports whether the backup was made after the operation s, that is, whether the backup's operation
+// log lists s.
 func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 	if b.operations == nil {
 		b.operations = map[string]bool{}

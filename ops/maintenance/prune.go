@@ -192,13 +192,14 @@ func (p *pruneJob) extend(ctx context.Context) error {
 	return err
 }
 
-// expectedMerge is a merge that must remain possible.
+// expectedMerge is a merge of two branches that must still be possible after pruning.
 type expectedMerge struct {
 	source, target ref.Branch
 	bothWays       bool
 }
 
-// listMerges returns the heads of all branches, and the merges to expect between them.
+// listMerges returns the heads of all branches, and the merges between these branches that are likely to
+// happen later.
 func (p *pruneJob) listMerges(ctx context.Context) (heads []object.Hash, merges []expectedMerge, err error) {
 	r := p.repo
 	branches, err := r.Refs.Branches(ctx)

@@ -76,8 +76,8 @@ func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName s
 	return m.out.Done
 }
 
-// isDamage reports whether err means that stored objects are missing or unreadable, other than in a partial
-// clone.
+// isDamage reports whether err means that stored objects are missing or unreadable. Objects that a partial
+// clone omits on purpose do not count.
 func isDamage(err error) bool {
 	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, wal.ErrDamaged, object.ErrMalformed} {
 		if errors.Is(err, kind) {

@@ -206,8 +206,8 @@ func (rj *repairJob) repairPacks(ctx context.Context) error {
 	return err
 }
 
-// findSharedDamage returns a line for each damaged pack that other clones share. The repair writes new packs
-// here, and so leaves those clones with the damage.
+// findSharedDamage returns a line of the report for each damaged pack file that other clones share. The
+// repair writes new packs only in this repository, so the other clones keep the damaged pack.
 func (rj *repairJob) findSharedDamage(ctx context.Context, disk plumbing.Store) (lines []string, err error) {
 	names, err := durable.Names(rj.repo.FS, plumbing.PacksFolder)
 	isShared := func(name string) bool { return describeSharers(rj.repo, path.Join(plumbing.PacksFolder, name)) != "" }

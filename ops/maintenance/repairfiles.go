@@ -30,7 +30,7 @@ func (rj *repairJob) repairFiles(ctx context.Context) error {
 }
 
 // repairVolumes repairs the locations that store the contents of files. It does nothing if it has already
-// succeeded in this job.
+// succeeded during this repair.
 func (rj *repairJob) repairVolumes(ctx context.Context) error {
 	if rj.volumesDone {
 		return nil

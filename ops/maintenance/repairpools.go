@@ -23,7 +23,8 @@ import (
 // repairOperation is the name of a repair's changes in the operation log.
 const repairOperation = "repair"
 
-// patchedFile is a pool file assembled from a backup and from the remains of the local file.
+// patchedFile is a file of uncommitted transactions that was assembled from a backup and from the remains of
+// the local file.
 type patchedFile struct {
 	data       []byte
 	pending    uint64 // number of pending transactions
@@ -31,8 +32,9 @@ type patchedFile struct {
 	from       *poolBackup
 }
 
-// restorePoolFiles restores damaged or missing pool files that a backup can complete. It runs before any pool
-// file is discarded, so that everything, including undo, works as before the damage.
+// restorePoolFiles restores the damaged or missing files of uncommitted transactions (pool files) whose whole
+// content can be recovered from a backup. It runs before any pool file is discarded, so that everything,
+// including undo, works as before the damage.
 func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 	rj.backups = backupsAt(rj.from, rj.repo.Opts.Keys)
 	if len(rj.backups) == 0 {
@@ -127,8 +129,8 @@ func (rj *repairJob) restoreLostPool(ctx context.Context, t *poolHistory) error 
 	return nil
 }
 
-// reportSuperseded reports the backups that hold work which an earlier repair discarded, and which newer work
-// has replaced.
+// reportSuperseded reports the backups whose uncommitted transactions cannot be restored, because an earlier
+// repair discarded these transactions and newer changes have since taken their place.
 func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 	for _, b := range rj.backups {
 		c, err := b.journal(t).Load()
@@ -145,8 +147,8 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 	}
 }
 
-// describePending returns the end of a report line that says how to recover a backup's pending transactions.
-// It returns "" if the backup has none.
+// describePending returns advice on how to recover a backup's pending transactions, to be appended to a line
+// of the report. It returns "" if the backup has no pending transactions.
 func (b *poolBackup) describePending(t *poolHistory) string {
 	c, err := b.journal(t).Load()
 	p := plumbing.PendingIn(c)
@@ -191,8 +193,8 @@ func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps
 	return best, ctx.Err()
 }
 
-// salvage runs a repair on a copy of data, a pool file that should reach the position at, and returns the
-// part that survives.
+// salvage repairs a copy of data, the content of a damaged file of uncommitted transactions, and returns the
+// part that survives. at is the position up to which the file should have content.
 func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	fs := memfs.New()
 	j := journal.New(fs, "pool")
@@ -230,7 +232,8 @@ func intactBytes(data []byte) (n int) {
 	}
 }
 
-// hasAllFrames reports whether a file has every frame of another.
+// hasAllFrames reports whether the log file data contains every record (frame) of the log file other, in the
+// same order.
 func hasAllFrames(data, other []byte) bool {
 	for {
 		payload, size := wal.Next(other)

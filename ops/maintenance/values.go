@@ -11,9 +11,10 @@ import (
 	"aergo/repo/object"
 )
 
-// MoveValues sets where the long values of tables are stored, in the volumes or beside the rows, and moves
-// the existing values there. New values are always written beside the rows, and each GC moves them. A crash
-// loses nothing, and the next GC continues the move.
+// MoveValues sets where the long values of tables are stored, and moves the existing values there: to the
+// volumes if toVolumes is set, and otherwise into the repository's own store, with the rows. New values are
+// always written to the repository's own store first, and each GC moves them to the volumes if they belong
+// there. A crash loses nothing, and the next GC continues the move.
 func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
 	move := moveToRows
 	if toVolumes {
@@ -71,7 +72,7 @@ func moveToRows(ctx context.Context, c *plumbing.Change) error {
 	return setValueLocation(c, "")
 }
 
-// setValueLocation adds the location of long values to a change.
+// setValueLocation makes the change c update the setting that says where long values are stored.
 func setValueLocation(c *plumbing.Change, where string) error {
 	if c.Repo.Config().Values == where {
 		return nil

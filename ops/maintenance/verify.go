@@ -103,8 +103,9 @@ const (
 	manyTransactions = 1 << 16
 )
 
-// withVerifyProgress returns a ledger to execute the blocks with, and a function to call after each block.
-// One of the two reports the progress.
+// withVerifyProgress returns a ledger to execute the blocks with, and a function to call after each block. If
+// there are few blocks with many transactions, the ledger reports the progress in transactions. Otherwise the
+// function reports it in blocks.
 func withVerifyProgress(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, ids []object.Hash) (*branch.Ledger, func()) {
 	transactions := uint64(0)
 	if len(ids) <= fewBlocks && r.Partial() == nil {
@@ -118,8 +119,8 @@ func withVerifyProgress(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return r.WithProgress(l, "replaying", transactions), func() {}
 }
 
-// transactionsIn returns the number of transactions in a block, or 0 if it cannot be read. The validator
-// reports that.
+// transactionsIn returns the number of transactions in a block, or 0 if the block cannot be read. Reporting
+// an unreadable block is left to the validator.
 func transactionsIn(ctx context.Context, l *branch.Ledger, id object.Hash) uint64 {
 	b, err := l.Block(ctx, id)
 	if err != nil {

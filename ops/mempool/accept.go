@@ -42,9 +42,9 @@ type statusInputs struct {
 	owner     string
 }
 
-// loadStatus returns the status of a branch for a group of requests. It reuses before, the status of the
-// previous group, only if the branch's tip has not moved, since a batch may have been signed on a newer
-// block.
+// loadStatus returns the [branchStatus] against which a group of submissions is checked. It reuses the
+// argument before, the status for the previous group, only if the branch's newest block is still the same,
+// since a batch may have been signed on a newer block.
 func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatus, group []*request) (at branchStatus, err error) {
 	r := p.home
 	if err := r.RefreshConfig(); err != nil {
@@ -110,9 +110,9 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 	return nil
 }
 
-// rehearseGroup executes the batches of a group on trial, after the accepted batches that wait for a block,
-// and sets the result or the error of each request. It returns the batches that have a new receipt, which is
-// not durable yet.
+// rehearseGroup executes the batches that the requests in group submit, as a dry run on top of the accepted
+// batches that wait for a block. It sets the result or the error of each request. It returns the batches that
+// have a new receipt, which is not durable yet.
 func rehearseGroup(
 	ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request,
 ) ([]*branch.AcceptedBatch, error) {
@@ -160,8 +160,9 @@ func rehearseGroup(
 	return fresh, nil
 }
 
-// receiptSigner returns the signer of receipts, which is the owner. If r lacks the owner's key and runs no
-// sealing loop, it tries the keys of the submitting callers.
+// receiptSigner returns the signer of receipts, which is the repository's owner. If r lacks the owner's key
+// and runs no background loop that makes blocks, it looks for that key among the keys of the callers who made
+// the requests in group.
 func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, group []*request) (branch.Signer, error) {
 	producer, err := r.Sealer(ctx, l)
 	if err == nil || !errors.Is(err, key.ErrNoKey) {
@@ -179,8 +180,9 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		"submit with --to a remote where the owner runs aergo daemon, or use aergo commit and aergo push")
 }
 
-// earlierAnswer returns the status of a batch that was submitted before. State is empty if the batch is new,
-// or may be accepted again. fresh lists the batches of the same group that were accepted before it.
+// earlierAnswer returns the status of a batch that was submitted before. The result's State is empty if the
+// batch is new, or may be accepted again. fresh lists the batches that have just been accepted, earlier in
+// the group of requests that is being processed.
 func (t tip) earlierAnswer(
 	ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch,
 ) (SubmitResult, error) {
@@ -296,8 +298,9 @@ func checkAuthor(
 	return true, nil
 }
 
-// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has already decided
-// the batch. After an error q.rehearsal is nil if the rehearsal must be restarted.
+// accept runs a batch in q.rehearsal, the trial execution of the batches accepted so far, and signs the
+// batch's receipt. It returns nil if a block has already decided the batch. After an error, q.rehearsal is
+// nil if the trial execution must be restarted.
 func accept(
 	ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.AcceptedBatch,
 ) (*branch.AcceptedBatch, error) {
@@ -354,8 +357,9 @@ func accept(
 	return q.signReceipt(re, producer, a, object.PoolReceipt{Runs: runs, Excluded: excluded, TimeMillis: now})
 }
 
-// signReceipt completes and signs the receipt of the batch that the trial execution re has run last. It
-// stores re in q, so that the next batch continues from it. outcome has the verdicts and the time.
+// signReceipt completes and signs the receipt of the batch a, which has just been run in re, a trial
+// execution in memory. It stores re in q, so that the next batch runs on top of that batch. The argument
+// outcome has the verdicts and the time.
 func (q *queue) signReceipt(
 	re *branch.Rehearsal, producer branch.Signer, a *branch.AcceptedBatch, outcome object.PoolReceipt,
 ) (*branch.AcceptedBatch, error) {

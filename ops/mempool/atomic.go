@@ -10,7 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// errPartlyApplied rolls back a block that has not applied all of its batch.
+// errPartlyApplied is returned to roll back a block in which not every transaction of the submitted batch was
+// applied.
 var errPartlyApplied = errors.New("not all of the batch applies")
 
 // SealAtomically first puts the already accepted batches into a block. It then makes a block of the batch in
@@ -57,7 +58,8 @@ func sealAlone(
 	if err != nil {
 		return out, err
 	}
-	// Return an error, since a refusal would invite a retry that can never succeed.
+	// Report a protected branch as an error and not as a refusal of the batch, since a refusal would invite a
+	// retry that can never succeed.
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return out, err
 	}

@@ -20,7 +20,8 @@ type BaseState struct {
 	Origin  directory.Key   // key of the receiving node (see OriginAt); may be zero
 }
 
-// publishedBase is a base state that can be read without the pool's lock.
+// publishedBase is a branch's [BaseState], the state against which new submissions are built, stored so that
+// it can be read without the pool's lock.
 type publishedBase struct {
 	branch object.Hash
 	BaseState
@@ -49,8 +50,9 @@ func BaseStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ba
 	}
 
 	err = p.withQueue(ctx, q, func() error {
-		// Reload the tip. A block may have included batches meanwhile, and these would be missing both from
-		// the waiting batches and from the head that was read above.
+		// Reload the block on which the branch's next block builds. A block may have included batches
+		// meanwhile, and these batches would be missing both from the waiting batches and from the head that
+		// was read above.
 		if at, g, err = tipAndBase(ctx, r, l, name); err != nil {
 			return err
 		}
@@ -74,7 +76,8 @@ func loadTip(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name
 	return at, err
 }
 
-// tipAndBase returns the tip of a branch, and its base state without the batches that wait for a block.
+// tipAndBase returns a branch's [tip], which holds the block on which its next block builds, and its
+// [BaseState]. The BaseState does not include the accepted batches that are still waiting for a block.
 func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, BaseState, error) {
 	at, err := loadTip(ctx, r, l, name)
 	if err != nil {
@@ -84,14 +87,14 @@ func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	return at, BaseState{Mark: mark, Head: at.head, Origin: OwnOrigin(r, l.Directory)}, err
 }
 
-// continuesFrom reports whether the queue's trial execution of waiting batches is based on the block, branch
-// and ledger in at.
+// continuesFrom reports whether the queue's dry run of its waiting batches started from the block, branch and
+// ledger that the argument at specifies.
 func (q *queue) continuesFrom(at tip) bool {
 	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
 }
 
-// publish publishes the changes that were accepted on a tip, for BaseStateOf. The caller holds the pool's
-// lock.
+// publish lets BaseStateOf see the changes of the batches that were accepted on top of at.head but are in no
+// block yet. The caller holds the pool's lock.
 func (q *queue) publish(at tip) *dirtyrows.Rows {
 	b, head := at.branch.ID, at.head
 	s := &publishedBase{branch: b, BaseState: BaseState{Head: head}}

@@ -47,12 +47,13 @@ func earliestBlockTime(l *branch.Ledger, a *branch.AcceptedBatch, now uint64) (u
 	return max(signed, now), nil
 }
 
-// blockTime returns the time of a block of accepted batches that is made at now.
+// blockTime returns the timestamp for a block that holds the accepted batches in open, and is made when the
+// clock shows now.
 func blockTime(l *branch.Ledger, open []*branch.AcceptedBatch, now uint64) uint64 {
 	at := now
 	for _, a := range open {
-		// The time can be too far ahead only if the clock has been set back since the batch was accepted. The
-		// block then excludes the batch's calls.
+		// This fails if the batch needs a block time too far in the future, which is possible only if the
+		// clock has been set back since the batch was accepted. The block then excludes the batch's calls.
 		if needed, err := earliestBlockTime(l, a, now); err == nil {
 			at = max(at, needed)
 		}

@@ -18,15 +18,16 @@ const MaxEachLines = 4096
 // Line says whether one line of a request with SubmitRequest.Each went into the signed batch, and which
 // transactions it became.
 type Line struct {
-	// First and Count select the line's transactions in the batch. Count is 0 if the line is refused, or
-	// would change nothing.
+	// First and Count locate the input line's transactions in the batch. Count is 0 if the line is refused,
+	// or would change nothing.
 	First, Count uint64
 	Refusal      string `json:",omitempty"` // why the line cannot be applied
 	IsLarge      bool   `json:",omitempty"` // it exceeds a threshold of SubmitRequest.FinalAbove
 }
 
-// ReadEach reads independent lines, and returns them without their newlines. The error wraps ErrTooLarge if
-// they exceed the limits of one submission.
+// ReadEach reads lines of operations that are to be applied independently of each other (see
+// SubmitRequest.Each), and returns them without their newlines. The error wraps ErrTooLarge if they exceed
+// the limits of one submission.
 func ReadEach(in io.Reader) ([][]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, MaxSubmissionBytes+1))
 	if err != nil {
@@ -41,8 +42,8 @@ func ReadEach(in io.Reader) ([][]byte, error) {
 	return lines, nil
 }
 
-// writeEach writes the lines that can be applied with a writer from begin, and returns the outcome of each
-// line.
+// writeEach reads operations as JSON lines, and writes the lines that can be applied to a batch. It calls
+// begin to get the writer of the batch, and returns the outcome of each line.
 //
 // A writer cannot roll back. So one pass finds the lines that are refused, and a further pass with a new
 // writer writes the rest. A refused line then leaves no trace in the batch, not even a name or a widened
@@ -65,7 +66,8 @@ func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, err
 	}
 }
 
-// writePass writes the lines that have not been refused yet, and reports whether all of them succeeded.
+// writePass adds to the batch the transactions of each input line in texts that has not been refused yet, and
+// records each line's outcome in lines. It reports whether all of these lines succeeded.
 func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line) (clean bool, err error) {
 	clean = true
 	for i, text := range texts {

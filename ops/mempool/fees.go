@@ -23,7 +23,8 @@ import (
 // accepted. The pool reads prices and funds at these heads.
 func (p *Pool) SetTree(t *directorytree.Tree) { p.tree.Store(t) }
 
-// tariff returns the tariff of the next turn, or nil if there are no fees or no node runs here.
+// tariff returns the fee schedule for the next blocks that a delegate makes. It returns nil if there are no
+// fees, or if the repository is not run by a network node.
 func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
 	tree := p.tree.Load()
 	if tree == nil {
@@ -99,16 +100,16 @@ func (c chunkGetter) Get(_ context.Context, id object.Hash) ([]byte, error) {
 	return c.Data[at], nil
 }
 
-// measureRehearsed measures and prices a, which must be the batch that the trial execution re has run last.
-// runs holds the batch's verdicts.
+// measureRehearsed measures the resources that the batch a has used, and computes its fee. re is a trial
+// execution, and a must be the batch that it ran last. runs holds the batch's verdicts.
 func measureRehearsed(
 	ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
 ) (fees.Item, error) {
 	return tariff.MeasureItem(ctx, chunkGetter{a}, fees.Entry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
 }
 
-// checkFee refuses a batch if a delegate would leave it out of a block because of its fee. It must be the
-// batch that the trial execution re has run last.
+// checkFee refuses the batch a if a delegate would leave it out of a block because of its fee. The trial
+// execution re must have run a as its last batch.
 func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run) error {
 	it, err := measureRehearsed(ctx, tariff, re, a, runs)
 	if err != nil {
@@ -129,7 +130,7 @@ func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a 
 	return err
 }
 
-// checkUnknown refuses a batch for a branch if another branch has it.
+// checkUnknown refuses to add a batch to the branch to if the batch is already on another branch.
 func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batch branch.Batch) error {
 	known, err := tariff.FindKnown(ctx, []branch.Batch{batch}, to)
 	if err == nil && known[batch.ID] {
@@ -138,7 +139,8 @@ func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batc
 	return err
 }
 
-// checkAlone is like checkFee, but first executes the batch by itself on the head block of on.
+// checkAlone is like checkFee, but first executes the batch a, without any other batch, on top of the block
+// on.head.
 func checkAlone(ctx context.Context, tariff *fees.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
 	re, runs, err := on.runAlone(ctx, a, now)
 	if err != nil {

@@ -35,7 +35,7 @@ type Gate struct {
 	lastBusy time.Time
 }
 
-// Counts are numbers of batches since the repository was opened.
+// Counts holds the numbers of submitted batches, by outcome, since the repository was opened.
 type Counts struct {
 	Kept    uint64 // sealed with the verdicts of their receipts
 	Changed uint64 // sealed with other verdicts
@@ -43,7 +43,7 @@ type Counts struct {
 	Busy    uint64 // rejected with ErrBusy
 }
 
-// Flow is a snapshot of a gate's backlog and throughput.
+// Flow is a snapshot of the backlog and throughput that the mempool's admission control ([Gate]) measures.
 type Flow struct {
 	Counts
 	Waiting  uint64    // transactions that were accepted here and are not final
@@ -55,8 +55,9 @@ type Flow struct {
 const (
 	// minWaiting is the lower bound of the limit on waiting transactions.
 	minWaiting = 1000
-	// A batch that has waited for staleWindows windows does not count against the limit. It may never enter a
-	// block, as when its branch is deleted, and must not close the gate forever.
+	// A batch that has waited for staleWindows times the duration given to Regulate does not count against
+	// the limit on waiting transactions. It may never enter a block, as when its branch is deleted, and must
+	// not block new submissions forever.
 	staleWindows = 10
 	// Blocks count as keeping up with the load if they include each batch within 1/promptShare of the window
 	// given to Regulate. The batches that one node can execute and accept in that time take the network at
@@ -67,12 +68,13 @@ const (
 	haltRetryAfter = 2 * time.Second
 )
 
-// backlog counts the transactions of open batches: all of them, and the recent ones, which are not stale.
+// backlog counts the transactions in accepted batches that are not final yet. The field all counts every such
+// transaction, and recent omits the stale batches (see [staleWindows]).
 type backlog struct {
 	all, recent uint64
 
-	// The number of batches counted, and the last of them. They are set only in the backlog of a single
-	// branch.
+	// batches is the number of batches whose transactions the backlog counts, and last is the last of these
+	// batches. Both fields are set only if the backlog covers a single branch.
 	batches int
 	last    *branch.AcceptedBatch
 }
@@ -88,7 +90,7 @@ func (g *Gate) Regulate(window time.Duration, halt string) {
 	g.window, g.halt = window, halt
 }
 
-// Flow returns the present figures.
+// Flow returns the gate's current backlog and throughput.
 func (g *Gate) Flow() Flow {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -101,21 +103,24 @@ func (g *Gate) Flow() Flow {
 	return f
 }
 
-// limit returns how many transactions may wait. While the network keeps up they become final in less than the
-// window, so the limit grows with the load. The caller holds mu.
+// limit returns how many transactions may be waiting to become final. While the network keeps up,
+// transactions become final in less time than g.window, so the limit grows with the load. The caller holds
+// mu.
 func (g *Gate) limit() uint64 {
 	return max(minWaiting, uint64(g.rate.perSecond()*g.window.Seconds()))
 }
 
-// advance updates the rate to the current time. It skips periods in which nothing waits or nothing can become
-// final, since they say nothing about the network's capacity. The caller holds mu.
+// advance updates g.rate, the moving average of the network's transactions per second, to the current time.
+// It skips periods in which no transaction waits or none can become final, since such periods say nothing
+// about the network's capacity. The caller holds mu.
 func (g *Gate) advance() {
 	g.rate.advance(g.clock(), g.window, g.total.recent > 0 && g.halt == "")
 }
 
-// keepsUp reports whether blocks keep up with the open batches of a branch, which are in the order of their
-// receipts: all but the newest are in accepted blocks, and none has waited for finality for a whole window.
-// It calls isInBlock at most once.
+// keepsUp reports whether a branch's blocks keep up with its submissions. open lists the batches that are not
+// final yet, in the order of their receipts. Blocks keep up if all but the newest of these batches are in
+// accepted blocks, and no batch has waited for finality longer than g.window. It calls isInBlock at most
+// once.
 func (g *Gate) keepsUp(open []*branch.AcceptedBatch, nowMillis uint64, isInBlock func(*branch.AcceptedBatch) bool) bool {
 	g.mu.Lock()
 	window := g.window
@@ -128,9 +133,10 @@ func (g *Gate) keepsUp(open []*branch.AcceptedBatch, nowMillis uint64, isInBlock
 	return late == stale && (due == stale || isInBlock(open[due-1]))
 }
 
-// admit returns a BusyError unless blocks keep up or the backlog is below the limit. ahead is the number of
-// admitted transactions that the backlog does not include yet. The batch's own size is ignored, or a large
-// batch would never be admitted.
+// admit decides whether another batch is accepted. It returns a BusyError if the backlog of transactions has
+// reached the limit, unless keepsUp says that blocks are made as fast as submissions arrive. ahead is the
+// number of admitted transactions that the backlog does not include yet. The batch's own size is ignored, or
+// a large batch would never be admitted.
 func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -145,9 +151,10 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	case g.window > 0 && waiting >= limit && !keepsUp:
 		g.lastBusy = g.clock()
 
-		// The limit is one window's work, which gives an estimate of how long the excess takes. The estimate
-		// is capped, because the limit is too low just after the load has risen, and blocks must not run
-		// empty while clients wait.
+		// The limit is the number of transactions that become final in the time g.window, so it gives an
+		// estimate of how long the transactions above the limit will take. The estimate is capped, because
+		// the limit is too low just after the load has risen, and blocks must not run empty while clients
+		// wait.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{
 			Reason:     fmt.Sprintf("%s transactions are waiting to become final", words.Number(int64(waiting))),
@@ -161,14 +168,14 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	return &busy
 }
 
-// recordOpen updates the backlog from the open batches of a branch, which are in the order of their receipts.
-// nowMillis comes from the same clock as the receipts.
+// recordOpen updates the backlog of the named branch. The list open holds the branch's accepted batches that
+// are not final yet, in the order of their receipts. nowMillis comes from the same clock as the receipts.
 func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	// This runs for every group, so count incrementally. Between blocks batches are only appended: if the
-	// last batch counted before is still in its position, so are all earlier ones.
+	// This runs for every group of accepted submissions, so count incrementally. Between blocks batches are
+	// only appended: if the last batch counted before is still in its position, so are all earlier batches.
 	before := g.backlogs[name]
 	now := backlog{batches: len(open)}
 	if n := before.batches; n > 0 && n <= len(open) && open[n-1] == before.last {
@@ -192,7 +199,8 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis
 	g.backlogs[name] = now
 }
 
-// recordOutcomes counts the outcomes of batches, and adds their total number of transactions to the rate.
+// recordOutcomes counts the outcomes of batches, and adds their total number of transactions to the measured
+// throughput (g.rate).
 func (g *Gate) recordOutcomes(outcomes []inbox.Outcome, transactions uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -220,8 +228,9 @@ type rate struct {
 	at      time.Time
 }
 
-// advance moves the average to now. The elapsed time is included only if counts is set. Data that is span old
-// has the weight 1/e.
+// advance updates the moving average to the time now. The time since the last update is added to the measured
+// seconds only if counts is set. Old measurements fade exponentially, to the weight 1/e after the duration
+// span.
 func (r *rate) advance(now time.Time, span time.Duration, counts bool) {
 	if counts && span > 0 {
 		fade := math.Exp(-now.Sub(r.at).Seconds() / span.Seconds())

@@ -8,9 +8,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// findCharter returns the governance rules against which the next block of the tip's branch is checked. It
-// returns nil unless that branch is the default branch of a network in which a governor may have been
-// proposed.
+// findCharter returns the governance rules against which the next block of t.branch is checked. It returns
+// nil unless that branch is the default branch of a network in which a governor may have been proposed.
 func (t tip) findCharter(ctx context.Context, r *plumbing.Repository) (*governance.Charter, error) {
 	if !t.ledger.Directory.MayBeGoverned() {
 		return nil, nil

@@ -17,7 +17,8 @@ func OriginAt(d *directory.Directory, server *directory.Identity) directory.Key 
 	return server.Key
 }
 
-// OwnOrigin is OriginAt for the node of this repository.
+// OwnOrigin returns the key to record as the receiving server of a batch that is submitted to this
+// repository's node; see [OriginAt].
 func OwnOrigin(r *plumbing.Repository, d *directory.Directory) directory.Key {
 	return OriginAt(d, d.Identity(r.Config().Owner))
 }

@@ -86,7 +86,8 @@ func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open
 	return out, nil
 }
 
-// checkEntry returns why no later block of a branch can hold a batch; nil if one can.
+// checkEntry returns nil if a later block of the branch b can still include the batch a. Otherwise it returns
+// an error that gives the reason.
 func checkEntry(b ref.Branch, head branch.Block, a *branch.AcceptedBatch) error {
 	if a.Receipt.Branch != b.ID {
 		return errBranchGone
@@ -127,7 +128,8 @@ func (d *decisionSearch) find(ctx context.Context, a *branch.AcceptedBatch) (inb
 	return FindDecision(ctx, d.ledger, d.head, a.Batch, &a.Receipt) // slower, for batches decided in parts or long ago
 }
 
-// next reads one more block.
+// next reads the next older block, beginning with the head, and records the outcomes of that block's batches
+// in d.found.
 func (d *decisionSearch) next(ctx context.Context) error {
 	at := d.head
 	if d.at != nil {

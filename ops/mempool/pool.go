@@ -134,7 +134,8 @@ func (q *queue) add(req *request) {
 	}
 }
 
-// endWait wakes takeGroup if it is waiting. The caller holds the pool's mu.
+// endWait wakes takeGroup if it is waiting for more submissions to accept together. The caller holds the
+// pool's mu.
 func (q *queue) endWait() {
 	if q.full != nil {
 		close(q.full)
@@ -152,26 +153,27 @@ func (p *Pool) queue(name ref.Name) *queue {
 	return q
 }
 
-// lookupQueue is queue for callers who do not hold mu.
+// lookupQueue is like the method queue, but locks mu itself.
 func (p *Pool) lookupQueue(name ref.Name) *queue {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.queue(name)
 }
 
-// groupWait is the longest time that the first requests of a group wait for the others. It is less than the
-// time that they save by sharing a write.
+// groupWait is the longest time that the first requests wait for further requests, so that the whole group
+// can be stored in one write. It is less than the time that the shared write saves.
 const groupWait = 4 * time.Millisecond
 
-// In a network a group waits memberWait for each request that it expects, up to maxGroupWait. Callers take
-// longer to submit again there, each group costs a message to every node, and a block takes longer anyway.
+// Submissions are accepted in groups. In a network, a group is kept open for memberWait for each further
+// request that is expected, up to maxGroupWait. Waiting pays off in a network because callers take longer to
+// submit again, each group costs a message to every node, and a block takes longer anyway.
 const (
 	memberWait   = 3 * time.Millisecond
 	maxGroupWait = 20 * time.Millisecond
 )
 
-// groupTimeout returns how long takeGroup may wait for the next group. The caller holds the pool's mu, and is
-// the accepting goroutine.
+// groupTimeout returns how long takeGroup may wait for more submissions, in order to accept them together.
+// The caller must hold the pool's mu, and be the goroutine that accepts submissions.
 func (q *queue) groupTimeout() time.Duration {
 	if !q.status.inputs.network {
 		return groupWait
@@ -179,7 +181,7 @@ func (q *queue) groupTimeout() time.Duration {
 	return min(max(groupWait, time.Duration(q.groupSize-1)*memberWait), maxGroupWait)
 }
 
-// acceptLoop accepts requests in groups until none is waiting.
+// acceptLoop accepts the submissions that wait in q, several at a time, until q is empty.
 func (p *Pool) acceptLoop(ctx context.Context, name ref.Name, q *queue) {
 	for more := true; more; {
 		group := p.takeGroup(q, false)
@@ -223,11 +225,12 @@ func (p *Pool) takeGroup(q *queue, isLocked bool) []*request {
 	return group
 }
 
-// maxLockTime is how long consecutive groups keep the lock, unless another caller wants it earlier.
+// maxLockTime is how long the lock is kept while one group of submissions after another is accepted, unless
+// another caller wants the lock earlier.
 const maxLockTime = 200 * time.Millisecond
 
-// accept accepts the batches of a group, and of the groups that arrive meanwhile, and answers their requests.
-// It reports whether more requests may be waiting.
+// accept accepts the batches of the submission requests in group, and of the requests that arrive meanwhile,
+// and answers these requests. It reports whether more requests may be waiting.
 func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*request) (more bool) {
 	var err error
 	defer func() {
@@ -263,9 +266,9 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 	return more
 }
 
-// filterAdmitted returns the requests of a group that pass the gate, and sets the error of the others. It
-// runs before any expensive work, so that an overloaded node spends its time on the batches that it accepts.
-// A batch that already has a receipt always passes.
+// filterAdmitted returns the requests of a group that the admission control ([Gate]) lets in, and sets the
+// error of the others. It runs before any expensive work, so that an overloaded node spends its time on the
+// batches that it accepts. A batch that already has a receipt always passes.
 func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.updateGate(q)
 	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.AcceptedBatch) bool {
@@ -307,8 +310,8 @@ func (p *Pool) hasLockWaiters() bool {
 	return p.lockWaiters > 0
 }
 
-// addLockWaiters adds change to the number of callers waiting for the pool's lock. A new waiter wakes the
-// queue that holds the lock while waiting for a group.
+// addLockWaiters adds change to the number of callers waiting for the pool's lock. If a queue is holding the
+// lock while it waits for more submissions to write together, a new waiter ends that wait.
 func (p *Pool) addLockWaiters(change int) {
 	p.mu.Lock()
 	p.lockWaiters += change
@@ -345,14 +348,15 @@ func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 	return fn()
 }
 
-// updateGate reports the open batches of a queue to the gate. The caller holds the pool's lock.
+// updateGate reports the batches that are still waiting in q to the pool's admission control, the [Gate]. The
+// caller holds the pool's lock.
 func (p *Pool) updateGate(q *queue) {
 	if q.contents != nil && p.home.Config().Network {
 		p.gate.recordOpen(q.name, q.contents.Open, p.home.Now())
 	}
 }
 
-// recordOutcomes records the outcomes of open batches, durably.
+// recordOutcomes durably records the outcomes of accepted batches that were waiting for a block.
 func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Outcome) error {
 	return p.withQueue(ctx, q, func() error {
 		before := transactionsOf(q.contents.Open)

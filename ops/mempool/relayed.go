@@ -101,16 +101,16 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 	}
 }
 
-// IsEmpty reports whether no batch is held. A batch that was relayed after its block became final stays
-// until Forget.
+// IsEmpty reports whether m holds no batch. A batch that another node relayed after the batch's block had
+// become final is held until Forget removes it.
 func (m *RelayedBatches) IsEmpty() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.order) == 0
 }
 
-// IsNewestOpen reports whether the newest batch has a good signature, and transactions that the head of its
-// branch in r has not decided. It returns false after any error.
+// IsNewestOpen reports whether the newest relayed batch has a valid signature and still has transactions
+// without a verdict at the head of its branch in r. It returns false after any error.
 func (m *RelayedBatches) IsNewestOpen(ctx context.Context, r *plumbing.Repository) bool {
 	m.mu.Lock()
 	if len(m.order) == 0 {
@@ -365,7 +365,8 @@ func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []obje
 	return nil
 }
 
-// Over returns a source with the relayed batches, which gets all other objects from another source.
+// Over returns a source of objects that serves the relayed batches itself, and passes requests for all other
+// objects to the source from.
 func (m *RelayedBatches) Over(from exchange.Source) exchange.Source { return relayedSource{m, from} }
 
 type relayedSource struct {
@@ -418,8 +419,9 @@ func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	return exchange.Gather(ctx, s.from, w)
 }
 
-// AwaitSubmissions pauses between results, so that many batches are sent in one message: relayPause for each
-// batch of the previous result, up to maxRelayPause. An isolated batch does not wait.
+// AwaitSubmissions pauses before it returns more batches, so that many batches are sent in one message. The
+// pause is relayPause for each batch that it returned last time, up to maxRelayPause. An isolated batch does
+// not wait.
 const (
 	relayPause    = 4 * time.Millisecond
 	maxRelayPause = 80 * time.Millisecond
@@ -455,8 +457,9 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	return fresh, nil
 }
 
-// RelayNow ends the pause of AwaitSubmissions if batches are waiting. A delegate calls it before making a
-// block of them. Otherwise the other nodes would have to fetch them, and check their signatures one by one.
+// RelayNow makes a waiting AwaitSubmissions return at once if there are batches that have not been sent to
+// the other nodes. A delegate calls it before making a block of these batches. Otherwise the other nodes
+// would have to fetch the batches, and check their signatures one by one.
 func (p *Pool) RelayNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -466,8 +469,9 @@ func (p *Pool) RelayNow() {
 	}
 }
 
-// OpenSubmissions returns the batches that this node has accepted and that are in no final block. A batch
-// whose author can no longer pay is returned as a withdrawal, until it is refused.
+// OpenSubmissions returns the batches that this node has accepted and that are in no final block. If a
+// batch's author can no longer pay, a Submission that withdraws the batch is returned in its place, until the
+// batch is refused.
 func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	open, err := Of(r).Open(ctx)
 	if err != nil {

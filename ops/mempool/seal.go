@@ -25,14 +25,14 @@ type SealedSubmissions struct {
 	Batches uint64 // number of batches in the block
 	Changed uint64 // batches in the block whose verdicts differ from those of their receipts
 	Refused uint64 // batches that no block can hold any more
-	// Postponed counts the last batches, which wait for another block because their calls take too many
-	// steps, or because one of them changes the governor.
+	// Postponed counts the batches at the end of the queue that are left for a later block, because their
+	// calls take too many steps or because one of these batches changes the governor.
 	Postponed uint64
 }
 
 // SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the
-// branch has moved since, all of them are executed again on the new head. Batches that can enter no block any
-// more are recorded as refused, and do not hold up the others.
+// branch has moved since the batches were accepted, they are all executed again on the new head. Batches that
+// can no longer enter any block are recorded as refused, and do not hold up the others.
 func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name) (SealedSubmissions, error) {
 	out := SealedSubmissions{Branch: name}
 	p := Of(r)
@@ -50,7 +50,8 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		if err != nil {
 			return err
 		}
-		// The next submission may see the new head before the inbox records that the batches are decided.
+		// Remember which batches are in the new block. The next submission may see the new head before the
+		// inbox records that these batches are in a block.
 		return p.withQueue(ctx, q, func() error {
 			q.sealed, q.inSealed = out.Block, map[object.Hash]bool{}
 			for i := range settled {
@@ -70,14 +71,14 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 // Frame adds a network's own batches to a block of submissions. Seal may run a block several times, and calls
 // both methods for each attempt.
 type Frame interface {
-	// Open returns the ranges of transactions to execute before the submissions.
+	// Open returns the network's own transactions that the block b executes before the submissions.
 	Open(ctx context.Context, b *Draft) ([]branch.Span, error)
 	// Close is called after x has executed the submissions, and may execute more transactions with x. It can
 	// return a *RetryError.
 	Close(ctx context.Context, b *Draft, x *branch.Executor) error
 }
 
-// Draft is a block of submissions that is being made.
+// Draft holds the parts of a new block while the block is being made from submitted batches.
 type Draft struct {
 	Ledger  *branch.Ledger
 	Writer  store.Writer
@@ -98,10 +99,10 @@ func (e *RetryError) Error() string {
 	return fmt.Sprintf("%d batches cannot enter the block", len(e.Refusals))
 }
 
-// Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
-// which is valid once the change is committed. The block ends before the batch that would exceed the block's
-// step limit. A batch that exceeds the limit by itself is refused, as is a writer's batch that changes the
-// governor. frame may be nil.
+// Seal makes a block of the accepted batches in open, and adds it to c, a change of the repository. It
+// returns the outcome of each batch, which is valid once c is committed. The block ends before the batch that
+// would exceed the block's step limit. A batch that exceeds the limit by itself is refused, as is a writer's
+// batch that changes the governor. The [Frame] may be nil.
 func Seal(
 	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
@@ -197,7 +198,8 @@ func sealAllOf(
 	moved.Head = block.ID
 	err = edit.MoveBranch(ctx, c, l, w, b, moved)
 	if errors.Is(err, branch.ErrStale) {
-		// Pending transactions that no longer apply must not hold up batches with receipts.
+		// The branch's uncommitted transactions no longer apply on the new head. Move the branch anyway,
+		// since they must not hold up submitted batches for which receipts have been issued.
 		c.SetBranch(b, moved)
 		err = nil
 	}
@@ -215,8 +217,8 @@ func sealAllOf(
 	return out, settled, nil
 }
 
-// SealingHead returns a branch and its head. Both are zero if the branch was deleted; then its batches are
-// refused.
+// SealingHead returns a branch and its head. Both are zero if the branch was deleted, in which case the
+// batches that were submitted to the branch are refused.
 func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (ref.Branch, branch.Block, error) {
 	b, err := r.Refs.Branch(ctx, name)
 	if err != nil {
@@ -248,8 +250,8 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedB
 	return out
 }
 
-// execute executes the transactions of a new block. If frame is not nil, it adds transactions before and
-// after the submissions.
+// execute executes the transactions of a new block. A non-nil frame supplies the network's own transactions,
+// which run before and after the submissions.
 func (b *Draft) execute(ctx context.Context, now uint64, frame Frame) (*branch.Executor, error) {
 	x := b.Ledger.NewExecutor(b.Writer, branch.After(b.Parent, now))
 	if frame == nil {
@@ -315,8 +317,9 @@ func joinEntries(entries []object.Entry) []object.Entry {
 // needsOrder is a placeholder for Span.Order, until orderSpans sets the order's number.
 const needsOrder = 1
 
-// orderSpans signs the [object.Order] records that authorize the spans marked with needsOrder, using as many
-// records as these spans require. It returns the IDs of the records.
+// orderSpans signs the [object.Order] records that authorize the ranges of transactions in spans that are
+// marked with needsOrder. It uses as many records as these ranges require, and returns the IDs of the
+// records.
 func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Span, now uint64) ([]object.Hash, error) {
 	var items []object.Selection
 	for i := range spans {
@@ -339,8 +342,8 @@ func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Spa
 	return orders, nil
 }
 
-// admit stores the accepted batches that may enter the next block, and returns the ranges of their
-// transactions that have no verdict yet. It returns the outcomes of the other batches.
+// admit stores the accepted batches that may enter the next block. It returns the ranges of their
+// transactions that have no verdict yet, and the outcomes of the batches that may not enter the block.
 func (t tip) admit(
 	ctx context.Context, w store.Writer, open []*branch.AcceptedBatch, now uint64,
 ) (spans []branch.Span, settled []inbox.Outcome, err error) {

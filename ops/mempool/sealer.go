@@ -103,7 +103,7 @@ func (p *Pool) countSealers(change int) {
 	p.notifyOutcomes() // waiting callers must recheck whether there is a sealer
 }
 
-// HasSealer reports whether a loop makes blocks of accepted batches.
+// HasSealer reports whether a background loop is running that puts accepted batches into blocks.
 func (p *Pool) HasSealer() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,8 +136,8 @@ func (p *Pool) notifyOutcomes() {
 	p.settled = make(chan struct{})
 }
 
-// awaitBatches waits until a batch is accepted, and then until there are enough for a block, or for the
-// length of a pause. After a failure it just waits for the pause.
+// awaitBatches waits until a batch is accepted. It then waits until there are enough batches for a block, but
+// for no longer than pause. If failed is set, it skips the wait for the first batch.
 func (p *Pool) awaitBatches(ctx context.Context, enough int, pause time.Duration, failed bool) error {
 	for !failed && p.countUnsealed() == 0 {
 		select {

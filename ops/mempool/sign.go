@@ -31,10 +31,10 @@ type SubmitRequest struct {
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
-	// FinalAbove lists thresholds. A batch that exceeds one of them is marked as large, and the call waits
-	// until it is final, whatever Wait says. With Each, single lines are marked instead, and package gather
-	// waits for them. Amounts are measured when the lines are signed, so a batch in Signed is not measured
-	// again.
+	// FinalAbove lists thresholds for amounts. If a batch exceeds one of them, it is marked as large, and the
+	// request waits until the batch is final, whatever Wait says. If the field Each is set, single input
+	// lines are marked instead, and package gather waits for them. Amounts are measured when the lines are
+	// signed, so a batch that is passed in the field Signed is not measured again.
 	FinalAbove []Threshold `json:",omitempty"`
 	// Offer has the terms of payment, for a network with fees.
 	Offer object.Offer `json:",omitzero"`
@@ -42,33 +42,40 @@ type SubmitRequest struct {
 	Transactions [][]table.Spec `json:",omitempty"`
 	// Patience is how long to keep resubmitting the batch while the network is busy; 0 for no retries.
 	Patience time.Duration `json:",omitempty"`
-	// Each makes the lines independent: one that cannot be applied is left out, and SubmittedLines.Lines says
-	// so. If no line is left there is no batch, and no error. There are at most MaxEachLines.
+	// Each makes the input lines independent of each other: a line that cannot be applied is left out, and is
+	// reported in SubmittedLines.Lines. If no line is left, no batch is made and no error is returned. The
+	// input may have at most MaxEachLines lines.
 	Each bool `json:",omitempty"`
-	// Hold returns the batch as SubmittedLines.Signed instead of submitting it.
+	// Hold makes the request only sign the batch, without submitting it. The batch is returned in
+	// [SubmittedLines.Signed].
 	Hold bool `json:",omitempty"`
-	// Signed is a batch returned because of Hold, to be submitted instead of lines. A branch applies it once,
-	// however often it is submitted.
+	// Signed, if set, is submitted instead of a batch built from lines of operations. It is a batch that an
+	// earlier request with Hold has returned. A branch applies the batch once, however often it is submitted.
 	Signed *Submission `json:",omitempty"`
 }
 
-// SubmittedLines is the status of a submission that was made of lines with operations.
+// SubmittedLines is the status of a submission whose transactions were given as lines of text, each
+// describing operations.
 type SubmittedLines struct {
 	Submitted
 	Transactions uint64
 	Unchanged    uint64 // lines left out, since they would change nothing
-	// IsLarge is set if the batch exceeds a threshold of FinalAbove, unless the request has Each.
+	// IsLarge is set if the batch exceeds one of the thresholds in the request's field FinalAbove. It is not
+	// set if the request has the option Each, which applies the thresholds to each line of operations instead
+	// of the whole batch.
 	IsLarge bool `json:",omitempty"`
 	// Grown lists the columns whose type is widened to fit a value.
 	Grown []edit.WidenedColumn
-	// Exceptions are the values that do not fit their columns, and go into them as texts.
+	// Exceptions are the values that do not fit their column's type, and are therefore stored as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
 	// Counters records, for each edited counter column, whether the edits add a difference to the value or
 	// overwrite it.
 	Counters table.Tallies `json:",omitempty"`
-	// Lines has an element for each line, blank ones too, if the request has Each.
+	// Lines has an element for each input line, including blank lines. It is set only if SubmitRequest.Each
+	// is set.
 	Lines []Line `json:",omitempty"`
-	// Signed is the batch, if the request has Hold and a line is left.
+	// Signed is the signed batch, which has not been submitted. It is set if the request asks only for
+	// signing (SubmitRequest.Hold), and the batch includes at least one input line.
 	Signed *Submission `json:",omitempty"`
 }
 
@@ -101,8 +108,8 @@ type LineError struct {
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 func (e *LineError) Unwrap() error { return e.Err }
 
-// SignLines makes a signed batch of operations, one on each line. out has the counts, but no status yet. It
-// is also valid if the error wraps ErrNothing.
+// SignLines reads operations, one on each line, and makes a signed batch of them. The result out has the
+// counts of lines and transactions, but no status yet. out is valid even if the error wraps ErrNothing.
 func SignLines(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, in io.Reader, req SubmitRequest,
 ) (s Submission, out SubmittedLines, err error) {
@@ -145,8 +152,8 @@ func SignLines(
 	return s, out, err
 }
 
-// sign signs the finished chunks as a batch with the time atMillis, based on the block on.Mark, and returns
-// the batch as a submission.
+// sign signs the transactions that w has finished encoding as one batch, and returns the batch as a
+// submission. The batch has the time atMillis, and is based on the block on.Mark.
 func (w *lineWriter) sign(
 	ctx context.Context, by branch.Signer, req SubmitRequest, on BaseState, atMillis uint64,
 ) (Submission, error) {
@@ -170,7 +177,8 @@ func (w *lineWriter) sign(
 	return s, nil
 }
 
-// lineWriter makes transactions of operations. Each is executed on top of the ones before it.
+// lineWriter builds transactions from operations. Each transaction is executed on the state that the earlier
+// transactions have left.
 type lineWriter struct {
 	ledger     *branch.Ledger
 	overlay    *branch.Overlay
@@ -191,7 +199,8 @@ type lineWriter struct {
 // up a row, and would decode the upper levels again.
 const lineCacheBytes = 8 << 20
 
-// newLineWriter returns a lineWriter that builds on the state on. The writer already holds req.Transactions.
+// newLineWriter returns a lineWriter whose transactions are based on the state in the argument on.
+// req.Transactions have already been added to the returned writer.
 func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, req SubmitRequest) (*lineWriter, error) {
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
@@ -269,7 +278,8 @@ func (w *lineWriter) write(specs []table.Spec) error {
 	return err
 }
 
-// add adds a transaction of normalized operations, unless it changes nothing.
+// add appends a transaction with the operations in specs, which are already normalized, to the batch that is
+// being built. It skips a transaction that changes nothing.
 func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
@@ -296,7 +306,9 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	return true, w.finishTransaction(len(payload))
 }
 
-// finishTransaction accounts for the transaction that was just added.
+// finishTransaction adds the transaction that was just written to the submission's totals. It lets each of
+// w.meters measure the amounts that the transaction moves, and adds sizeBytes to the submission's size. It
+// closes the current chunk of transactions if that chunk is full.
 func (w *lineWriter) finishTransaction(sizeBytes int) error {
 	for _, meter := range w.meters {
 		if err := meter.measure(w.overlay); err != nil {
@@ -306,7 +318,8 @@ func (w *lineWriter) finishTransaction(sizeBytes int) error {
 	return w.closeChunk(sizeBytes)
 }
 
-// takeIsLarge reports whether the transactions since its last call exceed a threshold.
+// takeIsLarge reports whether the transactions that were written since the previous call of takeIsLarge
+// exceed a threshold for large batches.
 func (w *lineWriter) takeIsLarge() (isLarge bool) {
 	for _, meter := range w.meters {
 		isLarge = meter.takeIsLarge() || isLarge
@@ -332,7 +345,8 @@ func (w *lineWriter) closeChunk(sizeBytes int) error {
 	return nil
 }
 
-// CheckReceipt checks that an answer is about a submission, and that its receipt has a valid signature.
+// CheckReceipt checks that the reply out refers to the submission s, and that the receipt in the reply has a
+// valid signature.
 func CheckReceipt(l *branch.Ledger, s Submission, out SubmitResult) error {
 	if out.Batch != object.Sum(s.Batch) || out.Branch != s.Branch {
 		return fmt.Errorf("submit: %w: the reply is for a different submission", branch.FaultReceipt)

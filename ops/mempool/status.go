@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Undecided returns the batches that still have undecided transactions at head. It returns each batch once,
-// even if its author has submitted it to several nodes.
+// Undecided returns the batches in which some transactions have no verdict yet at head. It returns each batch
+// once, even if its author has submitted it to several nodes.
 func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.AcceptedBatch) ([]*branch.AcceptedBatch, error) {
 	seen := make(map[object.Hash]bool, len(all))
 	var once []*branch.AcceptedBatch
@@ -41,9 +41,9 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 	return out, nil
 }
 
-// FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest
-// block that has decided a part of it. If a receipt is given, verdicts are only returned if they differ from
-// it.
+// FindDecision returns the outcome of a batch whose transactions got their verdicts in the block head or in
+// an earlier block. The outcome names the newest block that gave such a verdict. If receipt is not nil, the
+// verdicts are returned only if they differ from the verdicts in the receipt.
 func FindDecision(
 	ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt,
 ) (inbox.Outcome, error) {
@@ -80,8 +80,8 @@ func FindDecision(
 	return s, nil
 }
 
-// exclusionsFrom returns the reasons why transactions of a batch are excluded, ascending. It searches from a
-// block backwards.
+// exclusionsFrom returns the reasons why transactions of a batch are excluded, in the order of the
+// transactions. It searches the block at and then its ancestors.
 func exclusionsFrom(
 	ctx context.Context, l *branch.Ledger, at branch.Block, batch object.Hash, runs []object.Run,
 ) ([]object.Exclusion, error) {
@@ -157,7 +157,8 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 	return out, nil
 }
 
-// decisionOn returns the outcome of a decided batch. It uses recorded if that names an ancestor of head, and
+// decisionOn returns the outcome of a batch on which a block has given its verdicts. The argument recorded is
+// the stored outcome, if any. decisionOn returns that outcome if its block is an ancestor of head, and
 // otherwise calls FindDecision.
 func decisionOn(
 	ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Outcome,
@@ -171,8 +172,8 @@ func decisionOn(
 	return FindDecision(ctx, l, head, batch, receipt)
 }
 
-// Await waits until a batch has reached the state until, and returns its status. If no loop makes blocks of
-// accepted batches, Await makes one.
+// Await waits until a batch has reached the state given by the argument until, and returns its status. If no
+// background loop is putting accepted batches into blocks, Await makes a block itself.
 func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	for {
 		p := Of(r)
@@ -210,7 +211,8 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 	p := Of(r)
 	q := p.lookupQueue(name)
 	err = p.withQueue(ctx, q, func() error {
-		// Read under the lock, since a branch moves before its inbox names the new block.
+		// Read the branch's head under the lock. A branch moves to a new block before its inbox, the log of
+		// its accepted submissions, records that block.
 		at, err := loadTip(ctx, r, l, name)
 		if err != nil {
 			return err
@@ -231,7 +233,8 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 	return out, err
 }
 
-// checkFinal sets the state of a sealed batch to final if it is. In a network the head of a branch is final.
+// checkFinal sets s.State to SubmissionFinal if all of the batch's transactions have a verdict at the head of
+// the branch b. This relies on the head of a branch being final in a network.
 func (s *SubmitResult) checkFinal(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch) error {
 	final, err := l.Block(ctx, b.Head)
 	if err != nil {

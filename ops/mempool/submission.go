@@ -39,7 +39,7 @@ type Submission struct {
 	Chunks [][]byte // encoded chunks, in the batch's order
 }
 
-// SizeBytes returns the size of the record and the chunks.
+// SizeBytes returns the total size of the encoded batch and of the chunks that hold its transactions.
 func (s *Submission) SizeBytes() int {
 	size := len(s.Batch)
 	for _, c := range s.Chunks {
@@ -56,7 +56,7 @@ func submissionOf(to ref.Name, a *branch.AcceptedBatch) Submission {
 // SubmissionState is the state of a submission.
 type SubmissionState string
 
-// The states.
+// The states of a submission.
 const (
 	SubmissionAccepted  SubmissionState = "accepted"   // the batch has a receipt, and is in no block yet
 	SubmissionSealed    SubmissionState = "sealed"     // a block holds the batch
@@ -65,7 +65,7 @@ const (
 	SubmissionTakenBack SubmissionState = "taken-back" // the block with the batch was undone
 )
 
-// Until is how long to wait for a submission.
+// Until selects the state that a submission must reach before the caller stops waiting.
 type Until uint8
 
 // The states to wait for. In a repository that its owner runs alone, a block is final immediately.
@@ -82,7 +82,8 @@ type SubmitResult struct {
 	State   SubmissionState
 	Receipt *branch.PoolReceipt // nil if there is no receipt, or it has been discarded
 
-	// The block that holds the batch, and its verdicts, ascending.
+	// The block that holds the batch, and the verdicts on the batch's transactions, in the order of the
+	// transactions.
 	Block    object.Hash
 	Height   uint64
 	Runs     []object.Run
@@ -135,7 +136,8 @@ type Submitter interface {
 	// Submit accepts a batch, and returns a receipt before any block holds the batch. It is idempotent: a
 	// batch that was submitted before gets its existing receipt.
 	Submit(ctx context.Context, s Submission) (SubmitResult, error)
-	// Submission waits until a batch has reached the state until, and returns its status.
+	// Submission waits until a submitted batch has progressed as far as the argument until specifies, and
+	// returns the batch's status.
 	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (SubmitResult, error)
 }
 

@@ -36,8 +36,9 @@ type amountMeter struct {
 	hasNonNumber       bool
 }
 
-// newAmountMeter returns a meter for transactions that run on base. It refuses a column that does not exist,
-// since a misspelt name would make every change look ordinary.
+// newAmountMeter returns an [amountMeter], which adds up the amounts that transactions running on base move
+// in the column of t. It refuses a column that does not exist, since with a misspelt name no change would
+// ever reach the threshold.
 func newAmountMeter(t Threshold, base *branch.Overlay, schemas *query.Schemas) (*amountMeter, error) {
 	limit, ok := parseAmount(t.Amount)
 	if !ok {
@@ -81,7 +82,8 @@ func parseAmount(text string) (*big.Rat, bool) {
 	return amount, ok && amount.Sign() >= 0
 }
 
-// measure adds the amounts of the transaction that an overlay has run last.
+// measure adds to m the changes to the measured field (m.field) made by the transaction that ran last on the
+// overlay.
 func (m *amountMeter) measure(after *branch.Overlay) error {
 	for _, effect := range after.Effects() {
 		if !bytes.HasPrefix(effect.Key, m.prefix) {

@@ -21,8 +21,8 @@ import (
 // So the node first withdraws the batch from the other nodes, and refuses it only if it is still undecided
 // and unpaid when the withdrawal has had time to arrive. If funds arrive meanwhile, the batch is sent again.
 
-// feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again, and how
-// long a withdrawn batch waits before it is refused.
+// feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again. If the
+// fee cannot be paid, the batch is withdrawn from the other nodes, and is refused after the same time again.
 const feePatienceMillis = 1000
 
 // withdrawalOf returns the message that makes other nodes drop a batch: the batch's record without its
@@ -31,8 +31,10 @@ func withdrawalOf(to ref.Name, a *branch.AcceptedBatch) Submission {
 	return Submission{Branch: to, Batch: a.Record}
 }
 
-// reviewUnpaid withdraws or refuses the oldest open batches whose authors can no longer pay. It returns the
-// withdrawn batches with the times of their withdrawal, and reports whether it has refused any.
+// reviewUnpaid handles the oldest batches that are in no block yet and whose authors can no longer pay. Such
+// a batch is first withdrawn from the other nodes, and is refused if it is still unpaid feePatienceMillis
+// later. reviewUnpaid returns the withdrawn batches with the times of their withdrawal, and reports whether
+// it has refused any.
 func (p *Pool) reviewUnpaid(
 	ctx context.Context, open map[ref.Name][]*branch.AcceptedBatch,
 ) (withdrawn map[object.Hash]uint64, hasRefused bool, err error) {
@@ -80,7 +82,7 @@ func (p *Pool) reviewUnpaid(
 	return withdrawn, hasRefused, nil
 }
 
-// relay queues a message for AwaitSubmissions.
+// relay queues the submission s, so that AwaitSubmissions returns it for sending to other nodes.
 func (p *Pool) relay(s Submission) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,8 +102,9 @@ type unpaidBatch struct {
 	why error
 }
 
-// findUnpaid returns the oldest open batches of a branch whose authors cannot pay. It stops at the first
-// batch that is younger than feePatienceMillis or can be paid for.
+// findUnpaid returns the oldest batches in open whose authors cannot pay. open lists a branch's accepted
+// batches that are not final yet. The search stops at the first batch that is younger than feePatienceMillis
+// or can be paid for.
 func findUnpaid(
 	ctx context.Context, r *plumbing.Repository, tariff *fees.Tariff, name ref.Name, open []*branch.AcceptedBatch,
 ) (unpaid []unpaidBatch, err error) {

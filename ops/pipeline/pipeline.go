@@ -10,7 +10,7 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// Stage is a step of the pipeline.
+// Stage is one step on the way from a submission to its final block, such as verifying signatures.
 type Stage int
 
 // The stages, in the order in which a submission passes them.
@@ -35,13 +35,13 @@ func (s Stage) String() string {
 // Meter counts the work of one open repository. It is safe for concurrent use.
 type Meter [count]struct{ active, done, nanos atomic.Int64 }
 
-// Of returns the meter of an open repository.
+// Of returns the [Meter] that counts the work of an open repository.
 func Of(r *plumbing.Repository) *Meter {
 	return plumbing.Shared(r, func(*plumbing.Repository) *Meter { return &Meter{} })
 }
 
-// Begin records that a piece of work enters a stage. The caller must call end once when the work leaves the
-// stage, even if it has failed.
+// Begin records that a piece of work enters the processing step s. The caller must call end once when the
+// work leaves that step, even if the work has failed.
 func (m *Meter) Begin(s Stage) (end func()) {
 	began := time.Now()
 	m[s].active.Add(1)
@@ -53,7 +53,7 @@ func (m *Meter) Begin(s Stage) (end func()) {
 	}
 }
 
-// Reading holds the counters of one stage since the repository was opened.
+// Reading is a snapshot of the counters of one [Stage], accumulated since the repository was opened.
 type Reading struct {
 	Stage  Stage
 	Active int64         // pieces of work that are in the stage now
@@ -61,7 +61,7 @@ type Reading struct {
 	Took   time.Duration // total time of the finished pieces
 }
 
-// Read returns the readings of all stages, in their order.
+// Read returns the current measurements of each [Stage], in the order of the stages.
 func (m *Meter) Read() []Reading {
 	all := make([]Reading, count)
 	for s := range count {

@@ -260,7 +260,9 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	}
 
 	if drops {
-		// A reader may have published the blocks since the first check. From now on readers wait.
+		// Another process may have read and published the blocks to be dropped since the first check, so
+		// check again. Readers now wait, because the record that announces this change (the intent) has been
+		// written.
 		_, err = c.checkPublished(ctx, op)
 	}
 	if err == nil {
@@ -271,7 +273,8 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	}
 	if err != nil {
 		if undoErr := r.undoIntent(ctx, entry); undoErr != nil {
-			// Leave the intent in place, so that the next operation finishes the rollback.
+			// Leave the record of this change in IntentFile, so that the next operation finishes the
+			// rollback.
 			return errors.Join(err, undoErr)
 		}
 		r.clearIntent()
@@ -289,8 +292,9 @@ func (c *Change) apply(ctx context.Context, op string) error {
 }
 
 // checkDelegated fails with ErrDelegated if the repository is run by delegates and the change needs their
-// agreement: it touches a branch, a tag, the Directory or the heads under NetworkRemote. Overlays are exempt.
-// In any repository, it fails with ErrErasure if the change deletes an erasure tag.
+// agreement: it touches a branch, a tag, the Directory or the heads under NetworkRemote. A repository that is
+// only a layer on top of another (Repository.Lower) is exempt. In any repository, it fails with ErrErasure if
+// the change deletes an erasure tag.
 func (c *Change) checkDelegated() error {
 	if err := c.checkErasureTags(); err != nil {
 		return err
@@ -308,8 +312,8 @@ func (c *Change) checkDelegated() error {
 	return nil
 }
 
-// newLogEntry describes the change for the operation log. The new positions of the pools are not known yet;
-// applyPools fills them in.
+// newLogEntry describes the change for the operation log. It cannot yet record the new positions in the
+// journals of uncommitted transactions; applyPools fills them in.
 func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, error) {
 	r := c.Repo
 	last, err := r.Log.Last(ctx)
@@ -345,11 +349,11 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 }
 
 // writeFiles writes the pools, the configuration and the refs. Pools that gain transactions are written
-// before the refs move, and pools that a commit empties afterwards, so that a reader finds every transaction
-// either pending or committed.
+// before the refs move. Pools that a commit empties are written after the refs move. So a reader finds every
+// transaction either pending or committed.
 func (c *Change) writeFiles(ctx context.Context, entry *oplog.Entry) error {
-	// Record in each pool that a new block commits its transactions. That record has no effect until the
-	// branch moves to the block; see LoadPending.
+	// Mark each pool whose transactions a new block commits. The mark has no effect until the branch moves to
+	// that block; see LoadPending.
 	for i := range c.Pools {
 		if p := &c.Pools[i]; p.Sealed != nil {
 			if err := c.Repo.PendingJournal(p.Branch).MarkSealed(p.From, *p.Sealed); err != nil {

@@ -26,11 +26,14 @@ import (
 const FormatVersion = 4
 
 const (
-	// firstVersion folders contain only blocks of edition 0. It is the only version that aergo 0.1 reads.
+	// firstVersion is the format version of repository folders that contain only blocks of edition 0. It is
+	// the only version that aergo 0.1 reads.
 	firstVersion = 1
-	// editionVersion folders may contain blocks of edition 1, and packs of version 2.
+	// editionVersion is the version of repository folders that may contain blocks of edition 1, and packs of
+	// version 2.
 	editionVersion = 2
-	// valuesVersion folders are of edition 1 and store long values in volumes.
+	// valuesVersion is the format version of repository folders that are of edition 1 and store long values
+	// in volumes.
 	valuesVersion = 3
 )
 
@@ -51,8 +54,8 @@ type Config struct {
 	// changes.
 	Shared bool `json:"shared,omitempty"`
 
-	// Edition is the edition that the repository was created with or upgraded to. It is 0 up to
-	// directory.AutomaticEdition, since those editions need no explicit upgrade.
+	// Edition is the edition that the repository was created with or upgraded to. It is stored as 0 for any
+	// edition up to directory.AutomaticEdition, since these editions need no explicit upgrade.
 	Edition uint64 `json:"edition,omitempty"`
 
 	// Files selects the file contents that a fetch downloads: "" for all, NoFiles for none, or a pattern.
@@ -76,8 +79,8 @@ const NoFiles = "none"
 // InVolumes is the value of Config.Values with which garbage collection moves long values to the volumes.
 const InVolumes = "volumes"
 
-// FitVersion sets Version to the lowest that Edition and Values allow. It assumes that the folder may contain
-// blocks of edition 1.
+// FitVersion sets c.Version to the lowest version of the repository format that supports c.Edition and
+// c.Values. It assumes that the folder may contain blocks of edition 1.
 func (c *Config) FitVersion() {
 	switch {
 	case editions.Of(c.Edition).NeedsUpgrade:
@@ -89,8 +92,8 @@ func (c *Config) FitVersion() {
 	}
 }
 
-// raiseEdition raises Edition, and Version with it. It never lowers the edition, and ignores the automatic
-// editions.
+// raiseEdition raises c.Edition, and c.Version with it. It never lowers the edition, and ignores the editions
+// up to directory.AutomaticEdition, to which repositories upgrade automatically.
 func (c *Config) raiseEdition(edition uint64) {
 	if edition > max(c.Edition, directory.AutomaticEdition) {
 		c.Edition = edition

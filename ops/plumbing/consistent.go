@@ -12,16 +12,17 @@ import (
 	"time"
 )
 
-// An operation changes refs, pools and the configuration one file at a time, and readers take no lock. To get
-// a consistent view of several files, a reader works as with a sequence lock: it waits until no operation is
-// in progress, reads, and retries if the operation log or the intent has changed size meanwhile. Every
-// operation writes its intent before it changes a file and appends to the log afterwards, so a read that
-// overlaps a successful operation sees one of the sizes change.
+// An operation changes refs, pools and the configuration one file at a time, and readers take no lock. Every
+// operation writes its plan to IntentFile before it changes a file, and appends to the operation log
+// afterwards. To get a consistent view of several files, a reader works as with a sequence lock: it waits
+// until no operation is in progress, reads, and retries if the log or IntentFile has changed size meanwhile.
+// A read that overlaps a successful operation sees one of the two sizes change.
 
 const (
 	// idlePollInterval is how often a waiting reader checks whether the operation has finished.
 	idlePollInterval = time.Millisecond
-	// silentWait is how long a reader waits before the user is notified.
+	// silentWait is how long a reader waits for a running operation to finish before the user is told about
+	// the wait.
 	silentWait = 300 * time.Millisecond
 	// optimisticReads is how often a reader tries before it takes the lock. With many writers it might
 	// otherwise never finish.
@@ -58,8 +59,8 @@ func (r *Repository) ReadConsistent(ctx context.Context, read func() error) erro
 	}
 }
 
-// A writeStamp holds the sizes of the operation log and of the intent, in that order. It changes when an
-// operation starts or finishes writing.
+// A writeStamp holds the sizes of two files: the operation log, and IntentFile, in which an operation
+// announces its changes. It changes when an operation starts or finishes writing.
 type writeStamp [2]int64
 
 func (r *Repository) currentStamp() (m writeStamp, err error) {
@@ -138,9 +139,9 @@ func (r *Repository) pollUntilIdle(ctx context.Context, within time.Duration) bo
 	}
 }
 
-// recoverIfNeeded waits for a running operation or rolls back an interrupted operation. In the usual case,
-// with an empty intent, it costs one stat. If the folder is not writable, it leaves an interrupted operation
-// in place and warns the user.
+// recoverIfNeeded waits for a running operation or rolls back an interrupted operation. In the usual case the
+// write-ahead log, [IntentFile], is empty, and the check costs one stat. If the folder is not writable, it
+// leaves an interrupted operation in place and warns the user.
 func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	if info, err := r.FS.Stat(IntentFile); err != nil || info.Size() == 0 {
 		return Ignore(err, os.ErrNotExist)

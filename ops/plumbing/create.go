@@ -20,7 +20,7 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repository, 
 	return Create(ctx, fs, opts, emptyInitializer{})
 }
 
-// InitWith is Init for a ledger whose genesis has settings.
+// InitWith is like Init, but records the given settings in the first block of the new ledger's Directory.
 func InitWith(ctx context.Context, fs billy.Filesystem, opts Options, settings *directory.GenesisSettings) (*Repository, error) {
 	return Create(ctx, fs, opts, emptyInitializer{settings})
 }
@@ -32,7 +32,7 @@ const DefaultBranch ref.Name = "master"
 type Initializer interface {
 	// Genesis writes the first block of the Directory.
 	Genesis(ctx context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error)
-	// Fill writes the other objects, commits w, and sets the refs.
+	// Fill writes all initial objects that Genesis has not written, commits w, and sets the refs.
 	Fill(ctx context.Context, r *Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error
 	// Abandon cleans up the folder after a failure.
 	Abandon(fs billy.Filesystem) error
@@ -170,5 +170,6 @@ func (r *Repository) SetFirstBranch(ctx context.Context, b ref.Branch) error {
 	return r.Refs.SetHead(ctx, h, ref.Head{Branch: b.Name})
 }
 
-// Abandon leaves the files for the next Init to reuse: without a configuration they are not a repository.
+// Abandon removes nothing after a failure, and leaves the folder's files for the next Init to reuse. Without
+// a configuration file, they do not count as a repository.
 func (emptyInitializer) Abandon(billy.Filesystem) error { return nil }

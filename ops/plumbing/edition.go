@@ -13,9 +13,9 @@ import (
 )
 
 // An edition is a version of the rules by which blocks are made and executed. Each repository has a current
-// edition, and no ref may point to a block of a later edition. The exception is the step from 0 to 1, which
-// happens automatically. Config.Edition records the current edition. In a network the Directory decides it,
-// and the configuration only mirrors that.
+// edition, and no ref may point to a block of a later edition. The exception is that a repository of edition
+// 0 moves to edition 1 automatically. Config.Edition records the current edition. In a network the Directory
+// decides the edition, and the configuration only mirrors that decision.
 
 // NewEdition is the default edition of new repositories, and the target of an upgrade. See branch.Edition.
 const NewEdition = branch.Edition
@@ -34,8 +34,8 @@ func (r *Repository) AutomaticEdition() uint64 {
 }
 
 // explicitEdition returns the edition that the repository was created with or upgraded to, or 0 if that
-// edition needs no upgrade. A network uses d and ignores the configuration, so that all nodes agree, even
-// about blocks that are not final yet.
+// edition applies without an explicit upgrade. In a network the edition comes from the Directory d and not
+// from the configuration, so that all nodes agree, even about blocks that are not final yet.
 func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 	edition := r.Config().Edition
 	if d.Network() != nil {
@@ -47,13 +47,13 @@ func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 	return edition
 }
 
-// editionFor returns the edition of new blocks under Directory d. That is the result of explicitEdition,
-// unless it is 0. Otherwise it is AutomaticEdition, lowered to the edition that the delegates support in this
-// repository and in every repository upstream of it, since they must accept the blocks that are pushed to
-// them.
+// editionFor returns the edition of new blocks under Directory d. If explicitEdition returns an edition other
+// than 0, that is the result. Otherwise the result is AutomaticEdition, lowered to the edition that the
+// delegates support in this repository and in every repository upstream of it, since they must accept the
+// blocks that are pushed to them.
 //
-// A clone records the Directories of its upstream repositories once, when it is made. The map later, which
-// may be nil, supplies newer versions of these Directories, keyed by genesis.
+// A clone records the Directories of its upstream repositories once, when it is made. The second argument,
+// which may be nil, supplies newer versions of these Directories, keyed by genesis.
 func (r *Repository) editionFor(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
 	if chosen := r.explicitEdition(d); chosen != 0 {
 		return chosen
@@ -75,8 +75,9 @@ func (r *Repository) hasCurrentEdition(l *branch.Ledger) bool {
 	return l.Edition == chosen || chosen == 0 && !editions.Of(l.Edition).NeedsUpgrade
 }
 
-// citedDirectories returns the newest version of each Directory that a local or remote-tracking head cites,
-// keyed by genesis. It skips unreadable blocks, leaving the error to the code that needs them.
+// citedDirectories returns the newest version of each Directory that the head of a local or remote-tracking
+// branch refers to, keyed by the hash of the Directory's first block. It skips unreadable blocks, leaving the
+// error to the code that needs them.
 func (r *Repository) citedDirectories(ctx context.Context, objects store.Reader) map[object.Hash]*directory.Directory {
 	out := map[object.Hash]*directory.Directory{}
 	heads, _ := r.BranchHeads(ctx)

@@ -17,8 +17,8 @@ import (
 // ErrErasure is returned for an attempt to delete an erasure tag. The history does not verify without it.
 var ErrErasure = problem.New("repo.erasure", "an erasure cannot be undone")
 
-// Erasures returns the repository's erasures, or nil if it has none. An overlay uses the erasures of its
-// base.
+// Erasures returns the repository's erasures, or nil if it has none. A repository that is a layer on top of
+// another, r.Lower, uses the erasures of r.Lower.
 func (r *Repository) Erasures() *erasure.Set {
 	if r.Lower != nil {
 		return r.Lower.Erasures()

@@ -38,7 +38,7 @@ const (
 	RestoredFile = NetworkFolder + "/restored"
 	// OperationsFile is the operation log.
 	OperationsFile = "oplog"
-	// OperationsNote records the newest operation in the log.
+	// OperationsNote is the name of the file that records which operation in the log is the newest.
 	OperationsNote = OperationsFile + oplog.NoteEnding
 )
 

@@ -25,7 +25,8 @@ import (
 // from the log belongs to an interrupted operation, which the next operation rolls back.
 const IntentFile = "intent"
 
-// maxIntentBytes limits the size of an intent to that of a log line.
+// maxIntentBytes limits the size of an intent, the record of a change that is about to be made, to the
+// maximum size of a line in the operation log.
 const maxIntentBytes = oplog.LineMaxBytes
 
 // writeIntent writes entry to IntentFile and syncs it.
@@ -56,7 +57,8 @@ func checksum(text []byte) string {
 	return fmt.Sprintf("%08x", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// clearIntent truncates IntentFile. It needs no sync and ignores errors: either the log has the entry, or the
+// clearIntent truncates IntentFile, which records a change in progress. It needs no sync and ignores errors,
+// because a leftover record does no harm. Either the operation log shows that the change is complete, or the
 // change has been rolled back and a second rollback is harmless.
 func (r *Repository) clearIntent() {
 	if f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0); err == nil {
@@ -65,8 +67,9 @@ func (r *Repository) clearIntent() {
 	}
 }
 
-// unfinishedOperation returns the intent if it is not in the log yet, and nil otherwise. The operation is
-// either still running or was interrupted.
+// unfinishedOperation returns the entry that an operation has written to IntentFile before making its
+// changes, if that entry is not in the operation log yet. The operation is then either still running or was
+// interrupted. If there is no such entry, the result is nil.
 func (r *Repository) unfinishedOperation(ctx context.Context) (*oplog.Entry, error) {
 	info, err := r.FS.Stat(IntentFile)
 	if err != nil || info.Size() == 0 {

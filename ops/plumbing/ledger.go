@@ -144,7 +144,8 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 // networkCacheBytes limits the cache of tree nodes that a member of a network reuses from block to block.
 const networkCacheBytes = 64 << 20
 
-// runtimes holds one runtime per edition, shared by all its blocks.
+// runtimes holds, for each edition, the [branch.Runtime] that executes the transactions of all blocks of that
+// edition.
 type runtimes [editions.Latest + 1]branch.Runtime
 
 // newRuntimes returns the runtimes of all editions. Their contracts search tables by the given indexes, which
@@ -166,8 +167,8 @@ func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
 	return Shared(r, func(opener *Repository) *runtimes { return newRuntimes(opener, opener.indexes()) }).of(edition)
 }
 
-// indexes returns the indexes for contracts, or nil. An overlay has the states of its base, and so shares
-// its indexes.
+// indexes returns the table indexes that contracts can use, or nil. A repository that is layered over another
+// repository (r.Lower) has the same states, and so uses the lower repository's indexes.
 func (r *Repository) indexes() vm.Indexes {
 	switch {
 	case r.Lower != nil:
@@ -208,9 +209,10 @@ func (r *Repository) Signer(ctx context.Context, name string) (branch.Signer, er
 	return branch.Signer{Identity: object.Identity{Key: priv.Public(), Name: name}, Private: priv}, nil
 }
 
-// Sealer loads the key that signs new blocks on branches. It prefers the key that Delegate returns. Outside a
-// network it falls back to the caller's own key, if the Directory allows that key to seal blocks. If neither
-// is usable, it returns the error of Delegate.
+// Sealer loads the key that signs new blocks on branches. It prefers the key that [Repository.Delegate]
+// returns, which is the owner's or, in a network, a candidate's. Outside a network it falls back to the
+// caller's own key, if the Directory allows that key to seal blocks. If neither key is usable, it returns the
+// error from Repository.Delegate.
 func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
 	s, err := r.Delegate(ctx, l)
 	if l.Directory.Network() != nil || !errors.Is(err, key.ErrNoKey) && !errors.Is(err, ErrNotPermitted) {

@@ -10,8 +10,8 @@ import (
 // concurrent use. Package net/worker implements it.
 type Offloader interface {
 	vm.CallRunner
-	// Concurrency returns how many jobs should run at once for an aggregate over the given number of rows, or
-	// 0 if the aggregate should stay in this process.
+	// Concurrency returns how many pieces of an aggregate over the given number of rows should run at once in
+	// other processes, or 0 if the aggregate should stay in this process.
 	Concurrency(rows uint64) int
 	// Summarize makes another process run job with columnar.RunSummary, and calls answer for each request
 	// that the process sends back. Jobs with the same affinity go to the same process. If ok is false, the

@@ -75,10 +75,10 @@ type Options struct {
 	Command string
 	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
 	Daemon bool
-	// Packs configures the object store. The zero value suits most uses.
+	// Packs configures the pack files that store the repository's objects. The zero value suits most uses.
 	Packs store.Options
-	// Objects opens the object store in the packs folder. The default is store.Open, which cannot read long
-	// values from volumes.
+	// Objects opens the [Store] of the repository's objects in the packs folder. The default is store.Open,
+	// which cannot read long values from volumes.
 	Objects func(r *Repository, packs billy.Filesystem, opts store.Options) (Store, error)
 	// Limits overrides the default limits.
 	Limits Limits
@@ -88,8 +88,9 @@ type Options struct {
 // trees repeatedly has a state.Cache.
 const packsCacheBytes = 32 << 20
 
-// packsFrameBytes makes tables 2 % smaller than the default of package store does. Reading scattered rows
-// takes 5 % longer, and reading many is faster.
+// packsFrameBytes is the size of a frame, a group of objects that are compressed together, in the
+// repository's pack files. Compared with the default size of package store, it makes tables 2 % smaller,
+// reading scattered rows takes 5 % longer, and reading many rows is faster.
 const packsFrameBytes = 24 << 10
 
 func (o Options) withDefaults() Options {
@@ -136,7 +137,7 @@ type Limits struct {
 	RelayedBytes int
 	// PoolBytes limits the accepted batches of one branch that are not in a block yet.
 	PoolBytes int
-	// Together limits the number of submissions that share one write.
+	// Together limits how many submissions are stored in a single write to disk.
 	Together int
 	// TurnBlocks is the number of blocks that a delegate may add to one branch in one turn. Delegates reject
 	// more, so they must all use the same value; see consensus/directorytree/FORMAT.md.

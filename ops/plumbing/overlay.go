@@ -18,7 +18,8 @@ import (
 // overlayBase is the repository on top of which an overlay was made.
 type overlayBase struct {
 	*Repository
-	// Heads returns the heads of the overlay's branches, without reading its refs.
+	// Heads returns the branch heads of the overlay, the view of the repository that [Repository.Overlay] has
+	// made for trying out changes. It does not read the overlay's ref files.
 	Heads func(ctx context.Context, l *branch.Ledger) ([]DatedBlock, error)
 }
 
@@ -56,8 +57,8 @@ func (r *Repository) Overlay(
 	return out, WriteConfig(fs, c)
 }
 
-// overlayRefs records the refs that overlays have set. Their objects are not reachable from the refs of the
-// base repository.
+// overlayRefs records the refs that were set in the views that [Repository.Overlay] makes for trying out
+// changes. The objects that these refs point to are not reachable from the refs of the underlying repository.
 type overlayRefs struct {
 	mu     sync.Mutex
 	byName map[ref.Name]ref.Tag // Object is zero for a branch
@@ -67,8 +68,9 @@ func overlayRefsOf(r *Repository) *overlayRefs {
 	return Shared(r, func(*Repository) *overlayRefs { return &overlayRefs{byName: map[ref.Name]ref.Tag{}} })
 }
 
-// notifyBase passes the change's new refs and shallow boundary from an overlay to its base, since both share
-// one object store. It does nothing in other repositories.
+// notifyBase applies only to a scratch repository from [Repository.Overlay], and does nothing in other
+// repositories. It passes the change's new refs and shallow boundary to the underlying repository, since both
+// repositories store their objects in the same place.
 func (c *Change) notifyBase(ctx context.Context) error {
 	base := c.Repo.Lower
 	if base == nil {
@@ -95,8 +97,9 @@ func (c *Change) notifyBase(ctx context.Context) error {
 	return base.UpdateLocked(ctx, "network", func(own *Change) error { return own.SetBoundary(c.baseBoundary) })
 }
 
-// OverlayRefs returns the blocks and tag objects to which the refs of overlays have been set since the last
-// call of ForgetOverlayRefs. Garbage collection must keep them.
+// OverlayRefs returns the blocks and tag objects to which the refs of scratch repositories
+// ([Repository.Overlay]) have been set since the last call of ForgetOverlayRefs. Garbage collection must keep
+// them.
 func (r *Repository) OverlayRefs() []ref.Tag {
 	refs := overlayRefsOf(r)
 	refs.mu.Lock()
@@ -104,7 +107,8 @@ func (r *Repository) OverlayRefs() []ref.Tag {
 	return slices.Collect(maps.Values(refs.byName))
 }
 
-// ForgetOverlayRefs empties the result of OverlayRefs, once the caller keeps those objects in another way.
+// ForgetOverlayRefs clears the list of blocks and tag objects that OverlayRefs returns. Call it once these
+// objects are protected from garbage collection in another way.
 func (r *Repository) ForgetOverlayRefs() {
 	refs := overlayRefsOf(r)
 	refs.mu.Lock()

@@ -26,7 +26,7 @@ var (
 	// ErrFiltered means that a filtered clone cannot execute transactions or make blocks, which needs all
 	// tables.
 	ErrFiltered = problem.New("repo.filtered", "a filtered clone cannot make changes")
-	// ErrDepth means that a depth of 0 was requested.
+	// ErrDepth means that a depth of 0 was requested for the history of a shallow clone.
 	ErrDepth = problem.New("repo.depth", "the depth must be at least 1")
 	// ErrRemotePartial means that the remote is a partial clone and lacks required objects.
 	ErrRemotePartial = problem.New("repo.remote-partial", "the remote is a partial clone")
@@ -271,7 +271,8 @@ func (prunedError) Hint() string {
 	return "use a clone or a backup that has the whole history, or get it back with aergo fetch --unshallow ARCHIVE"
 }
 
-// WhyBeyond returns ErrBeyond, or an error that wraps it and says that the history was pruned.
+// WhyBeyond returns the error for a block that lies before the boundary of a shallow clone. That is ErrBeyond
+// or, if the history was pruned, an error that wraps ErrBeyond and says so.
 func (r *Repository) WhyBeyond() error {
 	if r.IsPruned() {
 		return prunedError{}
@@ -282,7 +283,8 @@ func (r *Repository) WhyBeyond() error {
 // BeyondError returns ErrBeyond for a block.
 func BeyondError(b branch.Block) error { return blockError(b, ErrBeyond) }
 
-// BeyondError returns the result of WhyBeyond for a block.
+// BeyondError returns the error that says that b lies beyond the boundary of a shallow clone. It is the error
+// of WhyBeyond, with the block's ID and height added.
 func (r *Repository) BeyondError(b branch.Block) error { return blockError(b, r.WhyBeyond()) }
 
 func blockError(b branch.Block, err error) error {
@@ -315,7 +317,8 @@ func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 // and garbage collection keeps nothing for the operations before it.
 const PruneOp = "prune"
 
-// Prune is SetBoundary for a boundary that leaves out blocks which the repository has had.
+// Prune sets the boundary of the shallow clone, as SetBoundary does, and marks the repository as pruned. Use
+// it if the new boundary leaves out blocks that the repository had before.
 func (c *Change) Prune(boundary map[object.Hash]bool) error {
 	err := c.SetBoundary(boundary)
 	if c.Config != nil && c.Config.Partial != nil {

@@ -19,8 +19,9 @@ func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
 	return journal.New(r.FS, path.Join(PoolsFolder, name.File()))
 }
 
-// LoadPending reads the pending transactions of b. A commit first records its block in the pool, as Sealed,
-// and then moves the branch. The result has Sealed set only if b contains that block.
+// LoadPending reads the pending transactions of b. Committing takes two steps: it records the new block
+// beside the pending transactions, in the field Sealed, and then moves the branch. The result has Sealed set
+// only if b contains that block.
 func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Contents, error) {
 	c, err := r.PendingJournal(b.Name).Load()
 	if err != nil {

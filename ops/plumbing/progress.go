@@ -28,7 +28,8 @@ func (r *Repository) CountProgress(phase string, total int) (step func()) {
 	}
 }
 
-// WithStoreProgress returns a context under which the store reports its passes over packs as a phase.
+// WithStoreProgress returns a context under which the store reports its progress through its pack files to
+// r.Opts.Progress, with the given name of a phase.
 func (r *Repository) WithStoreProgress(ctx context.Context, phase string) context.Context {
 	return store.WithProgress(ctx, func(done, total int64) {
 		r.Opts.Progress(Progress{Phase: phase, Done: uint64(done), Total: uint64(total)})

@@ -35,8 +35,8 @@ const (
 	linkedSuffix  = ".linked"
 )
 
-// publicationKey identifies a branch in file names. It follows the branch's ID rather than its name, which a
-// later branch may reuse.
+// publicationKey returns the text that identifies a branch in file names. It is derived from the branch's ID
+// rather than from its name, which a later branch may reuse.
 func publicationKey(b ref.Branch) string { return b.ID.String()[:16] }
 
 func (p publication) file() string {
@@ -50,7 +50,8 @@ func (p publication) file() string {
 	return name
 }
 
-// publications returns the recorded heads. It ignores files with other names.
+// publications returns the branch heads that are recorded as sent to other repositories. Each is recorded in
+// the name of a file in PublishedFolder; files with other names are ignored.
 func (r *Repository) publications() ([]publication, error) {
 	names, err := durable.Names(r.FS, PublishedFolder)
 	var all []publication
@@ -64,12 +65,13 @@ func (r *Repository) publications() ([]publication, error) {
 	return all, Ignore(err, os.ErrNotExist)
 }
 
-// Publish calls read as ReadConsistent does, and records that other repositories may have the branches that
-// read returns. From then on their blocks can be dropped only by force.
+// Publish calls the function read on a consistent view, as ReadConsistent does. It records that the heads of
+// the branches that this function returns may have reached other repositories. From then on the blocks of
+// these branches can be dropped only by force.
 func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, error)) error {
 	return r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
-		// known was listed before read returns the heads, so a head only ever replaces the record of an
-		// earlier head.
+		// The published heads in known were listed before this call of read. So a head that read returns can
+		// replace only an earlier head in that list, never a later head.
 		branches, err := read()
 		current := make(map[string]publication, len(branches))
 		for _, b := range branches {
@@ -106,7 +108,7 @@ func (r *Repository) MarkLinked(ctx context.Context, b ref.Branch) error {
 	})
 }
 
-// IsLinked reports whether MarkLinked has been called for a branch.
+// IsLinked reports whether MarkLinked has recorded that another ledger's link follows the branch.
 func (r *Repository) IsLinked(b ref.Branch) bool {
 	_, err := r.FS.Stat(publication{branch: publicationKey(b), linked: true}.file())
 	return err == nil
@@ -132,7 +134,8 @@ func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func
 	return b, withdraw, err
 }
 
-// EndPush forgets the earlier pushes of a branch, which the successful push of its head has superseded.
+// EndPush is called after a branch's head has been pushed successfully. It removes the records of the
+// branch's earlier pushes whose heads are ancestors of the pushed head.
 func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
 	_ = r.editPublications(ctx, func(known []publication) (edit publicationEdit, _ error) {
 		edit.add = recordPush(known, pushed) // a concurrent push of the same head may have been withdrawn
@@ -148,7 +151,8 @@ func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
 	})
 }
 
-// recordPush returns the publication for a push of a branch, or nothing if its head is already recorded.
+// recordPush returns the record ([publication]) that the head of b is being pushed to another repository. It
+// returns nothing if known already records that head.
 func recordPush(known []publication, b ref.Branch) []publication {
 	if slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) && p.head == b.Head }) {
 		return nil
@@ -158,9 +162,10 @@ func recordPush(known []publication, b ref.Branch) []publication {
 
 type publicationEdit struct{ add, remove []publication }
 
-// editPublications calls plan as ReadConsistent does, and stores the edit that it returns. Storing is best
-// effort and its errors are ignored, so that a repository on a full or read-only disk can still be cloned.
-// Likewise a reader waits for a writer only as long as Limits.Patience allows.
+// editPublications updates the records of which branch heads have been sent to other repositories. It calls
+// plan on a consistent view, as ReadConsistent does, and stores the edit that plan returns. Errors in storing
+// are ignored, so that a repository on a full or read-only disk can still be cloned. Likewise a reader waits
+// for a writer only as long as Limits.Patience allows.
 func (r *Repository) editPublications(ctx context.Context, plan func(known []publication) (publicationEdit, error)) error {
 	isObjectStore := !r.IsDurableWhenSynced()
 	needsLock := false
@@ -180,8 +185,8 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 		return err
 	}
 
-	// In an object store readers cannot see intents, and a write outside the lock would commit the unfinished
-	// change of another goroutine. So take the lock.
+	// In an object store, readers cannot see a writer's announcement that it has begun an operation. Also, a
+	// write outside the lock would commit the unfinished change of another goroutine. So take the lock.
 	limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
 	defer cancel()
 	unlock, err := r.Opts.Lock.Acquire(limited, nil)
@@ -196,7 +201,8 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 	return err
 }
 
-// storePublications removes records only after the records that replace them are durable.
+// storePublications adds and removes the files in PublishedFolder that edit lists. It removes files only
+// after the added files, which replace them, are durable.
 func (r *Repository) storePublications(edit publicationEdit, isNewFolder bool) {
 	for _, p := range edit.add {
 		f, err := r.FS.OpenFile(p.file(), os.O_WRONLY|os.O_CREATE, 0o666)

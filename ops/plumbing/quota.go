@@ -11,7 +11,8 @@ import (
 var ErrQuota = problem.New("repo.quota", "storage quota exceeded")
 
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
-// again. An overlay has no quota, since the delegates decide which blocks are stored.
+// again. A repository that is an overlay on another (Lower is set) has no quota, since the delegates decide
+// which blocks are stored.
 func (r *Repository) CheckQuota(moreBytes int64) error {
 	if check := r.opener.Opts.CheckQuota; check != nil && r.Lower == nil {
 		return check(moreBytes)
@@ -47,7 +48,8 @@ func (c *Change) checkQuota(op string) error {
 	return c.Repo.CheckQuota(c.pendingBytes())
 }
 
-// pendingBytes estimates how much the change adds to pools, which are written after the quota check.
+// pendingBytes estimates how many bytes of uncommitted transactions the change adds. They are written only
+// after the quota check.
 func (c *Change) pendingBytes() (sum int64) {
 	for _, e := range c.Pools {
 		if e.Pending == nil {

@@ -128,7 +128,8 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 	return out, nil
 }
 
-// WithOptions is like As, but uses the configuration c and does no recovery.
+// WithOptions returns another handle to the repository, with other options, as the method [Repository.As]
+// does. It uses the configuration c, and does not recover interrupted operations.
 func (r *Repository) WithOptions(opts Options, c Config) *Repository {
 	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, sharedState: r.sharedState}
 	out.SetConfig(c)

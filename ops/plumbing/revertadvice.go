@@ -21,7 +21,8 @@ func exchangeAdvice(exchange string) string {
 // revertAdvice returns the hint for a refused attempt to move a branch backwards. It suggests the command
 // that has the same effect on the data, and keeps the history.
 func (g *rewindGuard) revertAdvice(ctx context.Context, w rewind, dropped, own []branch.Block) string {
-	// A command that commits and pulls has also brought in other people's work, which the user wants to keep.
+	// Leave out merge commits. A command that commits and pulls has also merged other people's work, which
+	// the user wants to keep.
 	commits := slices.DeleteFunc(slices.Clone(own), func(b branch.Block) bool { return !b.Absorbed.IsZero() })
 	if w.undo && !w.push && len(commits) > 0 {
 		dropped = commits

@@ -292,13 +292,13 @@ func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
 		"choose a name with other characters too, such as v"+string(name))
 }
 
-// checkNotAmbiguous fails with ErrAmbiguous if name, a branch or tag that points to the block named, is also
-// a prefix of another block's hash.
+// checkNotAmbiguous fails with ErrAmbiguous if name, the name of a branch or tag, is also a prefix of another
+// block's hash. The parameter named is the block that the branch or tag points to.
 //
 // With a thousand blocks, one in 65 names like b440 matches by chance, and that must not break a script. So
-// in a command a name shorter than minReservedPrefix only causes a warning, as in git. A daemon refuses it:
-// its callers see no warning, and any writer may have created the name. A year always means the branch or
-// tag.
+// in a command a name shorter than minReservedPrefix only causes a warning, as in git. A daemon refuses such
+// a name: its callers see no warning, and any writer may have created the name. A name that is a year always
+// means the branch or tag.
 func (r *Repository) checkNotAmbiguous(ctx context.Context, name ref.Name, named object.Hash) error {
 	text := string(name)
 	if !IsHashPrefix(text) || isYear(text) {

@@ -39,7 +39,7 @@ import (
 // ErrPublished means that a change would drop a block that other repositories may rely on.
 var ErrPublished = problem.New("repo.published", "it is published")
 
-// rewind is a move of a branch that may drop blocks.
+// rewind describes a change of a branch's head that may remove blocks from the branch's history.
 type rewind struct {
 	from ref.Branch
 	to   object.Hash // the new head; zero if the branch is deleted
@@ -47,7 +47,8 @@ type rewind struct {
 	push bool        // that operation was a push to this repository
 }
 
-// rewinds returns the moves of the change that are not simply the addition of one block.
+// rewinds returns the moves and deletions of existing branches in c, except the moves that only advance a
+// branch by one block.
 func (c *Change) rewinds(ctx context.Context, chain branch.Chain) ([]rewind, error) {
 	if c.undone != nil {
 		return c.undone, nil
@@ -108,7 +109,7 @@ func (c *Change) checkPublished(ctx context.Context, op string) (drops bool, err
 	return drops, nil
 }
 
-// rewindGuard checks the rewinds of one change.
+// rewindGuard checks each [rewind] in one [Change].
 type rewindGuard struct {
 	change *Change
 	repo   *Repository
@@ -231,7 +232,8 @@ func (g *rewindGuard) blocksSince(ctx context.Context, base, head object.Hash) (
 	return missing, err
 }
 
-// check fails with ErrPublished if one of the blocks that w drops must stay.
+// check fails with ErrPublished if any block in dropped, the blocks that w would remove from a branch, must
+// stay on that branch.
 func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Block) error {
 	refuse := func(b branch.Block, reason, advice string) error {
 		err := fmt.Errorf("cannot drop commit %s from %s: %w: %s", b.ID.Short(), w.from.Name, ErrPublished, reason)
@@ -284,8 +286,9 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 	return refuse(block, reason, "use reset --hard or commit --amend, or "+g.revertAdvice(ctx, w, dropped, own))
 }
 
-// findPublished returns a dropped block that another repository may have, and the reason to believe so. The
-// reason is empty if there is no such block.
+// findPublished looks among the blocks that a rewind would drop for a block that another repository may have.
+// It returns that block, and the reason to believe that it has been published. The reason is empty if there
+// is no such block.
 func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own []branch.Block) (branch.Block, string, error) {
 	if w.push {
 		return dropped[0], "another repository pushed it here", nil
@@ -302,7 +305,8 @@ func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own 
 		if h.local || len(candidates) == 0 {
 			continue
 		}
-		// The candidates form a chain, so a head that contains any of them also contains the oldest.
+		// The blocks in candidates form a chain, so a head whose history contains any of them also contains
+		// the oldest.
 		oldest := candidates[len(candidates)-1]
 		if has, err := merge.IsAncestor(ctx, g.chain, oldest, h.head); err != nil || has {
 			return oldest, h.description + " has it", err
@@ -369,8 +373,8 @@ func (c *Change) IsCommitShared(ctx context.Context, b ref.Branch, batch branch.
 	return other != "", err
 }
 
-// findBatch describes a head that has batch, or returns "" if there is none. It ignores the local branch
-// named by except.
+// findBatch returns the description of a [holder] whose history contains batch, or "" if there is none. It
+// ignores the local branch named by except.
 func (g *rewindGuard) findBatch(ctx context.Context, except ref.Name, batch branch.Batch) (string, error) {
 	holders, err := g.holders(ctx)
 	if err != nil {
@@ -395,7 +399,8 @@ func (g *rewindGuard) hasBatch(ctx context.Context, head branch.Block, batch bra
 	return len(runs) > 0, err
 }
 
-// holder is a head that still contains blocks after they are dropped from the branch that is rewound.
+// holder is a reference, such as another branch or a tag, whose history still contains the blocks that a
+// rewind drops from a branch.
 type holder struct {
 	description string
 	head        branch.Block
@@ -404,8 +409,9 @@ type holder struct {
 	branch      string   // set for a publication; see publicationKey
 }
 
-// holders returns the publications, the remote-tracking branches and tags as they are before the change, and
-// the local branches as they will be after it.
+// holders returns the heads that may contain a block. These are the heads recorded as sent to other
+// repositories, the remote-tracking branches and the tags, all as they are before the change, and the local
+// branches as they will be after the change.
 func (g *rewindGuard) holders(ctx context.Context) ([]holder, error) {
 	if g.heads != nil {
 		return g.heads, nil
@@ -465,7 +471,7 @@ func (g *rewindGuard) isMadeHere(ctx context.Context, b branch.Block) (bool, err
 	return cited.Genesis == g.repo.Config().Directory || next != nil && cited.Genesis == next.Directory, nil
 }
 
-// The ways in which a block can affect another ledger.
+// Phrases for error messages that describe how a block affects another ledger.
 const (
 	handsOverRows   = "hands over rows between ledgers"
 	deliversMessage = "delivers a message from another ledger"
@@ -478,8 +484,8 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 		return "", nil
 	}
 	if !b.Absorbed.IsZero() {
-		// A merge of another repository's head sends or delivers nothing itself: it only repeats the dealings
-		// with other ledgers that took place in that repository.
+		// A block that merges another repository's head does not itself send or deliver anything to a linked
+		// ledger. It only repeats transactions that have already done so in that other repository.
 		source, err := g.chain.Block(ctx, b.Absorbed)
 		if err != nil {
 			return "", err
@@ -496,8 +502,9 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 	return g.describeExchange(ctx, parent.State, b.State)
 }
 
-// describeExchange compares the tables that record messages and handovers in two states. It describes the
-// first kind of exchange that differs, or returns "".
+// describeExchange compares the tables that record messages and handovers in the states before and after. For
+// the first table that differs, it returns a phrase that says how the other ledger is involved, such as that
+// a message is sent. It returns "" if no table differs.
 func (g *rewindGuard) describeExchange(ctx context.Context, before, after object.Hash) (string, error) {
 	errDiffers := errors.New("the tables differ")
 	for _, t := range [...]struct{ table, description string }{

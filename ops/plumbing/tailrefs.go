@@ -22,8 +22,8 @@ const MaxUndoable = 1000
 // there is none. The store calls it before truncating a tail: an unreferenced tail is left over from an
 // interrupted append, whereas a referenced tail is damage.
 //
-// It searches the configuration, refs, pools, inboxes, the intent and the operations that can be undone. It
-// reads no objects.
+// It searches the configuration, refs, pools, inboxes of submitted batches, the record of a change in
+// progress (the intent) and the operations that can be undone. It reads no objects.
 func (r *Repository) findTailReference(ctx context.Context, t *store.Tail) (by string, err error) {
 	c, err := ReadConfig(r.FS)
 	if err != nil {
@@ -40,7 +40,8 @@ func (r *Repository) findTailReference(ctx context.Context, t *store.Tail) (by s
 	return "", nil
 }
 
-// findTailInRefs returns the file of a ref that points into t, or "".
+// findTailInRefs looks for a ref whose object may lie in t, the data after the last completed write to the
+// last pack. It returns the path of that ref's file, or "".
 func (r *Repository) findTailInRefs(ctx context.Context, t *store.Tail) (string, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
@@ -72,7 +73,8 @@ func (r *Repository) findTailInRefs(ctx context.Context, t *store.Tail) (string,
 	return "", nil
 }
 
-// findTailInPools returns the folder of a pool or inbox that points into t, or "".
+// findTailInPools looks for a branch's pool, or its inbox of submitted batches, that refers to an object in
+// t, the data after the store's last committed write. It returns the path of that pool or inbox, or "".
 func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, error) {
 	pools, err := r.PendingBranches()
 	if err != nil {
@@ -122,7 +124,9 @@ func poolRefersTo(p *branch.PendingBatch, t *store.Tail) bool {
 	return false
 }
 
-// findTailInLog describes the intent or a logged operation that points into t, or returns "".
+// findTailInLog looks for an operation that refers to an object in t, the data after the store's last commit.
+// It checks the unfinished operation in IntentFile and the operation log. It returns a description of the
+// operation that it finds, or "".
 func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, error) {
 	stopped, err := r.unfinishedOperation(ctx)
 	if err != nil {
@@ -170,7 +174,7 @@ type RefObjects struct {
 	Directory           object.Hash `json:"directory_head"`
 }
 
-// All returns the non-zero hashes.
+// All returns the hashes in o that are not zero.
 func (o RefObjects) All() []object.Hash {
 	return slices.DeleteFunc([]object.Hash{o.Head, o.Block, o.Object, o.Directory}, object.Hash.IsZero)
 }

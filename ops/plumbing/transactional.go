@@ -12,13 +12,14 @@ import (
 // transactionalFS is a file system that several machines share, such as a folder in an object store. It
 // publishes all writes of an operation at once, so a crash leaves nothing to roll back.
 type transactionalFS interface {
-	// Whole calls fn and, if fn succeeds, publishes its writes atomically. If releases names a lock, the same
-	// request releases it.
+	// Whole calls fn and, if fn succeeds, publishes fn's writes atomically. If the argument releases names a
+	// lock, the request that publishes the writes also releases that lock.
 	Whole(ctx context.Context, releases string, fn func() error) error
-	// Lock extends a local lock to all machines.
+	// Lock returns a lock with the given name that excludes other machines, in addition to the processes that
+	// the lock local excludes on this machine.
 	Lock(name string, local lock.Lock) lock.Lock
-	// Apart makes the writes to the files below path be published separately from all other writes, under the
-	// named lock.
+	// Apart separates the files below path from the rest of the file system: writes to them become visible to
+	// other machines independently of all other writes, and are guarded by the named lock.
 	Apart(path, lock string)
 	// Passing gives the file system a hint that the files below path are large and rarely read twice.
 	Passing(path string)
@@ -54,8 +55,8 @@ func (r *Repository) Atomically(ctx context.Context, fn func() error) error {
 	return r.atomically(ctx, changeLock, fn)
 }
 
-// atomically implements Atomically. releases names a lock in the object store, which the request that
-// publishes the writes also releases. It may be empty.
+// atomically implements Atomically. If releases is not empty, it names a lock in the object store. The same
+// request that publishes fn's writes then releases that lock.
 func (r *Repository) atomically(ctx context.Context, releases string, fn func() error) error {
 	if t, ok := crypt.Stored(r.FS).(transactionalFS); ok {
 		return t.Whole(ctx, releases, fn)

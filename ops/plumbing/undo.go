@@ -153,8 +153,8 @@ func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
 		"it changed something that this version of aergo does not know; undo it with the version that ran the command")
 }
 
-// undoConfig adds the reverse of a configuration change to c. An undo moves no long values, so the settings
-// for their location are left as they are.
+// undoConfig adds the reverse of a configuration change to c. An undo does not move long values between rows
+// and volumes, so the settings that say where long values are stored stay as they are.
 func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	before, after, err := decodeChange[Config](ch)
 	if err != nil {
@@ -177,7 +177,7 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	return nil
 }
 
-// reverseChange calls set with the old and new records of ch exchanged.
+// reverseChange undoes ch by calling set with the value after ch as old, and the value before ch as new.
 func reverseChange[T any](ch oplog.Change, set func(old, new T)) error {
 	before, after, err := decodeChange[T](ch)
 	if err == nil {
@@ -186,7 +186,8 @@ func reverseChange[T any](ch oplog.Change, set func(old, new T)) error {
 	return err
 }
 
-// decodeChange returns the records before and after ch. An absent record is returned as the zero value.
+// decodeChange decodes the values that a ref or the configuration had before and after ch, a change in the
+// operation log. An absent value is returned as the zero value.
 func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
 	for _, v := range []struct {
 		data json.RawMessage

@@ -72,11 +72,13 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 	return keepStagedEdits(entries), nil
 }
 
-// stagingCommands stage the edits in working files as a first step, which the user has not asked for.
+// stagingCommands lists the commands that begin by adding the edits in working files, as aergo add does,
+// although the user has not asked for that step.
 var stagingCommands = []string{"commit", "restore", "stash", "sync"}
 
-// keepStagedEdits shortens an undo whose oldest command began by staging the edits in working files. The
-// edits stay pending; otherwise the files would lose them.
+// keepStagedEdits shortens the list of operations to undo, if the oldest command in it began by turning the
+// edits in working files into pending transactions. That first step is not undone, so the edits stay pending;
+// otherwise the files would lose them.
 func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
 	start := entries[len(entries)-1].N
 	n := len(entries)
@@ -99,9 +101,9 @@ func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
 	return hint.With(err, "aergo revert COMMIT reverses a commit, and aergo restore discards uncommitted changes; aergo log lists the commits")
 }
 
-// undoneRewinds returns a backward move to check for each branch head that the log entries have set. Checking
-// only the net effect of the entries is not enough: a commit may have been pushed and its branch deleted
-// since.
+// undoneRewinds returns, for each branch head that the log entries have set, the move from that head back to
+// the branch's earliest head in the entries. Each of these moves must be checked. Checking only the net
+// effect of the entries is not enough: a commit may have been pushed, and its branch deleted afterwards.
 func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 	rewinds := []rewind{}
 	oldest := map[object.Hash]object.Hash{} // the earliest head in the entries, by branch ID
@@ -131,8 +133,8 @@ func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 // pushOp is the name of a push in the operation logs of both sides.
 const pushOp = "push"
 
-// isIncomingPush reports whether an entry records a push to this repository. A push from this repository
-// moves a remote-tracking branch.
+// isIncomingPush reports whether an entry records a push to this repository. Such a push differs from an
+// outgoing push in that it moves no remote-tracking branch.
 func isIncomingPush(e oplog.Entry) bool {
 	return e.Verb == pushOp && !slices.ContainsFunc(e.Refs, isRemoteChange)
 }

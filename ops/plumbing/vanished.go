@@ -36,8 +36,9 @@ type VanishedFinder struct {
 // NewVanishedFinder returns a VanishedFinder. The caller must pass it the operations newest first.
 func NewVanishedFinder(r *Repository) *VanishedFinder { return &VanishedFinder{r, map[string]bool{}} }
 
-// Find returns the files that entry was the last to write and that are now missing. In a network it ignores
-// branches and tags, which delegates move without the operation log.
+// Find returns the files that are now missing, among the files whose last write is recorded in the given
+// entry of the operation log. In a network it ignores branches and tags, because delegates move them without
+// an entry in that log.
 func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []VanishedFile, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
@@ -99,7 +100,8 @@ func (r *Repository) CheckVanished(ctx context.Context) error {
 	if r.Lower != nil {
 		return nil
 	}
-	// A running operation removes files before its entry is in the log.
+	// Use ReadConsistent, because an operation that is still running removes files before its entry is in the
+	// operation log.
 	return r.ReadConsistent(ctx, func() error { return r.CheckVanishedLocked(ctx) })
 }
 

@@ -31,12 +31,14 @@ func (c *Change) newHeads() []object.Hash {
 	return heads
 }
 
-// raiseVersion raises the folder version if the change's blocks require it.
+// raiseVersion raises the format version of the repository's folder if the change's blocks require it.
 //
 // aergo 0.1 predates editions, and would report a block of edition 1 as invalid. So the version is raised
-// before any ref points to such a block, and that program reports instead that it is too old. This write is
-// not part of the change: it is harmless if the change then fails, and undo does not reverse it. The higher
-// versions, for explicit editions and for long values in volumes, follow these settings up and down.
+// before any ref points to such a block, and aergo 0.1 reports instead that it is too old. This write is not
+// part of the change: it is harmless if the change then fails, and undo does not reverse it.
+//
+// Higher format versions are needed if the configuration sets an explicit edition, or stores long values in
+// volumes. When these settings change, the version is raised or lowered to match.
 func (c *Change) raiseVersion(ctx context.Context) error {
 	now := c.Repo.Config()
 	if c.Config != nil && c.Config.Edition != now.Edition {

@@ -44,7 +44,7 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 	return out, err
 }
 
-// acceptJob holds the state of Accept while it validates and records one act.
+// acceptJob holds the state of Accept while it validates and records one action on a proposal (an [Act]).
 type acceptJob struct {
 	*origin
 	change       *plumbing.Change
@@ -134,8 +134,8 @@ func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
 	return target, err
 }
 
-// checkProposable checks that the branch from may be proposed for the branch into, and sets the event's base.
-// It returns the branch into.
+// checkProposable checks that a merge of the source branch (from) into the target branch (into) may be
+// proposed, and sets a.event.Base to their merge base. It returns the target branch.
 func (a *acceptJob) checkProposable(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
 	target, err := a.requireBranch(ctx, into)
 	source, failed := a.requireBranch(ctx, from)
@@ -161,7 +161,8 @@ func (a *acceptJob) checkProposable(ctx context.Context, from, into ref.Name) (r
 	return target, a.checkSourceUnused(ctx, from)
 }
 
-// checkSourceUnused fails if a proposal from the branch exists that no act has closed or merged yet.
+// checkSourceUnused fails if the branch is the source of a proposal that has not been recorded as closed or
+// merged.
 func (a *acceptJob) checkSourceUnused(ctx context.Context, from ref.Name) error {
 	number, err := a.log.readNumber(ctx, tableWaiting, rowkey.Text(string(from)))
 	if err != nil || number == 0 {
@@ -170,8 +171,8 @@ func (a *acceptJob) checkSourceUnused(ctx context.Context, from ref.Name) error 
 	return refusedf(number, "it already proposes branch %s", from)
 }
 
-// addToProposal validates an act on an existing proposal, carries it out, and queues its event. It returns
-// the proposal's target branch, for appendBlock.
+// addToProposal validates a user's action (an [Act]) on an existing proposal, carries it out, and queues the
+// transaction that records it as an [Event]. It returns the proposal's target branch, for appendBlock.
 func (a *acceptJob) addToProposal(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
 	p, err := a.readProposal(ctx, e.Number)

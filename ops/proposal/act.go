@@ -16,10 +16,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// Kind is the type of an act.
+// Kind is the type of an [Act], a user's action on a proposal.
 type Kind string
 
-// The kinds of acts.
+// The kinds of actions that a user can take on a proposal.
 const (
 	Open           Kind = "open"
 	Comment        Kind = "comment"
@@ -30,17 +30,17 @@ const (
 	Merge          Kind = "merge"
 )
 
-// Limits of acts.
+// Limits on the signed actions on a proposal, such as comments and approvals.
 const (
 	MaxTitleBytes = 256
 	MaxTextBytes  = 16 << 10
 	maxCellBytes  = 2 << 10 // limit for each field of a Cell
-	// MaxActs limits the acts of one proposal, which are all read together. A proposal at the limit can still
-	// be closed or merged.
+	// MaxActs limits the number of actions on one proposal, since they are all read together. A proposal at
+	// the limit can still be closed or merged.
 	MaxActs = 2000
 )
 
-// domain is the signature domain of acts.
+// domain is the signature domain of an [Act], a user's signed action on a proposal.
 const domain key.Domain = "aergo/proposal/v1"
 
 // Cell is the subject of a comment: a table, a row of the table, or a field of the row.
@@ -66,10 +66,10 @@ type Act struct {
 	Seal       key.Signature // signature of all other fields
 }
 
-// actItems is the length of an act's array, with the version.
+// actItems is the number of items, including the version, in the array that encodes an action on a proposal.
 const actItems = 15
 
-// encode returns the record that is signed.
+// encode returns the encoding of a, which is the data that its author signs.
 func (a *Act) encode() []byte {
 	b := object.AppendUint(object.AppendArray(nil, actItems), 1)
 	b = object.AppendUint(object.AppendText(b, string(a.Kind)), a.Number)
@@ -85,7 +85,7 @@ func (a *Act) encode() []byte {
 	return object.AppendBytes(b, a.Approval[:])
 }
 
-// id returns the hash of the record.
+// id returns the hash of a's encoding.
 func (a *Act) id() object.Hash { return object.Sum(a.encode()) }
 
 // sign sets the signer and the signatures.
@@ -109,8 +109,8 @@ func (a *Act) approval() approval.Approval {
 	return approval.Approval{Key: a.By, Signature: a.Approval}
 }
 
-// submission returns a submission to the branch of proposals, whose Batch field holds the encoded act instead
-// of a batch.
+// submission wraps the signed action a in a submission to the branch that stores proposals. The submission's
+// Batch field holds the encoded action instead of a batch.
 func (a *Act) submission() mempool.Submission {
 	return mempool.Submission{Branch: Branch, Batch: a.encode(), Seal: a.Seal[:]}
 }
@@ -139,8 +139,8 @@ func decodeAct(s mempool.Submission) (Act, error) {
 	return a, a.check()
 }
 
-// check validates the fields of an act, without regard to any proposal. The error wraps ErrBadAct or
-// plumbing.ErrTooLarge.
+// check validates the fields of a, without looking at the proposal that a refers to. The error wraps
+// ErrBadAct or plumbing.ErrTooLarge.
 func (a *Act) check() error {
 	c, opens := a.Cell, a.Kind == Open
 	bad := func(why string) error { return fmt.Errorf("%w: %s", ErrBadAct, why) }

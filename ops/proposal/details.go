@@ -33,7 +33,7 @@ type Details struct {
 	Cells     []exchange.OpenCell
 }
 
-// Commit is a batch from which a merge brings transactions.
+// Commit describes one batch whose transactions, or some of them, the proposed merge would add to the target.
 type Commit struct {
 	Batch        object.Hash
 	Author       object.Identity // the name is stated by the batch, and is not verified

@@ -27,7 +27,8 @@ var (
 	// ErrRefused says that the state of a proposal does not allow a request: the proposal is closed, has a
 	// new head, lacks approvals or has conflicts.
 	ErrRefused = problem.New("proposal.refused", "request refused")
-	// ErrBadAct means that an act lacks a field, or has a field that its kind does not allow.
+	// ErrBadAct means that an [Act], a signed action on a proposal, lacks a field, or has a field that its
+	// kind does not allow.
 	ErrBadAct = problem.New("proposal.bad-act", "invalid proposal request")
 )
 
@@ -43,5 +44,5 @@ type API interface {
 // Service implements API for one repository.
 type Service struct{ in *plumbing.Repository }
 
-// Of returns the operations for a repository.
+// Of returns the [Service] that provides this package's operations on proposals for the repository r.
 func Of(r *plumbing.Repository) Service { return Service{r} }

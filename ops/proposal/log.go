@@ -32,7 +32,8 @@ const (
 	lastKey      = "proposal"
 )
 
-// Event is an act as the repository has recorded it.
+// Event is an [Act], a signed action on a proposal such as opening or approving it, as the repository has
+// recorded it.
 type Event struct {
 	Act                // Number is set in the opening event, too
 	Name   string      // the signer's name at the time
@@ -47,7 +48,8 @@ type Event struct {
 	Weight approval.Weight // empty if the review is stale, or the proposal is not open
 }
 
-// signed returns the act as it was signed.
+// signed returns the event's [Act] in the form in which its author signed it. The act that opens a proposal
+// was signed without the proposal's number.
 func (e *Event) signed() *Act {
 	a := e.Act
 	if a.Kind == Open {
@@ -56,7 +58,8 @@ func (e *Event) signed() *Act {
 	return &a
 }
 
-// columns returns the texts and the byte strings of an event, by the names of their fields.
+// columns returns two maps from field names to the fields of e: the first for its text fields, the second for
+// its byte fields.
 func (e *Event) columns() (texts map[string]*string, blobs map[string][]byte) {
 	return map[string]*string{
 			"kind": (*string)(&e.Kind), "name": &e.Name, "into": (*string)(&e.Into), "from": (*string)(&e.From), "title": &e.Title,
@@ -195,9 +198,9 @@ func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 	return specs
 }
 
-// appendBlock adds a block of transactions to the branch of proposals. If that branch does not exist yet, it
-// is created at the empty root block of the existing branch given in the parameter beside, because delegates
-// reject a branch with a root of its own.
+// appendBlock adds a block of transactions to the branch that stores proposals. The parameter beside is an
+// existing branch. If the branch of proposals does not exist yet, it is created at that branch's empty root
+// block, because delegates reject a branch with a root of its own.
 func appendBlock(
 	ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec,
 ) (branch.Block, error) {

@@ -20,14 +20,15 @@ import (
 // State is the stage of a proposal's life cycle.
 type State string
 
-// The states.
+// The states of a proposal.
 const (
 	IsOpen   State = "open"
 	IsMerged State = "merged"
 	IsClosed State = "closed"
 )
 
-// Proposal is the state that follows from a proposal's acts and the heads of its branches.
+// Proposal is the current state of a proposal, derived from the signed actions that people have taken on it
+// and from the heads of its two branches.
 type Proposal struct {
 	Number          uint64
 	Title           string
@@ -136,7 +137,8 @@ func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*orig
 	return at, err
 }
 
-// branch returns a branch of the origin, and false if it has none of that name.
+// branch returns the named branch of the repository that holds the proposals, and false if there is no such
+// branch.
 func (o *origin) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
 	if o.remote == "" {
 		b, err = o.repo.Refs.Branch(ctx, name)

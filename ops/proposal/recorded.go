@@ -9,16 +9,17 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// A network with fees charges the signer of an act for the block that records it. A delegate makes that
-// block, so these limits stop the delegate from inflating the fee, and from recording an old act again.
+// In a network with fees, the signer of an [Act] on a proposal pays for the block that records the act. A
+// delegate makes that block, so these limits stop the delegate from inflating the fee, and from recording an
+// old act again.
 const (
 	recordSlackBytes = 4 << 10        // the most by which the block's batch may exceed the act's size
 	freshMillis      = 60 * 60 * 1000 // the longest time from the signature to the block
 )
 
-// ReadEvent returns the event that a block of the branch of proposals records, with its signatures verified.
-// It returns nil if the block does more than record one event, if the act was signed more than freshMillis
-// before the block, or if the act was recorded before.
+// ReadEvent returns the event that b records, with its signatures verified. b is a block of the branch that
+// stores proposals. ReadEvent returns nil if b does more than record one event, if the event's signed action
+// ([Act]) was signed more than freshMillis before the block, or if that action was recorded before.
 func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, error) {
 	size, err := measureRecord(ctx, l, b)
 	if err != nil || size == 0 {

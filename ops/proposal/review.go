@@ -43,9 +43,10 @@ type Request struct {
 	Title string   // empty for the message of the first commit
 }
 
-// Review signs an act, has the repository or its remote accept it, and returns the updated proposal. With a
-// remote, it fetches afterwards. To propose the checked-out branch to a remote, it pushes the branch first;
-// if the signer already has an open proposal for it, only the push happens. It returns the errors of Accept.
+// Review signs an action on a proposal (an [Act]), has the repository or its remote accept the action, and
+// returns the updated proposal. With a remote, it fetches afterwards. To propose the checked-out branch to a
+// remote, it pushes the branch first; if the signer already has an open proposal for that branch, only the
+// push happens. It returns the errors of Accept.
 func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	r := v.in
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
@@ -106,7 +107,8 @@ func folderError() error {
 		fmt.Errorf("%w: without a daemon, using proposals needs write access", plumbing.ErrNotPermitted))
 }
 
-// deliver submits an act, and fetches the result.
+// deliver submits a signed action on a proposal to the remote named to, and fetches the result. If to is
+// empty, this repository accepts the action itself.
 func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) error {
 	if to == "" {
 		_, err := Accept(ctx, v.in, s)
@@ -130,7 +132,8 @@ func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) e
 	return nil
 }
 
-// completeAct fills in the target, head and cell of an act on an existing proposal.
+// completeAct completes act, a user's action on an existing proposal. It fills in the proposal's target
+// branch and head, and resolves the cell that the action refers to, if any.
 func (v Service) completeAct(ctx context.Context, req Request, act *Act) error {
 	at, err := originOf(ctx, v.in, req.Remote)
 	if err != nil {
@@ -195,7 +198,7 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 	return c, nil
 }
 
-// completeOpenAct fills in an act that opens a proposal, and pushes the branch if necessary. isOpen reports
+// completeOpenAct fills in an [Act] that opens a proposal, and pushes the branch if necessary. isOpen reports
 // whether the branch already has an open proposal.
 func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
 	if req.Remote != "" {
@@ -235,7 +238,8 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 	return at.push(ctx, source, target, act)
 }
 
-// findSource returns the origin's branch with the given name or, if name is empty, the checked-out branch.
+// findSource returns the named branch of the repository that holds the proposals. If name is empty, it
+// returns the local checked-out branch.
 func (o *origin) findSource(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	if name == "" {
 		return o.repo.CurrentBranch(ctx)
@@ -257,7 +261,8 @@ func (o *origin) findTarget(ctx context.Context, name, from ref.Name) (ref.Branc
 	return o.requireBranch(ctx, plumbing.DefaultBranch)
 }
 
-// titleOf returns the first line of the first message that a merge brings, cut to the length of a title.
+// titleOf returns a title for a proposal: the first line of the first batch message among the changes that
+// the planned merge brings, cut to MaxTitleBytes.
 func titleOf(plan *merge.Plan) string {
 	for i := range plan.Spans {
 		if title := strings.TrimSpace(words.Clean(words.FirstLine(plan.Spans[i].Batch.Message))); title != "" {

@@ -26,9 +26,10 @@ type RuleRequest struct {
 	From      []string // names, and teams as @finance or role:finance
 }
 
-// Rules returns the protections of this repository, or of a remote. It asks the remote, because a fetch
-// brings a remote's Directory only into a clone of it, and not into the repository from which it was created.
-// If the remote does not answer, the protections are those of the last fetch.
+// Rules returns the branch protections of this repository or, if remote is not empty, of that remote. It
+// contacts the remote, because a fetch does not always bring the remote's Directory: it does so if this
+// repository is a clone of the remote, but not if the remote was created from this repository. If the remote
+// does not answer, Rules returns the protections as of the last fetch.
 func (v Service) Rules(ctx context.Context, remote string) ([]directory.Protection, error) {
 	if remote != "" {
 		if theirs, err := v.openRemoteDirectory(ctx, remote); err == nil {
@@ -75,7 +76,7 @@ func (v Service) SetRule(ctx context.Context, req RuleRequest) ([]directory.Prot
 	return v.Rules(ctx, req.Remote)
 }
 
-// changeRemote changes the Directory of a remote, and fetches it.
+// changeRemote changes the Directory of a remote, and then fetches from that remote.
 func (v Service) changeRemote(ctx context.Context, name string, change admin.DirectoryChange) error {
 	config, err := v.in.FreshConfig()
 	if err != nil {

@@ -14,8 +14,9 @@ import (
 	"aergo/table/value"
 )
 
-// explainMissingRow adds to missing, the error for a row that was not found, which other ledger may hold the
-// row. It does so only if the table was split between ledgers. row is the state key.
+// explainMissingRow extends missing, the error for a row that was not found, with a note on which other
+// ledger may hold the row. It does so only if the table was split between ledgers. row is the row's state
+// key.
 func explainMissingRow(ctx context.Context, s Snapshot, tableID string, row []byte, missing error) error {
 	schema, err := SchemaIn(ctx, s, tableID)
 	if err != nil {

@@ -359,7 +359,8 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	if err != nil {
 		return nil, err
 	}
-	// Fields are followed under their columns' IDs, and named at the end.
+	// Trace each field through the history by its column's ID, which survives a rename. The IDs are replaced
+	// by the columns' names at the end.
 	out := make([]FieldBlame, len(row.Fields))
 	unattributed := map[string]int{}
 	for i, f := range row.Fields {
@@ -416,14 +417,15 @@ func explainDeletion(ctx context.Context, r *plumbing.Repository, tableName, key
 	return cmp.Or(plumbing.Ignore(err, errStopWalk), missing)
 }
 
-// isShownAs reports whether the value stored is displayed as the value shown, which may be its text form.
+// isShownAs reports whether two encoded values, stored and shown, are displayed alike. The value shown may be
+// the result of converting the stored value to text.
 func isShownAs(stored, shown []byte) bool {
 	return (value.KindOf(stored) == value.KindNull) == (value.KindOf(shown) == value.KindNull) && normalize.SamePlain(stored, shown)
 }
 
-// rowBefore returns the tracked row in the state of b's parent (nil if it does not exist there), and that
-// parent (nil if b is the root). If the boolean is true, the row is known to be unchanged since the tracker's
-// previous read.
+// rowBefore returns the row that the tracker follows, as it is in the state of b's parent, or nil if it does
+// not exist there. It also returns that parent, or nil if b has none. If the boolean is true, the row is
+// known to be unchanged since the tracker's previous read.
 func rowBefore(ctx context.Context, r *plumbing.Repository, b branch.Block, row *state.Tracker) ([]byte, *branch.Block, bool, error) {
 	if b.Parent.IsZero() {
 		return nil, nil, false, nil

@@ -35,8 +35,9 @@ func NewKeyFinder(ctx context.Context, tree state.Tree, view *branch.Overlay, sc
 	return &KeyFinder{ctx: ctx, tree: tree, view: view, schemas: schemas, kinds: map[string]*keyKinds{}}
 }
 
-// Find returns the stored spelling of the key comps, and true, if the row exists. Otherwise it returns the
-// key that a new row should get, and false.
+// Find looks for the row whose key has the components comps, in any equivalent notation. If the row exists,
+// Find returns the key as it is stored, and true. Otherwise it returns the key that a new row should get, and
+// false.
 func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.Component, bool, error) {
 	if exists, err := k.has(tableName, comps); err != nil || exists {
 		return comps, exists, err

@@ -32,8 +32,9 @@ type quoteFlaws struct {
 	deleted []flawedKey // deleted in the other ledger, and kept because rows refer to them; ascending
 	hint    string      // for UnprovenRead.Hint
 
-	// guard checks a read by the rules for contract functions. It is nil if proofs from the other ledger
-	// cover the whole table, or if the edition has no proofs for ranges of keys.
+	// guard checks that a read of a quoted table is covered by proofs, by the same rules that apply to reads
+	// by contract functions. It is nil if proofs from the other ledger cover the whole table, or if the
+	// edition has no proofs for ranges of keys.
 	guard *vm.TableGuard
 }
 
@@ -42,7 +43,8 @@ type flawedKey struct {
 	text  string
 }
 
-// findFlawed returns the first key with from <= key < to, or nil. A nil to means no upper bound.
+// findFlawed returns the first element of keys, a sorted list, whose key k satisfies from <= k < to. It
+// returns nil if there is no such element. If the argument to is nil, there is no upper bound.
 func findFlawed(keys []flawedKey, from, to []byte) *flawedKey {
 	at, _ := slices.BinarySearchFunc(keys, from, func(k flawedKey, from []byte) int { return bytes.Compare(k.tuple, from) })
 	if at == len(keys) || to != nil && bytes.Compare(keys[at].tuple, to) >= 0 {
@@ -189,8 +191,8 @@ func (t *TableReader) readQuoteFlaws(ctx context.Context) (*quoteFlaws, error) {
 }
 
 // openGuard creates the [vm.TableGuard] that checks reads of the table against the proofs from a linked
-// ledger. If these proofs do not cover a scan of the whole table, it stores the guard in flaws, so that each
-// read is checked.
+// ledger. If these proofs do not cover a scan of the whole table, it sets flaws.guard, so that each read is
+// checked.
 func (t *TableReader) openGuard(ctx context.Context, flaws *quoteFlaws) error {
 	runtime, ok := t.snapshot.Ledger.Runtime.(*vm.Runtime)
 	if !ok || !t.hasProvenSearches() || t.repo.CheckCanRead(link.RangesTable) != nil || t.repo.CheckCanRead(link.SplitsTable) != nil {
@@ -216,7 +218,9 @@ func (t *TableReader) hasProvenSearches() bool {
 	return editions.Of(t.snapshot.Ledger.Edition).CompleteQuotes
 }
 
-// readFlawedKeys fills in flaws.dropped and flaws.deleted.
+// readFlawedKeys finds the keys whose quoted rows are unreliable. It stores in flaws.dropped the keys that
+// were quoted from a block which the other ledger has since dropped. It stores in flaws.deleted the keys
+// whose rows the other ledger has deleted, but this ledger still keeps.
 func (t *TableReader) readFlawedKeys(ctx context.Context, name, remoteTable string, flaws *quoteFlaws) error {
 	from, to := link.RangeBelow(rowkey.Append(nil, rowkey.Text(name), rowkey.Text(remoteTable))).StateKeys(link.QuotesTable)
 	yes := value.AppendBool(nil, true)

@@ -275,7 +275,8 @@ func nonEmptyTables(ctx context.Context, r *plumbing.Repository, tree state.Tree
 	return names, nil
 }
 
-// tablesOf returns the tables that have keys of one kind. It reads one key for each table.
+// tablesOf returns the tables that have state keys of the given kind, such as keys of rows or of schemas. It
+// reads one key for each table.
 func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string, error) {
 	var names []string
 	c := tree.Cursor(ctx)

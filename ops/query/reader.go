@@ -103,8 +103,8 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type TableReader struct {
 	Name   string
 	Schema *table.Schema // nil if there is none; shared with other readers
-	// Erasures holds the erasures that are known to be applied to the rows. Data derived from the rows is not
-	// valid under a different set.
+	// Erasures holds the erasures that are known to be applied to the rows. Data that was derived from the
+	// rows is valid only as long as this set of erasures stays the same.
 	Erasures *erasure.Set
 
 	repo     *plumbing.Repository
@@ -156,7 +156,8 @@ func (t *TableReader) appendBounds(first, end, from, to []byte) ([]byte, []byte)
 	return first, append(append(end, t.prefix...), to...)
 }
 
-// Count returns how many rows are in a range of keys. It reads two paths of the tree.
+// Count returns how many rows are in a range of keys. It reads only the nodes of the state tree that lead to
+// the two ends of the range.
 func (t *TableReader) Count(ctx context.Context, from, to []byte) (uint64, error) {
 	first, end := t.appendBounds(nil, nil, from, to)
 	return t.tree.CountRange(ctx, first, end)

@@ -31,7 +31,7 @@ type Schedule struct {
 // Bound returns the greatest possible speed-up over one worker.
 func (s *Schedule) Bound() float64 { return float64(max(s.Work, 1)) / float64(max(s.CriticalPath, 1)) }
 
-// ScheduleNode is a node of the tree.
+// ScheduleNode is a node of a block's transaction tree.
 type ScheduleNode struct {
 	Kind     string // "leaf", "series", "parallel" or "cut"
 	First    int    // position of its first transaction in the block
@@ -64,11 +64,12 @@ type HotRow struct {
 	Transactions int
 }
 
-// maxNodeHotRows bounds the hot rows of a node.
+// maxNodeHotRows is the maximum number of rows with conflicting transactions ([HotRow]) that are listed for
+// one node of the transaction tree.
 const maxNodeHotRows = 3
 
-// ReadSchedule returns the schedule of the block that a revision names, with the costs in the block's
-// receipts.
+// ReadSchedule returns the transaction tree of the block that a revision names, annotated with the
+// transactions' costs as the block's receipts record them.
 func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Schedule, error) {
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
@@ -110,7 +111,8 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 	return s, nil
 }
 
-// scheduleRows decodes the keys of hot rows.
+// scheduleRows converts the rows on which a block's transactions conflict to ScheduleRows, and decodes their
+// keys.
 func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 	out := make([]ScheduleRow, len(rows))
 	for i, row := range rows {
@@ -125,7 +127,7 @@ func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 	return out
 }
 
-// nodeBuilder makes the nodes of a schedule, in depth-first order.
+// nodeBuilder makes the nodes that describe a block's transaction tree, in depth-first order.
 type nodeBuilder struct {
 	costs []uint32
 	hot   *contention.Report
@@ -162,7 +164,8 @@ func (p *nodeBuilder) node(n dtt.Node) ScheduleNode {
 	return out
 }
 
-// markCritical marks the longest path through a tree; the first one if there are several.
+// markCritical sets Critical on the nodes of the longest path through the tree at n. If several paths are
+// equally long, it marks the first.
 func (n *ScheduleNode) markCritical() {
 	n.Critical = true
 	for i := range n.Children {

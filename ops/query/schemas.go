@@ -38,7 +38,8 @@ func SchemaIn(ctx context.Context, s Snapshot, name string) (*table.Schema, erro
 	return s.Schemas(ctx).Named(name)
 }
 
-// Named is like Of, but also accepts the name of a renamed table.
+// Named is like [Schemas.Of], but accepts a table's current name as well as its ID. The two differ if the
+// table has been renamed.
 func (s *Schemas) Named(name string) (*table.Schema, error) {
 	id, err := s.TableID(name)
 	if err != nil {
@@ -73,8 +74,8 @@ func (s *Schemas) Of(name string) (*table.Schema, error) {
 	return sc, nil
 }
 
-// NameOf returns the current column name of a stored field. If the schema cannot be read, as in a clone of
-// other tables, it returns field.
+// NameOf returns the current column name of a stored field of the named table. If the table's schema cannot
+// be read, as in a filtered clone that lacks the table, it returns field.
 func (s *Schemas) NameOf(name, field string) string {
 	sc, err := s.Named(name)
 	if err != nil || field == "" {

@@ -9,7 +9,8 @@ import (
 	"aergo/table/value"
 )
 
-// TypeNote is the topic of the schema note that holds a column's declared type in SQL.
+// TypeNote identifies the kind of note (named metadata in a table's schema) that holds the SQL type with
+// which a column was declared.
 const TypeNote = "type"
 
 // KeySpelling decides which keys of a table name the same row. Usually all spellings that package normalize
@@ -36,7 +37,8 @@ func SpellingOf(schema *table.Schema) (s KeySpelling) {
 	return s
 }
 
-// Variants is normalize.KeyVariants for the table.
+// Variants returns the other spellings of key (see [normalize.KeyVariants]), except for spellings that the
+// table treats as different keys.
 func (s KeySpelling) Variants(key []rowkey.Component) [][]rowkey.Component {
 	return slices.DeleteFunc(normalize.KeyVariants(key), func(other []rowkey.Component) bool { return s.TellsApart(key, other) })
 }
@@ -51,7 +53,8 @@ func (s KeySpelling) TellsApart(a, b []rowkey.Component) bool {
 	return false
 }
 
-// Canonical is normalize.CanonicalKey for the table.
+// Canonical returns a form of key that is equal for all spellings that name the same row of the table. It is
+// like [normalize.CanonicalKey], but tells spellings apart in the key columns that must match exactly.
 func (s KeySpelling) Canonical(key []rowkey.Component) string {
 	canonical := []byte(normalize.CanonicalKey(key))
 	for i := range min(len(s.isExact), len(key)) {

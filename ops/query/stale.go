@@ -30,8 +30,8 @@ type staleCache struct {
 	byTable map[string]staleEntry
 }
 
-// staleEntry holds the derived fields of a table in one state. Its map of stale results is nil until a query
-// reads one of these fields.
+// staleEntry caches, for one table in one state, which fields are calculated by spreadsheet formulas and
+// which of their results are outdated. The map stale is nil until a query reads one of these fields.
 type staleEntry struct {
 	state  object.Hash
 	fields []string
@@ -50,8 +50,9 @@ func (c *staleCache) put(tableID string, a staleEntry) {
 	c.byTable[tableID] = a
 }
 
-// StaleResults returns the stale formula results in the columns whose names isWanted accepts. It reads the
-// table's rows only if one of these columns is derived.
+// StaleResults returns, for the columns whose names isWanted accepts, the stored results of spreadsheet
+// formulas that are out of date. It reads the table's rows only if one of these columns is calculated by
+// formulas.
 func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column string) bool) (all []derived.Stale, err error) {
 	if t.Schema == nil {
 		return nil, nil

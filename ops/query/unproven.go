@@ -19,7 +19,8 @@ import (
 type UnprovenRead struct {
 	Table  string `json:"table"`
 	Reason string `json:"reason"`
-	// Hint replaces the usual advice for a table that can be quoted only key by key.
+	// Hint, if set, is returned by Advice in place of its usual text. It is set for a table whose rows can be
+	// copied from the other ledger only one key at a time.
 	Hint string `json:"hint,omitempty"`
 }
 
@@ -46,13 +47,14 @@ func adviseSearchByKey(kind, linkName, tableName string) string {
 	return ""
 }
 
-// Warning returns the warning to show with a result that depends on the read.
+// Warning returns the warning to show with a query result that depends on the unproven read u.
 func (u UnprovenRead) Warning() string {
 	return fmt.Sprintf("the answer is not proven: %s; %s", u.Reason, u.Advice())
 }
 
-// QuoteLog collects the first UnprovenRead of each table. It travels in a context, so that it also sees the
-// reads of views, whichever engine answers them. It is safe for concurrent use.
+// QuoteLog collects, for each table quoted from another ledger, the first read that no proof covers
+// ([UnprovenRead]). It is passed in a context, so that it also sees the reads made by SQL views, whichever
+// SQL engine runs them. It is safe for concurrent use.
 type QuoteLog struct {
 	mu    sync.Mutex
 	reads []UnprovenRead
@@ -60,7 +62,8 @@ type QuoteLog struct {
 
 type quoteLogKey struct{}
 
-// WithQuoteLog returns a context with a log, and that log. If ctx has a log already, it is kept.
+// WithQuoteLog returns a context that carries a [QuoteLog], and that QuoteLog. If ctx carries a QuoteLog
+// already, it is kept.
 func WithQuoteLog(ctx context.Context) (context.Context, *QuoteLog) {
 	if log := quoteLogOf(ctx); log != nil {
 		return ctx, log
@@ -83,8 +86,8 @@ func (l *QuoteLog) Take() []UnprovenRead {
 	return reads
 }
 
-// Refuse clears the log, and returns an error wrapping ErrUnreliableQuote if it held any read. Statements
-// that change rows call it instead of Take.
+// Refuse clears the log, and returns an error wrapping ErrUnreliableQuote if the log held an [UnprovenRead].
+// Statements that change rows call Refuse instead of Take.
 func (l *QuoteLog) Refuse() error {
 	reads := l.Take()
 	if len(reads) == 0 {

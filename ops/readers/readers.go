@@ -25,26 +25,31 @@ import (
 
 const (
 	separator = ","
-	// contractPrefix begins a reader of the form contract:NAME/TOPIC.
+	// contractPrefix begins an entry of the form contract:NAME/TOPIC in a list of readers. Such an entry lets
+	// the contract decide who may read.
 	contractPrefix = "contract:"
 )
 
-// GateFor returns the gate for the holder of the key who. The zero key means an unknown user.
+// GateFor returns the function that decides which private files the holder of the key who may receive. The
+// zero key means an unknown user.
 func GateFor(r *plumbing.Repository, who key.Public) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return who, nil })
 }
 
-// CallerGate returns the gate for the caller of an operation; see CallerKey.
+// CallerGate returns a function that checks whether the caller of an operation may read a private file.
+// CallerKey identifies the caller.
 func CallerGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return CallerKey(ctx, r) })
 }
 
-// NodeGate returns the gate that decides which contents the repository may store; see NodeKey.
+// NodeGate returns the access check that decides which private files' contents the repository may store. The
+// check uses the key that [NodeKey] returns.
 func NodeGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return NodeKey(ctx, r) })
 }
 
-// newGate returns a gate that calls load only for the first private file, since most repositories have none.
+// newGate returns a function that checks a user's access to private files. That function calls load for the
+// user's key only when it checks its first private file, since most repositories have none.
 func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.Gate {
 	load = sync.OnceValues(load)
 	return func(ctx context.Context, f blobstore.PrivateFile) error {
@@ -99,7 +104,8 @@ func currentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.D
 	return l.Directory, nil
 }
 
-// checkAccess fails with blobstore.ErrPrivate unless the holder of the key who may have the content of f.
+// checkAccess fails with blobstore.ErrPrivate unless the key's holder may have the content of f. The
+// parameter who is that key.
 func checkAccess(ctx context.Context, r *plumbing.Repository, who key.Public, f blobstore.PrivateFile) error {
 	d, err := currentDirectory(ctx, r)
 	if err != nil {
@@ -144,8 +150,9 @@ func personOf(d *directory.Directory, who key.Public, nowMillis uint64) (directo
 	return person, isValid
 }
 
-// includes reports whether person is among the readers in all. It asks contracts last. A contract that gives
-// no answer grants no access.
+// includes reports whether person is among the readers that the argument all lists. An entry may name a
+// contract that decides on access; such contracts are asked last. A contract that gives no answer grants no
+// access.
 func includes(ctx context.Context, r *plumbing.Repository, d *directory.Directory, all []string, person directory.Person) (bool, error) {
 	if namesPerson(all, person) {
 		return true, nil

@@ -20,10 +20,11 @@ import (
 	"aergo/repo/object"
 )
 
-// Everybody is the list of readers that makes a file public.
+// Everybody is the value that, given as a file's list of readers, makes the file public.
 const Everybody = directory.Anyone
 
-// maxContracts bounds the contracts among the readers that Resolve accepts.
+// maxContracts is the maximum number of contracts that Resolve accepts in the list of a private file's
+// readers.
 const maxContracts = 4
 
 // ErrInvalid means that a list of readers cannot be used.
@@ -92,7 +93,8 @@ func checkSupported(ctx context.Context, r *plumbing.Repository) error {
 	return nil
 }
 
-// resolveOne checks one reader, and returns it as a file stores it.
+// resolveOne checks one entry in the list of a private file's readers: a person, a team or a contract. It
+// returns the entry in its stored form, such as role:NAME for @NAME.
 func resolveOne(ctx context.Context, r *plumbing.Repository, d *directory.Directory, word string) (string, error) {
 	if _, known := d.Person(word); known {
 		return word, nil

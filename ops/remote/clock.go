@@ -43,8 +43,9 @@ func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, head
 	return nil
 }
 
-// wasAccepted reports whether b was already stored, and a ref points to a block that is at least as late.
-// Being stored is not enough, because a batch brings along the block that it was based on.
+// wasAccepted reports whether this repository has accepted the block b before: b is already stored, and a ref
+// points to a block whose time is not earlier than b's. Being stored is not enough, because receiving a batch
+// also stores the block on which the batch was based.
 func wasAccepted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
 	if had, err := r.Store.Has(ctx, b.ID); err != nil || !had {
 		return false, err

@@ -217,8 +217,8 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 	return nil
 }
 
-// removeContents empties a folder except for the lock and the spool. It removes IncomingFile last, so that an
-// interrupted cleanup is repeated.
+// removeContents empties a folder, except for the lock and the objects that an interrupted transfer has
+// saved. It removes IncomingFile last, so that an interrupted cleanup is repeated.
 func removeContents(fs billy.Filesystem) error {
 	infos, err := durable.List(fs, "")
 	if err != nil {
@@ -424,7 +424,8 @@ func (cl *cloneJob) startBranch(ctx context.Context, rc *Receiver) (ref.Branch, 
 	if err != nil {
 		return b, err
 	}
-	// The remote's branches lead past the end of this clone, so they are not tracked.
+	// The remote's branches have commits after the revision at which this clone ends, so the clone gets no
+	// remote-tracking branches for them.
 	cl.refs.Branches = nil
 	return b, nil
 }

@@ -146,7 +146,8 @@ func hasSeal(kind object.Kind) bool {
 	return kind == object.KindHeader || kind == object.KindBatch || kind == object.KindOrder || kind == object.KindTag
 }
 
-// storeFrames stores the frames that send produces, and hashes their objects in parallel.
+// storeFrames stores the frames of pack files that the function send produces, and hashes the objects in
+// these frames in parallel.
 func (c *packCopier) storeFrames(ctx context.Context, send func(fn func(frame []byte) error) error) error {
 	queue := make(chan []byte, framesAhead)
 	workers, workCtx := errgroup.WithContext(ctx)
@@ -189,7 +190,8 @@ func (c *packCopier) storeFrames(ctx context.Context, send func(fn func(frame []
 	return nil
 }
 
-// framesAhead is the number of frames that may wait for a worker.
+// framesAhead is how many compressed groups of objects (pack frames) may be queued for the goroutines that
+// process them.
 const framesAhead = 64
 
 // visit marks an object as seen, and calls accept.
@@ -198,8 +200,8 @@ func (c *packCopier) visit(ctx context.Context, kind object.Kind, h object.Hash)
 	return c.accept(ctx, kind, h)
 }
 
-// accept checks the kind and signature of a copied object. If the frames did not include it, accept receives
-// it separately.
+// accept checks the kind and signature of a copied object. If the object was not in the copied pack data,
+// accept fetches it separately.
 func (c *packCopier) accept(ctx context.Context, kind object.Kind, h object.Hash) error {
 	got := c.to.Kind(h)
 	if got == 0 {
@@ -311,6 +313,6 @@ func (c *packCopier) checkAuthority(ctx context.Context, r *plumbing.Repository,
 // canCopyPacks reports whether the clone may copy the history without executing it.
 func (cl *cloneJob) canCopyPacks() bool {
 	isWhole := cl.req.Depth == 0 && cl.req.At == "" && len(cl.req.Tables) == 0
-	// The execution of a history with erasures cannot be deferred.
+	// A history with erasures must be executed during the clone, not later.
 	return cl.req.CopyFromBytes > 0 && isWhole && !slices.ContainsFunc(cl.refs.Tags, isErasure)
 }

@@ -20,7 +20,7 @@ import (
 // Directory gives access to the Directory of a remote repository. The holder of a key in it can read and
 // change it from any machine, without a clone or a login on the host. The caller must close it.
 type Directory struct {
-	// Newest is the newest Directory that the repository has presented. All its blocks have been validated.
+	// Newest is the newest Directory that the remote repository has sent. All its blocks have been validated.
 	Newest *directory.Directory
 	// Certified is the newest Directory that the network's delegates have certified, and an ancestor of
 	// Newest. It is nil if there is no network or no certificate yet.
@@ -51,7 +51,8 @@ func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.
 	return d, d.fetch(ctx)
 }
 
-// fetch receives the Directory, and makes it the scratch repository's own.
+// fetch receives the remote's Directory, and installs it as the Directory of the temporary repository
+// d.scratch.
 func (d *Directory) fetch(ctx context.Context) error {
 	disk, err := d.scratch.OpenStore()
 	if err != nil {
@@ -89,8 +90,9 @@ func (d *Directory) fetch(ctx context.Context) error {
 	return d.configure(c)
 }
 
-// AssumeEdition signs later changes for an edition that the Directory does not reveal, because it has no
-// block of that edition yet. The remote still validates them by its own edition.
+// AssumeEdition makes d sign later changes under the given edition, if that is higher than its current
+// edition. This is needed when the Directory has no block of that edition yet, so that the edition cannot be
+// read from it. The remote still validates the changes by the remote's own edition.
 func (d *Directory) AssumeEdition(edition uint64) error {
 	c := d.scratch.Config()
 	c.Edition = max(c.Edition, edition)
@@ -122,8 +124,9 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 	}
 
 	out, err := d.signAndSubmit(ctx, to, req)
-	// The delegates are the voters on a proposal. If a governor has chosen them, the Directory does not list
-	// them, so retry with the delegates' keys from the last certificate.
+	// A proposed change of the network's settings is voted on by the delegates. If a governor has chosen the
+	// delegates, the Directory does not list them, so retry with the delegates' keys from the last
+	// certificate.
 	isProposal := slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Propose != nil })
 	if f := d.peer.attestation.Finality; isProposal && f != nil && mayBeVoterError(err) {
 		out, err = d.signAndSubmit(ctx, to, admin.WithVoters(req, d.Newest, f.Last.Keys))
@@ -139,7 +142,8 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 	return out, d.fetch(ctx)
 }
 
-// mayBeVoterError reports whether a proposal that was refused with err could be valid with different voters.
+// mayBeVoterError reports whether a proposed amendment that was refused with err could be valid if it listed
+// different voters.
 func mayBeVoterError(err error) bool {
 	return errors.Is(err, directory.ErrBadChange) || errors.Is(err, directory.ErrInvalid)
 }

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/store"
 )
 
-// errNotErased means that a shallow clone needs an old object that it knows to be erased, from a repository
-// that has only the original.
+// errNotErased means that a shallow clone needs the erased version of an old object, but the repository from
+// which it fetches has only the version from before the erasure.
 var errNotErased = problem.New("repo.not-erased-there", "the other repository has not received an erasure that this one has")
 
 // incomingErasures holds the erasures of another repository that this repository does not know yet. An
@@ -92,7 +92,8 @@ func readIncomingErasures(
 	return e, nil
 }
 
-// partitionStored splits replacements by whether the replaced object is stored.
+// partitionStored splits the replacements that erasures make for objects into two lists: here, if the
+// original object is in objects, and rest otherwise.
 func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Replacement) (here, rest []erasure.Replacement, err error) {
 	for _, p := range all {
 		switch has, err := objects.Has(ctx, p.Object); {
@@ -107,8 +108,9 @@ func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Re
 	return here, rest, nil
 }
 
-// receive receives the blocks that authorize the erasures, and the replacements for stored objects. It skips
-// replacements that a later erasure has replaced again, which no longer exist.
+// receive receives the blocks that authorize the erasures, and the objects that replace locally stored
+// objects. It skips a replacement that a later erasure has replaced in turn, since that replacement no longer
+// exists.
 func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 	for i, signed := range e.fresh {
 		if err := rc.receiveAll(ctx, signed.Block); err != nil {
@@ -154,9 +156,9 @@ func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 // Replaces implements store.Writer.
 func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.Resolve(h) != h }
 
-// executionView returns the ledger and writer for executing the received blocks. Blocks made after an erasure
-// build on the replaced states, but the store applies incoming erasures only after the exchange, so this view
-// applies them early.
+// executionView returns the ledger and writer for executing the received blocks. Both behave as if the
+// incoming erasures had already been applied. That is necessary because blocks made after an erasure build on
+// states without the erased value, but the store applies incoming erasures only after the transfer.
 func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
 	if rc.erasures == nil {
 		return rc.Ledger, rc.to
@@ -168,8 +170,9 @@ func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store
 	return l, w
 }
 
-// admit checks that the signers of the erasures were authorized, and erases the same values in blocks that
-// only this repository has. The blocks must have been received. c is nil for a clone.
+// admit checks that the signers of the incoming erasures were authorized, and erases the same values in
+// blocks that only this repository has. The transfer's blocks must already have been received. c is nil while
+// a new clone is being made.
 func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledger, received []object.Hash) error {
 	if len(e.fresh) == 0 {
 		return nil
@@ -191,9 +194,9 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *bra
 	return err
 }
 
-// finish ends an exchange, whose error is failure. On success it puts the erasures into effect and removes
-// the replaced objects, retaining the received blocks even if no ref points to them yet. On failure it
-// restores the repository's own erasures.
+// finish ends a transfer that may have brought erasures. The argument failure is the transfer's error, or
+// nil. On success, finish puts the erasures into effect and removes the replaced objects, retaining the
+// received blocks even if no ref points to them yet. On failure it restores the repository's own erasures.
 func (e *incomingErasures) finish(ctx context.Context, failure error, received ...object.Hash) error {
 	if e == nil || len(e.fresh) == 0 {
 		return failure
@@ -207,7 +210,8 @@ func (e *incomingErasures) finish(ctx context.Context, failure error, received .
 	return nil
 }
 
-// withoutErasures splits off the erasure tags that are unknown here, and returns them as conflicts.
+// withoutErasures separates the tags that record erasures which r does not have from the other tags. It
+// returns the former as tag conflicts.
 func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, erasures []exchange.TagConflict) {
 	for _, t := range tags {
 		if isErasure(t) && !r.Erasures().Contains(t.Object) {

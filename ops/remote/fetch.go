@@ -161,11 +161,12 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err := fetchRemainingFiles(ctx, r, from); err != nil || !isIncomplete {
 		return err
 	}
-	// No ref leads to the blocks of an unnamed remote yet, so fetchRemainingFiles has not seen their files.
+	// If the remote is given by address and has no name, no ref leads to the fetched blocks yet. So
+	// fetchRemainingFiles has not seen the files of these blocks.
 	return blobstore.SetIncomplete(r, true)
 }
 
-// admit stores and validates the blocks.
+// admit stores and validates the fetched blocks.
 func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) error {
 	if err := f.erased.receive(ctx, rc); err != nil {
 		return err
@@ -190,8 +191,8 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	return rc.checkHeads(ctx, f.finality, f.refs.Directory, f.branches)
 }
 
-// record adds the remote's branches, Directory and tags to c. The branches of an unnamed remote are only
-// reported.
+// record adds the remote's branches, Directory and tags to c. If the remote has no name, its branches are
+// listed in the result but not stored as remote-tracking branches.
 func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver) (err error) {
 	for _, b := range f.branches {
 		fetched := FetchedBranch{Name: b.Name, Head: b.Head}

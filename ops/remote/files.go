@@ -217,7 +217,8 @@ func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.
 	}
 }
 
-// baseRepository returns the repository underneath r's overlays, or r itself.
+// baseRepository returns the repository on which r is layered, following r.Lower to the bottom. It returns r
+// itself if r is not layered on another repository.
 func baseRepository(r *plumbing.Repository) *plumbing.Repository {
 	for r.Lower != nil {
 		r = r.Lower.Repository
@@ -368,8 +369,8 @@ func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	return true, blobstore.SetIncomplete(baseRepository(r), true)
 }
 
-// requireFiles calls fetchNewFiles for a push, and fails if a content is missing. It spreads the contents to
-// the other delegates.
+// requireFiles fetches the contents of the stored files that a push adds (see fetchNewFiles), and fails if
+// any content is missing. It then passes the contents on to the other delegates.
 func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
 	files, missing, err := fetchNewFiles(ctx, r, from, head)
 	if err != nil || len(files) == 0 {
@@ -398,8 +399,8 @@ func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from excha
 	return err
 }
 
-// completeFiles fetches files, which must be all that r should have. If none is missing afterwards, it clears
-// the mark that r is incomplete.
+// completeFiles fetches the contents of files, which must list every stored file that r should have. If no
+// content is missing afterwards, it clears the mark that says that r is incomplete.
 func completeFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (missing int, err error) {
 	files = blobstore.WithDeferred(r, files)
 	left, private, err := fetchContents(ctx, r, from, files)

@@ -90,7 +90,8 @@ func fetchFinality(ctx context.Context, r *plumbing.Repository, other exchange.R
 	return verifyFinality(remote, got.Finality, trust)
 }
 
-// updateFinality implements fetchFinality for a remote whose earlier Finality is saved.
+// updateFinality implements fetchFinality for a remote from which an earlier proof of final blocks, the
+// argument saved, has been stored.
 func updateFinality(
 	ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality,
 ) (*verifiedFinality, error) {
@@ -196,8 +197,9 @@ func descends(ctx context.Context, chain branch.Chain, head, from branch.Block) 
 	return err == nil && below.ID == from.ID, err
 }
 
-// save stores the Finality, if the remote has a name. It must run before the received blocks become visible,
-// so that the remote can never roll back past blocks that this repository has taken from it.
+// save stores the remote's verified proof of finality, if the remote has a name. It must run before the
+// received blocks become visible, so that this repository never accepts a rollback of the remote past blocks
+// that it has already received.
 func (a *verifiedFinality) save(r *plumbing.Repository) error {
 	if a == nil || a.remote == "" {
 		return nil

@@ -59,8 +59,9 @@ func receiveFrom(
 	})
 }
 
-// cleanReceived removes the objects of an interrupted transfer. For an overlay it cleans the base repository,
-// whose refs decide which objects are retained. The caller must hold the lock.
+// cleanReceived removes the objects of an interrupted transfer. If r is an overlay on another repository, it
+// cleans that underlying repository, whose refs decide which objects are retained. The caller must hold the
+// lock.
 func cleanReceived(ctx context.Context, r *plumbing.Repository) error {
 	if r.Lower != nil {
 		return cleanReceived(ctx, r.Lower.Repository)

@@ -20,7 +20,8 @@ import (
 // serve the contents of private files; see PrivateSource.
 func Local(r *plumbing.Repository) exchange.Remote { return localRemote{repo: r} }
 
-// FolderOf returns the repository behind a result of Local, and nil for any other remote.
+// FolderOf returns the underlying repository of a remote that [Local] has created, and nil for any other
+// remote.
 func FolderOf(other exchange.Remote) *plumbing.Repository {
 	l, _ := other.(localRemote)
 	return l.repo
@@ -198,8 +199,8 @@ func (o localSource) Frames(ctx context.Context, heads []object.Hash, fromBytes 
 	return packs.Frames(ctx, found.Contains, fn)
 }
 
-// packs returns the store for copying whole frames. It returns nil if the repository is a partial clone or
-// smaller than fromBytes.
+// packs returns the repository's store, from which the caller can copy whole compressed frames of the pack
+// files. It returns nil if the repository is a partial clone or smaller than fromBytes.
 func (o localSource) packs(ctx context.Context, fromBytes int64) (store.FrameReader, error) {
 	if err := walk.EnsureExecuted(ctx, o.repo); err != nil {
 		return nil, err

@@ -45,16 +45,18 @@ func (e *UnknownNameError) Is(target error) bool { return target == ErrNoName }
 // NameResolution is the repository to which a network resolves a name.
 type NameResolution struct {
 	directory.Name
-	// Certified is set if the network's delegates have certified the entry. Otherwise the entry is newer than
-	// their last certificate, and only the node that answered vouches for it.
+	// Certified is set if the network's delegates have certified the Directory's entry for the name.
+	// Otherwise the entry is newer than their last certificate, and only the node that answered vouches for
+	// it.
 	Certified bool
 }
 
 // ResolveName looks up IDENTITY/NAME in the network at a path or URL. It transfers only the network's
-// Directory, into scratch; see OpenDirectory.
+// Directory, and stores it in the file system scratch; see OpenDirectory.
 //
 // The error wraps ErrNoName if the name is unknown, directory.ErrNoNetwork if no network runs the repository,
-// or lightclient.ErrSplit if its Directory does not descend from the certified Directory.
+// or lightclient.ErrSplit if the repository's newest Directory does not descend from the Directory that the
+// delegates have certified.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ NameResolution, err error) {
 	d, err := OpenDirectory(ctx, scratch, opts, network)
 	if err != nil {
@@ -83,7 +85,7 @@ func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Op
 
 func nameOf(n *directory.Name) string { return n.Identity + "/" + n.Name }
 
-// peer is an open remote, with the Finality and refs that it has presented.
+// peer is an open remote, with the proof of its final blocks and the refs that it has presented.
 type peer struct {
 	address     string
 	remote      exchange.Remote // closed by the caller of connect
@@ -105,7 +107,7 @@ func connect(ctx context.Context, opts plumbing.Options, address string) (*peer,
 	return p, nil
 }
 
-// refresh gets the remote's current Finality and refs.
+// refresh fetches the remote's current refs, and its proof of which blocks are final.
 func (p *peer) refresh(ctx context.Context) (err error) {
 	p.attestation, err = requestAttestation(ctx, p.remote, finality.AttestRequest{})
 	if err != nil { // the attestation must be requested before the refs; see fetchFinality
@@ -118,8 +120,9 @@ func (p *peer) refresh(ctx context.Context) (err error) {
 	return nil
 }
 
-// certifiedDirectory returns the newest Directory that the network's delegates have certified, or nil if
-// there is none. It checks that newest, whose blocks must be in l, descends from it.
+// certifiedDirectory returns the latest Directory that the network's delegates have certified, or nil if
+// there is none. It checks that the Directory in the argument newest descends from the certified Directory. l
+// must be able to read the blocks of that argument.
 func (p *peer) certifiedDirectory(ctx context.Context, l *branch.Ledger, newest *directory.Directory) (*directory.Directory, error) {
 	if p.attestation.Finality == nil {
 		return nil, nil

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/object"
 )
 
-// No transfer depends on the content of a private file. The receiver requests the content if it is one of the
-// file's readers, and the sender answers only if the receiver has proved its identity. A source with no known
-// recipient withholds all private contents.
+// A transfer can succeed without the content of a private file. The receiver requests the content if the
+// receiver is one of the file's readers, and the sender answers only if the receiver has proved its identity.
+// A sender that does not know who the receiver is withholds all private contents.
 
 // PrivateSource is a Source that serves the contents of private files to their readers.
 type PrivateSource interface {
@@ -40,7 +40,7 @@ func (o localSource) For(recipient key.Public) exchange.Source {
 	return localSource{o.repo, readers.GateFor(o.repo, recipient)}
 }
 
-// recipientGate returns the gate for the recipient of the objects.
+// recipientGate returns the function that decides which private files the recipient of the objects may read.
 func (o localSource) recipientGate() blobstore.Gate {
 	if o.gate == nil {
 		return readers.GateFor(o.repo, key.Public{})
@@ -48,8 +48,8 @@ func (o localSource) recipientGate() blobstore.Gate {
 	return o.gate
 }
 
-// bindRecipient returns a version of the source from that serves private files to the person who runs the
-// repository of l (see readers.NodeKey). It returns the source unchanged unless it is a PrivateSource that
+// bindRecipient wraps from, a source of objects, so that it serves private files to the person who runs l's
+// repository (see readers.NodeKey). It returns the source unchanged unless the source is a PrivateSource that
 // has files.
 func (l localRemote) bindRecipient(ctx context.Context, from exchange.Source) exchange.Source {
 	source, ok := from.(PrivateSource)

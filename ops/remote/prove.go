@@ -23,7 +23,7 @@ import (
 // Proofs makes proofs about one repository for readers who have no copy of it.
 type Proofs struct{ repo *plumbing.Repository }
 
-// ProofsOf returns the proof operations of r.
+// ProofsOf returns a [Proofs], whose methods make proofs about the contents of r.
 func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 
 // Prove returns an encoded lightclient.Proof of a row's value, or of its absence, at a revision. If a network
@@ -86,7 +86,8 @@ func (v Proofs) proveCall(ctx context.Context, l *branch.Ledger, req ProofReques
 		id, plumbing.ErrNothing, head.ID.Short()), "name a contract call; aergo events lists the events with their transactions")
 }
 
-// vouch adds the evidence that b is authentic to p.
+// vouch adds to the proof p the evidence, signed by the delegates or the owner, that the block b is
+// authentic.
 func vouch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block, p *lightclient.Proof) error {
 	finalities, isOurs, err := knownFinalities(ctx, r)
 	if err != nil {
@@ -105,8 +106,8 @@ func vouch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bran
 	return err
 }
 
-// knownFinalities returns the newest Finality of the network that runs r, with isOurs set. If there is no
-// such network, it returns the stored Finality of each remote that has one.
+// knownFinalities returns the newest finality proof of the network that runs r, with isOurs set. If no
+// network runs r, it returns the stored finality proof of each remote that has one.
 func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightclient.Finality, isOurs bool, err error) {
 	own, err := finality.Newest(ctx, r)
 	if err != nil {
@@ -131,7 +132,8 @@ func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightc
 	return all, false, nil
 }
 
-// vouchDelegates adds to p a chain of headers that leads from a certified branch or tag to the block.
+// vouchDelegates adds a chain of headers to the proof p. The chain starts at a branch or tag that the
+// delegates have certified, and leads back to the block passed as the argument to.
 func vouchDelegates(
 	ctx context.Context, chain branch.Chain, finalities []*lightclient.Finality, to branch.Block, p *lightclient.Proof,
 ) error {
@@ -228,13 +230,13 @@ func vouchOwner(
 	return nil
 }
 
-// Checkpoint returns a note about the log of final blocks, signed by the caller's identity; see
-// lightclient.SignCheckpoint. It describes the network that runs this repository, or else the first remote
-// that has a network. The result is an encoded lightclient.Request. If since is not 0, it includes a proof of
-// consistency with the earlier log of that size.
+// Checkpoint returns a summary of the log of final blocks, signed by the caller's identity; see
+// lightclient.SignCheckpoint. The log is that of the network that runs this repository, or else of the first
+// remote that has a network. The result is an encoded lightclient.Request. If the argument since is not 0,
+// the result includes a proof that the log extends the earlier log of that size.
 //
-// Without a network the result is a lightclient.RefsCheckpoint that the owner signs. It has no log, so the
-// error wraps finality.ErrNoFinality if since is not 0.
+// Without a network the result is a lightclient.RefsCheckpoint that the owner signs. It has no log, so a
+// nonzero since gives an error that wraps finality.ErrNoFinality.
 func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 	r := v.repo
 	finalities, _, err := knownFinalities(ctx, r)

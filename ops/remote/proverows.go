@@ -35,7 +35,8 @@ type ProofRequest struct {
 	Since *uint64
 }
 
-// MakeProof returns an encoded lightclient.Proof. The block is vouched for as in Prove.
+// MakeProof returns an encoded lightclient.Proof. It shows that the block is authentic in the same way as
+// Prove does.
 func (v Proofs) MakeProof(ctx context.Context, req ProofRequest) ([]byte, error) {
 	l, err := v.repo.Ledger(ctx)
 	if err != nil {
@@ -207,7 +208,8 @@ func (v Proofs) SignProof(ctx context.Context, proof []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	// A stored block is not necessarily valid. Accept it only if this repository could prove it too.
+	// A stored block is not necessarily valid. Accept the block that the proof names only if this repository
+	// could make a proof for that block itself.
 	b, err := l.Block(ctx, object.Sum(p.Headers[len(p.Headers)-1]))
 	if err != nil {
 		return nil, err

@@ -73,8 +73,8 @@ type PushResult struct {
 	Tags      []ref.Tag
 	Conflicts []exchange.TagConflict
 	Transfer  exchange.Transfer
-	// Left, if not empty, is the ref in the remote at which the push waits for an authorized user to merge
-	// it, such as ben/master.
+	// Left, if not empty, is the name under which the remote holds the pushed commits until an authorized
+	// user merges them, such as ben/master.
 	Left string
 }
 

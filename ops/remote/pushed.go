@@ -62,7 +62,8 @@ func Receive(
 	})
 	out.Refused = append(out.Refused, left...)
 	if err == nil && out.Left == "" {
-		// The pusher learns the new head from the answer. The push has succeeded even if this fails.
+		// The pusher learns the new head from the answer, so record that head as published. The push has
+		// succeeded even if recording fails.
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) {
 			b, err := r.Refs.Branch(ctx, req.Branch)
 			return []ref.Branch{b}, err
@@ -184,9 +185,9 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	return nil
 }
 
-// adoptMergeLogic gives the new branch b the merge logic of the pushed head, if b has to start before the
-// block that set this logic. It makes a block in this repository that records the branch and its logic, and
-// moves b to that block.
+// adoptMergeLogic makes sure that b, a branch created by a push, has the same merge logic as the pushed head.
+// This is needed if b has to start at a block older than the block that set the logic. adoptMergeLogic then
+// makes a block in this repository that records the branch and its logic, and moves b to the new block.
 func adoptMergeLogic(ctx context.Context, c *plumbing.Change, b *ref.Branch, head branch.Block) error {
 	logic, err := c.Ledger.MergeLogicOf(ctx, head, *b)
 	if err != nil || logic == nil {
@@ -280,9 +281,9 @@ func parkPush(
 	return nil
 }
 
-// pushTarget returns the branch that a push goes to. A new branch starts at the newest block of the pushed
-// chain that may be a branch head in this repository without a merge. That is head itself if the repository's
-// owner made it.
+// pushTarget returns the branch that a push goes to. If the branch is new, it starts at the newest pushed
+// block that this repository can accept as a branch head without a merge. That block is head itself if the
+// repository's owner made head.
 func pushTarget(
 	ctx context.Context, r *plumbing.Repository, rc *Receiver, name ref.Name, head branch.Block,
 ) (b ref.Branch, created bool, err error) {

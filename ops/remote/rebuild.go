@@ -105,8 +105,9 @@ func (b *rebuilder) run(ctx context.Context) error {
 	}
 }
 
-// next returns the next block for the pipeline. If that block is foreign (see [rebuilder]) or affected by an
-// erasure, next stores it in b.foreign and returns false, which stops the pipeline.
+// next returns the next block for the pipeline. If that block cannot join a local branch without a merge (see
+// [rebuilder]), or is affected by an erasure, next stores it in b.foreign and returns false, which stops the
+// pipeline.
 func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 	if len(b.remaining) == 0 {
 		return branch.Block{}, false, nil
@@ -125,7 +126,8 @@ func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 	return next.Block, own, nil
 }
 
-// checkForeign validates a block that cannot go through the pipeline.
+// checkForeign validates a block outside the [rebuilder]'s pipeline, because the block cannot join a local
+// branch without a merge, or is affected by an erasure.
 func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock) error {
 	if other.Branch.IsZero() { // a Directory block, which was received with its state
 		return b.validator.Check(ctx, other)
@@ -170,9 +172,9 @@ func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error)
 	return err
 }
 
-// fetchReplacement receives the state that an erasure has put in place of a block's state, if any. Executing
-// the block cannot produce it: a repository that still has the erased value recreates the original state,
-// which the store rejects.
+// fetchReplacement fetches the state that an erasure has put in place of a block's state, if any. Executing
+// the block cannot produce that replacement: a repository that still has the erased value would recreate the
+// original state, which the store rejects.
 func (b *rebuilder) fetchReplacement(ctx context.Context, of branch.Block) error {
 	by := b.erased.Resolve(of.Header.State)
 	if by == of.Header.State {

@@ -33,7 +33,8 @@ type Receiver struct {
 	// Floor, if not empty, holds the boundary blocks of a pruned source. The receiver does not ask for
 	// earlier blocks, and trusts the states of the boundary blocks.
 	Floor []object.Hash
-	// isWithin reports whether a ref may point to a stored block. It is nil unless the clone is shallow.
+	// isWithin reports whether a stored block lies within a shallow clone's history, so that a ref may point
+	// to it. It is nil unless the clone is shallow.
 	isWithin func(object.Hash) (bool, error)
 	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
 	// unverified, if not nil, collects signatures to be verified as a batch. The owner of the Receiver must
@@ -112,7 +113,7 @@ func (n localFirst) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return n.remote.Seal(ctx, h)
 }
 
-// prefetch asks the source to download the objects of a walk in bulk.
+// prefetch asks the source to download, in bulk, the objects that w describes.
 func (rc *Receiver) prefetch(ctx context.Context, w exchange.Walk) error {
 	w.Known = rc.to.Has
 	w.InPlaceOf = rc.From.Replacement
@@ -266,7 +267,8 @@ func CheckSeal(ctx context.Context, l *branch.Ledger, kind object.Kind, h object
 	return err
 }
 
-// lineageFault returns the fault for an object of the given kind that belongs to another lineage.
+// lineageFault returns the validation error ([branch.Fault]) for an object of the given kind that belongs to
+// another lineage.
 func lineageFault(kind object.Kind) branch.Fault {
 	switch kind {
 	case object.KindBatch:
@@ -366,7 +368,7 @@ func (rc *Receiver) Tags(
 	return set, conflicts, nil
 }
 
-// setTags calls Tags, and adds the resulting tags to c.
+// setTags receives tag objects by calling Tags, and adds the tags that can be set locally to the change c.
 func (rc *Receiver) setTags(ctx context.Context, c *plumbing.Change, tags []ref.Tag) ([]ref.Tag, []exchange.TagConflict, error) {
 	set, conflicts, err := rc.Tags(ctx, tags, localNames(ctx, c.Repo))
 	for _, t := range set {
@@ -410,7 +412,7 @@ func (c CheckedSource) replacementOf(h object.Hash) object.Hash {
 	return c.Replacement(h)
 }
 
-// blame sets Failed if err is not nil, and returns err.
+// blame records in c.Failed that the source has failed, if err is not nil. It returns err.
 func (c CheckedSource) blame(err error) error {
 	if err != nil && c.Failed != nil {
 		c.Failed.Store(true)

@@ -61,8 +61,8 @@ func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []
 	return rivals, nil
 }
 
-// indexOfOldest returns the index of the rival that was created first. Leaving that row at its key ensures
-// that two people who independently keep both rows get the same result.
+// indexOfOldest returns the index of the row that was created first, among the rows that compete for one key.
+// That row keeps the key, so that two people who independently keep both rows get the same result.
 func indexOfOldest(rivals []rival) int {
 	first := slices.MinFunc(rivals, func(a, b rival) int {
 		return cmp.Or(cmp.Compare(a.batch.TimeMillis, b.batch.TimeMillis), a.origin.Compare(b.origin))
@@ -71,8 +71,8 @@ func indexOfOldest(rivals []rival) int {
 }
 
 // rowsWithRivals returns the sorted state keys for which several rows compete, among the keys that the
-// transactions in s.toApply touch. These transactions were waiting for the decision, and have just been
-// applied.
+// transactions in s.toApply touch. These transactions were waiting for the user to resolve a conflict, and
+// have just been applied.
 func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err error) {
 	reader := explain.NewOperationReader(s.ledger)
 	for _, tx := range slices.SortedFunc(maps.Keys(s.toApply), exchange.TxID.Compare) {
@@ -156,10 +156,10 @@ func (s *rowResolver) keepBoth(ctx context.Context) error {
 	return err
 }
 
-// separateNext picks one of the state keys in rows, for each of which several rows compete. It makes the
-// block that gives these rows distinct keys, and returns the remaining state keys. A referenced row is
-// handled before the rows that refer to it, because moving the referring rows would hide which transaction
-// wrote their references.
+// separateNext takes a list, rows, of state keys under each of which several different rows were created. It
+// picks one key, makes the block that gives its rows distinct keys, and returns the remaining state keys. A
+// referenced row is handled before the rows that refer to it, because moving the referring rows would hide
+// which transaction wrote their references.
 func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []string, err error) {
 	m, err := s.newRowMover(ctx)
 	if err != nil {
@@ -187,7 +187,8 @@ func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []s
 	))
 }
 
-// separate makes the block in which one of the rivals keeps its key, and the others get new keys.
+// separate makes a block that gives distinct keys to rivals, different rows that were created under the same
+// key. One row keeps the key, and the others get new keys.
 func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, rivals []rival) error {
 	stays, err := s.findKeeper(ctx, rivals)
 	if err != nil {
@@ -212,7 +213,8 @@ func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, riv
 	return err
 }
 
-// findKeeper returns the index of the rival that keeps its key.
+// findKeeper chooses which of rivals, rows that were created independently under the same key, keeps that
+// key. It returns the index of that row.
 func (s *rowResolver) findKeeper(ctx context.Context, rivals []rival) (int, error) {
 	ours := 0
 	if s.toApply[rivals[0].origin] { // the first rival was just applied, and displaced the row that was shown

@@ -62,7 +62,8 @@ func choiceSpecs(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// rowSpecs is choiceSpecs for one row. The row's existence is written first.
+// rowSpecs returns the operations that write the chosen values to the conflicting cells of one row. An
+// operation that decides whether the row exists comes first.
 func rowSpecs(choices []choice) ([]table.Spec, error) {
 	first := choices[0]
 	s, err := newPut([]byte(first.cell.Row))
@@ -122,8 +123,9 @@ func newPut(key []byte) (table.Spec, error) {
 	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
 }
 
-// writeChoices returns a pending batch with the transactions that write choices. Unlike edits, the values are
-// written exactly as recorded, even if they change nothing.
+// writeChoices returns a pending batch with the transactions that write the values chosen to resolve
+// conflicts. Unlike in an ordinary edit, the values are written exactly as recorded, even if they change
+// nothing.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
 	specs, err := d.specsOfChoices(ctx, choices)
 	if err != nil {
@@ -132,7 +134,8 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 	return d.writeSpecs(ctx, specs)
 }
 
-// writeSpecs returns a pending transaction for each operation. Fields have their stored names.
+// writeSpecs returns a pending batch with one transaction for each operation in specs. The operations must
+// name fields as they are stored, not as users see them.
 func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*branch.PendingBatch, error) {
 	l, p, overlay := d.ledger, branch.NewPendingBatch(d.head), d.view(ctx)
 	if err := omitDroppedFields(query.NewSchemas(ctx, overlay), specs); err != nil {
@@ -171,8 +174,8 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 	return p, nil
 }
 
-// specsOfChoices returns the operations that carry out a decision. Each operation is meant to become a
-// transaction of its own.
+// specsOfChoices returns the operations that write the values chosen to resolve conflicts. Each operation is
+// meant to become a transaction of its own.
 func (d *decisionBuilder) specsOfChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
 	if editions.Of(d.ledger.Edition).SchemaCells {
 		return d.completeChoices(ctx, choices)
@@ -201,8 +204,8 @@ func omitDroppedFields(schemas *query.Schemas, specs []table.Spec) error {
 	return nil
 }
 
-// withoutDropped returns a copy of choices in which a choice that keeps the shown value of a dropped column
-// unsets the field instead.
+// withoutDropped returns a copy of choices, adjusted for dropped columns: a choice that would keep the
+// branch's current value in such a column unsets the field instead.
 func withoutDropped(schemas *query.Schemas, choices []choice) ([]choice, error) {
 	choices = slices.Clone(choices)
 	for i := range choices {

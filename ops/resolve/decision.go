@@ -112,7 +112,7 @@ func (o originalTx) dropSpan() branch.Span {
 	return branch.Span{Batch: o.batch, Order: 1, First: o.index, Count: 1, Decided: true, Verdict: object.VerdictDropped}
 }
 
-// selectOne returns the selection of one transaction.
+// selectOne returns an [object.Selection] that names only the transaction tx.
 func selectOne(tx exchange.TxID) object.Selection {
 	return object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1}
 }
@@ -151,8 +151,9 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 	return batch, d.seal(ctx, next, orders, append(spans, entry), sealer)
 }
 
-// seal makes the decision's next block. It executes the transactions in spans, and completes and signs the
-// orders that authorize them, for this branch and time. The block becomes d.head.
+// seal makes the next of the blocks that d adds to the branch. It executes the transactions in spans. It
+// fills in the branch and the time in the orders that authorize these transactions, and signs the orders. The
+// block becomes d.head.
 func (d *decisionBuilder) seal(
 	ctx context.Context, next branch.NextBlock, orders []object.Order, spans []branch.Span, sealer branch.Signer,
 ) (err error) {

@@ -13,9 +13,10 @@ import (
 	"aergo/table/value"
 )
 
-// withRestoredRows prepends an insert to a transaction's operations for each row that they change but that
-// this branch has deleted. If the transaction has only puts to such a row, they are folded into the insert.
-// ops and described hold the same operations in two forms, and so do the results.
+// withRestoredRows returns a transaction's operations, preceded by an insert for each row that the operations
+// change but that this branch has deleted. If the transaction has only puts to such a row, these puts are
+// folded into the insert. The parameters ops and described hold the same operations in two representations,
+// and the result is returned in both representations too.
 func (d *decisionBuilder) withRestoredRows(
 	ctx context.Context, from originalTx, ops []table.Op, described []exchange.Operation,
 ) ([]table.Op, []exchange.Operation, error) {

@@ -126,9 +126,11 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 	return d.authorRepair(ctx, from, nil, set)
 }
 
-// decideListed makes a block that resolves the cells with candidate values from the selected transactions. A
-// drop keeps the shown values, and a replay chooses the candidates. It returns the items that still need an
-// order. A transaction whose cells are already resolved is replayed only if it is the only one selected.
+// decideListed makes a block that resolves each conflict in which one of the competing values was written by
+// a transaction that items selects. A drop keeps the values that the cells show, and a replay chooses the
+// values of the selected transactions. decideListed returns the rest of the selection, for which an order
+// must still be signed. A transaction whose cells are already resolved is replayed only if no other
+// transaction is selected.
 func (o orderStep) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
 	listed, decided, err := o.listedTransactions(ctx, records, items)
 	if err != nil {
@@ -158,8 +160,9 @@ func (o orderStep) decideListed(ctx context.Context, records *explain.Records, i
 	return rest, err
 }
 
-// chooseListed returns a pending batch that resolves the cells with candidate values from the transactions in
-// listed.
+// chooseListed returns a pending batch that resolves each conflicting cell in which one of the given
+// transactions wrote a candidate value. If o is a replay, the batch chooses that value. For any other kind of
+// [object.Order], it keeps the value that the branch shows.
 func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.PendingBatch, error) {
 	var choices []choice
 	for _, tx := range listed {
@@ -178,8 +181,9 @@ func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, l
 	return o.writeChoices(ctx, choices)
 }
 
-// repairListed returns a pending batch that chooses the candidate values of tx, except for the fields in set,
-// which get new values. If tx added to such a field, the new addition replaces the original one.
+// repairListed returns a pending batch that resolves the conflicts in cells by choosing the values that tx
+// wrote. The fields in set get new values instead. If tx added an amount to such a field, the new addition
+// replaces the original addition.
 func (d *decisionBuilder) repairListed(
 	ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange,
 ) (*branch.PendingBatch, error) {

@@ -72,8 +72,8 @@ func (m *rowMover) referencesOf(row string, fields []byte) ([]rule.Reference, er
 	return m.rules[name].References(tuple, fields)
 }
 
-// findContestedParent returns the state key of another contested row to which one of rivals refers, or "" if
-// there is none.
+// findContestedParent looks at the rows that rivals, the rows competing for one key, refer to. It returns the
+// first other state key among these references for which several rows compete too, or "" if there is none.
 func (m *rowMover) findContestedParent(ctx context.Context, row string, rivals []rival) (string, error) {
 	for _, r := range rivals {
 		references, err := m.referencesOf(row, r.fields)
@@ -93,13 +93,14 @@ func (m *rowMover) findContestedParent(ctx context.Context, row string, rivals [
 type keyChange struct {
 	row string // the old state key
 	to  []rowkey.Component
-	// mover is the transaction that created the row that moves, which is one of rivals, the rows that compete
+	// mover is the transaction that created the moving row. That row is among rivals, the rows that compete
 	// for the old key. If rivals is nil, all references to the old key are updated.
 	mover  exchange.TxID
 	rivals []rival
 }
 
-// separate keeps rivals[stays] at its key and moves the others: to newKey, or to free keys if that is nil.
+// separate gives distinct keys to rivals, different rows that were created under the same key. rivals[stays]
+// keeps the key. The other rows move to newKey, or to unused keys if newKey is nil.
 func (m *rowMover) separate(ctx context.Context, row string, rivals []rival, stays int, newKey []rowkey.Component) error {
 	keep, err := newPut([]byte(row))
 	if err != nil {
@@ -127,8 +128,8 @@ func (m *rowMover) separate(ctx context.Context, row string, rivals []rival, sta
 	return nil
 }
 
-// copyRow creates a row at its new key, and points the references to it there. It returns the number of
-// references that it changed.
+// copyRow creates a row under its new key, and changes the references to the row so that they use the new
+// key. It returns the number of references that it changed.
 func (m *rowMover) copyRow(ctx context.Context, change keyChange, fields []byte) (count uint64, err error) {
 	_, name, _, err := rowkey.Split([]byte(change.row))
 	if err != nil {
@@ -160,7 +161,8 @@ func (m *rowMover) copyRow(ctx context.Context, change keyChange, fields []byte)
 	return uint64(len(rows)), nil
 }
 
-// referrer is a row with references that have to follow a keyChange.
+// referrer is a row whose references must be updated because the row that they refer to gets a new key (see
+// [keyChange]).
 type referrer struct {
 	row        string
 	fields     []byte
@@ -169,7 +171,8 @@ type referrer struct {
 	origin     exchange.TxID
 }
 
-// follow updates the references of r to the new key. If they are part of r's own key, r moves too.
+// follow updates the references in the row r so that they point to the new key in change. If the referring
+// columns are part of r's own key, r moves to a new key too.
 func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) error {
 	spec, err := newPut([]byte(r.row))
 	if err != nil {
@@ -209,8 +212,8 @@ func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) err
 	return nil
 }
 
-// redirect returns the key and fields that a row has once its references to the old key of change point to
-// the new key.
+// redirect returns the key and fields that a row has after its references have been updated for change, which
+// gives another row a new key.
 func (m *rowMover) redirect(row string, fields []byte, references []rule.Reference, change keyChange) ([]rowkey.Component, []byte, error) {
 	spec, err := newPut([]byte(row))
 	if err != nil {
@@ -252,7 +255,8 @@ func (m *rowMover) keyValues(name string, key []rowkey.Component) ([]lang.Value,
 	return m.rules[name].KeyOf(rowkey.Append(nil, key...))
 }
 
-// findReferrers returns the rows whose references have to follow a row of the given table.
+// findReferrers returns the rows whose references must be updated because a row of the table parent gets a
+// new key, as change describes.
 func (m *rowMover) findReferrers(ctx context.Context, parent string, change keyChange) (found []referrer, err error) {
 	for _, name := range slices.Sorted(maps.Keys(m.rules)) {
 		if !slices.ContainsFunc(m.rules[name].Rules, func(r *rule.Rule) bool { return r.Table == parent }) {
@@ -291,9 +295,9 @@ func (m *rowMover) findReferrers(ctx context.Context, parent string, change keyC
 	return slices.DeleteFunc(found, func(r referrer) bool { return r.references == nil }), nil
 }
 
-// readCandidates returns the rows of a table that refer to the old key of change. Where several rows of that
-// table compete for a key, it examines each of them. If the moving row itself competes for its key, it reads
-// only the rows that have changed since the moving row was created.
+// readCandidates returns the rows of the named table that refer to the old key of the row that change moves
+// to a new key. Where several rows of that table compete for a key, it examines each of them. If the moving
+// row itself competes for its key, it reads only the rows that have changed since the moving row was created.
 func (m *rowMover) readCandidates(ctx context.Context, name string, change keyChange) (found []referrer, err error) {
 	add := func(r referrer) error {
 		references, err := m.referencesOf(r.row, r.fields)
@@ -338,7 +342,7 @@ func (m *rowMover) readCandidates(ctx context.Context, name string, change keyCh
 	return found, err
 }
 
-// findWriters returns, for each reference of each row, the transaction that wrote it.
+// findWriters returns, for each foreign key value in each of rows, the transaction that wrote that value.
 func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchange.TxID, error) {
 	writers := make([][]exchange.TxID, len(rows))
 	var cells []*explain.OpenRecord
@@ -367,8 +371,8 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 	described, err := explain.Describe(ctx, m.ledger, m.head, cells)
 	for i := range described {
 		by := described[i].Ours.By
-		// For the block at a shallow clone's boundary, the state is known but the transactions are not. A
-		// guess could leave the reference pointing at the wrong row.
+		// For the block at a shallow clone's boundary, the state is known but the transactions are not.
+		// Guessing which transaction wrote a foreign key could leave that key pointing at the wrong row.
 		if by == nil || by.Transaction == (exchange.TxID{}) && m.change.Repo.Partial() != nil {
 			return nil, fmt.Errorf("cannot tell who wrote %s of %s, and so which row it refers to: %w",
 				described[i].Field, rowName(described[i].Table, described[i].Key), plumbing.ErrBeyond)
@@ -378,8 +382,9 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 	return writers, err
 }
 
-// findIntendedRival determines which of the rows that compete for the old key of change the author of tx saw.
-// It returns the transaction that created that row, or zero if the row cannot be determined.
+// findIntendedRival determines which row the author of tx saw, when several rows were created under one key:
+// the old key of the [keyChange]. It returns the transaction that created that row, or zero if the row cannot
+// be determined.
 func (m *rowMover) findIntendedRival(ctx context.Context, tx exchange.TxID, change keyChange) (exchange.TxID, error) {
 	only := func(fits func(r rival) bool) exchange.TxID {
 		if list := slices.DeleteFunc(slices.Clone(change.rivals), func(r rival) bool { return !fits(r) }); len(list) == 1 {
@@ -413,8 +418,8 @@ func (m *rowMover) findIntendedRival(ctx context.Context, tx exchange.TxID, chan
 		err = cmp.Or(err, failed)
 		return runset.Has(runs, r.origin.Index) && !statuses[cellmerge.Tx(r.origin)].IsAbsent
 	})
-	// A submitted batch may be based on a block from before its author created the row, so fall back to the
-	// rival by the same author.
+	// A submitted batch may be based on a block from before its author created the row. So fall back to the
+	// row that the same author created, among the rows that compete for the key.
 	return cmp.Or(had, only(func(r rival) bool { return r.batch.Author.Key == batch.Author.Key })), err
 }
 
@@ -486,8 +491,8 @@ func noFreeKeyError(row, keyType string) error {
 		"choose the key yourself: aergo resolve TABLE KEY --both --new-key KEY")
 }
 
-// findLargest examines the keys of the table that begin with the components in the parameter first. It
-// returns the largest number in their next component, or n if n is larger.
+// findLargest examines the keys of the named table that begin with the given components. It returns the
+// largest number that these keys have in the following component, or n if n is larger.
 func (m *rowMover) findLargest(ctx context.Context, name string, first []rowkey.Component, n *big.Int) (*big.Int, error) {
 	prefix := rowkey.Append(rowkey.TablePrefix(name), first...)
 	c := m.tree.Cursor(ctx)

@@ -79,9 +79,9 @@ type writerSearch struct {
 	wantsCreator bool   // find the row's creator instead of its last writer
 }
 
-// find returns the transaction whose result was seen by the author of transaction index in batch id. The
-// author of a batch sees the state of the block that the batch marks, changed by the earlier transactions of
-// the batch.
+// find returns the transaction that created or last wrote the row or field, as the author of the transaction
+// with the given index in the batch id saw it. The author of a batch sees the state of the block on which the
+// batch was signed, changed by the earlier transactions of the batch.
 func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (exchange.TxID, bool, error) {
 	batch, err := s.ledger.Batch(ctx, id)
 	if err != nil {
@@ -103,8 +103,8 @@ func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (
 	return s.searchBack(ctx, at, current)
 }
 
-// searchBack walks back from block at, in which the row or field has the value current, to the block that
-// wrote it, and searches that block.
+// searchBack starts at the block at, in which the row or field has the value current. It walks back to the
+// block that wrote the value, and searches that block for the writing transaction.
 func (s *writerSearch) searchBack(ctx context.Context, at branch.Block, current []byte) (exchange.TxID, bool, error) {
 	for range maxNeedBlocks {
 		if current == nil || at.Parent.IsZero() {
@@ -176,7 +176,9 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 	return out, found, nil
 }
 
-// searchRuns returns the index of the matching transaction within the given runs of a batch.
+// searchRuns searches the given ranges of a batch for a transaction whose access to the row s.key satisfies
+// s.matches, and returns its index. If there are several, it returns the first if s.wantsCreator is set, and
+// otherwise the last.
 func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
 	look := branch.WithNames(s.ledger.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
 		if s.wantsCreator && found {
@@ -201,7 +203,8 @@ func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs 
 	return at, found, nil
 }
 
-// matches reports whether an access to the row may have written the row or field.
+// matches reports whether a transaction that declares the access a may have written the row or field whose
+// writer s is looking for.
 func (s *writerSearch) matches(a *execution.Access) bool {
 	switch {
 	case a.Mode == execution.Read:

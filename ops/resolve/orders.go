@@ -43,8 +43,8 @@ func (v Service) DropExcluded(ctx context.Context, name, message string) (exchan
 		})
 }
 
-// runOrder makes the blocks that cherry-pick, replay or drop the transactions that choose returns, depending
-// on kind.
+// runOrder makes the blocks that cherry-pick, replay or drop some transactions. The argument kind selects the
+// action, and the function choose selects the transactions.
 func (v Service) runOrder(
 	ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error),
 ) (exchange.MergeResult, error) {
@@ -65,14 +65,17 @@ func (v Service) runOrder(
 	return out, err
 }
 
-// orderStep is a step of a decision that picks, replays or drops transactions. It adds its results to out.
+// orderStep carries out one cherry-pick, replay or drop of transactions for a [decisionBuilder]. It adds its
+// results to out.
 type orderStep struct {
 	*decisionBuilder
 	kind object.OrderKind
 	out  *exchange.MergeResult
 }
 
-// reportDecided adds n transactions to the report that were decided by a new batch instead of an order.
+// reportDecided adds n transactions to the report's count of dropped transactions if o is a drop, and
+// otherwise to its count of applied transactions. It is for transactions that were decided by a new batch
+// instead of by a signed order.
 func (o orderStep) reportDecided(n int) {
 	if o.kind == object.OrderDrop {
 		o.out.Dropped += uint64(n)
@@ -81,8 +84,9 @@ func (o orderStep) reportDecided(n int) {
 	}
 }
 
-// run makes the blocks for items. From edition 2 on, a replay or a drop first resolves the open cells with
-// candidate values from the items, and reports the candidates that it discards.
+// run makes the blocks for the transactions that items select. From edition 2 on, a replay or a drop first
+// resolves the conflicts in which these transactions wrote one of the competing values, and reports the
+// values that it discards.
 func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if !editions.Of(o.ledger.Edition).CellMerge || o.kind == object.OrderPick {
 		return o.decide(ctx, items)
@@ -113,8 +117,9 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	return err
 }
 
-// decide makes the blocks for items that have no candidate value in an open cell. If the error is
-// edit.ErrConflict, it has made no block.
+// decide makes the blocks that cherry-pick, replay or drop the transactions in items. None of these
+// transactions may have a value among the candidates of an unresolved conflict. If the error is
+// edit.ErrConflict, decide has made no block.
 func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 	head := o.head
 	if o.kind != object.OrderPick {
@@ -150,8 +155,8 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 	return nil
 }
 
-// decideWhole makes a block that decides entire transactions, and adds their verdicts to the report. It makes
-// no block if there is nothing to decide, or if no transaction applies.
+// decideWhole makes a block that cherry-picks, replays or drops entire transactions, and adds their verdicts
+// to the report. It makes no block if there is nothing to decide, or if no transaction applies.
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
@@ -203,8 +208,9 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 	return nil
 }
 
-// withoutResults returns the items of a pick without the excluded transactions that write only results of
-// formulas. It returns nil if there are no such transactions.
+// withoutResults returns items, the transactions selected for a cherry-pick, without the excluded
+// transactions that write only results of formulas. It returns nil if there are no such transactions to
+// remove.
 func (o orderStep) withoutResults(ctx context.Context, items []object.Selection, excluded []merge.Exclusion) ([]object.Selection, error) {
 	byBatch := map[object.Hash][]uint64{}
 	for _, x := range excluded {

@@ -16,9 +16,9 @@ import (
 	"aergo/table/value"
 )
 
-// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so no order
-// can decide it again. Its cells are resolved by a new transaction that sets them, even if only to their
-// current values.
+// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so it cannot
+// be replayed or dropped like an excluded transaction. Its remaining conflicts are resolved by a new
+// transaction that sets the cells, even if only to their current values.
 
 // openPart holds the open cells in one row of a partly applied transaction.
 type openPart struct {
@@ -26,7 +26,8 @@ type openPart struct {
 	cells []branch.Dispute
 }
 
-// splitParts splits a selection into the open cells of partly applied transactions, and the remaining items.
+// splitParts splits the selected ranges of transactions (items) in two. parts holds the open cells of the
+// selected transactions that were partly applied, and rest holds the other selected transactions.
 func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selection) (parts []openPart, rest []object.Selection, err error) {
 	disputed, err := explain.DisputedAt(ctx, d.ledger, d.head)
 	if err != nil || len(disputed) == 0 {
@@ -58,9 +59,10 @@ func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selecti
 	return parts, runset.Without(items, partial), nil
 }
 
-// decideParts makes a block that decides open cells, unless there is nothing to write. A drop keeps their
-// present values. A replay writes the values of the transactions to the cells that still have the value that
-// the author saw; the report lists the others as excluded.
+// decideParts makes a block that resolves the open cells of partly applied transactions, unless there is
+// nothing to write. If the transactions are dropped, the cells keep their present values. If they are
+// replayed, their values are written to the cells that still have the value that the author saw, and the
+// report lists the remaining cells as excluded.
 func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	var transactions [][]table.Spec
 	open := map[exchange.TxID][]branch.Dispute{}
@@ -102,7 +104,7 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	return err
 }
 
-// reportOpen adds the transactions whose cells stay open to the report's exclusions.
+// reportOpen adds the transactions that still have cells in conflict to the exclusions in the report o.out.
 func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
 	open := make(map[exchange.TxID]bool, len(cells))
 	for tx := range cells {
@@ -156,8 +158,8 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 	return s, nil
 }
 
-// retrySpecs returns the transaction's operations, limited to the open cells that still have the value that
-// its author saw. It also returns the remaining open cells.
+// retrySpecs returns the operations of the transaction p.tx, restricted to the conflicting cells that still
+// have the value that the transaction's author saw. It also returns the other conflicting cells.
 func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {

@@ -22,11 +22,13 @@ import (
 	"aergo/table"
 )
 
-// A call names its function by a digest, so it cannot run once the function has been changed. Its author can
-// sign it again. The new batch depends only on the original, the current function and the key. So two clones
-// that sign the same call again make the same batch, and a merge counts it once.
+// A call names its function by a digest, so it cannot run once the function has been changed. The call's
+// author can then sign the call again, in a new batch. That batch depends only on the original call, the
+// current function and the signing key. So two clones that sign the same call again make the same batch, and
+// a merge counts it once.
 
-// Renewal is an excluded call that could not run as it was signed.
+// Renewal describes the attempt to sign an excluded call again, because the call could not run in the form in
+// which it was first signed.
 type Renewal struct {
 	Original exchange.TxID
 	Author   object.Identity // the author of the original
@@ -70,7 +72,8 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 				if tx.Kind != object.TransactionCall {
 					return nil
 				}
-				// Skip a call whose caller is not the batch's author, since it was never that author's call.
+				// Skip a call that names a caller other than the author of its batch: that author never made
+				// the call in their own name.
 				if c, err := vm.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
 					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, originalTx{batch, id.Index}, tx.CostLimit})
 				}
@@ -124,7 +127,8 @@ func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
 	return other != own && name != "" && d.Bearer(other).Name == name
 }
 
-// renewalBlock collects the calls that are signed again for one block.
+// renewalBlock collects excluded contract calls that are signed again, as new transactions that go into one
+// block.
 type renewalBlock struct {
 	sealer, author branch.Signer
 	overlay        *branch.Overlay
@@ -216,8 +220,8 @@ func parametersMoved(before, after []string) bool {
 	return len(before) != len(after)
 }
 
-// sign runs a call with the current function and stores it as a new batch. If the call is refused, it sets
-// out.Why instead.
+// sign runs an excluded contract call against the current version of its function, and stores the call,
+// signed again, as a new batch. If the call is refused, it sets out.Why instead.
 func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) error {
 	c, block := s.change, s.renewing
 	p := branch.NewPendingBatch(s.head)

@@ -44,7 +44,8 @@ type RepairResult struct {
 	edit.Committed
 	Original exchange.TxID
 	Author   object.Identity // author of the original
-	// Partial is true if the original was applied except for the repaired cells, and so was not dropped.
+	// Partial is true if the original transaction had been applied except for the cells that were repaired.
+	// The repair then did not drop the original transaction.
 	Partial bool
 }
 
@@ -84,7 +85,8 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 	return out, err
 }
 
-// buildReplacement returns the replacement of a transaction, and whether it replaces only some of its cells.
+// buildReplacement returns a batch that replaces the transaction from, corrected by the changes in set. It
+// also reports whether the batch replaces only some of that transaction's cells.
 func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.PendingBatch, bool, error) {
 	l, tx, items := d.ledger, from.id(), []object.Selection{selectOne(from.id())}
 	if editions.Of(l.Edition).CellMerge {
@@ -240,8 +242,8 @@ func withChanges(ops []exchange.Operation, set []RowChange) ([]exchange.Operatio
 	return out, nil
 }
 
-// setField sets the value of one field in operations. It returns false if no operation sets fields of the
-// row.
+// setField changes ops so that they write the value of f to the given row. It returns false if no operation
+// sets fields of that row.
 func setField(ops []exchange.Operation, row string, f value.Field) bool {
 	at := -1
 	for i := len(ops) - 1; i >= 0; i-- {

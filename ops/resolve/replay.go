@@ -24,7 +24,8 @@ type ReplayRequest struct {
 // ReplayResult describes a replay.
 type ReplayResult struct {
 	exchange.Merged
-	// Calls lists the calls that could not run as they were signed, in order. Merged counts them, too.
+	// Calls lists, in order, the excluded contract calls that could not run in their originally signed form.
+	// The counts in the embedded Merged include these calls.
 	Calls []Renewal
 }
 
@@ -116,7 +117,8 @@ func (s *replayJob) run(ctx context.Context, items []object.Selection) error {
 	return s.sealUnchanged(ctx)
 }
 
-// addCall signs a call again if it is outdated, and otherwise queues it unchanged.
+// addCall adds an excluded contract call to the replay. If the call is outdated (see isOutdated), it is
+// signed again as a new transaction. Otherwise it is queued to be replayed unchanged.
 func (s *replayJob) addCall(ctx context.Context, call excludedCall) error {
 	isOutdated, err := s.isOutdated(ctx, call)
 	if err == nil && isOutdated && len(s.unchanged) > 0 { // a queued transaction may install the call's function
@@ -142,7 +144,8 @@ func (s *replayJob) queueUnchanged(ctx context.Context, item object.Selection) e
 	return s.sealRenewed(ctx)
 }
 
-// sealUnchanged makes the blocks of the transactions that run as they were signed.
+// sealUnchanged makes the blocks that replay the transactions in s.unchanged, which run in the form in which
+// they were originally signed.
 func (s *replayJob) sealUnchanged(ctx context.Context) error {
 	if len(s.unchanged) == 0 {
 		return nil

@@ -26,8 +26,8 @@ import (
 	"aergo/table/value"
 )
 
-// Request names open cells of a row, and the values to choose. Exactly one of Side, Of and Set is given,
-// unless Both is set.
+// Request names conflicting cells of a row, and the values to choose for them. Exactly one of the fields
+// Side, Of and Set must be given, unless the field Both is set.
 type Request struct {
 	Table  string
 	Key    string // in text form
@@ -41,8 +41,9 @@ type Request struct {
 	Set     []value.Field
 	Message string
 
-	// Both keeps all the new rows that compete for the key. Side or Of may name the row that keeps the key;
-	// otherwise the oldest does. The other gets NewKey, or a free key if that is empty.
+	// Both keeps all the new rows that compete for the key. The fields Side or Of may select the row that
+	// keeps the key; otherwise the oldest row keeps it. The other row moves to NewKey, or to an unused key if
+	// NewKey is empty.
 	Both   bool   `json:",omitempty"`
 	NewKey string `json:",omitempty"`
 
@@ -224,9 +225,9 @@ func (s *rowResolver) isRequested(i int) bool {
 	return short == s.Field || isColumn && column.Name == s.Field
 }
 
-// namesRivals reports whether a request that names fields should decide the conflict between the rows that
-// compete for the key. It should not if a named field has a conflict of its own. A request with just Field,
-// and no Set, decides that conflict only if the rows differ in no other field.
+// namesRivals reports whether a request to resolve certain fields should decide between whole rows that were
+// created under the same key. It returns false if one of these fields has a conflict of its own. If the
+// request has just Field, and no Set, it returns true only if the rows differ in no other field.
 func (s *rowResolver) namesRivals() bool {
 	isNamed := func(c exchange.OpenCell) bool {
 		return c.Field == s.Field || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == c.Field })
@@ -317,7 +318,8 @@ func (s *rowResolver) checkMatched(requested, chosen int) error {
 	return nil
 }
 
-// chooseIn returns the request's choices in cell i: a value, or the waiting transactions of one author.
+// chooseIn returns the alternatives that the request selects for the open cell i: a value, or the waiting
+// transactions of one author.
 func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	o, named := s.cells[i], s.described[i]
 	if len(s.Set) > 0 {
@@ -357,7 +359,8 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	return out, nil
 }
 
-// namesWriter reports whether the request names a writer, or the writer's transaction.
+// namesWriter reports whether the request's field Of identifies w, the writer of a cell, either by the
+// author's name or by the ID of the transaction.
 func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 	if w == nil || s.Of == "" {
 		return false
@@ -367,7 +370,8 @@ func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
 }
 
-// makeBlocks makes the blocks of the decision.
+// makeBlocks makes the blocks that resolve the row's conflicts: they write the chosen values, and drop or
+// apply the waiting transactions.
 func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.rowLabel()+" "+s.Field))
 	drop, err := s.inExclusionOrder(ctx, s.toDrop)
@@ -403,8 +407,8 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	return nil
 }
 
-// inExclusionOrder returns a selection for each transaction that is set in txs, in the order in which they
-// were excluded.
+// inExclusionOrder returns an [object.Selection] for each transaction that txs maps to true, in the order in
+// which the transactions were excluded.
 func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
 	open := maps.Clone(txs)
 	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })

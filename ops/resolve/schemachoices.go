@@ -29,7 +29,8 @@ import (
 //	a column's type         the values that have to be converted
 //	a column's definition   a later name that would hide the chosen name
 
-// choiceCompleter collects the operations of one decision, by stage.
+// choiceCompleter collects the operations that carry out the choices which a user has made to resolve
+// conflicts. It groups the operations into stages, which are applied in order.
 type choiceCompleter struct {
 	*decisionBuilder
 	tree    state.Tree
@@ -58,7 +59,8 @@ func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice)
 
 func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }
 
-// add adds the operations for the choices whose cells have no operation yet.
+// add adds the operations that write the values chosen to resolve conflicts. It skips the cells for which an
+// operation has already been added.
 func (c *choiceCompleter) add(choices []choice) error {
 	choices = slices.DeleteFunc(slices.Clone(choices), func(x choice) bool { return c.written[[2]string{x.cell.Row, x.cell.Field}] })
 	for i, x := range choices {
@@ -125,7 +127,8 @@ func (c *choiceCompleter) define(tableID, field string, v []byte) {
 	c.stages[stage] = append(c.stages[stage], s)
 }
 
-// follow adds the operations that a choice in a schema row implies.
+// follow adds the further operations that become necessary when a conflict in a table's schema is resolved as
+// chosen, such as converting a column's values to the chosen type.
 func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	_, tableID, _, err := rowkey.Split([]byte(chosen.cell.Row))
 	if err != nil {
@@ -179,8 +182,8 @@ func (c *choiceCompleter) followDefinition(ctx context.Context, tableID string, 
 	return err
 }
 
-// followName resolves the other columns that compete for the same name as the chosen column. For each it
-// chooses the value from the same transaction.
+// followName extends a choice for one column's name to the other columns that compete for the same name. For
+// each of these columns, it chooses the value that the chosen transaction wrote.
 func (c *choiceCompleter) followName(ctx context.Context, schema table.StoredSchema, chosen choice) error {
 	namesOf := func(o *explain.OpenRecord) (names []string) {
 		part, id, _ := table.SplitPartField(o.Field)
@@ -240,8 +243,9 @@ func (c *choiceCompleter) eachRow(ctx context.Context, tableID string, fn func(k
 	return c.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error { return fn(slices.Clone(k), row) })
 }
 
-// followTable resolves the open rows of a table, and the rules that refer to it, in the same way as the
-// table's existence: all are kept, or all are dropped.
+// followTable is called when a conflict about a table's existence has been resolved. It resolves the
+// conflicts about the table's rows, and about the rules that refer to the table, in the same way: all are
+// kept, or all are dropped.
 func (c *choiceCompleter) followTable(ctx context.Context, tableID string, chosen choice) error {
 	records, err := explain.RecordsAt(ctx, c.ledger, c.head)
 	if err != nil {
@@ -292,8 +296,9 @@ func (c *choiceCompleter) checkParents(ctx context.Context) error {
 	return nil
 }
 
-// dropRemainder removes the rows of a dropped table, and the references to it, that the decision has not
-// written yet. They are not part of the conflict, because they were added or edited after it arose.
+// dropRemainder deletes the remaining rows of a dropped table, and the remaining references to that table.
+// These are the rows and references that the conflict resolution has not written yet: they are not part of
+// the conflict, because they were added or edited after the conflict arose.
 func (c *choiceCompleter) dropRemainder(ctx context.Context, tableID string) error {
 	schemas := []byte{byte(rowkey.KindSchema)}
 	err := c.tree.Range(ctx, schemas, rowkey.PrefixEnd(schemas), func(k, row []byte) error {

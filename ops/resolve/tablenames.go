@@ -14,9 +14,10 @@ import (
 	"aergo/table"
 )
 
-// followTableName extends the choice of a table's name to the conflicts about the names of other tables. If
-// such a conflict has a candidate from a transaction that also wrote the chosen name, that candidate is
-// chosen. A merge creates such conflicts if two tables claim the same name.
+// followTableName is called after a conflict about a table's name is decided, and decides related conflicts
+// about the names of other tables. In each such conflict it chooses the name, if any, that was written by a
+// transaction that also wrote the chosen name. A merge creates such conflicts if two tables claim the same
+// name.
 func (c *choiceCompleter) followTableName(ctx context.Context, chosen choice) error {
 	records, err := explain.RecordsAt(ctx, c.ledger, c.head)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 const hintKeepCommit = "this commit cannot be amended or turned back into uncommitted changes; " +
 	"make a new commit instead, or discard it with aergo reset --hard REV"
 
-// commit is a block that holds nothing but whole batches of the identity that sealed it.
+// commit describes a block whose batches are all included in full, and were all signed by the identity that
+// signed the block.
 type commit struct {
 	batches []branch.Batch
 	message string

@@ -29,7 +29,7 @@ type RestoreRequest struct {
 	Key   string // in text form; empty for the whole table
 }
 
-// RestoreResult is the result of Restore.
+// RestoreResult counts the pending transactions that Restore has dropped and kept.
 type RestoreResult struct {
 	Branch  ref.Name
 	Dropped uint64 // number of dropped transactions

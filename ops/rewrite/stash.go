@@ -83,7 +83,8 @@ func (v Service) StashPending(ctx context.Context) (Stash, error) {
 	return out, err
 }
 
-// nextStash returns a stash with the next number that neither a stash nor a branch has.
+// nextStash returns a new stash, numbered above all existing stashes. It skips a number if a branch already
+// has the name that the stash would get.
 func (v Service) nextStash(ctx context.Context) (Stash, error) {
 	all, err := v.Stashes(ctx)
 	if err != nil {

@@ -48,12 +48,13 @@ type Definition struct {
 	Cycles    bool   `json:"cycle,omitempty"`
 }
 
-// IsValid reports whether the definition has any values.
+// IsValid reports whether d describes a usable sequence: Increment is not zero, Min is less than Max, and
+// Start lies between them.
 func (d Definition) IsValid() bool {
 	return d.Increment != 0 && d.Min < d.Max && d.Min <= d.Start && d.Start <= d.Max
 }
 
-// Position is the current value of a counter.
+// Position is the current value of a sequence.
 type Position struct {
 	Last     int64
 	IsCalled bool // Last has been issued; otherwise it is the next value
@@ -86,8 +87,8 @@ func (d Definition) stepsTo(n int64) *big.Int {
 	return steps.Quo(steps, big.NewInt(d.Increment))
 }
 
-// sixteenth returns a sixteenth of the number of steps from the start to the end of the range, where the
-// range is cut off at ±maxExact.
+// sixteenth returns a sixteenth of the number of increments that lead from the sequence's start value to the
+// end of its range. The range is cut off at ±maxExact.
 func (d Definition) sixteenth() *big.Int {
 	end := max(min(d.Max, maxExact), d.Start)
 	if d.Increment < 0 {
@@ -97,7 +98,8 @@ func (d Definition) sixteenth() *big.Int {
 	return steps.Rsh(steps, 4)
 }
 
-// IsFar reports whether a value is in the part of the range where clones begin to count.
+// IsFar reports whether n is in the part of the sequence's range where clones begin to count: between 8/16
+// and 15/16 of the way from the start value to the end of the range, which is cut off at ±maxExact.
 func (d Definition) IsFar(n int64) bool {
 	sixteenth := d.sixteenth()
 	if sixteenth.Sign() == 0 {
@@ -123,7 +125,7 @@ func (d Definition) randomStart() (int64, error) {
 	return n.Mul(n, increment).Add(n, start).Int64(), nil
 }
 
-// counter is the stored state of a sequence in one folder.
+// counter is the state of an SQL sequence, as one copy of the repository stores it in its folder.
 type counter struct {
 	Position          // the last value that any process has reserved
 	Folder     string // where it was written; a counter found elsewhere is a copy, and is ignored
@@ -136,7 +138,8 @@ type counter struct {
 	reserved int      // number of values after issued that this process has reserved
 }
 
-// Counters are the counters of an open repository. They are safe for concurrent use.
+// Counters holds the current positions of the SQL sequences of an open repository. It is safe for concurrent
+// use.
 type Counters struct {
 	folder  string // empty if the counters live only in memory
 	isClone func() bool
@@ -145,7 +148,7 @@ type Counters struct {
 	byID map[string]*counter
 }
 
-// Of returns the counters of a repository.
+// Of returns the [Counters] of a repository, which hand out the numbers of its sequences.
 func Of(r *plumbing.Repository) *Counters {
 	return plumbing.Shared(r, func(opener *plumbing.Repository) *Counters {
 		c := &Counters{byID: map[string]*counter{}, isClone: func() bool { return len(opener.Config().Remotes) > 0 }}
@@ -165,8 +168,9 @@ const (
 )
 
 // Next returns the next value of a sequence for a branch. isTaken, if not nil, reports whether a row already
-// has the value, which can happen if another folder has counted in the same part of the range. A counter that
-// began at a random value then jumps to a new one.
+// has the value, which can happen if another copy of the repository has drawn values from the same part of
+// the sequence's range. If the value is taken and the counter began at a random value, the counter jumps to a
+// new random value.
 func (c *Counters) Next(ctx context.Context, d Definition, branch string, isTaken func(int64) (bool, error)) (int64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -239,10 +243,11 @@ func (c *Counters) Set(ctx context.Context, d Definition, to Position) error {
 	})
 }
 
-// SetAfterRow is like Set, for a position right after a row's key for which IsFar is true. A clone has
-// probably generated that key, and will generate the following keys. So the counter keeps its own random
-// position, or moves to a new random position. The exception is a counter that Set has already moved into the
-// far half of the range: it is set to the given position, and isSet is true.
+// SetAfterRow is like Set, for a position right after the key of an existing row. That key lies in the part
+// of the sequence's range where clones begin to count (see [Definition.IsFar]), so a clone has probably
+// generated it, and will generate the following keys. The sequence therefore ignores the given position: it
+// keeps its own random position, or moves to a new random position. It takes the given position only if Set
+// has already moved it into that part of the range, and then isSet is true.
 func (c *Counters) SetAfterRow(ctx context.Context, d Definition, to Position) (isSet bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -284,8 +289,9 @@ func (c *Counters) Restart(ctx context.Context, name string, start int64) (strin
 	return c.choose(ctx, name, Position{Last: start}, nil)
 }
 
-// choose returns the ID of the newest counter with the given name if that counter is unused and at start, or
-// if the function shares returns true for it. Otherwise it returns the ID of a new counter.
+// choose returns the ID of the [counter], the stored state of a sequence, to use for the named sequence. It
+// reuses the newest counter with that name if the counter is unused and its position equals start, or if the
+// function shares returns true for it. Otherwise it returns the ID of a new counter.
 func (c *Counters) choose(ctx context.Context, name string, start Position, shares func(*counter) bool) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -320,7 +326,8 @@ func fileName(id string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// read returns a copy of a counter with its stored state, and reports whether the counter exists.
+// read returns a copy of the [counter] from which a sequence draws its values, updated with its stored state,
+// and reports whether that counter exists.
 func (c *Counters) read(id string) (*counter, bool, error) {
 	n, exists := new(counter), c.byID[id] != nil
 	if exists {
@@ -340,7 +347,7 @@ func (c *Counters) read(id string) (*counter, bool, error) {
 	return n, true, nil
 }
 
-// update changes a counter, and makes the change durable.
+// update calls change on the [counter] with the given ID, and makes the result durable.
 func (c *Counters) update(ctx context.Context, id string, change func(n *counter, exists bool) error) error {
 	if c.folder != "" {
 		if err := os.MkdirAll(c.folder, 0o777); err != nil {

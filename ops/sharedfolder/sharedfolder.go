@@ -104,8 +104,9 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, shared, to) })
 }
 
-// becomeClone adds two changes to c: it replaces the Directory, which belongs to the shared copy from now on,
-// by a fork of it, and adds the shared copy as a remote.
+// becomeClone turns the repository into a clone of its copy in a shared folder, by adding two changes to c.
+// The current Directory belongs to the shared copy from now on, so the repository gets a fork of that
+// Directory. And the shared copy is added as a remote.
 func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repository, to Destination) error {
 	r := c.Repo
 	next, err := r.FreshConfig()
@@ -151,9 +152,9 @@ func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repos
 	return deleteProposals(ctx, c)
 }
 
-// deleteProposals adds the deletion of the proposals branch to c, since the proposals continue in the shared
-// copy. A clone with its own proposals branch would show these stale proposals, and merge them without any
-// rule.
+// deleteProposals adds the deletion of the proposals branch to c, since the proposals are kept in the shared
+// folder from now on. A clone with its own proposals branch would show these stale proposals, and would merge
+// them without enforcing any branch protection.
 func deleteProposals(ctx context.Context, c *plumbing.Change) error {
 	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
 	if err == nil {

@@ -16,9 +16,9 @@ const (
 	cacheEntries = 64
 )
 
-// Cache is shared by the sessions of a process. It holds the row orders of views, the columns of the tables
-// that were sorted or searched, the blocks known to have no open cells, and locks. The zero value is ready to
-// use. It is safe for concurrent use, also across repositories.
+// Cache is shared by the sheet sessions of a process. It holds the row orders of filtered or sorted sheets
+// ([View]), the columns of the tables that were sorted or searched, the blocks known to have no open cells,
+// and locks. The zero value is ready to use. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	formats           display.Cache
 	results, segments lruList
@@ -54,7 +54,8 @@ func (l *lruList) get(name string) any {
 	return e.value
 }
 
-// put adds an entry, and evicts older entries until they take at most othersBytes in total.
+// put adds the entry e, and evicts the least recently used entries until the entries other than e take at
+// most othersBytes in total.
 func (l *lruList) put(e cacheEntry, othersBytes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

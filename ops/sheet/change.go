@@ -36,13 +36,14 @@ const (
 // Problem is the reason why a row of a draft cannot be committed.
 type Problem string
 
-// The problems of rows.
+// The problems that an edited row of a draft can have.
 const (
 	Gone      Problem = "someone deleted this row after you edited it"
 	Overtaken Problem = "someone changed this row after you deleted it"
 	NoKey     Problem = "this row needs a key"
 	KeyTaken  Problem = "another row has this key"
-	// NoTable does not block a commit: the row just stays in the draft.
+	// NoTable is a problem that does not prevent committing the rest of the draft. The affected row just
+	// stays in the draft.
 	NoTable Problem = "the table was renamed or deleted, so this row will not be committed"
 )
 
@@ -69,8 +70,8 @@ type CellChange struct {
 	// formatted text is the same.
 	WasShown string `json:"was_shown,omitempty"`
 	NowShown string `json:"now_shown,omitempty"`
-	// Clash is true if the cell has changed since the draft's author saw it, so that the value they saw is
-	// not Was.
+	// Clash is true if the cell has changed since the draft's author saw it. The field Was then differs from
+	// the value that the author saw.
 	Clash bool `json:"clash,omitempty"`
 
 	column *Column
@@ -92,7 +93,8 @@ func unlessEqual(shown, text string) string {
 	return shown
 }
 
-// IsBlocked reports whether the row has a problem or a clash that its author must review before a commit.
+// IsBlocked reports whether the author of the row's edit must review it before a commit: the row has a
+// Problem, or one of its edited cells has changed since the author saw that cell.
 func (c *Change) IsBlocked() bool {
 	return c.Problem != "" || slices.ContainsFunc(c.Cells, func(x CellChange) bool { return x.Clash })
 }
@@ -326,7 +328,8 @@ func (g *grid) label(tuple, row []byte) string {
 	return g.columns[0].text(first)
 }
 
-// title returns the descriptive name to show beside a row's label, or "" if the row has none.
+// title returns the text of a row's field "name" or "title", to show beside the label that identifies the
+// row. It returns "" if the row has no such text, or if the text equals the label.
 func (g *grid) title(label string, row []byte) string {
 	return inputerr.Abbreviate(display.RowName(table.FieldList(g.Schema.Show(row)), label))
 }
@@ -335,11 +338,13 @@ func (g *grid) rowName(tuple, row []byte) string {
 	return "row " + inputerr.Abbreviate(g.label(tuple, row))
 }
 
-// maxLocalRows limits the number of rows shown for the pending transactions of the command line.
+// maxLocalRows limits the number of rows shown for the uncommitted transactions that were made on the command
+// line.
 const maxLocalRows = 1000
 
-// localState returns the state that includes the pending transactions of the command line. ok is false if
-// there are none, if the session may not see them, or if they do not apply to the session's head.
+// localState returns the state that includes the repository's uncommitted transactions, which come from the
+// command line and not from a draft. ok is false if there are none, if the session may not see them, or if
+// they do not apply to the session's head.
 func (d *Session) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
 	if !d.Local {
 		return state.Tree{}, false, nil
@@ -353,8 +358,8 @@ func (d *Session) localState(ctx context.Context) (_ state.Tree, ok bool, err er
 	return s.Tree, err == nil, plumbing.Ignore(err, branch.ErrStale)
 }
 
-// localChanges returns up to limit rows that the command line's pending transactions change, in tables that
-// exist at the head.
+// localChanges returns up to limit rows that are changed by the repository's uncommitted transactions, which
+// come from the command line and not from a draft. It covers only tables that exist at the head.
 func (d *Session) localChanges(ctx context.Context, limit int) (out []*Change, err error) {
 	pending, ok, err := d.localState(ctx)
 	if !ok {

@@ -33,13 +33,14 @@ type CommitResult struct {
 	// Columns lists, as TABLE.COLUMN, the columns that were removed after the draft edited them. These edits
 	// are not committed.
 	Columns []string `json:"removed_columns,omitempty"`
-	// Proposal is the number of the proposal that was opened for the commit, or 0. Its branch has the block.
-	// See Session.Proposes.
+	// Proposal is the number of the proposal that was opened for the commit, or 0 if none was opened. If
+	// there is a proposal, the commit's block is on the proposal's branch. See Session.Proposes.
 	Proposal uint64 `json:"proposal,omitempty"`
 }
 
 // Commit signs the user's draft, submits it to a branch, and waits for its block. The repository's own
-// identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
+// identity signs, with the user as the author. The error wraps edit.ErrConflict while a row of the draft has
+// a problem or a clash that the user must review.
 func (d *Session) Commit(ctx context.Context, to API, message string) (CommitResult, error) {
 	if len(message) > object.MaxMessageBytes {
 		return CommitResult{}, hint.With(
@@ -99,8 +100,8 @@ func awaitBlock(ctx context.Context, to API, submitted mempool.SubmitResult) (me
 	return status, err
 }
 
-// removedColumns returns the columns that f has cells for, but that their tables no longer have. The tables'
-// grids must already be open.
+// removedColumns returns the columns in which the draft f has edited cells, but that no longer exist in their
+// tables. The tables must already be open in d.grids.
 func (d *Session) removedColumns(f *draft.Draft) []string {
 	removed := map[string]bool{}
 	for _, r := range f.Rows {
@@ -165,7 +166,8 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 }
 
 // orderedChanges returns the changes of a draft in the order in which they must be applied. It fails if a
-// change is blocked. It marks the rows of missing tables as Unsent, so that they stay in the draft.
+// change has a problem or a conflict that its author must review first. It marks the rows of missing tables
+// as Unsent, so that they stay in the draft.
 func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.diffDraft(ctx, f)
 	if err != nil {

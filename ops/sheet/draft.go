@@ -42,7 +42,8 @@ func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft,
 	return f, err
 }
 
-// recentProposals is the number of proposals that hasArrived searches for an interrupted commit.
+// recentProposals is the number of recent proposals in which hasArrived looks for the batch of a draft whose
+// commit was interrupted.
 const recentProposals = 50
 
 // hasArrived reports whether the batch that was submitted for a draft has reached the branch or a proposal. A

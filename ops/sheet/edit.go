@@ -17,7 +17,7 @@ import (
 // Action is the kind of an Edit.
 type Action string
 
-// The actions of edits.
+// The actions that an edit in a sheet can request.
 const (
 	Set     Action = "set"     // sets a cell; without a column, creates an empty new row
 	Revert  Action = "revert"  // discards the draft's edit of a cell, or of a row if there is no column

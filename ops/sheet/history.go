@@ -25,7 +25,7 @@ type HistoryCommit struct {
 	Cells   []CellChange `json:"cells"`
 }
 
-// maxHistoryCommits bounds a History.
+// maxHistoryCommits is the maximum number of commits that a [History] lists.
 const maxHistoryCommits = 100
 
 // History returns the history of a row, or of one cell if column is not empty.

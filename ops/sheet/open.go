@@ -21,13 +21,13 @@ import (
 // Option is one way to resolve a conflict that a merge has left open.
 type Option struct {
 	Text string `json:"text"`
-	// Shown is Text as the file shows it, if that differs.
+	// Shown is Text in the display format of the working file. It is empty if that equals Text.
 	Shown string `json:"shown,omitempty"`
 	By    string `json:"by,omitempty"`
 	Of    string `json:"of"` // identifies the option in a Decision
 }
 
-// ofOurs is the Option.Of of the value that the branch shows.
+// ofOurs is the value of the field Option.Of for the side of a conflict that the branch currently shows.
 const ofOurs = "ours"
 
 // openRows returns the table's cells that have undecided merge conflicts, by the IDs of their rows.
@@ -61,7 +61,8 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 	return rows, nil
 }
 
-// markOpen adds the options for the row's open conflicts to row.
+// markOpen adds to row, for each of its unresolved conflicts in cells, the values among which the user can
+// choose.
 func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenRecord) error {
 	if len(cells) == 0 {
 		return nil
@@ -144,11 +145,12 @@ type Decision struct {
 	Column string `json:"column,omitempty"`
 	Of     string `json:"of,omitempty"`   // the Of of the chosen Option
 	Text   string `json:"text,omitempty"` // a new value, if Of is empty
-	// Formatted is as in Edit.
+	// Formatted is true if Text is in the cell's number format; see [Edit].
 	Formatted bool `json:"formatted,omitempty"`
 }
 
-// Request converts a decision to a request for the API, which applies it to the checked out branch.
+// Request converts x, a user's choice of how to resolve a conflict, to a request for the repository's API.
+// The API applies that request to the checked out branch.
 func (d *Session) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {

@@ -13,13 +13,13 @@ import (
 	"aergo/repo/state"
 )
 
-// Limits of a rowOrder.
+// Limits of a [rowOrder], the sorted list of a sheet's rows.
 const (
 	maxSortBytes       = 256       // length of the prefix by which a text is sorted
 	maxOrderBytes      = 256 << 20 // total size of the rows' keys and ranks
 	maxIncrementalRows = 10_000    // with more changed rows, the order is rebuilt
-	// topRows is the length of a partial order. Users rarely scroll far, and selecting the first rows takes a
-	// fraction of the time and memory of sorting millions.
+	// topRows is the number of rows in a rowOrder that lists only the first rows of a view. Users rarely
+	// scroll far, and selecting the first rows takes a fraction of the time and memory of sorting millions.
 	topRows = 2 * MaxRows
 )
 
@@ -42,10 +42,11 @@ type span struct {
 func (o *rowOrder) rank(s span) []byte  { return o.data[s.start:][:s.rankBytes] }
 func (o *rowOrder) tuple(s span) []byte { return o.data[s.start+uint32(s.rankBytes):][:s.keyBytes] }
 
-// covers reports whether the order has the first n rows of its view, or all rows of a shorter view.
+// covers reports whether o lists at least the first n rows of the sheet's view, or all rows if the view has
+// fewer than n.
 func (o *rowOrder) covers(n int) bool { return len(o.rows) >= min(n, o.total) }
 
-// appendRow appends a row to data.
+// appendRow appends a row's sort key (rank) and encoded key (tuple) to o.data, and returns their location.
 func (o *rowOrder) appendRow(rank, tuple []byte) span {
 	s := span{uint32(len(o.data)), uint16(len(rank)), uint16(len(tuple))}
 	o.data = append(o.data, rank...)
@@ -53,8 +54,9 @@ func (o *rowOrder) appendRow(rank, tuple []byte) span {
 	return s
 }
 
-// sortedRows returns at least the first n rows of a view at the head. For a new view it scans the table's
-// segments. For a cached view it applies only the rows that have changed since.
+// sortedRows returns at least the first n rows of a [View] at the branch's head, in the view's order. For a
+// new view it scans the whole table. For a cached view it applies only the rows that have changed since the
+// view was cached.
 func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
 	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Erasures.Sum(), v)
@@ -90,7 +92,7 @@ func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error)
 	return s.rowOrder, nil
 }
 
-// sorter builds a rowOrder.
+// sorter filters and sorts the rows of a table, to build a [rowOrder].
 type sorter struct {
 	*rowOrder
 	grid       *grid
@@ -98,7 +100,7 @@ type sorter struct {
 	sortColumn int // column index; -1 sorts by key
 	descending bool
 
-	// Buffers.
+	// The remaining fields are reusable buffers.
 	selected   []int
 	texts      [][]byte
 	rankBuffer []byte
@@ -120,7 +122,8 @@ func (g *grid) newSorter(v View) (*sorter, error) {
 	return s, nil
 }
 
-// add appends a row to s.data and its span to list, unless the row is nil or does not match the view.
+// add appends a row's sort key and its own key to s.data, and their position in s.data to list. It skips a
+// row that is nil or does not pass the view's filter.
 func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, error) {
 	if row == nil {
 		return list, nil
@@ -136,15 +139,16 @@ func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, err
 	return append(list, s.appendRow(rank[:min(len(rank), maxSortBytes)], tuple)), s.checkSize()
 }
 
-// selectRows returns the positions of the rows of a segment that match the view.
+// selectRows returns the positions, within a [segment] of the table, of the rows that pass the filter of the
+// sheet's [View].
 func (s *sorter) selectRows(in *segment) []int {
 	s.selected = s.filter.selectRows(s.selected[:0], in)
 	s.texts = s.texts[:0]
 	return s.selected
 }
 
-// rankAt returns the rank of a row in the segment most recently passed to selectRows. The result is valid
-// until the next call.
+// rankAt returns the sort key (rank) of a row in the [segment] most recently passed to selectRows. The result
+// is valid until the next call.
 func (s *sorter) rankAt(in *segment, row int) []byte {
 	if s.sortColumn < 0 {
 		return nil
@@ -171,10 +175,12 @@ func (s *sorter) checkSize() error {
 	return nil
 }
 
-// compare orders two rows by rank, and rows of equal rank by key. Empty cells come last in both directions.
+// compare orders two rows by their sort keys (ranks), and rows with equal sort keys by their row keys. Empty
+// cells come last, whether the order is ascending or descending.
 func (s *sorter) compare(a, b span) int { return s.compareTo(s.rank(a), s.tuple(a), b) }
 
-// compareTo is like compare, for a row that is given by its rank and key instead of a span.
+// compareTo is like compare, but the first row is given by its rank (the bytes by which it sorts) and its
+// encoded key, instead of by its location in the sorter's buffer.
 func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 	other := s.rank(b)
 	switch by := bytes.Compare(rank, other); {
@@ -187,7 +193,7 @@ func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 	}
 }
 
-// scan builds the order of the first limit rows of the view.
+// scan reads the table, and builds the [rowOrder] of the first limit rows that the [View] shows.
 //
 // Whenever it has collected 4*limit rows, it sorts them and keeps only the first limit rows. The last row
 // kept is then a bound: a row that sorts after it can never be among the first rows, and is only counted.
@@ -244,9 +250,9 @@ func (s *sorter) keepFirst(n int) {
 	s.data = first.data
 }
 
-// reserve grows list to hold n more elements. The list was built from scanned of the table's total rows, and
-// reserve extrapolates the capacity for the remaining rows, since growing a list of millions step by step
-// costs as much as filling it.
+// reserve grows list to hold n more elements. total is the number of the table's rows, and scanned is how
+// many of them have been read to build the list. From these numbers reserve extrapolates the capacity for the
+// remaining rows, since growing a list of millions step by step costs as much as filling it.
 func reserve[T any](list []T, n, scanned, total int) []T {
 	if cap(list)-len(list) >= n {
 		return list
@@ -255,8 +261,8 @@ func reserve[T any](list []T, n, scanned, total int) []T {
 	return slices.Grow(list, n+min(expected+expected/8, 32*len(list), max(len(list), maxOrderBytes/16)))
 }
 
-// updateOrder derives the order from old, the order in another state, by applying the rows in which the two
-// states differ.
+// updateOrder computes the sort order of the rows incrementally. It starts from old, the sort order for
+// another state of the table, and adjusts it for the rows that differ between the two states.
 func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 	s.rowOrder = &rowOrder{data: slices.Clip(old.data)}
 	now, rows := s.grid.State()

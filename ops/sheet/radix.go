@@ -10,9 +10,9 @@ import (
 // sortItem is a row with a few bytes of its rank, the byte string by which it sorts. Sorting these items
 // reads memory in order, whereas comparing whole ranks would miss the processor's caches at every step.
 type sortItem struct {
-	// digits holds digitBytes bytes of the rank, padded with zeros, and a last byte that counts the remaining
-	// bytes of the rank, up to digitBytes+1. The count sorts "a" before "a\x00", and shows whether two items
-	// with equal digits have further bytes to compare.
+	// digits holds digitBytes bytes of the row's sort key, padded with zeros. Its last byte counts the
+	// remaining bytes of the sort key, up to digitBytes+1. The count sorts "a" before "a\x00", and shows
+	// whether two rows with equal digits have further bytes to compare.
 	digits uint64
 	row    span // row.start breaks ties
 }
@@ -23,8 +23,9 @@ const (
 	minRadixItems = 128
 )
 
-// sortByRank sorts the rows as sorter.compare would. Rows with equal ranks must already be in key order, both
-// in o.rows and in o.data. buffer must have two items for each row.
+// sortByRank sorts the rows as sorter.compare would, by their ranks: byte strings that serve as sort keys.
+// Rows with equal ranks must already be in key order, both in o.rows and in o.data. buffer must have two
+// elements for each row.
 func (o *rowOrder) sortByRank(buffer []sortItem, descending bool) {
 	items, spare := buffer[:len(o.rows)], buffer[len(o.rows):]
 	for i, row := range o.rows {
@@ -36,7 +37,8 @@ func (o *rowOrder) sortByRank(buffer []sortItem, descending bool) {
 	}
 }
 
-// commonPrefix returns the length of the prefix that all ranks share, such as "item " for item 1 to item 99.
+// commonPrefix returns the length of the prefix that the sort keys of all rows share, such as "item " for
+// item 1 to item 99.
 func (o *rowOrder) commonPrefix() int {
 	if len(o.rows) == 0 {
 		return 0
@@ -50,8 +52,8 @@ func (o *rowOrder) commonPrefix() int {
 	return len(prefix)
 }
 
-// sortFrom sorts items whose ranks are equal up to offset. It sorts by the next digits, and then each run of
-// ties recursively.
+// sortFrom sorts items whose sort keys (ranks) are equal in the bytes before offset. It sorts them by the
+// next digitBytes bytes, and then recursively sorts each run of ties.
 func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool) {
 	var flip uint64
 	switch {
@@ -77,7 +79,8 @@ func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool
 	}
 }
 
-// readDigits returns sortItem.digits for the rest of a rank.
+// readDigits packs the first bytes of rest, the remaining part of a sort key, into the form of
+// sortItem.digits.
 func readDigits(rest []byte) uint64 {
 	if len(rest) > digitBytes {
 		return binary.BigEndian.Uint64(rest)&^0xff | (digitBytes + 1)

@@ -9,14 +9,14 @@ import (
 )
 
 // A rank is a byte string that sorts a value as people expect: numbers by amount, dates by time, and texts
-// ignoring case. These are the values of its first byte.
+// ignoring case. The constants below are the possible first bytes of a rank.
 const (
 	rankOrdered = iota // numbers and dates
 	rankText
 	rankEmpty
 )
 
-// The second byte of the rank of a number or a date.
+// The values of the second byte in the sort key (rank) of a number or a date.
 const (
 	rankNegative = iota
 	rankZero
@@ -24,7 +24,7 @@ const (
 	rankDate
 )
 
-// appendRank appends the rank of a value.
+// appendRank appends a value's sort key (its rank).
 func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	dst, isText := appendRankStart(dst, c.declared.Type, enc)
 	if !isText {
@@ -34,8 +34,8 @@ func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	return fulltext.AppendFolded(dst, rf.text)
 }
 
-// appendRankStart appends the rank of a value in a column of type t. If the value sorts as a text, the caller
-// has to append the folded text.
+// appendRankStart appends the sort key (rank) of a value in a column of type t. If the value sorts as a text,
+// it appends only the first byte, and the caller has to append the case-folded text.
 func appendRankStart(dst []byte, t value.Type, enc []byte) (_ []byte, isText bool) {
 	switch {
 	case t != value.TypeText && value.IsNumber(enc):

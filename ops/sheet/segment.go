@@ -14,10 +14,11 @@ import (
 	"aergo/repo/state"
 )
 
-// segment holds the rows of one state.Part, column by column. It never changes.
+// segment holds, column by column, the rows of one subtree of a table ([state.Part]), which has a few hundred
+// rows. It never changes.
 //
 // Reading and decoding the rows is most of the cost of a sort or a search, so segments are cached by the hash
-// of their part. A commit changes few parts, and all other segments stay valid.
+// of their subtree. A commit changes few subtrees, and all other segments stay valid.
 type segment struct {
 	keys   columnar.Vector
 	values []columnar.Vector // by column; empty if the column was not read
@@ -61,7 +62,8 @@ func (s *segment) appendTexts(dst [][]byte, column int) [][]byte {
 	return dst
 }
 
-// segmentSet holds the cached segments of a table. Cache.lockScans guards it.
+// segmentSet caches the decoded rows of a table, as one [segment] for each range of rows. Cache.lockScans
+// guards it.
 type segmentSet struct {
 	erasures  object.Hash // the erasures at the time of reading; an erasure changes the rows behind a hash
 	byPart    map[object.Hash]*segment
@@ -69,19 +71,20 @@ type segmentSet struct {
 }
 
 const (
-	// partsPerTask is the number of consecutive parts that one goroutine reads, since neighbours share the
-	// frames of a pack.
+	// partsPerTask is the number of a table's consecutive subtrees ([state.Part]) that one goroutine reads.
+	// Neighbouring subtrees are read together because they are stored in the same compressed frames of a pack
+	// file.
 	partsPerTask = 16
-	// maxEagerColumns is the number of columns up to which a scan also reads the columns that it does not
-	// need yet.
+	// maxEagerColumns is the largest number of columns that a table can have for a scan to read all of them,
+	// including the columns that are not needed yet.
 	maxEagerColumns = 64
 )
 
-// eachSegment calls fn for the segments of the table in key order, with at least the wanted columns. The
-// caller holds Cache.lockScans.
+// eachSegment calls fn for each [segment] of the table, a range of rows held column by column, in key order.
+// The segments have at least the wanted columns. The caller holds Cache.lockScans.
 //
 // If a table is larger than the cache, its first segments stay cached. Evicting the least recently used
-// segments instead would drop each one just before the next scan needs it.
+// segments instead would drop each segment just before the next scan needs it.
 func (g *grid) eachSegment(ctx context.Context, wanted []bool, fn func(*segment) error) error {
 	parts, err := g.listParts(ctx)
 	if err != nil || len(parts) == 0 {
@@ -95,7 +98,8 @@ func (g *grid) eachSegment(ctx context.Context, wanted []bool, fn func(*segment)
 
 	name := fmt.Sprint(g.cacheName(), wanted)
 	set := g.cachedSegments(name, parts)
-	// Cache the segments even if the scan is cancelled, since each keystroke cancels the previous search.
+	// Cache the decoded rows (each a [segment]) even if the scan is cancelled, since each keystroke cancels
+	// the previous search.
 	defer func() { cache.segments.put(cacheEntry{name, set, set.sizeBytes}, maxBytes-set.sizeBytes) }()
 
 	for wave := range slices.Chunk(parts, 2*partsPerTask*runtime.GOMAXPROCS(0)) {
@@ -128,8 +132,8 @@ func (g *grid) listParts(ctx context.Context) (parts []state.Part, err error) {
 	return parts, nil
 }
 
-// widenColumns returns all columns if they are likely to fit into the cache, so that the next view is fast
-// whichever columns it needs. Otherwise it returns wanted.
+// widenColumns chooses the columns to read. It returns all columns if they are likely to fit into the cache,
+// so that the next view is fast whichever columns it needs. Otherwise it returns the argument wanted.
 func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bool, maxBytes int) ([]bool, error) {
 	if len(g.columns) > maxEagerColumns {
 		return wanted, nil
@@ -146,7 +150,8 @@ func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bo
 	return all, err
 }
 
-// cachedSegments returns a set with the cached segments of parts. Segments of other parts are dropped.
+// cachedSegments returns a set with the decoded rows ([segment]) that are cached for the given parts of the
+// state. The set omits the cached rows of all other parts.
 func (g *grid) cachedSegments(name string, parts []state.Part) *segmentSet {
 	set := &segmentSet{erasures: g.Erasures.Sum(), byPart: make(map[object.Hash]*segment, len(parts))}
 	old, ok := g.session.cache.segments.get(name).(*segmentSet)
@@ -162,7 +167,8 @@ func (g *grid) cachedSegments(name string, parts []state.Part) *segmentSet {
 	return set
 }
 
-// loadSegments returns the segments of some parts. It reads the missing ones in parallel.
+// loadSegments returns, for each of the given parts of the state, the [segment] that holds its decoded rows.
+// It reads in parallel the segments that are not cached in set.
 func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.Part, wanted []bool) ([]*segment, error) {
 	segments := make([]*segment, len(parts))
 	var missing []int

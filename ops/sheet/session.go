@@ -17,7 +17,7 @@ import (
 	"aergo/repo/state"
 )
 
-// Limits on drafts and windows.
+// Limits on the size of a draft, and on a window: the range of rows that one request returns.
 const (
 	MaxCells     = 20_000   // cells in a draft; a deleted row counts as one
 	MaxBytes     = 3 << 20  // size of a draft; keeps its commit below mempool.MaxSubmissionBytes
@@ -34,7 +34,8 @@ type Viewer struct {
 	// Who is the user, who has a draft and sees the drafts of other users. The zero identity sees only
 	// committed rows.
 	Who object.Identity
-	// Local shows the pending transactions of the command line as one more draft.
+	// Local makes the sheet show the uncommitted transactions that were made on the command line, as one more
+	// draft.
 	Local bool
 }
 

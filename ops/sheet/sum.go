@@ -20,8 +20,8 @@ type Summary struct {
 	Exact   string `json:"exact,omitempty"` // see display.Format
 }
 
-// Summarize sums up the rows of a request, in the columns with indexes left through right. The request may
-// have more than MaxRows rows.
+// Summarize adds up the cells in the rows that req selects, in the columns with indexes left through right.
+// req may select more than MaxRows rows.
 func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (Summary, error) {
 	g, err := d.openGrid(ctx, req.Table)
 	if err != nil {

@@ -32,7 +32,8 @@ const maxFilters = 20
 // isAll reports whether the view has all rows, in the order of their keys.
 func (v View) isAll() bool { return v.Sort == "" && len(v.Filters) == 0 && v.Search == "" }
 
-// rowFilter selects the rows of a view. It is not safe for concurrent use.
+// rowFilter selects the rows that match a sheet's search words and value filters. It is not safe for
+// concurrent use.
 type rowFilter struct {
 	columns []*Column
 	reads   []bool // for each column, whether a test reads it
@@ -43,8 +44,8 @@ type rowFilter struct {
 	found        []bool
 }
 
-// wordTest checks whether a word, in lower case and without accents, occurs in any of the given columns. It
-// passes if the result equals want.
+// wordTest is a filter on rows. It looks for a word, in lower case and without accents, in the given columns.
+// If want is true, a row passes if any of the columns contains the word, and otherwise if none does.
 type wordTest struct {
 	columns []int
 	word    []byte
@@ -91,7 +92,7 @@ func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 	return rf, nil
 }
 
-// matches reports whether a row passes all tests of the view.
+// matches reports whether a row meets all column conditions and word searches of the sheet's filter.
 func (rf *rowFilter) matches(tuple []byte, values [][]byte) bool {
 	for _, t := range rf.tests {
 		if !t.passes(values[t.column]) {
@@ -110,7 +111,7 @@ func (rf *rowFilter) matches(tuple []byte, values [][]byte) bool {
 	return true
 }
 
-// selectRows appends the positions of the rows of a segment that match.
+// selectRows appends the positions of the rows in s that pass the filter.
 func (rf *rowFilter) selectRows(rows []int, s *segment) []int {
 	for row := range s.keys.Len() {
 		rows = append(rows, row)
@@ -128,14 +129,15 @@ func (rf *rowFilter) selectRows(rows []int, s *segment) []int {
 	return rows
 }
 
-// These separators cannot occur in folded text, which is valid UTF-8, so no word matches across them.
+// These separator bytes cannot occur in the case-folded text that is searched, which is valid UTF-8. So no
+// search word matches across them.
 const (
 	textSeparator = 0xfe
 	cellEnd       = 0xff
 )
 
-// appendSearchText appends the folded texts in which a search looks for a cell: its plain value, and its
-// formatted value.
+// appendSearchText appends the texts of a cell that a search examines, in case-folded form: the cell's
+// unformatted value, and its formatted value.
 func (rf *rowFilter) appendSearchText(dst []byte, c *Column, tuple, enc []byte) []byte {
 	if !c.hasFormats {
 		if value.IsNumber(enc) {

@@ -84,10 +84,11 @@ func (r *Row) mark(column int) *Mark {
 	return r.Marks[column]
 }
 
-// Once the texts of a window exceed windowBytes, further texts are truncated to cutBytes each.
+// Once the texts in a [Window], a range of a sheet's rows, exceed windowBytes in total, further texts are
+// truncated to cutBytes each.
 const windowBytes, cutBytes = 4 << 20, 400
 
-// windowBuilder makes the rows of one window.
+// windowBuilder makes the rows of one [Window], the part of a sheet that the browser has requested.
 type windowBuilder struct {
 	*grid
 	mine      map[string]*Change // the user's changes, by row ID
@@ -102,8 +103,8 @@ type authoredChange struct {
 	*Change
 }
 
-// Window returns rows of a sheet by position. Without a view, its cost is proportional to the rows in the
-// window and in drafts.
+// Window returns rows of a sheet by position. Unless the request has a [View] that filters or sorts the rows,
+// the cost is proportional to the number of rows returned plus the number of rows in drafts.
 func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
 		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a request can return at most %d rows", MaxRows), "lower the limit"}
@@ -177,7 +178,8 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 	return p, nil
 }
 
-// conflicts returns the IDs of the rows with an open merge conflict or a blocked change.
+// conflicts returns the IDs of the rows that have an open merge conflict, or an edit that the user must
+// review before a commit (see [Change.IsBlocked]).
 func (b *windowBuilder) conflicts() []string {
 	ids := slices.Collect(maps.Keys(b.open))
 	for id, c := range b.mine {
@@ -188,8 +190,9 @@ func (b *windowBuilder) conflicts() []string {
 	return ids
 }
 
-// selectRows returns the IDs of the committed rows in the requested window, and the number of committed rows
-// in the whole view. It also completes b.tail.
+// selectRows returns the IDs of the committed rows in the range that req asks for, and the number of
+// committed rows in the whole view. It also completes b.tail, the rows that are listed after the committed
+// rows.
 func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	switch req.Only {
 	case "":
@@ -217,7 +220,8 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 	return ids, o.total, b.addEditedMatches(req.View)
 }
 
-// selectByKey implements selectRows for a view of all rows in key order. It reads no row before the window.
+// selectByKey implements selectRows for a view of all rows in key order. It reads no row before the requested
+// range.
 func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	count, err := b.Count(ctx, nil, nil)
 	if err != nil || uint64(req.From) >= count {
@@ -236,8 +240,8 @@ func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []str
 	return ids, int(count), c.Err()
 }
 
-// addEditedMatches finds the rows that match a view only because of the user's edits. It adds them to b.tail,
-// the rows that are shown after the committed rows.
+// addEditedMatches finds the rows that pass the filter of the [View] v only because of the user's edits. It
+// adds them to b.tail, the rows that are shown after the committed rows.
 func (b *windowBuilder) addEditedMatches(v View) error {
 	ch, err := b.newRowFilter(v)
 	if err != nil {
@@ -262,7 +266,8 @@ func (b *windowBuilder) addEditedMatches(v View) error {
 	return nil
 }
 
-// overlay replaces the values of a row with the values that c sets.
+// overlay replaces elements of values, the cells of a row, with the new values in the draft's [Change] c, and
+// returns values.
 func (b *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
 	for _, x := range c.Cells {
 		values[slices.Index(b.columns, x.column)] = x.value
@@ -306,7 +311,9 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 	return row, b.markOpen(ctx, row, b.open[id])
 }
 
-// formatCells adds the shown and the exact texts of a row's cells, where they differ from its plain texts.
+// formatCells sets two texts for each cell of a row: the value as its number format displays it (Row.Shown),
+// and the same without rounding (Row.Exact). It leaves Shown unset if it equals the unformatted texts, and
+// Exact if it equals the displayed texts.
 func (b *windowBuilder) formatCells(row *Row, values [][]byte) {
 	tuple, _ := hex.DecodeString(row.ID) // a new row's ID is not a key
 	shown, exact := slices.Clone(row.Cells), slices.Clone(row.Cells)

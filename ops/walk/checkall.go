@@ -14,8 +14,8 @@ const (
 	// groupBlocks and groupTransactions bound a blockGroup of several blocks.
 	groupBlocks       = 256
 	groupTransactions = 1 << 10
-	// groupsPerWorker is the minimum number of groups per worker, so that a short history of costly blocks is
-	// also spread over the workers.
+	// groupsPerWorker is the minimum number of groups of blocks ([blockGroup]) per worker, so that a short
+	// history of costly blocks is also spread over the workers.
 	groupsPerWorker = 4
 )
 
@@ -73,7 +73,7 @@ type blockGroup struct {
 	err   error         // the error of the first invalid block
 }
 
-// groupQueue holds the groups that are being checked, and reports their blocks in order.
+// groupQueue holds the groups of blocks that are being validated, and reports their blocks in order.
 type groupQueue struct {
 	validator    *Validator
 	report       func(ClassifiedBlock) error
@@ -101,7 +101,8 @@ func (q *groupQueue) start(ctx context.Context, g *blockGroup) error {
 	return nil
 }
 
-// finishOldest waits for the oldest group, and reports its valid blocks.
+// finishOldest waits until the oldest running group of blocks has been checked, and calls q.report for each
+// valid block in the group.
 func (q *groupQueue) finishOldest() error {
 	g := q.running[0]
 	q.running = q.running[1:]
@@ -116,7 +117,8 @@ func (q *groupQueue) finishOldest() error {
 }
 
 // checkGroup checks blocks until one fails, and returns the number of valid blocks. It first tries to
-// validate the blocks marked Own together, and calls Check for each of them only if that fails.
+// validate, all at once, the blocks marked Own, which are allowed on this repository's chains without a
+// merge. It calls Check for each of them only if that fails.
 func (v *Validator) checkGroup(ctx context.Context, blocks []ClassifiedBlock) (int, error) {
 	isExecuted := func(b ClassifiedBlock) bool { return b.Own && v.executes(b.ID) }
 	var executed []branch.Block

@@ -68,7 +68,8 @@ type liveSet struct {
 	files  blobstore.Set
 }
 
-// newLiveSet returns an empty set with the repository's present roots.
+// newLiveSet returns a set of reachable objects for garbage collection. The set is still empty, but holds the
+// repository's current [Roots], from which the search starts.
 func newLiveSet(ctx context.Context, r *plumbing.Repository, step func()) (*liveSet, error) {
 	roots, err := RootsOf(ctx, r)
 	if err != nil {
@@ -98,8 +99,9 @@ func (all *liveSet) mark(ctx context.Context, r *plumbing.Repository) error {
 	return walkRetained(ctx, r, all.walker)
 }
 
-// sweep removes everything that is not in the set. It returns the number of long values that were moved to
-// volumes, and the number of pool files that were removed.
+// sweep removes from the repository everything that is not among the live objects and files in all. It
+// returns the number of long values that were moved to volumes, and the number of pool files that were
+// removed.
 func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository) (values int, pools uint64, err error) {
 	// A value must be durable in a volume before it is removed from the packs.
 	moved, inVolumes, err := blobstore.CopyValues(ctx, r, all.values)

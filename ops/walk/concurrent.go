@@ -61,8 +61,8 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 			return err
 		}
 
-		// Mark the folder for cleanup, because a crash between the removal of two packs leaves pruned blocks
-		// with parts missing.
+		// Create IncomingFile, so that the repository is cleaned up after a crash. A crash between the
+		// removal of two packs would leave pruned blocks with some of their objects missing.
 		if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 			return err
 		}

@@ -13,10 +13,10 @@ import (
 
 // A Cut finds the boundary to which a history can be pruned.
 //
-// It maintains the invariant of a shallow clone: every path back from a root passes only complete blocks
-// until it reaches the boundary. So an old block that a tag or a stash names joins the boundary, and keeps
-// its state. The set of kept blocks only grows, so a cut can be computed without the lock, and then extended
-// under the lock.
+// It maintains the invariant of a shallow clone: every path back from a block that is in use, such as a
+// branch's head, passes only complete blocks until it reaches the boundary. So an old block that a tag or a
+// stash names joins the boundary, and keeps its state. The set of kept blocks only grows, so a cut can be
+// computed without the repository's lock, and then extended under that lock.
 type Cut struct {
 	repo        *plumbing.Repository
 	walker      *Walker
@@ -29,8 +29,8 @@ type Cut struct {
 	boundary map[object.Hash]bool
 }
 
-// NewCut returns a cut that keeps the blocks from the time sinceMillis on, and the last depth blocks of each
-// branch, as a clone of that depth does.
+// NewCut returns a [Cut], the choice of the blocks that pruning keeps in full. It keeps the blocks from the
+// time sinceMillis on, and the last depth blocks of each branch, as a shallow clone of that depth does.
 func NewCut(r *plumbing.Repository, sinceMillis, depth uint64) (*Cut, error) {
 	chain, err := r.Chain()
 	if err != nil {
@@ -42,10 +42,10 @@ func NewCut(r *plumbing.Repository, sinceMillis, depth uint64) (*Cut, error) {
 	}, nil
 }
 
-// IsOutdated reports whether the repository's boundary has changed since NewCut.
+// IsOutdated reports whether the repository's shallow boundary has changed since [NewCut] created c.
 func (c *Cut) IsOutdated() bool { return !maps.Equal(c.old, c.repo.Boundary()) }
 
-// Boundary returns the new boundary.
+// Boundary returns the blocks that form the shallow clone's boundary after the cut.
 func (c *Cut) Boundary() map[object.Hash]bool { return c.boundary }
 
 // KeepHeads keeps the last c.depth blocks below each of heads.
@@ -118,8 +118,9 @@ func (c *Cut) isStored(ctx context.Context, id object.Hash) (bool, error) {
 	return c.repo.Store.Has(ctx, b.Entries)
 }
 
-// Extend moves the boundary back as far as the repository's roots and the earlier calls of KeepHeads and
-// KeepMerge require. Operations that could be undone are not considered.
+// Extend moves the pruning boundary back as far as is required by the blocks that are in use (see the method
+// roots), and by the earlier calls of KeepHeads and KeepMerge. It does not consider the blocks that undoing
+// an operation would need.
 func (c *Cut) Extend(ctx context.Context) error {
 	roots, err := c.roots(ctx)
 	if err != nil {
@@ -157,8 +158,8 @@ func (c *Cut) keeps(b branch.Block) bool {
 	return c.wanted[b.ID] || b.TimeMillis >= c.sinceMillis || b.Parent.IsZero()
 }
 
-// roots returns the blocks that refs and pools name, and the blocks on which the delegates may still agree
-// (see NewestRetained).
+// roots returns the blocks that refs point to, the blocks on which uncommitted transactions are based, and
+// the blocks that the delegates may still make final (see NewestRetained).
 func (c *Cut) roots(ctx context.Context) ([]object.Hash, error) {
 	roots := &Roots{}
 	if _, err := roots.AddRefs(ctx, c.repo, failOnFault); err != nil {
@@ -177,7 +178,8 @@ func (c *Cut) roots(ctx context.Context) ([]object.Hash, error) {
 	return slices.AppendSeq(roots.Blocks, maps.Values(retained)), err
 }
 
-// CountPruned returns the number of blocks that are still complete, but lie on or before the new boundary.
+// CountPruned returns the number of blocks that are still stored in full, but lie on or before the new
+// boundary.
 func (c *Cut) CountPruned(ctx context.Context) (uint64, error) {
 	s, err := c.walker.Survey(ctx, slices.Collect(maps.Keys(c.boundary)), func(id object.Hash, _ uint64) (Extent, error) {
 		if c.whole[id] || c.old[id] {

@@ -36,7 +36,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 	return h, h.reach(ctx, heads...)
 }
 
-// IsNew reports whether h represents a new clone.
+// IsNew reports whether h is the zero History, which stands for a clone that has no blocks yet.
 func (h *History) IsNew() bool { return h.whole == nil }
 
 func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
@@ -56,7 +56,8 @@ func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
 	return nil
 }
 
-// advance visits the parents of the newest block of the frontier.
+// advance takes the newest block from h.frontier, the blocks whose parents have not been visited yet, and
+// visits its parents.
 func (h *History) advance(ctx context.Context) error {
 	b := heap.Pop(&h.frontier).(branch.Block)
 	return h.reach(ctx, b.Parent, b.Absorbed)
@@ -78,7 +79,8 @@ func (h *History) IsWhole(ctx context.Context, chain branch.Chain, id object.Has
 	return h.whole[id], err
 }
 
-// WholeBlocks returns all blocks for which IsWhole is true.
+// WholeBlocks returns the blocks for which the repository has all objects, and not only the header; see
+// [History.IsWhole].
 func WholeBlocks(ctx context.Context, r *plumbing.Repository) (map[object.Hash]bool, error) {
 	h, err := HistoryOf(ctx, r)
 	if err != nil {
@@ -104,10 +106,10 @@ func (q *newestFirst) Pop() any {
 	return last
 }
 
-// ExtentAt returns how much to fetch of a block that is not new, but is not stored in full. The result is
-// ExtentBoundary only if the block is already on the boundary, or is an ancestor of a boundary block. The
-// header of any other such block was received only because a batch or an order was signed on it. The user has
-// not agreed to trust its state, so the result is ExtentWhole.
+// ExtentAt returns how much a shallow clone must fetch of a block that it knows, but has not stored in full.
+// The result is ExtentBoundary only if the block is already on the boundary, or is an ancestor of a boundary
+// block. The clone has the header of any other such block only because a batch or an order was signed on top
+// of that block. The user has not agreed to trust the state of that block, so the result is ExtentWhole.
 func (h *History) ExtentAt(ctx context.Context, chain branch.Chain, id object.Hash) (Extent, error) {
 	if h.IsNew() || h.Boundary[id] {
 		return ExtentBoundary, nil
@@ -158,7 +160,8 @@ func CheckWithin(ctx context.Context, r *plumbing.Repository, b branch.Block) er
 	return err
 }
 
-// CheckNotBefore is CheckWithin, but also accepts a block that has been fetched and that no ref leads to yet.
+// CheckNotBefore fails if b lies before the boundary of a shallow clone. Unlike CheckWithin, it accepts a
+// block that has been fetched and that no ref leads to yet.
 func CheckNotBefore(ctx context.Context, r *plumbing.Repository, b branch.Block) error {
 	beyond := CheckWithin(ctx, r, b)
 	if !errors.Is(beyond, plumbing.ErrBeyond) {

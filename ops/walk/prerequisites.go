@@ -24,19 +24,20 @@ import (
 // for which it has the objects that are actually read. So prerequisites beyond the boundary are visited only
 // if they are present, and none is reported as missing. Executing the block shows whether they suffice.
 
-// prerequisites visits the prerequisites of merge blocks, each once.
+// prerequisites visits the older states and transactions that executing a merge block may read. It visits
+// each of them once.
 type prerequisites struct {
 	chain branch.Chain
-	// states is called for a block whose state and verdict tree may be read, and body for a block whose
-	// transactions may be read.
+	// The callback states is called for each block whose state and verdict tree a merge or a replay may read.
+	// The callback body is called for each block whose transactions a merge or a replay may read.
 	states, body func(branch.Block) error
 
 	hasStates, hasBody map[object.Hash]bool
 	since              map[object.Hash]uint64 // by block: the earliest horizon to which its ancestors have been visited
 }
 
-// newPrerequisites returns a visitor that skips the states and block bodies that the range s already
-// includes.
+// newPrerequisites returns a visitor of the older states and block bodies that merges may read. The visitor
+// skips the states and bodies that the range of history s already includes.
 func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	g := &prerequisites{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
 	for _, b := range s.Boundary {
@@ -48,8 +49,8 @@ func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	return g
 }
 
-// visitBlock visits the prerequisites of a block that merges source. For a block that merges nothing, source
-// is its parent.
+// visitBlock visits the objects of earlier blocks that executing b may read. source is the head that b
+// merges, or b's parent if b merges nothing.
 func (p *prerequisites) visitBlock(ctx context.Context, b branch.Block, source object.Hash) error {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).CellMerge || b.Parent.IsZero() {
@@ -83,7 +84,8 @@ func (p *prerequisites) visitBlock(ctx context.Context, b branch.Block, source o
 	return nil
 }
 
-// visitDivergence visits the merge bases of two heads, and the source with its own chain.
+// visitDivergence visits the states of the source head and of its merge bases with the target. It also visits
+// the bodies of the blocks on the source's first-parent chain that the target lacks.
 func (p *prerequisites) visitDivergence(ctx context.Context, target, source object.Hash) error {
 	var heads [2]ancestry.Head
 	for i, id := range [...]object.Hash{target, source} {
@@ -109,7 +111,7 @@ func (p *prerequisites) visitDivergence(ctx context.Context, target, source obje
 	return nil
 }
 
-// visitPart reads a block and calls part for it, unless done already contains the block.
+// visitPart reads a block and passes it to the function part, unless the set done already contains the block.
 func (p *prerequisites) visitPart(
 	ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error,
 ) (branch.Block, error) {
@@ -121,7 +123,8 @@ func (p *prerequisites) visitPart(
 	return b, part(b)
 }
 
-// prerequisiteVisitor returns a visitor that walks the prerequisite objects of a range's blocks.
+// prerequisiteVisitor returns a visitor for the earlier states and block bodies that executing the merges and
+// replays in the range s may read.
 func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisites {
 	g := newPrerequisites(w.Chain(), s)
 	g.states = func(b branch.Block) error { return WithBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
@@ -142,8 +145,9 @@ func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// visitStatesIfPresent visits the state and the verdict tree of a prerequisite block, and the batches that
-// its conflict records refer to. It skips objects that the source lacks.
+// visitStatesIfPresent visits the state and the verdict tree of b, an earlier block that a merge or a replay
+// may need to read, and the batches that b's conflict records refer to. It skips objects that the source
+// lacks.
 func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	is, err := w.sourceHas(ctx, b.Header.Account)
 	if is {
@@ -170,8 +174,8 @@ func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b
 	return err
 }
 
-// visitBodyIfPresent visits the body of a prerequisite block, with its orders and batches, if the source has
-// it.
+// visitBodyIfPresent visits the body, orders and batches of b, an earlier block that a merge or a replay may
+// read. It does nothing if the source lacks the body.
 func (w *Walker) visitBodyIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if is, err := w.sourceHas(ctx, b.Entries); !is {
 		return err

@@ -23,8 +23,8 @@ type Range struct {
 	Boundary []branch.Block
 }
 
-// AsWalk describes the objects of the range to a Gatherer, so that it can prefetch them. A filtered clone
-// needs fewer parts of a block.
+// AsWalk describes the objects of the range to a Gatherer, so that the Gatherer can prefetch them. If
+// filtered is set, it lists only the parts of each block that a filtered clone needs.
 func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (exchange.Walk, error) {
 	w := exchange.Walk{Headers: true}
 	for _, b := range s.Boundary {
@@ -55,10 +55,11 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	return w, nil
 }
 
-// Extent says which part of a block belongs to a range, and whether Survey continues with its ancestors.
+// Extent says how much of a block is included in a [Range] of history, and whether Survey continues with the
+// block's ancestors.
 type Extent uint8
 
-// The extents.
+// The ways in which a block can relate to a range of history.
 const (
 	ExtentWhole    Extent = iota // the whole block belongs to the range
 	ExtentSkip                   // the block is already stored, but its ancestors may not be
@@ -66,8 +67,9 @@ const (
 	ExtentBoundary               // the block belongs to the boundary
 )
 
-// Survey computes the range that ends in heads, following parents and merged heads. It calls extentOf once
-// for each block, with the block's distance from the nearest head.
+// Survey returns the [Range] of history that is reachable from heads, following parents and merged heads. It
+// calls extentOf once for each block, with the block's distance from the nearest head, to learn how much of
+// that block to include.
 func (w *Walker) Survey(
 	ctx context.Context, heads []object.Hash, extentOf func(id object.Hash, distance uint64) (Extent, error),
 ) (*Range, error) {
@@ -146,7 +148,8 @@ func (w *Walker) visitShallowBlocks(ctx context.Context, heads ...object.Hash) e
 	return nil
 }
 
-// extentOf returns the part of a block that a walk back to the boundary still has to visit.
+// extentOf returns how much of a block a walk must visit, if the walk goes back no further than the boundary
+// of a shallow clone.
 func (w *Walker) extentOf(id object.Hash) Extent {
 	switch {
 	case w.found[id]:
@@ -164,7 +167,7 @@ func (w *Walker) Headers(ctx context.Context, heads ...object.Hash) error {
 	return bare.visitAllBlocks(ctx, heads...)
 }
 
-// Range visits the objects of a range, except the headers of its blocks.
+// Range visits the objects of s, a shallow part of a history, except the headers of its blocks.
 func (w *Walker) Range(ctx context.Context, s *Range) error {
 	scanning := *w
 	scanning.scansRows = true
@@ -328,8 +331,8 @@ func (w *Walker) visitMarkedBlock(ctx context.Context, chain branch.Chain, batch
 	return w.Headers(ctx, b.Mark.Block)
 }
 
-// visitBeyondBoundary visits the headers up to a block that may lie beyond the boundary, and calls part for
-// that block.
+// visitBeyondBoundary visits the headers of the block id and of its ancestors, and then passes that block to
+// the function part. The block may lie beyond the boundary of a shallow clone.
 func (w *Walker) visitBeyondBoundary(
 	ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error,
 ) error {

@@ -28,8 +28,9 @@ func retainedBy(r *plumbing.Repository) *retainedTrees {
 	})
 }
 
-// Retain protects the objects of a tree from garbage collection, until the repository is closed or
-// Limits.HeldTrees newer trees have been retained.
+// Retain protects the objects that are reachable from t, a snapshot of a network's branches and tags, from
+// garbage collection. The protection lasts until the repository is closed, or Limits.HeldTrees newer
+// snapshots have been retained.
 func Retain(r *plumbing.Repository, t *directorytree.Tree) {
 	h := retainedBy(r)
 	h.mu.Lock()
@@ -43,8 +44,9 @@ func Retain(r *plumbing.Repository, t *directorytree.Tree) {
 	}
 }
 
-// retainedRefs returns the refs of the retained trees and of the overlays as tags, oldest first. The entry
-// for a branch has no Object, and the entry for a Directory block has no Name either.
+// retainedRefs returns the refs of the [retainedTrees] and of the overlays (see
+// [plumbing.Repository.Overlay]) as tags, oldest first. The entry for a branch has no Object, and the entry
+// for a Directory block has no Name either.
 func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
 	unagreed := r.OverlayRefs() // read these first: they are removed only after their tree is retained
 	h := retainedBy(r)
@@ -68,8 +70,8 @@ func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
 	}
 }
 
-// NewestRetained returns the newest retained block for each branch or tag name, omitting blocks that are not
-// stored. The delegates may yet agree on these blocks.
+// NewestRetained returns, for each branch or tag name, the newest block that a network node keeps because the
+// delegates may yet agree on it. It omits blocks that are not stored.
 func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]object.Hash, error) {
 	byName := map[ref.Name]object.Hash{}
 	for t := range retainedRefs(r) {
@@ -87,8 +89,9 @@ func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]o
 	return byName, nil
 }
 
-// walkRetained visits the objects of the retained trees, as far as they are stored. w must already have
-// visited all objects that are reachable from the repository's own refs.
+// walkRetained visits the objects of the recent snapshots of the network's refs that [Retain] protects, and
+// skips objects that are not stored. w must already have visited all objects that are reachable from the
+// repository's own refs.
 func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error {
 	done := map[object.Hash]bool{{}: true}
 	for t := range retainedRefs(r) {
@@ -104,8 +107,8 @@ func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error 
 	return ctx.Err()
 }
 
-// visitUnknownBlocks is like Blocks, but stops at known headers even in a shallow clone, because an old tree
-// may name a block that has since been pruned.
+// visitUnknownBlocks is like Blocks, but stops at known headers even in a shallow clone, because an old
+// [directorytree.Tree] may name a block that has since been pruned.
 func (w *Walker) visitUnknownBlocks(ctx context.Context, head object.Hash) error {
 	if w.Boundary == nil {
 		return w.Blocks(ctx, head)

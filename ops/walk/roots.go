@@ -33,7 +33,8 @@ type Pool struct {
 	Contents journal.Contents
 }
 
-// failOnFault is the fault function for callers that tolerate no error.
+// failOnFault is the error handler for a walk that tolerates no error: it returns err unchanged, which ends
+// the walk.
 func failOnFault(err error) error { return err }
 
 // Heads returns the blocks to which refs point, and the newest block of the Directory. On error it also
@@ -53,8 +54,8 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 		return 0, err
 	}
 	for _, b := range branches {
-		// The root of the branch is an ancestor of its head. It is not added, since a shallow clone may have
-		// its header only.
+		// The block from which the branch starts is an ancestor of its head. That block is not added to
+		// roots, since a shallow clone may have only its header.
 		roots.Blocks = append(roots.Blocks, b.Head)
 	}
 	tags, err := r.Refs.Tags(ctx)
@@ -128,7 +129,8 @@ func IsBranchDeletion(ch oplog.Change) bool {
 	return strings.HasPrefix(ch.Name, "branches/") && len(ch.After) == 0
 }
 
-// addUndoRef adds the block or tag that the record of a ref names.
+// addUndoRef adds to roots the blocks or the tag to which the named ref pointed, according to state, its
+// saved value in the operation log.
 func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name string, state json.RawMessage) error {
 	v, err := plumbing.ObjectsOfRef(name, state)
 	if err != nil {
@@ -149,7 +151,8 @@ func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name
 	return nil
 }
 
-// addUndoPool adds a pool as it was at an earlier time.
+// addUndoPool adds to roots the uncommitted transactions that the named branch had at an earlier time, which
+// undo may restore. state is the position that the branch's journal had then.
 func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.RawMessage) error {
 	if len(state) == 0 {
 		return nil
@@ -244,8 +247,8 @@ func (s HashSet) Stored(r *plumbing.Repository) *Walker {
 	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Partial().Rows(), Boundary: r.Boundary()}
 }
 
-// addStored returns a function that adds an object to the set, and fails with a MissingError if the store
-// lacks the object.
+// addStored returns a function that adds an object's hash to s. That function fails with a MissingError if
+// the store lacks the object.
 func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kind, object.Hash) error {
 	return func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		s[h] = struct{}{}

@@ -34,14 +34,15 @@ type Validator struct {
 	onChain map[object.Hash]bool  // the blocks that these walks have passed
 }
 
-// executes reports whether a block that may be part of this repository's chains (an own block; see
-// [Validator]) is executed again.
+// executes reports whether the validator checks the block id by executing it again. The answer applies only
+// to blocks that may join a local branch as they are, without a merge; see [Validator].
 func (v *Validator) executes(id object.Hash) bool {
 	return !v.ByProof && (v.HeadersOnly == nil || !v.HeadersOnly(id))
 }
 
-// NewValidator returns a Validator that reads through l. It assumes that the blocks on the chains of this
-// repository's branches are own blocks, without checking their ancestors.
+// NewValidator returns a Validator that reads through l. The Validator assumes that the blocks on the chains
+// of this repository's branches are "own" blocks, which are allowed on its chains without a merge (see
+// [Validator]). It does not check their ancestors.
 func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) (*Validator, error) {
 	v := newValidator(l)
 	if l.Nodes == nil {
@@ -95,7 +96,7 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 	for _, at := range v.heads {
 		ended := false
 		for at.TimeMillis >= b.TimeMillis && !ended {
-			// Where two chains meet, only one walk continues.
+			// If the walk back from another head has already reached this block, end this walk here.
 			ended = v.onChain[at.ID]
 			if ended {
 				break
@@ -123,7 +124,8 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 	return v.onChain[b.ID], nil
 }
 
-// IsOwn reports whether b is an own block rather than a foreign block; see Validator.
+// IsOwn reports whether b and all its first-parent ancestors may become part of this repository's branches as
+// they are, without a merge; see [Validator].
 func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	var path []object.Hash
 	var verdict bool
@@ -158,9 +160,10 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	return verdict, nil
 }
 
-// CanBeHead reports whether a branch may be moved to b, or begin there. b must be an own block, and no block
-// that would be new on the local chains may be sealed by a writer who has since lost that right. Such a block
-// could have been made after the right was revoked, so its transactions must enter through a merge.
+// CanBeHead reports whether a branch may be moved to b, or begin there. b must not be a foreign block (see
+// [Validator]). Also, none of the blocks that this would add to the local branches may be sealed by a writer
+// who has since lost the right to seal. Such a block could have been made after the right was revoked, so its
+// transactions must enter through a merge.
 func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
@@ -184,7 +187,8 @@ func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() ui
 	}
 }
 
-// ClassifiedBlock is a block that a Validator has classified as own or foreign.
+// ClassifiedBlock is a block together with a Validator's finding: the block is either own (it may be in a
+// branch of this repository) or foreign (a branch can take its transactions only by a merge).
 type ClassifiedBlock struct {
 	branch.Block
 	Body   *object.Body
@@ -192,8 +196,9 @@ type ClassifiedBlock struct {
 	Origin *directory.Directory // the Directory of a foreign block; nil for an own block
 }
 
-// Classify reads a block and determines whether it is own or foreign. It fails if the Directory of a foreign
-// block does not allow its producer to seal it.
+// Classify reads a block and determines whether the rules of [Validator] count it as the repository's own
+// block or as a foreign block. It fails for a foreign block whose producer may not sign it according to the
+// block's Directory.
 func (v *Validator) Classify(ctx context.Context, id object.Hash) (out ClassifiedBlock, err error) {
 	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
 		return out, err
@@ -214,7 +219,7 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 	return out, nil
 }
 
-// Check checks a block that has been classified. It may be called concurrently.
+// Check validates a block that [Validator.Classify] has returned. It may be called concurrently.
 func (v *Validator) Check(ctx context.Context, b ClassifiedBlock) error {
 	switch {
 	case b.Branch.IsZero() && b.Parent.IsZero(): // the first block of a Directory, which names its owner
@@ -240,7 +245,8 @@ func (v *Validator) checkGenesis(ctx context.Context, id object.Hash) error {
 	return err
 }
 
-// checkForeign checks the properties of a block that a merge relies on, without executing it.
+// checkForeign checks a block without executing it. It checks only the properties on which a merge of the
+// block relies.
 func (v *Validator) checkForeign(ctx context.Context, b ClassifiedBlock) error {
 	if err := branch.CheckExtensions(b.Block); err != nil {
 		return err
@@ -280,8 +286,8 @@ func (v *Validator) checkForeign(ctx context.Context, b ClassifiedBlock) error {
 	return v.Ledger.ProtectionChecker().CheckBlock(ctx, b.Block, cited)
 }
 
-// checkProducer returns the Directory of a foreign block, and checks that it lets the producer seal
-// the block.
+// checkProducer returns the Directory of a foreign block, whose transactions this repository can take only by
+// a merge. It checks that this Directory lets the block's producer seal the block.
 func (v *Validator) checkProducer(ctx context.Context, b branch.Block) (*directory.Directory, error) {
 	d, err := v.Ledger.DirectoryAt(ctx, b.Directory)
 	if err != nil {
@@ -296,7 +302,8 @@ func (v *Validator) checkProducer(ctx context.Context, b branch.Block) (*directo
 	return d, nil
 }
 
-// checkBatches checks the batches of a foreign block.
+// checkBatches checks the batches of a foreign block, which is a block whose transactions can enter a local
+// branch only through a merge.
 func (v *Validator) checkBatches(ctx context.Context, body *object.Body) error {
 	ids := make([]object.Hash, len(body.Entries))
 	for i := range body.Entries {

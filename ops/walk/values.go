@@ -45,7 +45,8 @@ func (w *Walker) visitChunk(ctx context.Context, h object.Hash, hasValues bool) 
 	return w.Found(ctx, object.KindChunk, h)
 }
 
-// reportChunkFiles reports the files that an encoded chunk names.
+// reportChunkFiles passes to reportFiles the stored files that are referred to in an encoded chunk of
+// transactions.
 func (w *Walker) reportChunkFiles(chunk []byte) error {
 	refs, err := object.NamedFiles(chunk)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 // Its memory grows with the number of blocks on its stack, and not otherwise with the history.
 type Walker struct {
 	From exchange.Source
-	// Known reports whether an object was found before, or need not be found.
+	// Known reports whether the walk can skip an object, because it has already been passed to Found or is
+	// not needed.
 	Known func(ctx context.Context, h object.Hash) (bool, error)
 	// Found is called for each unknown object. Known must report true for the object afterwards.
 	Found func(ctx context.Context, kind object.Kind, h object.Hash) error
@@ -72,9 +73,9 @@ func (w *Walker) Blocks(ctx context.Context, heads ...object.Hash) error {
 	return w.visitShallowBlocks(ctx, heads...)
 }
 
-// BlocksNewestFirst is like Blocks, but ignores the boundary, and may report an object before the objects
-// that it refers to. It reads each block once instead of twice, and so decompresses half as much of a long
-// history.
+// BlocksNewestFirst is like Blocks, but does not stop at the boundary of a shallow clone, and may report an
+// object before the objects that it refers to. It reads each block once instead of twice, and so decompresses
+// half as much of a long history.
 func (w *Walker) BlocksNewestFirst(ctx context.Context, heads ...object.Hash) error {
 	for stack := slices.Clone(heads); len(stack) > 0; {
 		if err := ctx.Err(); err != nil {
@@ -196,7 +197,8 @@ func (l *linkedBlocks) add(id object.Hash) {
 	}
 }
 
-// isNew reports whether a record is neither known nor seen before in this block.
+// isNew reports whether the object id is new: the walker's Known function does not know it, and it has not
+// been seen before in this block.
 func (l *linkedBlocks) isNew(id object.Hash) bool {
 	if l.err != nil || l.seen[id] {
 		return false
@@ -303,7 +305,7 @@ func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, root)
 }
 
-// visitStateLeaf visits a leaf without scanning it for long values.
+// visitStateLeaf visits a leaf node of a state tree, without scanning its rows for long values.
 func (w *Walker) visitStateLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }

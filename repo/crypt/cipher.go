@@ -28,8 +28,9 @@ type Cipher struct {
 type keySet struct {
 	Keys [][]byte `json:"keys"` // newest first
 
-	// Recipients are stored in the encrypted part. Otherwise an attacker with only write access to the folder
-	// could add a public key, and the next rotation would encrypt to it.
+	// Recipients are the public keys for which the key file is encrypted. They are stored in its encrypted
+	// part. Otherwise an attacker with only write access to the folder could add a public key, and the next
+	// key rotation would encrypt to it.
 	Recipients []string `json:"recipients"`
 }
 
@@ -38,7 +39,8 @@ type dataKey struct {
 	aead cipher.AEAD
 }
 
-// inUse backs InUse. It is global because the code that spills rows to disk knows nothing of repositories.
+// inUse holds the result of [InUse]: whether this process has ever held the keys of an encrypted folder. It
+// is global because the code that writes rows to temporary files knows nothing of repositories.
 var inUse = atomic.Bool{}
 
 // InUse reports whether this process has ever held the keys of an encrypted folder. If so, code that cannot
@@ -59,7 +61,7 @@ func idOf(secret []byte) uint32 {
 	return binary.BigEndian.Uint32(sum[:])
 }
 
-// New returns a cipher with a new data key. Encode checks the recipients.
+// New returns a cipher with a new data key. The recipients are not validated until Encode is called.
 func New(recipients ...string) *Cipher {
 	inUse.Store(true)
 	return new(Cipher).Rotate().WithRecipients(recipients)

@@ -30,7 +30,8 @@ type file struct {
 	unsynced int64   // the stored bytes from this offset on were all written by this handle, and are not synced
 }
 
-// WrapFile returns the plain view of an open stored file. A nil cipher returns the file itself.
+// WrapFile wraps an open encrypted file, so that reads are decrypted and writes are encrypted. A nil cipher
+// returns the file itself.
 func (c *Cipher) WrapFile(stored billy.File) billy.File {
 	if c == nil {
 		return stored
@@ -155,7 +156,7 @@ func (f *file) append(data []byte) (n int, err error) {
 	defer batches.Put(batch)
 	for n < len(data) {
 		at := f.end.lastBoundary
-		// End the batch at a page boundary, to avoid the overhead of an extra segment.
+		// End each write at a page boundary, to avoid the overhead of an extra encrypted segment.
 		fits := max(0, pageDataBytes-int(at.stored%pageBytes)) + (batchPages-1)*pageDataBytes
 		part := data[n:min(len(data), n+fits)]
 		stored := f.cipher.appendSegments(batch[:0], part, at)
@@ -213,8 +214,8 @@ func (f *file) resize(size int64) error {
 	}
 	f.end = fileEnd{cut, cut.stored}
 	if size > 0 && !isPrivate {
-		// Make the truncation durable first. Otherwise a crash could bring back the removed segments, after
-		// new segments that have the same offsets.
+		// Make the truncation durable first. Otherwise a crash could bring back the encrypted segments that
+		// were cut off, after new segments have been written at the same offsets.
 		if err := durable.File(f.storedFile()); err != nil {
 			return err
 		}

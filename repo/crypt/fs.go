@@ -173,7 +173,7 @@ func (s *filesystem) Names(folder string) ([]string, error) {
 	return names, err
 }
 
-// fileInfo describes a plain file.
+// fileInfo describes an encrypted file as it appears after decryption.
 type fileInfo struct {
 	os.FileInfo
 	name string
@@ -183,11 +183,11 @@ type fileInfo struct {
 func (i fileInfo) Name() string { return i.name }
 func (i fileInfo) Size() int64  { return i.size }
 
-// Stored is used by durable.Stamp.
+// Stored returns the information about the underlying encrypted file. [durable.Stamp] uses it.
 func (i fileInfo) Stored() os.FileInfo { return i.FileInfo }
 
-// plainInfo returns the FileInfo of a plain file, given that of the stored file. Unless the plain size is
-// cached, it must read the last page to find it.
+// plainInfo takes the FileInfo of an encrypted file on disk, and returns the FileInfo of its decrypted
+// content. Unless the decrypted size is cached, it must read the end of the file to find that size.
 func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, error) {
 	if !stored.Mode().IsRegular() {
 		return stored, nil
@@ -245,7 +245,7 @@ func versionOf(name string, stored os.FileInfo) fileVersion {
 	return fileVersion{path: name, storedBytes: stored.Size(), changed: stored.ModTime().UnixNano()}
 }
 
-// sizeCache remembers plain sizes, so that listing the packs again does not open them all.
+// sizeCache remembers the decrypted sizes of files, so that listing the packs again does not open them all.
 type sizeCache struct {
 	mu    sync.Mutex
 	sizes map[fileVersion]int64

@@ -53,7 +53,8 @@ func ParseIdentities(text []byte) (*Identities, error) {
 	return ids, nil
 }
 
-// GenerateIdentity returns a new key, followed by the keys of older, which may be nil.
+// GenerateIdentity generates an encryption key, and returns a list of that key followed by the keys in the
+// argument older, which may be nil.
 func GenerateIdentity(older *Identities) (*Identities, error) {
 	key, err := age.GenerateX25519Identity() //nolint:staticcheck // a post-quantum recipient is too long to type
 	if err != nil {

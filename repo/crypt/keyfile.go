@@ -39,7 +39,7 @@ var ErrPlain = errors.New("not encrypted")
 // State says whether all files of a folder are encrypted with its newest key.
 type State string
 
-// The states of a folder.
+// The states of a folder's encryption.
 const (
 	Complete State = ""
 	Adding   State = "adding"   // some files may be plain, so the folder cannot be used

@@ -14,14 +14,15 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// A stored file is a sequence of pages, and a page a sequence of segments. A segment holds some bytes of one
-// write, and says where in the plain file they belong. No segment crosses the end of a page, so reading can
-// begin at any page.
+// An encrypted file is stored as a sequence of pages, and a page is a sequence of segments. A segment holds
+// some bytes of one write, and says where in the unencrypted (plain) file they belong. No segment crosses the
+// end of a page, so reading can begin at any page.
 //
 // Invariant: a page holds at most pageDataBytes of plain data. So byte x of the plain file lies in page
-// x/pageDataBytes or later, and a reader that finds offset y at the end of a page may skip
-// (x-y)/pageDataBytes pages without passing it. After large writes the first guess is right or nearly so.
-// After small ones each step covers a fixed share of the remaining distance.
+// x/pageDataBytes or later. A reader that looks for byte x, and finds the plain offset y at the end of a
+// page, may skip (x-y)/pageDataBytes pages without passing byte x. If the file was written in large writes,
+// the first page that the reader tries is the right page or close to it. If it was written in small writes,
+// each skip covers a fixed share of the remaining distance.
 const (
 	pageBytes     = 4096
 	magic         = "\xa7gE\x01"
@@ -37,7 +38,8 @@ const (
 // NonceOffset is where a stored file has its first random bytes.
 const NonceOffset = headerBytes
 
-// batches recycles buffers of batchPages, with one page to spare for a write that begins inside a page.
+// batches recycles buffers with room for batchPages pages, plus one page for a write that begins in the
+// middle of a page.
 var batches = sync.Pool{New: func() any { return new([(batchPages + 1) * pageBytes]byte) }}
 
 func borrowBatch() *[(batchPages + 1) * pageBytes]byte {
@@ -47,7 +49,7 @@ func borrowBatch() *[(batchPages + 1) * pageBytes]byte {
 // position is a boundary between segments, as an offset in the stored file and in the plain one.
 type position struct{ stored, plain int64 }
 
-// segment is a parsed header.
+// segment is the parsed header of one encrypted piece of a file.
 type segment struct {
 	key    uint32
 	offset int64 // offset of the data in the plain file
@@ -74,8 +76,8 @@ func parseHeader(b []byte) (s segment, ok bool) {
 	return s, s.offset >= 0 && s.length > 0
 }
 
-// segmentsIn returns an iterator over the complete segments in pages, which were read at the offset stored.
-// It skips all other bytes.
+// segmentsIn returns an iterator over the complete encrypted segments in pages, and skips all other bytes.
+// The argument stored is the offset in the file from which pages was read.
 func segmentsIn(pages []byte, stored int64) iter.Seq[segment] {
 	return func(yield func(segment) bool) {
 		for at := 0; at < len(pages); {
@@ -238,8 +240,8 @@ func findEnd(from io.ReaderAt, storedBytes int64) (fileEnd, error) {
 	return fileEnd{sound, storedBytes}, err
 }
 
-// findBoundary returns the end of the last segment that ends at or before a plain offset. splits reports
-// whether the offset lies inside a later segment.
+// findBoundary returns the end of the last encrypted segment that ends at or before offset, which is a
+// position in the decrypted content. splits reports whether offset lies inside a later segment.
 func findBoundary(from io.ReaderAt, storedBytes, offset int64) (at position, splits bool, err error) {
 	batch := borrowBatch()
 	defer batches.Put(batch)

@@ -45,7 +45,8 @@ func (l *Lanes) Step(b repo.Block) (before []string, own string, after []string)
 		at = len(*l)
 		*l = append(*l, b.ID)
 	}
-	// Other lanes to the same block join the leftmost lane, and the lanes to their right shift left.
+	// If several lanes (vertical lines of the commit graph) lead to this block, join them into the leftmost
+	// of them. The lanes to the right of a removed lane shift left.
 	for other := len(*l) - 1; other > at; other-- {
 		if (*l)[other] != b.ID {
 			continue

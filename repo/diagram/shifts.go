@@ -15,9 +15,10 @@ type Shift struct {
 	Start, End uint64
 }
 
-// Shifts simulates running the tree on the given number of workers, and returns the shifts in order of start
-// time. As in dtt.Tree.Makespan, a free worker always takes the first ready leaf in block order. If several
-// workers are free, the lowest-numbered worker takes it.
+// Shifts simulates running the transaction tree on the given number of workers. It returns a [Shift] for each
+// leaf, which says which worker runs the leaf and when, in order of start time. As in dtt.Tree.Makespan, a
+// free worker always takes the first ready leaf in block order. If several workers are free, the
+// lowest-numbered worker takes it.
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	var shifts []Shift
 	var ready taskHeap
@@ -45,7 +46,7 @@ func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	}
 }
 
-// task is a leaf that is ready to run.
+// task is a leaf of a transaction tree that is ready to run.
 type task struct {
 	leaf    *repo.ScheduleNode
 	claimed bool

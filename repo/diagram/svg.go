@@ -20,11 +20,11 @@ const Style = ""
 
 // Options say how a tree is drawn.
 type Options struct {
-	// Workers is how many lanes there are, from 1 to WorkersMax.
+	// Workers is the number of parallel workers to draw, each in its own lane, from 1 to WorkersMax.
 	Workers int
-	// Inline changes nothing.
+	// Inline is ignored.
 	//
-	// Deprecated: a drawing fits a file and a page alike.
+	// Deprecated: the same SVG works both as a file and embedded in a page.
 	Inline bool
 }
 
@@ -37,7 +37,8 @@ const (
 	svgNarrow = 1.5 // a narrower bar is merged with the next
 )
 
-// bar is a rectangle of the drawing. It shows one leaf, or several leaves that are too narrow to distinguish.
+// bar is a rectangle in the drawing of a transaction tree. It shows one leaf, or several leaves that are too
+// narrow to distinguish.
 type bar struct {
 	from, to   uint64
 	first      *repo.ScheduleNode

@@ -28,7 +28,8 @@ type View struct {
 	work    uint64
 }
 
-// Line describes one branch of the tree, or sums up the children of a branch that are not shown.
+// Line is one line in the text diagram of a transaction tree. It describes one subtree, or summarizes the
+// children of a node that are not shown.
 type Line struct {
 	Prefix string // the box-drawing characters before the label
 	Label  string // the kind of branch, or the positions of a leaf's transactions
@@ -38,7 +39,8 @@ type Line struct {
 	Span   uint64 // running time with unlimited workers, in cost units
 }
 
-// NewView selects the branches and hot rows of a schedule to show.
+// NewView selects the parts of a block's schedule to show: the branches of its transaction tree, and the rows
+// on which many of its transactions conflict.
 func NewView(s repo.Schedule) *View {
 	v := &View{Letters: map[*repo.ScheduleRow]string{}, work: s.Work}
 	for i, row := range s.Hot {
@@ -70,8 +72,9 @@ func partsOf(n *repo.ScheduleNode) []part {
 	return parts
 }
 
-// cutParts splits n at its cut nodes (see package dtt), and appends the resulting subtrees to the slice to.
-// claims are the rows whose claimed values n starts from.
+// cutParts splits the transaction tree n at its cut nodes (see package dtt), and appends the resulting
+// subtrees to the slice to. claims lists the rows for which the block states the values that they have when n
+// begins to run.
 func cutParts(to []part, n *repo.ScheduleNode, claims []*repo.ScheduleRow) []part {
 	if n.Kind != "cut" {
 		return append(to, part{n, claims})
@@ -120,7 +123,8 @@ func (v *View) addBranch(p part, prefix, below string) {
 	v.Lines = append(v.Lines, more)
 }
 
-// label returns the kind of a branch and its number of parts or, for a leaf, the positions of its
+// label returns the text for a node of a transaction tree. For an inner node, that is the number of its
+// children and whether they run in sequence or in parallel. For a leaf, it is the positions of its
 // transactions.
 func label(n *repo.ScheduleNode, parts int) string {
 	switch {
@@ -136,8 +140,9 @@ func label(n *repo.ScheduleNode, parts int) string {
 	return formatNumber(n.First) + "–" + formatNumber(n.First+n.Count-1)
 }
 
-// note returns the annotation of a subtree: the row on which many of its transactions conflict, and the rows
-// for which it starts from values that a cut claims (see package dtt).
+// note returns the annotation of a subtree. It names the row on which many of the subtree's transactions
+// conflict, and the rows whose values are stated in advance so that the subtree can start early (see
+// dtt.Halves).
 func (v *View) note(p part) string {
 	var notes []string
 	if hot := p.node.Hot; len(hot) > 0 && hot[0].Transactions*hotShareMin >= p.node.Count {

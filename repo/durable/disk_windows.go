@@ -47,8 +47,8 @@ func remove(folder, at string) error {
 	})
 }
 
-// orPlainly calls fn with an os.Root for folder, and falls back to plain on file systems that cannot replace
-// open files.
+// orPlainly calls fn with an os.Root for folder. If that fails for a reason other than a missing file, as it
+// does on file systems that cannot replace open files, it calls the fallback function plain instead.
 func orPlainly(plain func() error, folder string, fn func(root *os.Root) error) error {
 	err := within(folder, fn)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {

@@ -26,8 +26,8 @@ func groupRights(folder string) (fs.FileMode, bool) {
 	return info.Mode().Perm(), true
 }
 
-// createFile is like openFile, for a file that may be new. In a group's folder, the file gets the folder's
-// permissions.
+// createFile is like openFile, for a file that may be new. In a folder that a group of users shares, the file
+// gets the folder's permissions.
 func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
 	rights, shared := groupRights(filepath.Dir(at))
 	f, err := openFile(root, at, flag, perm)

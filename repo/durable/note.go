@@ -15,8 +15,9 @@ import (
 // length is damaged, not torn by a crash.
 const noteBytes = 8 + 8 + 4
 
-// Note records in the file name the number of the newest durable item of an append-only file, and that file's
-// durable length. Errors are ignored, since they lose only the note.
+// Note writes a small file, at the path name, that records how much of an append-only file is durable: the
+// number of its newest durable item, and its durable length. Errors are ignored, since only this record is
+// lost.
 func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 	note := binary.BigEndian.AppendUint64(make([]byte, 0, noteBytes), number)
 	note = binary.BigEndian.AppendUint64(note, uint64(lengthBytes))
@@ -29,7 +30,9 @@ func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 	_ = f.Close()
 }
 
-// Noted returns the values that Note has recorded, or zeros if the note is missing or invalid.
+// Noted returns the two numbers that [Note] has written to the named file: the number of the newest durable
+// item in an append-only file, and that file's durable length. It returns zeros if the named file is missing
+// or invalid.
 func Noted(fs billy.Filesystem, name string) (number uint64, lengthBytes int64) {
 	f, err := fs.Open(name)
 	if err != nil {

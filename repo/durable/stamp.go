@@ -15,8 +15,8 @@ const stampAge = 2 * time.Second
 // unchanged and need not be read again. The zero Stamp matches no file.
 type Stamp struct{ info os.FileInfo }
 
-// StampOf returns the stamp of a file that is about to be read. A file that has changed very recently, or is
-// not on a disk, gets a stamp that never holds.
+// StampOf returns the [Stamp] of a file that is about to be read. A file that has changed very recently, or
+// is not on a disk, gets the zero Stamp, so it never counts as unchanged.
 func StampOf(fs billy.Filesystem, name string) Stamp {
 	info, err := statStored(fs, name)
 	if err != nil || time.Since(info.ModTime()) < stampAge {

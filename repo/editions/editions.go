@@ -22,7 +22,7 @@ const (
 
 // Rules holds one switch for each behaviour that some editions have and others lack.
 type Rules struct {
-	// Blocks and repositories.
+	// The following switches concern blocks and repositories.
 
 	// NamedInHeader is set if a block states its edition in a header extension. aergo 0.1 cannot read such
 	// blocks, so a repository that holds one needs a newer format version.
@@ -39,7 +39,7 @@ type Rules struct {
 	// in parallel.
 	AccessLists bool
 
-	// Tables.
+	// The following rules concern tables.
 
 	// LongValues stores large values outside their row, and raises the limits on a row's size and on the
 	// number of fields in an operation.
@@ -71,7 +71,7 @@ type Rules struct {
 	// SchemaNotes lets a schema hold texts that execution ignores, such as comments and the types of SQL.
 	SchemaNotes bool
 
-	// Merges.
+	// The following features concern merges.
 
 	// ComparesStates makes a merge compare the states of both sides with the state that they have in common.
 	// Without it, a merge only replays the source's transactions on the target.
@@ -83,7 +83,8 @@ type Rules struct {
 	// LogicLanguages lets a branch's merge logic name its language. Without it, the language is SQLite's.
 	LogicLanguages bool
 	// CellMerge merges rows cell by cell, as package cellmerge specifies. A conflicting cell lists the
-	// competing values, and a header says how much history its merge has read.
+	// competing values, and the header of a merge block records how far back in the history the merge has
+	// read.
 	CellMerge bool
 	// RetriesWaiting makes every merge retry the transactions that wait because of a conflict, even if the
 	// source has no new blocks.
@@ -130,13 +131,13 @@ type Rules struct {
 	// keeps the target's writes.
 	KeepsUnseenWrites bool
 	// KeepsJoins applies when a user resolves a conflict by choosing a value that a merge had combined from
-	// several writes. That choice does not give way to another write whose author had not seen all of the
-	// combined writes.
+	// several writes. In a later merge, the chosen value is then not overridden by another write, if that
+	// write's author had not seen all of the combined writes.
 	KeepsJoins bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
-	// Contracts.
+	// The following features concern contracts.
 
 	// BlockTime lets a call see the height and time of its block, and refuses a call that was signed later.
 	BlockTime bool
@@ -193,7 +194,8 @@ type Rules struct {
 	// GuardedSplits refuses to rely on a proof that rows are absent from another ledger, if that ledger may
 	// have moved them to a third ledger.
 	GuardedSplits bool
-	// GuardedRoutes stops a link that is routed through other links when any of them is frozen.
+	// GuardedRoutes stops a link that is routed through other links as soon as one of these other links is
+	// frozen (suspended until an administrator resumes it).
 	GuardedRoutes bool
 	// LinksTrustWriters lets a link trust not only the other ledger's owner, but also the writers whom that
 	// ledger's Directory allows to sign blocks. The link also trusts the block at which it was added.
@@ -202,7 +204,7 @@ type Rules struct {
 	// unspent.
 	WitnessedChains bool
 
-	// The Directory.
+	// The following features concern the Directory.
 
 	// PermanentNames ties the name of an identity to its first holder. The name gets another key only by a
 	// key rotation or as an additional key, and contracts identify a caller by that name, whichever key
@@ -220,8 +222,8 @@ type Rules struct {
 	SeatedVoters bool
 	// ProtectedBranches lets the Directory require approvals for merges into a branch.
 	ProtectedBranches bool
-	// CountsHolders counts a program's identity and the people who can sign with it as a single person when
-	// approvals are counted.
+	// CountsHolders makes an identity that a program uses, together with all people who can sign as that
+	// identity, count as a single person when approvals are counted.
 	CountsHolders bool
 	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
 	// repository. Without it, only the owner and delegates seal.
@@ -234,7 +236,8 @@ type Rules struct {
 	LargeNetworks bool
 }
 
-// table has one row per edition. A row lists the behaviours that it inherits, then its new ones.
+// table holds the [Rules] of each edition. An entry first lists the behaviours that the edition inherits, and
+// then the behaviours that it introduces.
 var table = [Latest + 1]Rules{
 	Edition0: {},
 	Edition1: {

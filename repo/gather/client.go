@@ -20,8 +20,9 @@ type Client struct {
 
 // NewClient returns a client that submits with the settings in req. It ignores req.Transactions.
 //
-// Lines for a remote are applied to the state last fetched from that remote. So that each line sees the
-// earlier lines, the client waits until its last batch is final, and fetches, before it signs the next batch.
+// Operations that are given as lines of text and sent to a remote are applied to the state last fetched from
+// that remote. Each line must see the effects of the earlier lines. So before the client signs the next
+// batch, it waits until its last batch is final, and fetches.
 func NewClient(api repo.API, req repo.SubmitRequest) *Client {
 	return &Client{to: &apiTarget{api: api, req: req}}
 }
@@ -41,7 +42,8 @@ func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
 	return out[0], err
 }
 
-// refusalError wraps repo.ErrRefused. Its message is the reason why a line was refused.
+// refusalError wraps repo.ErrRefused. Its message is the reason why the repository refused a submitted line
+// of input.
 type refusalError string
 
 func (r refusalError) Error() string { return string(r) }

@@ -22,8 +22,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Target is one author on one branch. Lines for equal targets are gathered into one batch, so the dynamic
-// type must be comparable.
+// Target submits lines of operations as one author to one branch. Lines for equal targets are gathered into
+// one batch, so a Target's dynamic type must be comparable.
 type Target interface {
 	// Submit submits lines as one batch, with SubmitRequest.Each set, and returns once it has the receipt.
 	// Calls are never concurrent.
@@ -33,16 +33,17 @@ type Target interface {
 }
 
 const (
-	// pause is the delay between two batches of a target while lines arrive concurrently. A single caller
-	// never waits for it.
+	// pause is the delay between two batches from the same author to the same branch, while lines arrive
+	// concurrently. A lone caller is never delayed by it.
 	pause = 4 * time.Millisecond
 	// batchBytes is the size of the lines that fill a batch. It is a quarter of the limit of a submission,
 	// because lines may grow when they are encoded as transactions.
 	batchBytes = mempool.MaxSubmissionBytes / 4
 )
 
-// Gatherer submits lines in the order in which they are added. Its zero value is ready to use, and it is safe
-// for concurrent use. While no line is waiting, it has no goroutines and holds no state.
+// Gatherer submits operations, given as JSON lines, in the order in which they are added. Its zero value is
+// ready to use, and it is safe for concurrent use. While no line is waiting, it has no goroutines and holds
+// no state.
 type Gatherer struct {
 	mu     sync.Mutex
 	queues map[Target]*queue // each queue has its own goroutine
@@ -55,7 +56,7 @@ type queue struct {
 	full    chan struct{} // holds a token when a batch is full
 }
 
-// load is a number of lines and their total size.
+// load measures submitted input: the number of its lines of operations, and their total size.
 type load struct{ lines, sizeBytes int }
 
 func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes + len(t.text)} }
@@ -123,8 +124,8 @@ func (g *Gatherer) hasWaiters(q *queue) bool {
 	return len(q.waiting) > 0
 }
 
-// takeBatch removes the tickets of the next batch from q. If there are no tickets, it removes q from the
-// gatherer.
+// takeBatch removes from q and returns the waiting requests ([Ticket]) whose lines form the next batch. If no
+// request is waiting, it removes q from g.
 func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -153,14 +154,15 @@ func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	return group
 }
 
-// IsTooMuch reports whether err means that a batch is too large or too costly, so that fewer lines may be
-// accepted.
+// IsTooMuch reports whether err means that a batch is too large or too costly, so that a batch with fewer
+// operations might be accepted.
 func IsTooMuch(err error) bool {
 	return errors.Is(err, plumbing.ErrTooLarge) || errors.Is(err, branch.ErrSteps)
 }
 
-// submit submits the lines of a group of Tickets, and hands each Ticket its result. It calls beforeAnswer
-// just before that, at which point none of the waiting callers can have queued new lines yet.
+// submit submits the input lines of a group of waiting requests ([Ticket]), and hands each request its
+// result. It calls beforeAnswer just before it hands out the results, when none of the waiting callers can
+// have queued new lines yet.
 func submit(to Target, group []*Ticket, beforeAnswer func()) {
 	out, err := send(to, group)
 	if IsTooMuch(err) && len(group) > 1 {
@@ -182,8 +184,8 @@ func submit(to Target, group []*Ticket, beforeAnswer func()) {
 	}
 }
 
-// send submits the lines of a group of tickets as one batch. It is canceled once the contexts of all tickets
-// are done.
+// send combines the input lines of several callers, each represented by a [Ticket], and submits them as one
+// batch. The submission is canceled once the contexts of all tickets are done.
 func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(group[0].ctx))
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Ticket tracks the submission of lines that were added together.
+// Ticket tracks the submission of the lines of operations that one caller has added to a [Gatherer] together.
 type Ticket struct {
 	ctx   context.Context // the context of the caller that added the lines
 	text  []byte
@@ -30,17 +30,18 @@ func (t *Ticket) fail(err error) {
 	close(t.done)
 }
 
-// Unchanged is the state of a line that is left out, since it would change nothing.
+// Unchanged is the state of an input line that is left out of the batch, since it would change nothing.
 const Unchanged mempool.SubmissionState = "unchanged"
 
-// Outcome is the result of one line.
+// Outcome is the result of one submitted JSON line of operations.
 type Outcome struct {
-	// State is the state of the line's batch. A line that is in no batch is Unchanged or refused.
+	// State is the state of the batch that holds the submitted line. A line that is in no batch is Unchanged
+	// or refused.
 	State   mempool.SubmissionState
 	Refusal string // why no block will hold the line
 
-	// First and Count locate the line's transactions in the batch. A line has one transaction, or more if it
-	// also changes a counter or a column.
+	// First and Count locate the input line's transactions in the batch. An input line becomes one
+	// transaction, or more if it also changes a counter or a column.
 	First, Count uint64
 	// Applied and Excluded are the verdicts on the line's transactions, from the block or, if there is no
 	// block yet, from the receipt.
@@ -48,7 +49,8 @@ type Outcome struct {
 	Excluded []exchange.Exclusion
 	Changed  bool // the verdicts differ from those in the receipt
 
-	// IsLarge is set if the line exceeds a threshold of the request's FinalAbove.
+	// IsLarge is set if the input line exceeds one of the thresholds in the request's FinalAbove, above which
+	// the caller waits for finality.
 	IsLarge bool
 
 	// Batch is the status of the whole batch, including the receipt. It is shared between lines and must not
@@ -56,11 +58,10 @@ type Outcome struct {
 	Batch *mempool.SubmittedLines
 }
 
-// Wait returns an outcome for each line, as soon as their batch has reached the stage that the request waits
-// Wait returns an outcome for each line, as soon as their batch has reached the stage that until names. If a
-// line is large, it waits until the batch is final. A refused line is not an error: errors, such as a busy
-// network, concern all lines. If the wait for a block fails, Wait returns the error together with the
-// outcomes that the receipt promised.
+// Wait returns an outcome for each submitted line of operations, as soon as the lines' batch has reached the
+// stage that the argument until names. If a line is large (see mempool.Line.IsLarge), it waits until the
+// batch is final. A refused line is not an error: errors, such as a busy network, concern all lines. If the
+// wait for a block fails, Wait returns the error together with the outcomes that the receipt promised.
 func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, error) {
 	select {
 	case <-t.done:
@@ -163,7 +164,8 @@ func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
 	return out
 }
 
-// verdictsOf narrows the verdicts of a batch, given as runs and exclusions, to the transactions of one line.
+// verdictsOf selects, from the verdicts and exclusions of a whole batch, the verdicts and exclusions of the
+// transactions that one submitted line of input has produced.
 func verdictsOf(line mempool.Line, runs []object.Run, excluded []object.Exclusion) ([]object.Run, []object.Exclusion) {
 	position := func(index uint64) int {
 		i, _ := slices.BinarySearchFunc(excluded, index, func(x object.Exclusion, index uint64) int { return cmp.Compare(x.Index, index) })

@@ -29,7 +29,7 @@ type batchVerifier struct {
 
 const factorBytes = 16
 
-// verify reports whether all the items at the given indices are valid.
+// verify reports whether the signed messages at the given indices of items all have valid signatures.
 func (t *batchVerifier) verify(c *Cache, items []signedMessage, indices []int32) bool {
 	n := len(indices)
 	t.random = slices.Grow(t.random[:0], n*factorBytes)[:n*factorBytes]

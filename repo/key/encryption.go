@@ -189,7 +189,8 @@ func (k *Keyring) RenewIdentity(ctx context.Context) (*crypt.Identities, error) 
 	return ids, k.rewriteKeys(ctx, ids, true)
 }
 
-// rewriteKeys writes all signing keys again, encrypted to the newest identity or in clear.
+// rewriteKeys writes all signing keys again. If isSealed is set, they are encrypted to the newest age key in
+// ids, and otherwise they are written unencrypted.
 func (k *Keyring) rewriteKeys(ctx context.Context, ids *crypt.Identities, isSealed bool) error {
 	var recipients []string
 	if isSealed {

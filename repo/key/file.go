@@ -79,7 +79,8 @@ func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipien
 	return createPrivate(fs, path, text)
 }
 
-// createPrivate creates a file as WriteFile describes it.
+// createPrivate atomically creates a key file that holds text, in the way that the documentation of
+// [WriteFile] describes.
 func createPrivate(fs billy.Filesystem, path string, text []byte) error {
 	temp := path + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
@@ -96,7 +97,8 @@ func createPrivate(fs billy.Filesystem, path string, text []byte) error {
 		return fmt.Errorf("write key file %s: %w", path, err)
 	}
 	if err := durable.Folder(fs, slashpath.Dir(path)); err != nil {
-		// A key that a crash could lose must not be used.
+		// The file is not durable, so a crash could lose the key. Remove the file, so that the key is never
+		// used.
 		return errors.Join(err, fs.Remove(path))
 	}
 	return nil
@@ -216,7 +218,7 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 		return fail(3, err.Error())
 	}
 	var seed [SeedSize]byte
-	// The errors about the seed must not quote it.
+	// The seed is secret, so error messages must not include it.
 	if len(values[3]) != 2*SeedSize || strings.ToLower(values[3]) != values[3] {
 		return fail(4, "seed is not 64 lower-case hex digits")
 	}

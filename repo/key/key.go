@@ -223,7 +223,7 @@ func (p Private) SignNote(text []byte) (Signature, error) {
 	return Signature(ed25519.Sign(p.secret()[:], text)), nil
 }
 
-// String names the key by its public half.
+// String identifies the private key by a short form of its public key, and so reveals no secret.
 func (p Private) String() string { return "private key of " + p.Public().Short() }
 
 // Format prints String for every verb, so that no verb shows the secret.

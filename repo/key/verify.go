@@ -54,8 +54,9 @@ type lruCache[K comparable, V any] interface {
 	Add(K, V) (evicted bool)
 }
 
-// NewCache returns a cache of at most keys expanded keys, and twice as many points. A size below 1 counts as
-// 1.
+// NewCache returns a [Cache] that holds up to the given number of public keys in the expanded form for
+// verifying single signatures. It holds twice as many keys in the smaller form for verifying batches. A
+// number below 1 counts as 1.
 func NewCache(keys int) *Cache {
 	keys = max(keys, 1)
 	c := &Cache{keys: cache.NewLRUCache(keys)}
@@ -63,7 +64,8 @@ func NewCache(keys int) *Cache {
 	return c
 }
 
-// expanded returns the expanded form of pub, or nil if pub is not a point of the curve.
+// expanded returns pub with the precomputed data that speeds up verification, or nil if pub is not a point of
+// the curve.
 func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 	compressed := curve.CompressedEdwardsY(pub)
 	if key := c.keys.Get(&compressed); key != nil {
@@ -130,7 +132,7 @@ type signedMessage struct {
 	sig         Signature
 }
 
-// NewVerifier returns an empty verifier that takes expanded keys from c.
+// NewVerifier returns an empty verifier that takes already decoded public keys from the cache c.
 func NewVerifier(c *Cache) *Verifier { return &Verifier{cache: c} }
 
 // Add queues one signature; nothing is checked before VerifyAll.
@@ -208,8 +210,9 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	return nil
 }
 
-// byAuthor returns the indices of the items. If there are several groups, it orders the items so that
-// signatures by the same key are adjacent, or nearly so, since they are cheaper to verify together.
+// byAuthor returns the indices of the signatures in v.items. If there are too many to verify as one group, it
+// orders the indices so that signatures by the same key are adjacent, or nearly so, since they are cheaper to
+// verify together.
 func (v *Verifier) byAuthor() []int32 {
 	order := make([]int32, len(v.items))
 	if len(v.items) <= maxGroup {

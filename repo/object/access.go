@@ -43,7 +43,7 @@ func (a *Access) Encode() []byte {
 	return out
 }
 
-// Minimum encoded sizes of a key and a list.
+// The minimum encoded sizes of a row key and of one transaction's access list.
 const minAccessKeyBytes, minAccessListBytes = 2, 5
 
 // DecodeAccess reads access lists. The keys share the memory of data.
@@ -74,7 +74,8 @@ func DecodeAccess(data []byte) (*Access, error) {
 	return a, nil
 }
 
-// accessList reads a list whose indices must be below keys.
+// accessList reads an [AccessList], which refers to state keys by index. Each index must be less than the
+// argument keys, the number of keys.
 func (r *Reader) accessList(keys int) AccessList {
 	r.ArrayOf(4)
 	l := AccessList{Place: r.UintMax(MaxBatchItems - 1)}

@@ -10,7 +10,8 @@ const (
 	blobListFields = 2
 )
 
-// Blob is the leaf form of a blob. It holds a piece of a long value, of a file or of a large record.
+// Blob is a blob object that holds data directly, instead of referring to other blobs. The data is a piece of
+// a long value, of a file or of a large record.
 type Blob struct{ Data []byte }
 
 // Encode returns the canonical encoding of b. It may be larger than an object: see Split.
@@ -42,8 +43,9 @@ func decodeBlob(data []byte, maxBytes int) (Blob, error) {
 	return b, nil
 }
 
-// BlobList is the list form of a blob. It stands for a record that is SizeBytes long and consists of the data
-// of Pieces, concatenated. Every piece but the last holds exactly 512 KiB.
+// BlobList represents a record that is too large for one blob, as a list of smaller blobs. The record is
+// SizeBytes long, and consists of the data of Pieces, concatenated. Every piece but the last holds exactly
+// 512 KiB.
 type BlobList struct {
 	SizeBytes uint64 // above MaxSizeBytes, up to MaxLargeBytes
 	Pieces    []Hash
@@ -81,7 +83,8 @@ func DecodeBlobList(data []byte) (*BlobList, error) {
 	return l, nil
 }
 
-// BlobLeaves returns the pieces of a blob in list form, and nil for a leaf.
+// BlobLeaves returns the hashes of a blob's pieces if data encodes a [BlobList], and nil if data encodes a
+// blob that holds its content directly.
 func BlobLeaves(data []byte) ([]Hash, error) {
 	if !isBlobList(data) {
 		_, err := decodeBlob(data, MaxLargeBytes)

@@ -20,8 +20,9 @@ type Entry struct {
 	Excluded []Exclusion
 }
 
-// Body holds the orders and entries of a block. The runs of the entries, in sequence, define the block's
-// order of transactions.
+// Body holds a block's signed instructions ([Order]), and the transactions that it takes from each batch
+// ([Entry]). The entries' ranges of transactions, in sequence, define the order in which the block's
+// transactions run.
 type Body struct {
 	Orders  []Hash
 	Entries []Entry
@@ -89,7 +90,7 @@ func appendExclusion(out []byte, x *Exclusion) []byte {
 	return appendOptionalHash(out, x.Block)
 }
 
-// DecodeBody reads a body.
+// DecodeBody decodes the body of a block.
 func DecodeBody(data []byte) (*Body, error) {
 	r := NewReader(data)
 	r.recordHeader(KindBody, 2)
@@ -126,7 +127,8 @@ const (
 	minExclusionBytes = 8
 )
 
-// entry reads an entry of a body that has the given number of orders, and returns its number of transactions.
+// entry decodes one [Entry] of a block's body into e, and returns the entry's number of transactions. The
+// argument orders is the number of [Order] records in the body.
 func (r *Reader) entry(e *Entry, orders int) (taken uint64) {
 	r.ArrayOf(4)
 	e.Batch = r.Hash()
@@ -139,7 +141,8 @@ func (r *Reader) entry(e *Entry, orders int) (taken uint64) {
 	return taken
 }
 
-// Exclusions reads an array of exclusions, which must match the excluded and partial runs, in order.
+// Exclusions reads an array of exclusions. They must correspond, in order, to the transactions in runs whose
+// verdict is excluded or partial.
 func (r *Reader) Exclusions(runs []Run) []Exclusion {
 	n := r.sizedArray(MaxLargeBytes, minExclusionBytes)
 	if n == 0 {
@@ -178,15 +181,15 @@ func (r *Reader) matchExclusions(runs []Run, list []Exclusion) {
 	}
 }
 
-// Runs reads an array of runs. It rejects a run that continues the previous run, since that would be a second
-// encoding of one longer run. Neither the end of a run nor the total count may exceed MaxBatchItems. Overlap
-// and order are for the caller to check.
+// Runs reads an array of [Run] values, each a range of transactions with one verdict. It rejects a run that
+// continues the previous run, since that would be a second encoding of one longer run. Neither the end of a
+// run nor the total count may exceed MaxBatchItems. Overlap and order are for the caller to check.
 func (r *Reader) Runs() []Run {
 	runs, _ := r.runs()
 	return runs
 }
 
-// runs reads an array of runs and sums their counts.
+// runs reads an array of [Run] values, and also returns the total number of transactions in them.
 func (r *Reader) runs() (runs []Run, total uint64) {
 	n := r.sizedArray(MaxLargeBytes, minRunBytes)
 	if n > 0 {

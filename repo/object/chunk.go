@@ -43,7 +43,8 @@ func (c *Chunk) Encode() []byte {
 	return b.Encode()
 }
 
-// ChunkBuilder gathers transactions and their names into a chunk.
+// ChunkBuilder builds a chunk, a piece of a batch, from transactions and from the names that their operations
+// refer to.
 type ChunkBuilder struct {
 	names     []string
 	index     map[string]int
@@ -68,7 +69,8 @@ func (b *ChunkBuilder) Name(name string) int {
 	return i
 }
 
-// Names returns the dictionary so far. The caller must not modify it.
+// Names returns the chunk's dictionary: the names that the transactions added so far refer to by index. The
+// caller must not modify it.
 func (b *ChunkBuilder) Names() []string { return b.names }
 
 // Add appends a transaction.
@@ -151,7 +153,8 @@ func appendTransaction(b []byte, t *Transaction) []byte {
 	return appendExtensions(b, t.Extensions)
 }
 
-// DecodeChunk reads a chunk, whose names are distinct. Payloads are slices of data.
+// DecodeChunk decodes a [Chunk]. The names in the chunk's dictionary must be distinct. The payloads of its
+// transactions are slices of data.
 func DecodeChunk(data []byte) (*Chunk, error) {
 	r := ReaderOf(data)
 	r.recordHeader(KindChunk, 2)
@@ -171,7 +174,7 @@ func DecodeChunk(data []byte) (*Chunk, error) {
 	return c, nil
 }
 
-// names reads the dictionary of a chunk.
+// names reads the dictionary of a chunk: the list of names that the chunk's transactions refer to by index.
 func (r *Reader) names() []string {
 	n := r.Array(MaxChunkNames)
 	if n == 0 {

@@ -29,12 +29,12 @@ type FileRef struct {
 	Hash      Hash
 }
 
-// AppendFileRef appends the two elements of a reference.
+// AppendFileRef appends the encoded size and hash of the file that r refers to.
 func AppendFileRef(dst []byte, r FileRef) []byte {
 	return AppendHash(AppendUint(dst, r.SizeBytes), r.Hash)
 }
 
-// FileRef reads the two elements of a reference.
+// FileRef reads a reference to a stored file, which is encoded as the file's size followed by its hash.
 func (r *Reader) FileRef() FileRef {
 	return FileRef{SizeBytes: r.UintMax(MaxFileBytes), Hash: r.Hash()}
 }
@@ -137,7 +137,8 @@ func (c *fileTree) add(ref BlobRef, data []byte) error {
 	return nil
 }
 
-// finishNode stores a parent for the pending objects of a level.
+// finishNode stores a new node of the file's tree as the parent of the objects at the given level that have
+// no parent yet.
 func (c *fileTree) finishNode(level int) error {
 	children := c.pending[level]
 	above := BlobRef{Level: uint8(level) + 1}
@@ -149,7 +150,8 @@ func (c *fileTree) finishNode(level int) error {
 	return c.add(above, slices.Concat(c.wrapper, encodeBlobNode(children)))
 }
 
-// finish completes the pending nodes of all levels and returns the root.
+// finish completes the unfinished nodes at every level of the file's tree, and returns a reference to the
+// tree's root.
 func (c *fileTree) finish() (FileRef, error) {
 	if len(c.pending) == 0 {
 		if err := c.addLeaf(nil); err != nil {
@@ -235,8 +237,8 @@ func copyPart(ctx context.Context, to io.Writer, from Getter, ref BlobRef, offse
 	return nil
 }
 
-// RootOf returns the reference to the root of a file, for FilePartsOf. If the file is too short to have been
-// split, the root has level 0.
+// RootOf returns the reference to the root of the tree of pieces in which a file is stored, for FilePartsOf.
+// If the file is too short to have been split into pieces, the root has level 0.
 func RootOf(ref FileRef) BlobRef {
 	root := BlobRef{SizeBytes: ref.SizeBytes, Hash: ref.Hash}
 	if ref.SizeBytes > minFilePieceBytes {
@@ -245,7 +247,8 @@ func RootOf(ref FileRef) BlobRef {
 	return root
 }
 
-// FilePartsOf is like FileParts, but also checks a node against its reference. A mismatch wraps ErrMalformed.
+// FilePartsOf is like FileParts, but also checks that the parts listed in data agree with ref in total size
+// and level. The error for a mismatch wraps ErrMalformed.
 func FilePartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	children, err := FileParts(data)
 	if err != nil {
@@ -264,10 +267,11 @@ func FilePartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	return children, nil
 }
 
-// fileNamePrefix marks the entries of a chunk's dictionary that refer to files; see blobNamePrefix.
+// fileNamePrefix marks the entries that refer to files, in the list of names that a chunk of transactions
+// uses; see blobNamePrefix.
 const fileNamePrefix = "\x06"
 
-// Name returns the file's entry in the dictionary of a chunk.
+// Name returns the string by which a chunk of transactions lists the file in its dictionary of names.
 func (r FileRef) Name() string {
 	return fileNamePrefix + base64.RawURLEncoding.EncodeToString(AppendFileRef(nil, r))
 }
@@ -283,7 +287,7 @@ func ParseFileName(name string) (FileRef, bool) {
 	return ref, err == nil && r.End() == nil && ref.Name() == name
 }
 
-// FilesIn returns the files that a dictionary names.
+// FilesIn returns the references to stored files among names, the dictionary of names of a [Chunk].
 func FilesIn(names []string) []FileRef {
 	var refs []FileRef
 	for _, name := range names {
@@ -294,14 +298,15 @@ func FilesIn(names []string) []FileRef {
 	return refs
 }
 
-// IsStored reports whether a name in a dictionary refers to a long value or a file.
+// IsStored reports whether a name in the dictionary of a [Chunk] refers to a long value or a stored file.
 func IsStored(name string) bool {
 	_, isValue := ParseBlobName(name)
 	_, isFile := ParseFileName(name)
 	return isValue || isFile
 }
 
-// NameStored reports whether a dictionary refers to any long value or file.
+// NameStored reports whether any entry of names refers to a long value or a file. names is the list of names
+// and references that a chunk of transactions uses.
 func NameStored(names []string) bool { return slices.ContainsFunc(names, IsStored) }
 
 // NamedFiles returns the files that the dictionary of an encoded chunk names. It does not read the

@@ -1,7 +1,7 @@
 package object
 
-// ItemSize returns the size of the head and the total size of the first item in b, or zeros if b does not
-// begin with a complete item. Unlike Reader, it does not check that the encoding is canonical.
+// ItemSize returns the size of the header and the total size of the first CBOR item in b, or zeros if b does
+// not begin with a complete item. Unlike Reader, it does not check that the encoding is canonical.
 func ItemSize(b []byte) (head, size int) {
 	if len(b) == 0 {
 		return 0, 0

@@ -6,7 +6,7 @@ import "fmt"
 // never be read as another.
 type Kind uint8
 
-// The kinds of record. Numbers are part of the format and never reused.
+// The kinds of record. Their numeric values are part of the storage format, and are never reused.
 const (
 	KindBatch     Kind = 1
 	KindChunk     Kind = 2

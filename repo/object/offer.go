@@ -40,7 +40,8 @@ func (o Offer) AddTo(extensions []Extension) []Extension {
 	return all
 }
 
-// Offer returns the offer of b, which is zero if it has none. The error wraps ErrMalformed.
+// Offer returns the terms on which the author of b pays a network for the batch, or the zero Offer if b
+// states no terms. The error wraps ErrMalformed.
 func (b *Batch) Offer() (Offer, error) {
 	data, found := FindExtension(b.Extensions, ExtensionOffer)
 	if !found {

@@ -89,11 +89,11 @@ func (o *Order) Encode() []byte {
 	return appendExtensions(out, o.Extensions)
 }
 
-// minSelectionBytes is the size of a selection with the smallest numbers.
+// minSelectionBytes is the smallest encoded size of a [Selection].
 const minSelectionBytes = 1 + 2 + HashSize + 2
 
-// DecodeOrder reads the record of an order. A merge has a source and no items, any other
-// order has items and no source.
+// DecodeOrder reads the record of an order. An order to merge has a Source and no Items, which select
+// transactions. Any other order has Items and no Source.
 func DecodeOrder(data []byte) (*Order, error) {
 	r := NewReader(data)
 	r.recordHeader(KindOrder, 12)

@@ -5,7 +5,8 @@ package object
 // have received the batch.
 const ExtensionOrigin = 7
 
-// Origin returns the key in the batch's ExtensionOrigin, and false if there is none.
+// Origin returns the key of the server to which the author has submitted the batch, from the batch's
+// ExtensionOrigin. It returns false if the batch has no such key.
 func (b *Batch) Origin() ([PublicSize]byte, bool) {
 	data, _ := FindExtension(b.Extensions, ExtensionOrigin)
 	if len(data) != PublicSize {

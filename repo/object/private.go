@@ -10,10 +10,10 @@ import (
 //	head   [version, kind, readers, [size, hash of the content's root]]
 //	piece  [version, kind, readers, salt, leaf or node of the content]
 //
-// The FileRef names the head, which is public. The content below it is cut like that of any file, but each of
-// its objects is wrapped in a piece. So the bytes of a piece alone determine who may receive it, and no row
-// or head written by another author changes that. The salt is known only to readers, and keeps others from
-// confirming a guess of the content by its hash.
+// The FileRef names the head, which is public. The file's content is split into a tree of objects like the
+// content of any file, but each of these objects is wrapped in a piece. So the bytes of a piece alone
+// determine who may receive it, and no row or head written by another author changes that. The salt is known
+// only to readers, and keeps others from confirming a guess of the content by its hash.
 
 const (
 	// MaxReadersBytes bounds the text that names the readers of a private file.
@@ -23,7 +23,8 @@ const (
 
 	privateHeadFields  = 2
 	privatePieceFields = 3
-	// maxPrivatePieceBytes leaves space for the label in an object.
+	// maxPrivatePieceBytes is the maximum size of a piece of a private file. It leaves space in the piece's
+	// object for the [Label] with the readers and the salt.
 	maxPrivatePieceBytes = maxFilePieceBytes - 2*MaxReadersBytes
 )
 
@@ -50,7 +51,8 @@ func (h *PrivateHead) Ref() FileRef {
 	return FileRef{SizeBytes: h.Content.SizeBytes, Hash: Sum(h.Encode())}
 }
 
-// DecodePrivateHead reads the head of a private file.
+// DecodePrivateHead decodes the public header of a private file, which lists the file's readers and refers to
+// its content.
 func DecodePrivateHead(data []byte) (*PrivateHead, error) {
 	r := ReaderOf(data)
 	r.recordHeader(KindPrivate, privateHeadFields)
@@ -69,7 +71,8 @@ type PrivatePiece struct {
 	Blob []byte // the encoded leaf or node
 }
 
-// DecodePrivatePiece reads a piece of a private file. It does not check the blob.
+// DecodePrivatePiece decodes a piece of a private file. It does not check the content that the piece wraps
+// (the field Blob).
 func DecodePrivatePiece(data []byte) (*PrivatePiece, error) {
 	r := ReaderOf(data)
 	r.recordHeader(KindPrivate, privatePieceFields)
@@ -109,7 +112,8 @@ func (r *Reader) readers() string {
 	return text
 }
 
-// IsPrivateHead reports whether data begins like the head of a private file.
+// IsPrivateHead reports whether data begins like the head of a private file, the public object that names the
+// file's readers and content.
 func IsPrivateHead(data []byte) bool { return isPrivate(data, privateHeadFields) }
 
 // IsPrivatePiece reports whether data begins like a piece of a private file.
@@ -119,7 +123,8 @@ func isPrivate(data []byte, fields byte) bool {
 	return len(data) > 3 && data[0] == 0x82+fields && data[1] == Version && data[2] == byte(KindPrivate)
 }
 
-// CutPrivate is Cut for a private file. The head is the last object that put receives.
+// CutPrivate divides a private file into objects and passes them to put, as Cut does for other files. The
+// last object that put receives is the file's public header ([PrivateHead]).
 func (f *FileCutter) CutPrivate(from io.Reader, label Label, put PutBlob) (FileRef, error) {
 	if label.Readers == "" || len(label.Readers) > MaxReadersBytes {
 		return FileRef{}, fmt.Errorf("%s: %w: its readers take %d bytes, want 1 to %d",
@@ -139,8 +144,8 @@ func (f *FileCutter) CutPrivate(from io.Reader, label Label, put PutBlob) (FileR
 	return head.Ref(), err
 }
 
-// privateParts is FileParts for an object of a private file. A head has no parts, because most repositories
-// that hold it never get the content.
+// privateParts is FileParts for an object of a private file. It returns no parts for the file's head object
+// (see [PrivateHead]), because most repositories that hold this object never get the file's content.
 func privateParts(data []byte) ([]BlobRef, error) {
 	if IsPrivateHead(data) {
 		_, err := DecodePrivateHead(data)

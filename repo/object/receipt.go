@@ -21,7 +21,8 @@ type ReceiptRun struct {
 // Receipts holds the receipts of a block in block order, run-length encoded.
 type Receipts struct{ Runs []ReceiptRun }
 
-// Add appends the receipt of the next count transactions.
+// Add records that each of the next count transactions has the given [Receipt], which holds its verdict and
+// cost.
 func (rs *Receipts) Add(count uint64, receipt Receipt) {
 	if count == 0 {
 		return
@@ -52,7 +53,7 @@ func (rs *Receipts) Encode() []byte {
 	return out
 }
 
-// minReceiptRunBytes is the size of a run with the smallest numbers and no hashes.
+// minReceiptRunBytes is the encoded size of a [ReceiptRun] with the smallest numbers and no hashes.
 const minReceiptRunBytes = 6
 
 // DecodeReceipts reads receipts.

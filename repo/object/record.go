@@ -147,8 +147,9 @@ const (
 	// ExtensionShortcuts links every 16th block to earlier blocks of its chain, from edition 3 on. See
 	// package ancestry.
 	ExtensionShortcuts = 6
-	// ExtensionOpaqueRows lists the rows of a block that has ExtensionOpaque, from edition 3 on. See package
-	// branch.
+	// ExtensionOpaqueRows lists the rows on which the transactions of an opaque block (see ExtensionOpaque)
+	// operate, so that a merge of other rows need not read the block. It exists from edition 3 on. See
+	// package branch.
 	ExtensionOpaqueRows = 7
 	// ExtensionGenesisSettings appears in the first block of a ledger that was set up from a founding file.
 	// It holds the hash of that file, and the file's permanent settings. See package directory.
@@ -158,7 +159,8 @@ const (
 	ExtensionFields = 9
 )
 
-// The critical extensions of batches, which have no data. Batches may also have ExtensionStandIn.
+// The critical extensions of batches, which a reader must not ignore. They are only marks, and carry no data.
+// Batches may also have ExtensionStandIn.
 const (
 	// ExtensionValues marks a batch whose chunks refer to long values or files.
 	ExtensionValues = 1

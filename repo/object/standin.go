@@ -20,8 +20,9 @@ type Original struct {
 	Index      uint64
 }
 
-// WithOriginals returns a copy of extensions with an ExtensionStandIn added. Each of the originals must
-// itself replace the originals before it. The data of the extension is
+// WithOriginals returns a copy of extensions with an [ExtensionStandIn] added, which lists the earlier
+// transactions that a newly signed call replaces. Each transaction in originals must itself be a replacement
+// for the transactions before it in the list. The data of the extension is
 //
 //	[[mark height, batch, index]*]
 func WithOriginals(extensions []Extension, originals []Original) []Extension {

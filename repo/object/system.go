@@ -8,7 +8,8 @@ const ExtensionSystem = 4
 // Nobody can sign with it.
 var NetworkKey = [PublicSize]byte{'n', 'e', 't', 'w', 'o', 'r', 'k', ':'}
 
-// IsSystem reports whether b is a system batch.
+// IsSystem reports whether b is a system batch: a batch of calls that the network itself makes to its
+// governor.
 func (b *Batch) IsSystem() bool {
 	_, ok := FindExtension(b.Extensions, ExtensionSystem)
 	return ok

@@ -31,7 +31,7 @@ const (
 	cutMask = (1<<13 - 1) << 51
 
 	maxNodeChildren = 256
-	// One child in 32, chosen by its hash, ends a node.
+	// A node ends after a child whose hash has zeros in the bits of this mask: one child in 32 on average.
 	nodeEndMask  = 31
 	maxBlobLevel = 32
 )
@@ -43,12 +43,12 @@ type BlobRef struct {
 	Hash      Hash
 }
 
-// AppendBlobRef appends the three elements of a reference.
+// AppendBlobRef appends the level, size and hash of r, as three CBOR items.
 func AppendBlobRef(dst []byte, r BlobRef) []byte {
 	return AppendHash(AppendUint(AppendUint(dst, uint64(r.Level)), r.SizeBytes), r.Hash)
 }
 
-// BlobRef reads the three elements of a reference.
+// BlobRef reads a reference to a blob: its level, its size and its hash.
 func (r *Reader) BlobRef() BlobRef { return r.blobRef(MaxValueBytes) }
 
 func (r *Reader) blobRef(maxBytes uint64) BlobRef {
@@ -103,8 +103,8 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 	return refs[0], nil
 }
 
-// nodeEnd returns how many of refs go into the next node. It takes at least two if it can, so that each level
-// is shorter than the level below.
+// nodeEnd returns how many of the leading refs become children of the next node of a long value's tree. It
+// takes at least two if it can, so that each level of the tree has fewer nodes than the level below.
 func nodeEnd(refs []BlobRef) int {
 	for i := 1; i < min(len(refs), maxNodeChildren); i++ {
 		if refs[i].Hash[HashSize-1]&nodeEndMask == 0 {
@@ -206,8 +206,8 @@ func CopyValue(ctx context.Context, to io.Writer, from Getter, ref BlobRef) erro
 	return nil
 }
 
-// PartsOf decodes the node data, checks it against its reference, and returns its children. A mismatch wraps
-// ErrMalformed.
+// PartsOf decodes data, an inner node of the tree in which a long value is stored. It checks the node against
+// its reference, and returns the node's children. A mismatch wraps ErrMalformed.
 func PartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	children, err := decodeBlobNode(data)
 	if err != nil {
@@ -229,7 +229,7 @@ func PartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 // transaction that uses a long value which the dictionary lacks is malformed.
 const blobNamePrefix = "\x07"
 
-// Name returns the value's entry in the dictionary of a chunk.
+// Name returns the text that stands for the long value r in the name dictionary of a chunk of transactions.
 func (r BlobRef) Name() string {
 	return blobNamePrefix + base64.RawURLEncoding.EncodeToString(AppendBlobRef(nil, r))
 }
@@ -245,7 +245,7 @@ func ParseBlobName(name string) (BlobRef, bool) {
 	return ref, err == nil && r.End() == nil && ref.Name() == name
 }
 
-// ValuesIn returns the long values that a dictionary names.
+// ValuesIn returns the references to long values that occur in names, the dictionary of names of a [Chunk].
 func ValuesIn(names []string) []BlobRef {
 	var refs []BlobRef
 	for _, name := range names {
@@ -256,8 +256,8 @@ func ValuesIn(names []string) []BlobRef {
 	return refs
 }
 
-// NamedValues returns the long values that the dictionary of an encoded chunk names. It does not read the
-// transactions.
+// NamedValues returns the long values that an encoded [Chunk] of transactions refers to. It reads only the
+// chunk's list of names, not the transactions.
 func NamedValues(chunk []byte) ([]BlobRef, error) {
 	r := ReaderOf(chunk)
 	r.recordHeader(KindChunk, 2)
@@ -296,7 +296,8 @@ func (b *Batch) ByMerge() bool {
 // the last 64 bytes.
 type gear [256]uint64
 
-// newGear returns the table, which is part of the format: the first 256 outputs of SplitMix64 with seed 0.
+// newGear returns the lookup table of the rolling hash that cuts long values into pieces. The table is part
+// of the storage format: it holds the first 256 outputs of SplitMix64 with seed 0.
 func newGear() *gear {
 	g := new(gear)
 	state := uint64(0)
@@ -313,8 +314,9 @@ func newGear() *gear {
 // cut returns the length of the first piece of a long value.
 func (g *gear) cut(data []byte) int { return g.cutWithin(data, minPieceBytes, maxPieceBytes, cutMask) }
 
-// cutWithin returns the length of the first piece of data. The piece ends at the first position after the
-// offset least at which the masked rolling hash is zero. It ends no later than at the offset most.
+// cutWithin returns the length of the first piece into which data is cut. The piece is more than least bytes
+// long, unless data is no longer than that, and its maximum length is the argument most. Within these limits,
+// it ends at the first position where the bits of the rolling hash that mask selects are zero.
 func (g *gear) cutWithin(data []byte, least, most int, mask uint64) int {
 	if len(data) <= least {
 		return len(data)

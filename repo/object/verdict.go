@@ -73,7 +73,7 @@ var reasonNames = [reasonCount]string{
 // the transaction on any branch.
 func (r Reason) Conflict() bool { return r >= ReasonFieldChanged && r <= ReasonRowMissing }
 
-// HasWords reports whether an exclusion for r carries a message in its Found field.
+// HasWords reports whether an [Exclusion] with the reason r has a text message in its field Found.
 func (r Reason) HasWords() bool { return r == ReasonResolver || r == ReasonRule || r == ReasonContract }
 
 // Valid reports whether r is a known reason other than ReasonNone.
@@ -94,8 +94,9 @@ type Exclusion struct {
 	Op     uint64 // which operation of the transaction failed, from 0
 	Key    []byte // state key of the conflicting row; empty if none
 	Field  string // the conflicting field; empty for the whole row
-	// Found is the first FoundSize bytes of the SHA-256 of the value that was found, or empty if there was
-	// none. If Reason.HasWords, it is instead a message of up to MaxReasonBytes of UTF-8.
+	// Found identifies the value that the failed operation found in the cell: it is the first FoundSize bytes
+	// of that value's SHA-256, or empty if there was no value. If Reason.HasWords is true, Found is instead a
+	// message of up to MaxReasonBytes of UTF-8.
 	Found []byte
 	Block Hash // for ReasonInherited, the block that decided; otherwise zero
 }

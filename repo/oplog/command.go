@@ -81,7 +81,7 @@ func Combine(entries []Entry) Entry {
 	return out
 }
 
-// changeSet accumulates one Change per name.
+// changeSet combines changes of refs or of pools into a single [Change] for each name.
 type changeSet struct {
 	changes []Change
 	index   map[string]int

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// erasedArg replaces an argument that held an erased word.
+// erasedArg is the text that replaces a logged command's argument if the argument held an erased value.
 const erasedArg = "(erased)"
 
 // minSubstring is the minimum length of a word that is searched for as a substring of arguments. Shorter

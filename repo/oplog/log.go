@@ -75,7 +75,8 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 		}
 	}
 	if err := l.write(f, end, line, isNew); err != nil {
-		// A torn tail would be harmless, but a complete line would count as an entry, so remove it.
+		// The failed write may have left data behind. A partial line would be harmless, but a complete line
+		// would count as an entry, so truncate the file.
 		err = errors.Join(err, f.Truncate(end))
 		return Entry{}, hint.With(fmt.Errorf("append to operation log %s: %w", l.path, err),
 			"check the disk's free space and permissions, then run aergo fsck")
@@ -177,7 +178,8 @@ func (l *Log) tail(f billy.File, newest uint64) (last Entry, end, size int64, er
 	return last, end, size, err
 }
 
-// lastValid is like tail, but does not check for missing entries at the end.
+// lastValid returns the last intact entry of the log, the offset at which it ends, and the file's size.
+// Unlike [Log.tail], it does not check whether later entries have been lost.
 func (l *Log) lastValid(f billy.File) (last Entry, end, size int64, err error) {
 	size, err = f.Seek(0, io.SeekEnd)
 	if err != nil {
@@ -252,7 +254,8 @@ type reverseReader struct {
 
 const backwardsChunkBytes = 16 << 10
 
-// position returns the offset at which the next line ends.
+// position returns the offset in the file at which the unread data ends. Since b reads backwards, that is the
+// end of the line that it reads next.
 func (b *reverseReader) position() int64 { return b.at + int64(len(b.buf)) }
 
 func (b *reverseReader) more() bool { return b.position() > 0 }

@@ -71,11 +71,11 @@ func (n Name) CheckPart() error {
 	return n.Check()
 }
 
-// slashInFiles replaces a slash in file names, so that the refs a and a/b can coexist. No ref's name contains
-// it.
+// slashInFiles stands for a slash of a ref's name in the name of the ref's file, so that the refs a and a/b
+// can coexist. No ref's name contains this character.
 const slashInFiles = "~"
 
-// File returns the name of the file or folder for a valid name.
+// File returns the file or folder name under which n is stored, with its slashes replaced. n must be valid.
 func (n Name) File() string { return strings.ReplaceAll(string(n), "/", slashInFiles) }
 
 // OfFile returns the ref name that a file name stands for. The error is a *NameError.

@@ -114,7 +114,7 @@ func (s *Store) Tags(ctx context.Context) ([]Tag, error) {
 	return list(ctx, s, tagsFolder, parseTag, func(n Name) Tag { return Tag{Name: n} })
 }
 
-// SetTag replaces old by new; see Store.
+// SetTag replaces the tag old with the tag new. See [Store] for the conditions of such an update.
 func (s *Store) SetTag(ctx context.Context, old, new Tag) error {
 	return set(ctx, s, old, new, parseTag)
 }
@@ -168,7 +168,8 @@ func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 	return remotes, nil
 }
 
-// SetRemoteBranch replaces old by new; see Store.
+// SetRemoteBranch changes a remote-tracking branch from the value old to the value new. See [Store] for the
+// rules of such a change.
 func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
 	return set(ctx, s, old, new, parseRemote)
 }
@@ -179,7 +180,7 @@ func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) err
 	return setBy(ctx, s, s.replaceUnsynced, old, new, parseRemote)
 }
 
-// DeleteRemoteBranch removes a branch of a remote that must be exactly old.
+// DeleteRemoteBranch removes a remote-tracking branch, provided that its current value equals old.
 func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error {
 	return remove(ctx, s, old, parseRemote)
 }
@@ -193,7 +194,7 @@ func (s *Store) Head(ctx context.Context) (Head, error) {
 	return h, err
 }
 
-// SetHead replaces old by new; see Store.
+// SetHead changes HEAD from old to new. It fails unless HEAD currently equals old; see [Store].
 func (s *Store) SetHead(ctx context.Context, old, new Head) error {
 	return set(ctx, s, old, new, parseHead)
 }
@@ -240,7 +241,7 @@ func (s *Store) folders(ctx context.Context) ([]string, error) {
 // get reads the stored ref that has the same name as the record want.
 func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R) (R, error) {
 	var none R
-	// The zero Head is how callers ask for HEAD, although it is not a valid record.
+	// Callers pass the zero Head to read HEAD, so accept it although it is not a valid record.
 	if err := want.check(); err != nil && want.path() != headFile {
 		return none, err
 	}
@@ -326,8 +327,8 @@ func set[R record](ctx context.Context, s *Store, old, new R, parse func(*reader
 	return setBy(ctx, s, s.replace, old, new, parse)
 }
 
-// setBy is the compare-and-set through which every change of a value goes. write replaces the content of a
-// file.
+// setBy replaces the record old with new, provided that the stored record still equals old (compare-and-set).
+// Every change of a stored value goes through setBy. The function write replaces the content of a file.
 func setBy[R record](ctx context.Context, s *Store, write func(path string, data []byte) error, old, new R, parse func(*reader) R) error {
 	if err := new.check(); err != nil {
 		return err

@@ -254,7 +254,7 @@ type Story struct {
 	Operations  []Operation `json:"operations"`
 }
 
-// OfStory returns the JSON form of a transaction's story.
+// OfStory returns the JSON form of s, which describes a transaction and its verdict on every branch.
 func OfStory(s repo.Story) Story {
 	out := Story{
 		Transaction: TxID(s.Transaction), Author: s.Author.Name, Batch: s.Transaction.Batch, Message: s.Message, Branches: []Fate{},

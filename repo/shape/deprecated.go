@@ -45,8 +45,8 @@ type Listed = DisputeDetails
 // Deprecated: use RepositoryName.
 type Named = RepositoryName
 
-// Prepared is the name of PendingSummary up to aergo 0.3. Other shapes embed it,
-// because the name of that field is promised too.
+// Prepared is the name of PendingSummary up to aergo 0.3. Other types of this package embed it under this
+// name, because the name of the embedded field is part of the stable API too.
 //
 // Deprecated: use PendingSummary.
 type Prepared = PendingSummary
@@ -66,8 +66,8 @@ type Ran = CallOutcome
 // Deprecated: use Settlement.
 type Settled = Settlement
 
-// Shared is the name of BatchSummary up to aergo 0.3. Other shapes embed it,
-// because the name of that field is promised too.
+// Shared is the name of BatchSummary up to aergo 0.3. Other types in this package embed it under this name,
+// because the name of the embedded field is part of the stable Go API too.
 //
 // Deprecated: use BatchSummary.
 type Shared = BatchSummary
@@ -82,8 +82,8 @@ type Shown = BlockDetails
 // Deprecated: use FinalityStatus.
 type Standing = FinalityStatus
 
-// Submitted is the name of SubmitResult up to aergo 0.3. Other shapes embed it,
-// because the name of that field is promised too.
+// Submitted is the name of SubmitResult up to aergo 0.3. Other types in this package embed it under this
+// name, because the name of the embedded field is part of the Go API too.
 //
 // Deprecated: use SubmitResult.
 type Submitted = SubmitResult

@@ -43,7 +43,8 @@ type BatchSummary struct {
 	Counters   []Counter       `json:"counters,omitempty"`
 }
 
-// OfBatchSummary returns the JSON form of the results that the lines of a batch share.
+// OfBatchSummary returns the JSON form of the results that apply to a submitted batch as a whole, rather than
+// to one of its lines of operations.
 func OfBatchSummary(s *repo.SubmittedLines) BatchSummary {
 	whole := OfSubmittedLines(*s)
 	return BatchSummary{whole.Receipt, whole.Grown, whole.Exceptions, whole.Counters}

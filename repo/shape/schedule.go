@@ -25,7 +25,7 @@ type Schedule struct {
 	Root         ScheduleNode   `json:"root"`
 }
 
-// ScheduleNode is a node of a block's tree.
+// ScheduleNode is a node of a block's transaction tree.
 type ScheduleNode struct {
 	Kind     string         `json:"kind"`
 	First    int            `json:"first"`
@@ -53,7 +53,7 @@ type ClaimedRow struct {
 	Key   json.RawMessage `json:"key"`
 }
 
-// OfSchedule returns the JSON form of a block's tree.
+// OfSchedule returns the JSON form of a block's transaction tree.
 func OfSchedule(s repo.Schedule) Schedule {
 	return Schedule{
 		Block: s.Block, Height: s.Height, Transactions: s.Transactions, Meeting: s.Meeting, Leaves: s.Leaves, Depth: s.Depth,

@@ -19,7 +19,8 @@ type Stale struct {
 	Keys   []json.RawMessage `json:"keys"` // keys of the first derived.MaxNamed rows
 }
 
-// OfStale returns the JSON form of stale results, or nil if there are none.
+// OfStale returns the JSON form of a list of columns with outdated formula results, or nil if the list is
+// empty.
 func OfStale(list []derived.Stale) (out []Stale) {
 	for _, s := range list {
 		one := Stale{Table: s.Table, Column: s.Column, Count: s.Count}
@@ -32,7 +33,7 @@ func OfStale(list []derived.Stale) (out []Stale) {
 	return out
 }
 
-// StaleWords returns the warning about the stale results in a column.
+// StaleWords returns a warning that a column holds outdated results of a workbook's formulas.
 func StaleWords(s derived.Stale) string {
 	const namedRows = 3
 	var keys []string

@@ -32,7 +32,8 @@ type SubmittedLines struct {
 	// Exceptions are the values that do not fit their columns, and are stored as text.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
-	// IsLarge is set if the batch exceeds a threshold, and so was waited for until it was final.
+	// IsLarge is set if the batch exceeds a threshold for large batches. The submission then waited until the
+	// batch was final.
 	IsLarge bool `json:"large,omitempty"`
 }
 
@@ -86,7 +87,8 @@ func ofReceipt(s repo.SubmitResult) *PoolReceipt {
 	}
 }
 
-// countApplied counts the transactions that count as applied.
+// countApplied returns the number of transactions in runs whose verdict is applied, partial, no-op or
+// resolved.
 func countApplied(runs []object.Run) uint64 {
 	var n uint64
 	for _, run := range runs {

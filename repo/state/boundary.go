@@ -69,7 +69,8 @@ func weight(level, keyBytes, valueBytes int) int {
 	return 1 + keyBytes/innerUnitBytes
 }
 
-// priority returns the first eight bytes, big-endian, of SHA-256(level byte || key).
+// priority returns the number by which a key is ranked when choosing where the nodes of a tree level end. It
+// is the first eight bytes, big-endian, of SHA-256(level byte || key).
 func priority(level int, key []byte) uint64 {
 	var buf [1 + MaxKeyBytes]byte
 	buf[0] = byte(level)
@@ -78,9 +79,10 @@ func priority(level int, key []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// markClosers sets closes[i] if item i is a closer, that is, ends a node by the chunking rule. The items must
-// be a whole level, or lie between two closers whose priorities are smaller than all of theirs. It finds each
-// item's interval with the one-pass stack algorithm for all nearest smaller values.
+// markClosers sets closes[i] if entry i of a tree level is a closer, the last entry of its node, by the
+// chunking rule at the top of this file. The entries must be a whole level, or lie between two closers whose
+// priorities are smaller than the priority of every entry. It finds the interval that the rule defines for
+// each entry with the one-pass stack algorithm for all nearest smaller values.
 func markClosers(max int, weights []int32, priorities []uint64, closes []bool) {
 	type open struct {
 		index int

@@ -47,13 +47,15 @@ type cacheShard struct {
 }
 
 const (
-	// coldGenerations is the number of consecutive generations with few hits (see coldRatio) after which a
-	// cache from NewBriefCache shrinks. A merge reads the trees of both sides and then the first tree again.
-	// A cache that is large enough for both trees must not shrink before that.
+	// coldGenerations is the number of consecutive generations of entries (see [Cache]) with few hits after
+	// which a cache from NewBriefCache shrinks; coldRatio defines few. A merge reads the trees of both sides
+	// and then the first tree again. A cache that is large enough for both trees must not shrink before that
+	// second reading.
 	coldGenerations = 3
-	// A generation is cold if it has more than coldRatio insertions per leaf hit.
+	// A generation of cache entries counts as cold, that is, rarely reused, if it has more than coldRatio
+	// insertions for each cache hit on a leaf node.
 	coldRatio = 8
-	// shrinkFactor divides the size of a cache that shrinks.
+	// shrinkFactor is the factor by which a cache's size is reduced when it shrinks.
 	shrinkFactor = 8
 )
 
@@ -73,9 +75,10 @@ func NewCache(next NodeReader, maxBytes int) *Cache {
 	return c
 }
 
-// NewBriefCache returns a Cache for a single job. If the job keeps scanning more leaves than fit, so that
-// each is evicted before its reuse, the cache shrinks to an eighth of its size. The cache retains the
-// reader's buffers without copying them, since a job soon needs most of the other nodes in these buffers too.
+// NewBriefCache returns a Cache that serves a single operation. If the operation keeps scanning more leaves
+// than fit, so that each is evicted before its reuse, the cache shrinks to an eighth of its size. The cache
+// retains the reader's buffers without copying them, since the operation soon needs most of the other nodes
+// in these buffers too.
 func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	c := NewCache(next, maxBytes)
 	c.noCopy = true
@@ -85,7 +88,8 @@ func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	return c
 }
 
-// Clear drops all nodes, also from the caches that share them through Over.
+// Clear drops all cached nodes. That also empties the caches that share these nodes with c (see
+// [Cache.Over]).
 func (c *Cache) Clear() {
 	for i := range c.shards {
 		s := &c.shards[i]
@@ -96,7 +100,7 @@ func (c *Cache) Clear() {
 	}
 }
 
-// Over returns a cache that shares its nodes with c, in front of the reader next.
+// Over returns a cache that shares its cached nodes with c, but reads missing nodes from the argument next.
 func (c *Cache) Over(next NodeReader) *Cache {
 	return &Cache{next: next, shards: c.shards, noCopy: c.noCopy}
 }
@@ -203,8 +207,9 @@ func (s *cacheShard) put(h object.Hash, fresh *cacheEntry) {
 	}
 }
 
-// add puts a node into the young generation and reports whether it was new there. The node is charged its
-// decoded size, estimated for items of about 64 bytes.
+// add puts a node into s.young, the more recent half of the cache, and reports whether the node was new
+// there. The node's decoded size counts against the cache's limit; that size is estimated on the assumption
+// that items have about 64 bytes.
 func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
 	const overheadBytes = 280
 	before := len(s.young)
@@ -221,8 +226,9 @@ func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
 	return true
 }
 
-// shrinkIfCold evaluates and resets the hit statistics at the end of a generation. In a cache from
-// NewBriefCache, it shrinks the shard after coldGenerations consecutive generations with few hits.
+// shrinkIfCold evaluates and resets the hit statistics at the end of a generation, the period in which newly
+// used nodes fill half of the shard. In a cache from NewBriefCache, it shrinks the shard after
+// coldGenerations consecutive generations with few hits.
 func (s *cacheShard) shrinkIfCold() {
 	if s.leafHits*coldRatio < s.added {
 		s.coldStreak++

@@ -83,8 +83,9 @@ type diffCursor struct {
 func (s *diffCursor) done() bool   { return len(s.path) == 0 }
 func (s *diffCursor) head() *frame { return &s.path[len(s.path)-1] }
 
-// normalize moves the cursor forward to the nearest item that can be its current item. It pops exhausted
-// nodes, skips items before the span, and ends the walk at the end of the span.
+// normalize moves the cursor forward, if necessary, until it is at a row or subtree within the key range
+// s.within. It pops the nodes whose entries have all been visited, skips the entries before the range, and
+// ends the walk at the end of the range.
 func (s *diffCursor) normalize() {
 	for len(s.path) > 0 {
 		h := s.head()
@@ -105,8 +106,9 @@ func (s *diffCursor) normalize() {
 	}
 }
 
-// isPastSpan reports whether the item at h lies entirely after the span. The key of an inner item is the last
-// key of its subtree, so the lower bound is the key of the previous item.
+// isPastSpan reports whether the item at h lies entirely after s.within, the range of keys that is compared.
+// The key of an inner node's item is the last key of its subtree, so that subtree's lower bound is the key of
+// the previous item.
 func (s *diffCursor) isPastSpan(h *frame) bool {
 	at := h.i
 	if h.n.level > 0 {
@@ -115,16 +117,17 @@ func (s *diffCursor) isPastSpan(h *frame) bool {
 	return at >= 0 && h.n.compare(at, s.within.To) >= 0
 }
 
-// advance moves past the current item.
+// advance moves the cursor past the current entry of a tree node.
 func (s *diffCursor) advance() { s.skip(1) }
 
-// skip moves past n items of the node that holds the current item.
+// skip moves the cursor past n entries, rows or subtrees, of the tree node that it is in.
 func (s *diffCursor) skip(n int) {
 	s.head().i += n
 	s.normalize()
 }
 
-// open descends into the current item, which must be a subtree, so that the subtree's items are visited next.
+// open descends into the subtree at the cursor's position, so that the subtree's rows or children are visited
+// next. The cursor must not be at a row.
 func (s *diffCursor) open(ctx context.Context) error {
 	h := s.head()
 	c, err := s.tree.child(ctx, h.n, h.i)
@@ -155,8 +158,8 @@ func (d *differ) run() error {
 	return nil
 }
 
-// stepOneSide handles the current item of side i when the other side has no counterpart to it. It descends
-// into a subtree, or reports a row as removed (side 0) or added (side 1).
+// stepOneSide handles the row or subtree at the cursor of tree i, when the other tree has no counterpart to
+// it. It descends into a subtree, or reports a row as removed (i is 0) or added (i is 1).
 func (d *differ) stepOneSide(i int) error {
 	s := &d.sides[i]
 	h := *s.head()
@@ -187,8 +190,8 @@ func (d *differ) step(a, b *diffCursor) error {
 	return d.openHigher(x.n.level, y.n.level)
 }
 
-// openHigher descends into the current item of the side that is on the higher level, or of both sides if the
-// levels are equal. x and y are the levels of the two items.
+// openHigher descends into the current subtree of whichever of the two cursors is on the higher level of its
+// tree, or of both cursors if the levels are equal. x and y are the levels of the cursors' positions.
 func (d *differ) openHigher(x, y int) error {
 	if x >= y {
 		if err := d.sides[0].open(d.ctx); err != nil {
@@ -221,8 +224,9 @@ func (d *differ) compareRows(a, b *diffCursor) error {
 	return d.fn(d.key, x.n.value(x.i), y.n.value(y.i))
 }
 
-// countEqualRows returns how many rows of two leaves are equal from i and j on. It returns 0 if their keys
-// are split differently into prefix and suffix, which is rare.
+// countEqualRows returns the number of consecutive rows that are equal in the leaves x and y, starting at row
+// i of x and row j of y. It returns 0 if the two leaves store different common prefixes for their keys, which
+// is rare.
 func countEqualRows(x *node, i int, y *node, j int) (n int) {
 	if !bytes.Equal(x.prefix, y.prefix) {
 		return 0

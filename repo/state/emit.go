@@ -9,19 +9,22 @@ import (
 	"aergo/repo/object"
 )
 
-// largeRegion is the minimum number of edits in a single [region] for all workers to write it together.
+// largeRegion is the number of edits from which a single [region] of the tree is written by all goroutines
+// together.
 const largeRegion = 2048
 
-// uncachedRegion is the minimum number of edits in a [region] for its new nodes to bypass the cache. So many
-// edits come from an import, and later updates read few of these nodes.
+// uncachedRegion is the minimum number of edits in a [region] for its new nodes to bypass the cache. That
+// many edits usually come from an import, and later updates read few of these nodes.
 const uncachedRegion = 1 << 15
 
-// writeRegions writes the new nodes of the regions and appends one outcome per region to outcomes.
+// writeRegions writes the new tree nodes for each [region], a run of adjacent nodes with edits. It appends
+// one [outcome] per region to outcomes.
 func (u *updater) writeRegions(ctx context.Context, p *planner, outcomes []outcome, regions []*region) ([]outcome, error) {
 	base := len(outcomes)
 	buffers := make([][]byte, u.workers)
 	const perTask = 32
-	// Most regions are a single node with changed values. Allocate their parent edits in bulk.
+	// Most regions are a single node in which only values have changed, and so need one edit in the parent
+	// level. Allocate these edits in bulk.
 	outcomes = slices.Grow(outcomes, len(regions))
 	puts, hashes := make([]Edit, len(regions)), make([]object.Hash, len(regions))
 	var keys []byte
@@ -75,8 +78,8 @@ func (u *updater) put(data []byte) (object.Hash, error) {
 	return h, nil
 }
 
-// writeRegion writes the new nodes of r, with one worker per buffer, and returns the edits for the level
-// above.
+// writeRegion writes the new tree nodes that replace the nodes of the [region] r, with one worker per buffer.
+// It returns the resulting edits for the tree level above.
 func (u *updater) writeRegion(ctx context.Context, p *planner, r *region, buffers [][]byte) ([]Edit, error) {
 	items := p.applyEdits(r)
 	ends, err := p.findBoundaries(ctx, r, items, len(buffers))
@@ -104,8 +107,8 @@ func (u *updater) writeRegion(ctx context.Context, p *planner, r *region, buffer
 	return p.parentEdits(r, puts), nil
 }
 
-// writeNode writes a node of the given items, unless an old node already equals it, and sets put to the edit
-// that links the node into the level above.
+// writeNode writes a tree node with the given entries, unless an old node already has exactly these entries.
+// It fills in *put with the edit that links the node into the level above.
 func (u *updater) writeNode(p *planner, r *region, items []item, put *Edit, buffer *[]byte) error {
 	put.Key = items[len(items)-1].key
 	if old := findUnchanged(r, items); old != nil && old.parent != nil {
@@ -119,7 +122,8 @@ func (u *updater) writeNode(p *planner, r *region, items []item, put *Edit, buff
 	return err
 }
 
-// findUnchanged returns the old node that consists of exactly these items, or nil.
+// findUnchanged returns the existing tree node in r that consists of exactly the given entries, or nil if
+// there is no such node.
 func findUnchanged(r *region, items []item) *nodePath {
 	from := items[0].from
 	if from < 0 || r.parts[from].n.len() != len(items) {
@@ -133,8 +137,8 @@ func findUnchanged(r *region, items []item) *nodePath {
 	return r.parts[from].nodePath
 }
 
-// applyEdits returns the items of r after its edits, in key order. The caller owns the slice, but keys and
-// values may point into the edits and the old nodes.
+// applyEdits returns the entries of the tree nodes in r, in key order, after applying the edits that fall
+// within r. The caller owns the slice, but keys and values may point into the edits and the old nodes.
 func (p *planner) applyEdits(r *region) []item {
 	count, keyBytes := r.hi-r.lo, 0
 	for k := range r.parts {
@@ -184,7 +188,8 @@ func (p *planner) appendEdit(items []item, e *Edit) []item {
 	return append(items, item{key: e.Key, val: e.Value, rows: rows, from: -1})
 }
 
-// findBoundaries splits the items of r into nodes, and returns the exclusive end index of each node.
+// findBoundaries distributes items, the entries of the region r, over tree nodes, and returns the exclusive
+// end index of each node.
 func (p *planner) findBoundaries(ctx context.Context, r *region, items []item, workers int) ([]int, error) {
 	inside := items
 	if r.last().closed {
@@ -226,10 +231,10 @@ func (p *planner) findBoundaries(ctx context.Context, r *region, items []item, w
 	return ends, nil
 }
 
-// restoreFarBoundaries corrects closes, which marks the items that end a node, on each side where r stopped
-// growing far from its edits ("cut off"; see [region]). On such a side markClosers could not see the
-// neighbouring items. But an item that is farther than the maximum weight from every edit ends a node exactly
-// if it did before the edits.
+// restoreFarBoundaries corrects closes, which marks the items that end a node. It does so on each side where
+// the region r stopped growing because it was far from its edits (the case "Cut off" in [region]). On such a
+// side markClosers could not see the items outside r. But if the items between an item and every edit weigh
+// at least maxWeight, that item ends a node exactly if it did before the edits.
 func (p *planner) restoreFarBoundaries(r *region, items []item, weights []int32, closes []bool) {
 	limit := maxWeight(p.level)
 	wasEnd := func(i int) bool {
@@ -264,7 +269,8 @@ func (p *planner) restoreFarBoundaries(r *region, items []item, weights []int32,
 	}
 }
 
-// parentEdits returns the sorted edits that replace the old nodes of r by puts in the level above.
+// parentEdits returns the sorted edits for the level of the tree above the region r. They remove the entries
+// for r's old nodes, and add puts, the entries for the new nodes.
 func (p *planner) parentEdits(r *region, puts []Edit) []Edit {
 	edits := make([]Edit, 0, len(puts)+len(r.parts))
 	for k := range r.parts {

@@ -9,10 +9,10 @@ import (
 	"aergo/repo/object"
 )
 
-// graftMargin is the distance, in rows, beyond which an edit cannot affect a leaf. An edit can move node
-// boundaries up to MaxLeafWeight away. The leaves at these boundaries extend up to another MaxLeafWeight, and
-// where they end depends on rows within a third MaxLeafWeight (see boundary.go). A row weighs at least 1, so
-// a distance in weight also bounds the distance in rows.
+// graftMargin is the distance, in rows, beyond which an edit cannot affect a leaf. It covers three distances
+// of at most MaxLeafWeight each (see boundary.go): from the edit to the node boundaries that it can move,
+// from these boundaries to the far ends of their leaves, and from there to the rows that determine where the
+// leaves end. A row weighs at least 1, so a distance in weight also bounds the distance in rows.
 const graftMargin = 4 * (MaxLeafWeight + 1)
 
 // Graft returns t with the changes that lead from base to source. base and source must differ only within
@@ -52,8 +52,8 @@ func (t Tree) Graft(ctx context.Context, w NodeWriter, base, source Tree, span S
 	return newUpdater(t, w, workers).update(ctx, 1, edits)
 }
 
-// endsOf returns the spans of the first and the last graftMargin rows of span, or span itself if no row lies
-// between them.
+// endsOf returns two ranges of keys: the first graftMargin rows of span, and its last graftMargin rows. If no
+// row lies between the two, it returns span itself.
 func (t Tree) endsOf(ctx context.Context, span Span) ([]Span, error) {
 	rows, err := t.CountRange(ctx, span.From, span.To)
 	if err != nil || rows <= 2*graftMargin {
@@ -105,7 +105,7 @@ func diffLeaves(ctx context.Context, a, b Tree) ([]Edit, error) {
 	return slices.CompactFunc(edits, func(x, y Edit) bool { return bytes.Equal(x.Key, y.Key) }), nil // a put wins over a deletion
 }
 
-// childRef is an item of an inner node.
+// childRef identifies a child of an inner node, by the parent and the child's index in it.
 type childRef struct {
 	parent *node
 	index  int

@@ -26,8 +26,9 @@ func (p *planner) grow(ctx context.Context, r *region) error {
 	}
 }
 
-// isolation says how well a closer, an item that ends a node, shields the rest of the level from the edits in
-// a region. See region for the three cases, and boundary.go for priorities and weights.
+// isolation says how well the last entry of a node (its closer) keeps the edits in a [region] from moving the
+// node boundaries outside the region. See region for the three cases, and boundary.go for priorities and
+// weights.
 type isolation int
 
 const (
@@ -36,7 +37,8 @@ const (
 	stronglyIsolated                  // no item within a full maximum weight has a smaller priority
 )
 
-// mustGrow reports on which side, if any, r must grow.
+// mustGrow reports whether the [region] r must be extended to the left or to the right by a neighboring tree
+// node. That is so while r's entries cannot be divided into nodes independently of the entries outside r.
 func (p *planner) mustGrow(r *region) (left, right bool) {
 	if !r.reshaped {
 		return false, false
@@ -52,7 +54,9 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	if !hasBefore && !open {
 		return false, false
 	}
-	// Test for strong isolation (see region) first. It holds in the usual case, a row inserted into a node.
+	// First test whether the new entries near the region's right edge leave the node boundary there in place,
+	// whatever lies beyond it ("strong isolation"; see [region]). That holds in the usual case, a row
+	// inserted into a node.
 	if open {
 		switch p.rightIsolation(r) {
 		case notIsolated:
@@ -80,13 +84,14 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	if bounded && (!hasBefore || p.priorityOfLast(last) >= beforePriority) {
 		return false, open && r.weight+last.end.weight <= p.maximum()
 	}
-	// The weight of the item that ends the previous node is unknown here; its key gives a lower bound.
+	// The weight (the contribution to a node's size) of the previous node's last entry is unknown here. The
+	// length of the entry's key gives a lower bound.
 	return openLeft && r.weight+weight(p.level, len(before), 0) <= p.maximum(), false
 }
 
-// rightIsolation returns how well the last item of r shields the nodes after r from the edits in r. It scans
-// r leftwards for an item with a smaller priority. An equal priority counts as smaller, since the earlier
-// item wins a tie.
+// rightIsolation returns how well the last item of r keeps the edits in r from moving the node boundaries
+// after r; see [region]. It scans r leftwards for an item with a smaller priority, the number that decides
+// where nodes end. An equal priority counts as smaller, since the earlier item wins a tie.
 func (p *planner) rightIsolation(r *region) isolation {
 	least, sum := p.priorityOfLast(r.last()), 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -108,8 +113,9 @@ func (p *planner) rightIsolation(r *region) isolation {
 	return weaklyIsolated
 }
 
-// leftIsolation returns how well the item just before r shields the earlier nodes from the edits in r. It
-// scans r rightwards for a priority below least, which is that item's priority.
+// leftIsolation returns how well the tree entry just before r prevents the edits in r from moving the
+// boundaries of earlier nodes. Entries' priorities decide where nodes end (see boundary.go), and least is
+// that entry's priority. leftIsolation scans r from left to right for a lower priority.
 func (p *planner) leftIsolation(r *region, least uint64) isolation {
 	sum := 0
 	for k := range r.parts {
@@ -117,7 +123,8 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 		if part.least < least {
 			return notIsolated
 		}
-		// The last item of a level ends its node whatever its priority, so check its priority too.
+		// The last entry on a level of the tree ends its node even if its priority, the hash that decides
+		// where nodes end, is not small. So check its priority too.
 		if !part.closed && !part.isEmpty() && p.priorityOfLast(part) < least {
 			return notIsolated
 		}
@@ -135,7 +142,7 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 	return weaklyIsolated
 }
 
-// growRight extends r by the next node.
+// growRight extends the [region] r by the next tree node on its right.
 func (p *planner) growRight(ctx context.Context, r *region) error {
 	s, err := p.tree.next(ctx, r.last().nodePath)
 	if err == nil {
@@ -144,7 +151,7 @@ func (p *planner) growRight(ctx context.Context, r *region) error {
 	return err
 }
 
-// growLeft extends r by the previous node.
+// growLeft extends the [region] r by the tree node that precedes r's first node.
 func (p *planner) growLeft(ctx context.Context, r *region) error {
 	s, err := p.tree.prev(ctx, r.first().nodePath)
 	if err == nil {
@@ -153,8 +160,8 @@ func (p *planner) growLeft(ctx context.Context, r *region) error {
 	return err
 }
 
-// farRight reports whether the items of r after its last edit weigh more than twice the maximum weight of a
-// node.
+// farRight reports whether the entries of r after its last edit have a total [weight] of more than twice the
+// maximum weight of a node.
 func (p *planner) farRight(r *region) bool {
 	key, sum := p.edits[r.hi-1].Key, 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -175,8 +182,8 @@ func (p *planner) farRight(r *region) bool {
 	return false
 }
 
-// farLeft reports whether the items of r before its first edit weigh more than twice the maximum weight of a
-// node.
+// farLeft reports whether the entries of r before its first edit have a total [weight] of more than twice the
+// maximum weight of a node.
 func (p *planner) farLeft(r *region) bool {
 	key, sum := p.edits[r.lo].Key, 0
 	for _, part := range r.parts {

@@ -17,8 +17,9 @@ const (
 	MaxKeyBytes = 1024
 	// MaxValueBytes is the maximum length of a value. Larger values belong in blobs.
 	MaxValueBytes = 512 << 10
-	// MaxNodeBytes is an upper bound on the size of an encoded node: items of the maximum weight with two
-	// CBOR heads each, a last item of the maximum size, and the node's header and key prefix.
+	// MaxNodeBytes is an upper bound on the size of an encoded node. It allows for entries up to a node's
+	// maximum weight (a measure of size), with two CBOR heads each, plus a last entry of the maximum size,
+	// and the node's header and key prefix.
 	MaxNodeBytes = MaxLeafWeight*(leafUnitBytes+8) + 2*MaxKeyBytes + MaxValueBytes + 64
 
 	maxLevel    = 255
@@ -45,8 +46,8 @@ type node struct {
 	verified []atomic.Uint64 // bitmap of the children already checked against n; nil in leaves
 }
 
-// isVerified reports whether child i has been checked against its item in n. The child is named by its hash,
-// so the result never becomes stale.
+// isVerified reports whether child i has been checked against the entry in n that refers to it. The child is
+// named by its hash, so the result never becomes stale.
 func (n *node) isVerified(i int) bool { return n.verified[i/64].Load()&(1<<(i%64)) != 0 }
 func (n *node) setVerified(i int)     { n.verified[i/64].Or(1 << (i % 64)) }
 
@@ -56,7 +57,7 @@ type span struct{ key, keyEnd, val, valEnd uint32 }
 func (n *node) len() int            { return len(n.spans) }
 func (n *node) suffix(i int) []byte { s := n.spans[i]; return n.data[s.key:s.keyEnd] }
 
-// value returns the value, or the bytes of the child's hash, of item i.
+// value returns the value of the node's entry i. In an inner node, that is the hash of a child.
 func (n *node) value(i int) []byte {
 	for k := range n.changes {
 		if n.changes[k].item == i {
@@ -102,7 +103,7 @@ func (n *node) weight(i int) int {
 	return weight(n.level, len(n.prefix)+int(s.keyEnd-s.key), int(s.valEnd-s.val))
 }
 
-// compare compares item i's key with key.
+// compare compares the key of the node's entry i with key.
 func (n *node) compare(i int, key []byte) int {
 	if len(key) < len(n.prefix) || !bytes.Equal(key[:len(n.prefix)], n.prefix) {
 		return bytes.Compare(n.prefix, key)
@@ -110,7 +111,8 @@ func (n *node) compare(i int, key []byte) int {
 	return bytes.Compare(n.suffix(i), key[len(n.prefix):])
 }
 
-// find returns the index of the first item at or after key, or n.len(), and reports whether it equals key.
+// find returns the index of the node's first key that is equal to or greater than key, or n.len() if there is
+// none. It also reports whether the two keys are equal.
 func (n *node) find(key []byte) (int, bool) {
 	if !bytes.HasPrefix(key, n.prefix) {
 		if bytes.Compare(key, n.prefix) < 0 {
@@ -223,9 +225,10 @@ const (
 	longUint   = 0x18
 )
 
-// readShortItems is the fast path of readItems. It reads items starting at the offset at, as long as their
-// keys are short and ascending, and their value lengths and counts fit in one byte. It returns the number of
-// items and the offset after them. It leaves any other item, and so every error, to readItems.
+// readShortItems is the fast path of readItems. It reads the node's entries starting at the offset at, as
+// long as their keys are short and ascending, and their value lengths and counts fit in one byte. It returns
+// the number of entries read and the offset after them. It leaves any other entry, and so every error, to
+// readItems.
 func (n *node) readShortItems(at int) (count, end int) {
 	if len(n.prefix)+maxShort > MaxKeyBytes {
 		return 0, at
@@ -303,8 +306,9 @@ func (n *node) readChild(r *object.Reader, s *span, i int) {
 	n.counts[i] = c
 }
 
-// checkItems checks the properties of the node as a whole: keys are not empty, the prefix is the longest
-// common prefix, and the weight is within the maximum.
+// checkItems checks the properties of the node as a whole: its keys are not empty, its stored prefix is the
+// longest common prefix of the keys, and the total weight of its items, a measure of their size, is within
+// the maximum.
 func (n *node) checkItems(r *object.Reader) {
 	count := n.len()
 	if count == 0 {
@@ -333,7 +337,8 @@ type item struct {
 	from     int32  // index of the region's part that holds the item unchanged, or -1
 }
 
-// Estimates of the CBOR heads of a node and of each of its items, by which a buffer is sized.
+// Estimated sizes of the CBOR headers of a tree node and of each of its entries. They are used to size
+// buffers.
 const (
 	maxHeadBytes       = 16
 	usualItemHeadBytes = 8

@@ -17,8 +17,8 @@ type Part struct {
 	item   int
 }
 
-// PartAt returns the part that holds the first row at or after key, and false if there is no such row. It
-// reads only the nodes above the part.
+// PartAt returns the subtree ([Part]) that holds the first row at or after key, and false if there is no such
+// row. It reads only the nodes above that subtree.
 func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 	n, err := t.rootNode(ctx)
 	for err == nil {
@@ -36,7 +36,7 @@ func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 	return Part{}, false, err
 }
 
-// Range is like Tree.Range for the rows of the part. It does not add nodes to the tree's cache.
+// Range is like Tree.Range for the rows in the subtree p. It does not add nodes to the tree's cache.
 func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)) error {
 	t := p.tree.withoutFilling()
 	var top *node

@@ -8,20 +8,22 @@ import (
 	"aergo/repo/object"
 )
 
-// change replaces the value of an item by another of the same weight.
+// change replaces the value of an entry in a tree node. The entry keeps its weight, the measure of size that
+// determines node boundaries (see boundary.go).
 type change struct {
 	item  int
 	value []byte
 	rows  uint64 // number of rows below the item; only in inner nodes
 }
 
-// maxChanges is the most changes for which a cached leaf shares the encoding of its previous version and only
-// lists the changes. That list is far smaller than a copy, and successive updates touch only a row or two in
-// most leaves.
+// maxChanges limits the changes that a cached leaf lists on top of the encoding of its previous version,
+// which it shares instead of copying. Such a list is far smaller than a copy, and successive updates touch
+// only a row or two in most leaves.
 const maxChanges = 8
 
-// patch is the fast path for a region in which no boundary can move: it splices new values of the same weight
-// into the region's single node. It returns the new node's hash and row count.
+// patch is the fast path for a [region] whose edits cannot move a boundary between nodes, because each new
+// value counts the same towards the node's size as the old value. It splices the new values into the region's
+// single node, and returns the new node's hash and row count.
 func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, rows uint64, err error) {
 	n := r.first().n
 	sharesData := u.cache != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
@@ -89,7 +91,8 @@ func (n *node) withChanges(changes []change) *node {
 	return p
 }
 
-// isAligned reports whether the changes leave every item at its offset in the encoding.
+// isAligned reports whether the changes leave every entry of the node at the same offset in the node's
+// encoding.
 func (n *node) isAligned(changes []change) bool {
 	for _, c := range changes {
 		at := n.spans[c.item]
@@ -100,7 +103,8 @@ func (n *node) isAligned(changes []change) bool {
 	return true
 }
 
-// appendWith appends the node's encoding with the changes applied. They must be sorted by item.
+// appendWith appends the node's encoding with the changes applied. The changes must be sorted by the index of
+// the node entry that they modify.
 func (n *node) appendWith(dst []byte, changes []change) []byte {
 	dst = slices.Grow(dst, len(n.data)+len(changes)*usualItemHeadBytes)
 	done := 0

@@ -85,7 +85,8 @@ func (t Tree) next(ctx context.Context, s *nodePath) (*nodePath, error) {
 	return t.descend(ctx, up, 0)
 }
 
-// keyBefore appends the last key of the previous node on the level, and reports whether there is such a node.
+// keyBefore appends to dst the last key of the node that precedes s on the same level of the tree, and
+// reports whether there is such a node.
 func (s *nodePath) keyBefore(dst []byte) ([]byte, bool) {
 	for ; s.parent != nil; s = s.parent {
 		if s.idx > 0 {

@@ -36,12 +36,13 @@ func (t Tree) startPrefetch(ctx context.Context, parent *node, from int) *prefet
 	return a
 }
 
-// covers reports whether child i of parent is in the run. A nil prefetch covers nothing.
+// covers reports whether child i of parent is among the prefetched leaves. It returns false if a is nil.
 func (a *prefetch) covers(parent *node, i int) bool {
 	return a != nil && a.parent == parent && i >= a.from && i < a.from+len(a.leaves)
 }
 
-// readChild reads the child that top points at. During a long scan it also prefetches the next leaves.
+// readChild reads the child node at the current position of top, the innermost frame of the cursor's path.
+// During a long scan it also prefetches the next leaves.
 func (c *Cursor) readChild(top *frame) (*node, error) {
 	if top.n.level != 1 || runtime.GOMAXPROCS(0) == 1 {
 		return c.tree.child(c.ctx, top.n, top.i)

@@ -60,7 +60,7 @@ func (t Tree) Prove(ctx context.Context, keys ...[]byte) (Proof, error) {
 // ProveRange returns a proof of exactly which rows have from <= key < to. A nil to means no upper bound.
 func (t Tree) ProveRange(ctx context.Context, from, to []byte) (Proof, error) {
 	c := proofBuilder{tree: t, wanted: func(n *node, i int) bool {
-		// The range ends in the child that holds the first key at or after to.
+		// The range ends in the child that holds the first key that is not less than the upper bound to.
 		return n.compare(i, from) >= 0 && (i == 0 || to == nil || n.compare(i-1, to) < 0)
 	}}
 	return c.collect(ctx)
@@ -164,7 +164,7 @@ func (p Proof) Keys() iter.Seq[[]byte] {
 
 // Open returns the tree with the given root, backed only by the nodes of p. Reads return the same results as
 // in the full tree, or ErrNoNode if they need a node that p lacks. Open fails with ErrBadProof if p has
-// foreign or duplicate nodes, or if they are not in the order of Tree.Walk.
+// duplicate nodes or nodes that are not part of that tree, or if its nodes are not in the order of Tree.Walk.
 func (p Proof) Open(root object.Hash) (Tree, error) {
 	known := make(proofNodes, len(p.nodes))
 	hashes := make([]object.Hash, len(p.nodes))

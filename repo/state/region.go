@@ -46,10 +46,10 @@ type region struct {
 	cutLeft, cutRight bool
 }
 
-// part is one node of a region, with a summary of the edits to it. The node's interior is all its items
-// except a final closer, the item that ends a node by the rule in boundary.go. The old items of the interior
-// have greater priorities than the closers of this node and of the previous node, so only added items need
-// their priorities computed.
+// part is one tree node of a [region], with a summary of the edits to that node. By the rule in boundary.go,
+// each item has a priority, and the item that ends a node is called its closer. The node's other items are
+// its interior. The old items of the interior are known to have greater priorities than the closers of this
+// node and of the previous node, so only added items need their priorities computed.
 type part struct {
 	*nodePath
 	changed, reshaped bool
@@ -63,13 +63,15 @@ type part struct {
 	lastKnown         bool
 }
 
-// closer describes the item that ends a part's node by the rule in boundary.go.
+// closer describes the last entry of the tree node in a [part], if another node follows. The rule in
+// boundary.go has placed the boundary between the two nodes after that entry.
 type closer struct {
 	weight int // weight after the edits; 0 if the closer is deleted
 	delta  int
 }
 
-// priorityOfLast returns the priority of the last item of part, before its edits.
+// priorityOfLast returns the [priority] of the last key of a tree node, as the node is before its edits are
+// applied. The argument part describes the node. A priority is a hash that determines where nodes end.
 func (p *planner) priorityOfLast(part *part) uint64 {
 	if !part.lastKnown {
 		var buf [MaxKeyBytes]byte
@@ -79,7 +81,7 @@ func (p *planner) priorityOfLast(part *part) uint64 {
 	return part.lastPriority
 }
 
-// planner finds the regions of one level.
+// planner finds, on one level of a tree, the runs of adjacent nodes ([region]) that a list of edits affects.
 type planner struct {
 	tree  Tree
 	level int
@@ -121,8 +123,9 @@ func (p *planner) plan(ctx context.Context, lo, hi int) ([]*region, error) {
 	return regions, nil
 }
 
-// join appends r, which must not end before the last of regions begins. Overlapping regions are merged, and
-// the result is grown again.
+// join appends r, a run of adjacent tree nodes with their edits, to the list regions. r must not end before
+// the last region in that list begins. Regions that overlap are merged, and the merged region is extended
+// again with grow.
 func (p *planner) join(ctx context.Context, regions []*region, r *region) ([]*region, error) {
 	for len(regions) > 0 {
 		before := regions[len(regions)-1]
@@ -169,8 +172,8 @@ func compareNodes(a, b *nodePath) int {
 	return a.compareEnd(b.appendEnd(buf[:0]))
 }
 
-// editsOf returns the range of the edits that fall into node s. The index near must be within that range or
-// at one of its ends.
+// editsOf returns the range of p.edits whose keys belong in the tree node s. The index near must be within
+// that range or at one of its ends.
 func (p *planner) editsOf(s *nodePath, near int) (lo, hi int) {
 	hi = len(p.edits)
 	if s.hasNext() {
@@ -220,14 +223,14 @@ func (p *planner) add(r *region, s *nodePath, front bool) {
 	r.delta += part.delta
 }
 
-// absorbCloser adds the weight of p's last item to the weight of r. It is called once p is no longer the last
-// part of r.
+// absorbCloser adds the weight (a measure of size) of the last entry in the tree node p to the weight of r.
+// It is called once p is no longer the last node of r.
 func (r *region) absorbCloser(p *part) {
 	r.weight += p.end.weight
 	r.delta += p.end.delta
 }
 
-// prepend adds a part to the front in amortized constant time.
+// prepend adds a tree node ([part]) to the front of the region, in amortized constant time.
 func (r *region) prepend(first part) {
 	if r.headroom == 0 {
 		r.headroom = len(r.parts) + 2
@@ -239,7 +242,7 @@ func (r *region) prepend(first part) {
 	r.parts = r.all[r.headroom:]
 }
 
-// append adds a part to the end.
+// append adds a [part] at the end of r, a run of tree nodes that an update rewrites.
 func (r *region) append(last part) {
 	if r.all == nil {
 		r.all = r.inline[:0]
@@ -293,9 +296,9 @@ func (p *planner) measure(s *nodePath, edits []Edit) part {
 	return out
 }
 
-// leastAdded returns the smallest priority among the items that the edits add to n. The parameter added is
-// the total weight of these items. Items that are farther than the maximum weight from both ends of the node
-// cannot affect boundaries outside it, and are not hashed.
+// leastAdded returns the smallest [priority] among the entries that the edits add to the node n. The
+// parameter added is the total [weight] of these entries. Entries that are farther than the maximum weight
+// from both ends of the node cannot affect boundaries outside it, and are not hashed.
 func (p *planner) leastAdded(n *node, edits []Edit, added int) uint64 {
 	least, sum := uint64(math.MaxUint64), 0
 	for k := range edits {

@@ -17,7 +17,7 @@ type Tracker struct {
 	found bool
 }
 
-// NewTracker returns a Tracker of a key.
+// NewTracker returns a [Tracker] that looks up the given key in successive states.
 func NewTracker(key []byte) *Tracker { return &Tracker{key: key} }
 
 // Get returns the value of the key in t and whether it is present. If same is true, t shares the row's path

@@ -52,13 +52,13 @@ func checkEdits(edits []Edit) error {
 	return nil
 }
 
-// Update applies the edits, whose keys must be strictly ascending, and returns the new tree. Its root depends
-// only on its content. New nodes go to w, concurrently if there is more than one worker. They need not be
-// readable during Update, but the reader of t must find them once the new tree is used.
+// Update applies the edits, whose keys must be strictly ascending, and returns the new tree. The tree's root
+// depends only on its content. New nodes go to w, concurrently if there is more than one worker. They need
+// not be readable during Update, but the reader of t must find them once the new tree is used.
 //
-// Each edited leaf is read once, and its neighbours only if a boundary may move. Inner nodes are read again
-// for each level, unless the reader is a Cache. If the edits change nothing, Update writes nothing and
-// returns t. After a failure t is still valid, and the nodes written so far are garbage.
+// Each edited leaf is read once, and its neighbours only if the boundary between two leaves may move. Inner
+// nodes are read again for each level, unless the reader is a Cache. If the edits change nothing, Update
+// writes nothing and returns t. After a failure t is still valid, and the nodes written so far are garbage.
 func (t Tree) Update(ctx context.Context, w NodeWriter, edits []Edit, workers int) (Tree, error) {
 	if err := checkEdits(edits); err != nil {
 		return Tree{}, err
@@ -115,8 +115,8 @@ func (u *updater) update(ctx context.Context, level int, edits []Edit) (Tree, er
 	return t, nil
 }
 
-// virtualNode returns an unstored node that holds only the given item, or an empty node if the item has no
-// key.
+// virtualNode returns an unstored tree node whose only entry is the given [item], or an empty node if that
+// entry has no key.
 func virtualNode(level int, it item) (*nodePath, error) {
 	if len(it.key) == 0 {
 		return &nodePath{n: &node{level: level}}, nil
@@ -129,8 +129,9 @@ func virtualNode(level int, it item) (*nodePath, error) {
 	return &nodePath{n: n}, nil
 }
 
-// finish returns the updated tree, given the edits that its top level has produced. The only edit that is not
-// a deletion names the new root; without it the tree is empty.
+// finish returns the updated tree, given the edits that rewriting the tree's top level has produced. At most
+// one of these edits is not a deletion, and its value is the hash of the new root. If all are deletions, the
+// tree is empty.
 func (u *updater) finish(last []Edit) (Tree, error) {
 	for _, e := range last {
 		if !e.Delete {
@@ -158,8 +159,8 @@ type updater struct {
 	windowEdits, chunkEdits int
 }
 
-// outcome is the result of writing a region: the edits for the level above. Unlike the region, it does not
-// hold the old nodes in memory.
+// outcome is the result of rewriting a [region], a run of adjacent nodes on one level of the tree: the edits
+// to make on the level above. Unlike the region, it does not hold the old nodes in memory.
 type outcome struct {
 	lo, hi  int    // range of the region's edits
 	lastKey []byte // last key of the region's last node
@@ -243,9 +244,10 @@ func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*re
 	return all, nil
 }
 
-// rejoin prepends held to regions. held is the region that was left unwritten at the end of the previous
-// window of edits (see windowEdits). In rare cases the first region then grows backwards into a region that
-// is already written. rejoin then drops the outcome of the written region, and plans that region again.
+// rejoin prepends held to regions. A [region] is a run of tree nodes that must be rewritten. Edits are
+// processed in groups (see windowEdits), and held is the last region of the previous group, which that group
+// left unwritten. In rare cases the first region then grows backwards into a region that is already written.
+// rejoin then discards the result for the written region, and plans that region again.
 func (u *updater) rejoin(
 	ctx context.Context, p *planner, outcomes []outcome, held *region, regions []*region,
 ) ([]outcome, []*region, error) {
@@ -273,7 +275,8 @@ func (u *updater) rejoin(
 	return outcomes, all, nil
 }
 
-// reaches reports whether r begins at or before the node that ends with lastKey.
+// reaches reports whether r, a run of adjacent tree nodes, begins at or before the node whose last key is
+// lastKey.
 func (r *region) reaches(lastKey []byte) bool {
 	first := r.first()
 	return first.isEmpty() || first.n.compare(first.lastItem(), lastKey) <= 0

@@ -42,7 +42,8 @@ type cache struct {
 	swept time.Time
 }
 
-// idleTime is the minimum time between sweeps. A frame is dropped by the second sweep after its last use.
+// idleTime is the minimum time between two passes that drop unused frames (decompressed groups of objects)
+// from the cache. A frame is dropped by the second pass after its last use.
 const idleTime = 30 * time.Second
 
 // add caches f in s, unless another goroutine has already filled s, and returns the frame that s holds.

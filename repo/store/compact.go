@@ -23,9 +23,9 @@ func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 	return d.compact(ctx, keep, false, d.planCompaction)
 }
 
-// Join is like Compact keeping every object, but copies frames without decompressing them once their
-// checksums match. It verifies and repacks only frames that are small, used fast compression or hold a
-// duplicate.
+// Join is like a Compact that keeps every object, but it copies frames (compressed groups of objects) without
+// decompressing them, once their checksums match. It verifies and repacks only frames that are small, used
+// fast compression or hold a duplicate object.
 func (d *Disk) Join(ctx context.Context) error {
 	return d.compact(ctx, keepAll, true, d.planCompaction)
 }
@@ -63,7 +63,8 @@ func (d *Disk) countSmall() (n int) {
 	return n
 }
 
-// planSmallJoin is the compactionPlanner of JoinSmall.
+// planSmallJoin chooses the packs that JoinSmall combines: the newest small packs, up to a limit on their
+// total size. It is a compactionPlanner.
 func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (kept, rewritten []*pack) {
 	budget := joinedPacks * d.opt.SealPackBytes
 	for _, p := range slices.Backward(packs) {
@@ -79,7 +80,8 @@ func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (k
 }
 
 // A compactionPlanner divides packs into the packs to keep and the packs to rewrite. It returns the packs to
-// rewrite in order. asTheyLie is set if frames will be copied without recompression.
+// rewrite in the order of rewriting. asTheyLie is set if the packs' frames will be copied without being
+// compressed again.
 type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
 
 func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbatim bool, plan compactionPlanner) error {
@@ -126,9 +128,9 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbati
 	return d.dir.SyncNames()
 }
 
-// planCompaction is the compactionPlanner of Compact and Join. A pack is kept if it is sealed and well
-// compressed, and all its objects are live and in no other kept pack. A small pack is kept only if it is the
-// only small pack and nothing else is rewritten.
+// planCompaction chooses which pack files Compact and Join keep, and which they rewrite. A pack is kept if it
+// is closed to appends and well compressed, and all its objects are still needed and in no other kept pack. A
+// small pack is kept only if it is the only small pack and nothing else is rewritten.
 func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, verbatim bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {

@@ -369,7 +369,7 @@ func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {
 	return f, nil
 }
 
-// checkHash returns an error unless the frame has the expected hash at this location.
+// checkHash returns an error unless the frame f lists an object with the hash h at this location.
 func (at location) checkHash(f *packfile.Frame, h object.Hash) error {
 	if int(at.Pos) >= len(f.Objects) || f.Objects[at.Pos].Hash != h {
 		damage := at.pack.corrupt(at.slot.offset, "frame does not match its index")
@@ -402,7 +402,8 @@ func (d *Disk) readFrame(p *pack, s *slot) (*packfile.Frame, error) {
 	return f, err
 }
 
-// verifiedFrame is like frame, but also verifies the object's bytes.
+// verifiedFrame returns the decompressed section of a pack that holds the object h, as the method frame does,
+// and also verifies the object's bytes.
 func (d *Disk) verifiedFrame(at location, h object.Hash) (*packfile.Frame, error) {
 	f, err := d.frame(at, h)
 	if err != nil {

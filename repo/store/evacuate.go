@@ -17,15 +17,16 @@ import (
 // packs.
 type Evacuation struct {
 	d *Disk
-	// packs lists the packs that were sealed at the start and are not done yet. The first is being copied if
-	// frames is not nil.
+	// packs lists the pack files that were closed to new objects when the Evacuation began, and have not been
+	// fully copied yet. The first pack is being copied if frames is not nil.
 	packs  []*pack
 	frames [][]uint16 // the positions of the live objects in packs[0], by frame
 	next   int        // the first frame that is not copied yet
 }
 
-// Evacuate starts an Evacuation of the objects that are stored now. If the store is so small that a whole
-// Compact takes about as long as one step, the Evacuation has no steps.
+// Evacuate starts an [Evacuation], which copies the live objects of the current packs to new packs, one step
+// at a time. If the store is so small that a whole Compact takes about as long as one step, the Evacuation
+// has no steps.
 func (d *Disk) Evacuate() (*Evacuation, error) {
 	if err := d.refresh(); err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 	return e, nil
 }
 
-// IsDone reports whether no step is left.
+// IsDone reports whether no pack is left from which live objects have to be copied.
 func (e *Evacuation) IsDone() bool { return len(e.packs) == 0 }
 
 // Step fills one new pack with objects for which keep returns true. The caller must hold the repository's
@@ -72,7 +73,8 @@ func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) erro
 	return nil
 }
 
-// fill copies frames until the new pack is no longer small, since Compact would copy a small pack again.
+// fill copies the objects to keep from the old pack files into the new pack, until that pack has half the
+// maximum size. Compact would copy a smaller pack again.
 func (e *Evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
 	present := e.d.allPacks()
 	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {

@@ -90,8 +90,9 @@ func isLargeChunk(kind object.Kind, size uint32) bool {
 	return kind == object.KindChunk && size >= compress.ThoroughBytes
 }
 
-// useLightCompression counts an object that has a frame of its own, and reports whether to compress it
-// lightly. The caller holds mu.
+// useLightCompression reports whether to use light compression for an object that is compressed by itself. It
+// does so for large chunks once the writer has seen more than lightAfterChunks of them, and updates that
+// count. The caller holds mu.
 func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
 	if w.compacting || !isLargeChunk(e.Kind, e.Size) {
 		return false
@@ -100,8 +101,9 @@ func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
 	return w.largeChunks > lightAfterChunks
 }
 
-// wasCompressedLightly reports whether the last or the middle large chunk of a sealed pack is compressed
-// lightly. Like wasCompressedFast, it only samples, and ignores damage.
+// wasCompressedLightly reports whether a finished pack seems to have been compressed lightly (see
+// compress.IsLight). Of the pack's large chunks of transactions, it checks only the last and the middle one.
+// Like wasCompressedFast, it ignores damage.
 func (d *Disk) wasCompressedLightly(p *pack) bool {
 	var frames []int
 	p.each(func(_ object.Hash, e packfile.Entry) bool {
@@ -119,8 +121,8 @@ func (d *Disk) wasCompressedLightly(p *pack) bool {
 	return len(frames) > 0 && (isLight(len(frames)-1) || isLight(len(frames)/2))
 }
 
-// header reads the header of a pack's frame i. If the frame has a single object, it also returns the first
-// bytes of the stored payload.
+// header reads the header of a pack's i-th frame, a group of objects that are compressed together. If the
+// frame has a single object, it also returns the first bytes of the stored payload.
 func (d *Disk) header(p *pack, i int) (frame packfile.FrameHeader, payload []byte, err error) {
 	at := p.slots.at(i)
 	if at == nil {

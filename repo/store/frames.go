@@ -94,8 +94,8 @@ type wantedFrame struct {
 	others bool
 }
 
-// wantedFrames returns the slots of pack p and, for each of its frames, the wanted objects in that frame. It
-// leaves out objects that also occur in one of the packs listed in before.
+// wantedFrames returns the positions of the frames of pack p ([slots]) and, for each frame, the wanted
+// objects in it. It leaves out objects that also occur in one of the packs listed in before.
 func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bool) (slots, []wantedFrame) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -113,7 +113,8 @@ func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bo
 	return p.slots, found
 }
 
-// extractFrame returns a new encoded frame with the objects at the given positions of the frame in s.
+// extractFrame reads the pack frame (a compressed group of objects) that s locates, and returns a new encoded
+// frame with only the objects at the given positions.
 func (d *Disk) extractFrame(p *pack, s *slot, positions []uint16) ([]byte, error) {
 	f, err := d.readFrame(p, s)
 	if err != nil {
@@ -137,7 +138,8 @@ func (d *Disk) extractFrame(p *pack, s *slot, positions []uint16) ([]byte, error
 	return packfile.AppendFrame(nil, how, entries, len(plain), stored), nil
 }
 
-// WithoutColumns returns a function that converts a frame for readers that know only packs of version 1.
+// WithoutColumns returns a function that recompresses a pack frame without column-by-column compression, for
+// readers that know only packs of version 1.
 func WithoutColumns() func(frame []byte) ([]byte, error) {
 	c := newCodec(Options{})
 	return func(frame []byte) ([]byte, error) {
@@ -222,9 +224,10 @@ func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []
 	return w.addWhole(out)
 }
 
-// addWhole adds a frame without repacking it. It returns nil if this store does not use the frame's codec, or
-// if any of the frame's objects is already stored, pending, replaced or duplicated. Otherwise the caller must
-// send the result to the channel w.jobs; w.sending already counts that send.
+// addWhole adds an already compressed frame to the pack as it is. It returns nil if this store does not use
+// the frame's codec, if the frame has an object twice, or if any of its objects is already stored, is about
+// to be written or has been replaced. Otherwise the caller must send the result to the channel w.jobs;
+// w.sending already counts that send.
 func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	if out.codec == packfile.CodecColumns && !w.d.opt.Columns {
 		return nil, nil

@@ -124,7 +124,8 @@ func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	if t == nil || err != nil {
 		return err
 	}
-	// Check the frames that the index lists but that damage hid from the scan.
+	// Check the frames (compressed groups of objects) that the pack's index lists, but that the scan of the
+	// pack has missed because of damage.
 	for i := range t.Frames() {
 		if x := t.Extent(i); !seen[int64(x.Offset)] {
 			if err := c.checkFrame(p, &slot{offset: int64(x.Offset), bytes: int(x.Bytes)}); err != nil {
@@ -148,8 +149,8 @@ func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	return false
 }
 
-// checkTail distinguishes a damaged commit at the end of the last pack from an interrupted commit, and checks
-// the remaining frames of a damaged commit.
+// checkTail decides whether the [Tail] of the last pack comes from an interrupted commit, or is a finished
+// commit that was damaged. In the second case it checks the frames that remain of that commit.
 func (c *checker) checkTail(p *pack, s *scanner) error {
 	if err := c.d.refresh(); err != nil {
 		return err

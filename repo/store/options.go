@@ -29,9 +29,9 @@ type Options struct {
 	Columns bool
 	// CacheBytes bounds the memory of decompressed frames: 32 MiB if it is 0.
 	CacheBytes int64
-	// Named returns the name of a file that refers to an object in t, the data after the last commit. An
-	// example is "refs/branches/master"; "" means that no file does. Named is called before a writer cuts t
-	// off, and must not use the store. If it is nil, such data is always cut off.
+	// Named returns the name of a file that refers to an object in t, such as "refs/branches/master", or ""
+	// if no file does. t is the data that follows the store's last committed write. Named is called before a
+	// writer truncates that data, and must not use the store. If Named is nil, such data is always truncated.
 	Named func(ctx context.Context, t *Tail) (by string, err error)
 	// Elsewhere reports whether an object that is missing from the loaded packs is stored outside this store.
 	// If so, the pack files need not be searched again for it. Elsewhere may be nil.
@@ -40,7 +40,7 @@ type Options struct {
 	bufferBytes int // size of the write buffer: 256 KiB, except in tests
 }
 
-// sealTailBytes is the size from which the last pack is sealed at the end of a commit.
+// sealTailBytes is the size from which the last pack is closed to further appends at the end of a commit.
 const sealTailBytes = 2 << 20
 
 func (o Options) tailBytes() int64 { return min(o.SealPackBytes, sealTailBytes) }
@@ -74,9 +74,10 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// InColumns turns on Columns for a store that was opened without it, starting with the writer w. It does
-// nothing if w has already written something. It exists because the creator of a repository learns only after
-// opening the store whether earlier releases must be able to read it.
+// InColumns turns on column-by-column compression (Options.Columns) for a store that was opened without it,
+// starting with the writer w. It does nothing if w has already written something. It exists because the
+// creator of a repository learns only after opening the store whether earlier releases must be able to read
+// it.
 func InColumns(w Writer) {
 	if w, ok := w.(*diskWriter); ok {
 		w.mu.Lock()

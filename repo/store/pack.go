@@ -234,7 +234,7 @@ func (p *pack) scanTail(dir *packDir, file billy.File, size int64) (bool, error)
 	return true, nil
 }
 
-// applyScan adds the result of a scan to the pack.
+// applyScan records in p the frames, the end and any damage that s has found by scanning the pack's file.
 func (p *pack) applyScan(s *scanner) {
 	p.end, p.last, p.tail = s.end, s.last, s.tail()
 	if len(s.damage) > 0 {
@@ -264,8 +264,8 @@ func (p *pack) seal() {
 	p.sealed = true
 }
 
-// extentsOf returns the positions and sizes of the frames in slots, in the form in which an index stores
-// them.
+// extentsOf returns the position and size in the pack file of each frame (a group of objects that are
+// compressed together) that slots describes. The result is in the form in which the pack's index stores them.
 func extentsOf(slots []*slot) []packfile.Extent {
 	extents := make([]packfile.Extent, len(slots))
 	for i, s := range slots {

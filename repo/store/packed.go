@@ -27,12 +27,13 @@ type PackedReader interface {
 // column by column.
 type StoredReader interface {
 	Reader
-	// Stored is like Packed, but also returns objects that are stored in columns. compress.HowPacked
-	// distinguishes these from a zstd frame.
+	// Stored is like Packed, but also returns objects that are compressed column by column.
+	// compress.HowPacked distinguishes such an object from a zstd frame.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
-// OnlyZstd converts a result of Stored to the result that Packed would give.
+// OnlyZstd converts a result of [StoredReader.Stored] to the result that [PackedReader.Packed] would give: it
+// returns its arguments if the object is compressed as a zstd frame, and otherwise nil and 0.
 func OnlyZstd(packed []byte, sizeBytes int) (zstd []byte, _ int) {
 	if compress.HowPacked(packed) != compress.Zstd {
 		return nil, 0

@@ -59,8 +59,8 @@ func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return hasResult(err)
 }
 
-// Holds returns a function, for many lookups, that reports whether the store has an object. The function does
-// not check for later commits by other processes.
+// Holds returns a function that reports whether the store has an object. The function suits many lookups in a
+// row, because it does not check for later commits by other processes.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
 	if err := d.refreshAll(); err != nil {
 		return nil, err
@@ -134,7 +134,8 @@ func (d *Disk) allPacks() []*pack {
 	return slices.Clone(d.packs)
 }
 
-// infos describes the objects of p that are in none of the packs in before.
+// infos describes the objects of the pack p, except for objects that are also in one of the packs in the list
+// before.
 func (d *Disk) infos(p *pack, before []*pack) []Info {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

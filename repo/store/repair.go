@@ -195,8 +195,8 @@ func (w *window) frame(at int64) (frame []byte, repaired bool, err error) {
 	return frame, frame != nil, nil
 }
 
-// nextFrame returns the first offset after at where a frame may begin. skipped is set if more than a commit
-// record lies in between.
+// nextFrame returns the first offset in the pack, beyond the given offset, where a frame of objects may
+// begin. skipped is set if more than a commit record lies between the two offsets.
 func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 	if b, err := w.at(at, len(packfile.CommitMagic)); err != nil || string(b) == packfile.CommitMagic {
 		return at + packfile.CommitBytes, false, err // do not search: the next frame's magic may have a flipped bit

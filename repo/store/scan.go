@@ -24,7 +24,8 @@ import (
 // tail, the work of a running writer, or a damaged commit; see Tail. A bad record is certainly damage if the
 // commit record of a later group follows it, because a group is begun only after all earlier data is durable.
 
-// scannedFrame is a frame as its header and directory describe it.
+// scannedFrame describes a frame of a pack file, from the frame's header and its directory, the list of the
+// objects in the frame.
 type scannedFrame struct {
 	offset    int64
 	bytes     int
@@ -42,7 +43,8 @@ type scanResult struct {
 	damage  []*CorruptError            // structural damage, in file order
 	sums    []*CorruptError            // commit records that do not match the checksums before them
 
-	// The following fields describe the data after end in an unsealed pack; see Tail.
+	// The following fields describe the data beyond the offset in the field end, in a pack that can still be
+	// appended to; see [Tail].
 	tailFrames []scannedFrame
 	broken     *CorruptError
 	hidden     bool
@@ -57,8 +59,8 @@ type window struct {
 	buf   []byte
 }
 
-// windowBytes is the size of a window's buffer. It is small, because faulting in fresh memory takes longer
-// than another read call.
+// windowBytes is the buffer size of a [window], the reader that scans a file forwards. It is small, because
+// faulting in fresh memory takes longer than another read call.
 const windowBytes = 64 << 10
 
 // at returns n bytes at offset, or fewer at the end of the file. They are valid until the
@@ -148,7 +150,8 @@ func (s *scanner) run(number uint32) error {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
 	if err != nil {
-		// The header is durable before anything follows it.
+		// A pack's header is made durable before anything is written after it. So a bad header in a sealed
+		// pack, or with data after it, is corruption and not an interrupted write.
 		if s.sealed || s.size > packfile.PackHeaderBytes {
 			s.markCorrupt(0, err.Error())
 		} else {
@@ -238,7 +241,7 @@ func (s *scanner) readRecord() (bad, err error) {
 	return nil, nil
 }
 
-// copyDirectory copies a frame's directory into a shared buffer.
+// copyDirectory copies d, the list of the objects in one frame of a pack file, into a shared buffer.
 func (s *scanner) copyDirectory(d packfile.Directory) packfile.Directory {
 	if cap(s.directories)-len(s.directories) < len(d) {
 		s.directories = make([]byte, 0, max(min(2*cap(s.directories), windowBytes), 4<<10, len(d)))
@@ -256,8 +259,10 @@ func (s *scanner) readCommit(b []byte) error {
 	if c.GroupStart != s.group.start || int(c.Frames) != len(s.frames)-s.group.first {
 		return errors.New("commit record does not match the frames before it")
 	}
-	// In the last group of the pack, a mismatch means that the write of the group was interrupted. In an
-	// earlier group, the bad frame is detected when it is read, and the other frames are valid.
+	// A group consists of the frames that one commit record of the pack covers. If the checksums of the
+	// pack's last group do not match its commit record, the write of the group was interrupted. A mismatch in
+	// an earlier group means that a frame is damaged. That frame is detected when it is read, and the group's
+	// other frames are valid.
 	if c.Sums != s.group.sums {
 		s.sums = append(s.sums, &CorruptError{File: s.name, Offset: s.pos, Reason: "commit record does not match the checksums of its frames"})
 	}
@@ -268,8 +273,9 @@ func (s *scanner) readCommit(b []byte) error {
 	return nil
 }
 
-// skipBadRecord handles a bad record at pos. If the pack is sealed or a later group follows, it records the
-// damage and moves to that group. It reports whether the scan can continue.
+// skipBadRecord handles a bad record at pos. If the pack is sealed against appends, or a later group of
+// frames follows, it records the damage and moves to that group. A group is the frames between two commit
+// records. It reports whether the scan can continue.
 func (s *scanner) skipBadRecord(bad error) (bool, error) {
 	next, err := s.findLaterGroup(s.pos)
 	if err != nil {
@@ -288,8 +294,8 @@ func (s *scanner) markCorrupt(offset int64, reason string) {
 	s.damage = append(s.damage, &CorruptError{File: s.name, Offset: offset, Reason: reason})
 }
 
-// findLaterGroup searches for the commit record of a group that begins after offset. It returns the start of
-// that group, or 0 if there is none.
+// findLaterGroup searches the pack for the commit record of a group of frames that begins after offset, where
+// a group is the frames of one commit. It returns the start of that group, or 0 if there is none.
 func (s *scanner) findLaterGroup(offset int64) (int64, error) {
 	for at := offset; at+packfile.CommitBytes <= s.size; {
 		b, err := s.rest(at)
@@ -313,8 +319,10 @@ func (s *scanner) findLaterGroup(offset int64) (int64, error) {
 	return 0, nil
 }
 
-// finish moves the frames after the last commit record of an unsealed pack to the tail, the data that does
-// not count as committed. It also moves the last group there if that was not written completely.
+// finish ends the scan of a pack file that is still open for appends. Each completed write to a pack is a
+// group of frames followed by a commit record. finish reclassifies the frames after the last commit record as
+// the tail, the data that does not count as committed. The group before that commit record also joins the
+// tail if it was not written completely.
 func (s *scanner) finish(last group) error {
 	if s.sealed {
 		return nil
@@ -339,8 +347,8 @@ func (s *scanner) finish(last group) error {
 	return nil
 }
 
-// drop moves the frames of the last commit to the tail, the data that does not count as committed, and reads
-// the commit record before them.
+// drop treats the last commit in the pack file as uncommitted. It moves that commit's frames to s.tailFrames,
+// and reads the commit record that precedes them.
 func (s *scanner) drop(last group) error {
 	s.tailFrames = append(slices.Clone(s.frames[last.first:]), s.tailFrames...)
 	s.frames = s.frames[:last.first]

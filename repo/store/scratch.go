@@ -25,7 +25,8 @@ type scratchObject struct {
 	data, seal []byte
 }
 
-// NewScratch returns an empty scratch over objects.
+// NewScratch returns an empty [Scratch], a temporary store in memory that reads from objects any object that
+// it lacks.
 func NewScratch(ctx context.Context, objects Reader) (*Scratch, error) {
 	return &Scratch{Reader: objects, objects: map[object.Hash]scratchObject{}}, ctx.Err()
 }
@@ -50,7 +51,7 @@ func (s *Scratch) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) 
 	return nil
 }
 
-// Flush puts all objects of the scratch into w.
+// Flush writes all objects that s holds in memory to w.
 func (s *Scratch) Flush(w Writer) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

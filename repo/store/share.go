@@ -39,10 +39,11 @@ type SharedWriter interface {
 	// Link hard-links the shared packs into this store, for PutShared. It must precede the first Put, since
 	// the packs' numbers must be unused. After an error nothing is linked.
 	Link(s *SharedPacks) error
-	// PutShared puts all objects of the linked packs, and returns their number and total size. It verifies
-	// the checksums of all frames, and leaves the hashes of the objects to be checked when they are read.
-	// After an error no object has been put. Put the frames of the copied packs first; otherwise each of
-	// their objects is looked up in the linked packs.
+	// PutShared adds all objects of the packs that Link has hard-linked, and returns their number and total
+	// size. It verifies the checksums of all frames, and leaves the hashes of the objects to be checked when
+	// they are read. After an error no object has been added. If other packs are copied rather than linked,
+	// the caller should put their frames first; otherwise each of their objects is looked up in the linked
+	// packs.
 	PutShared(ctx context.Context) (objects, sizeBytes uint64, err error)
 }
 
@@ -112,8 +113,8 @@ func (w *diskWriter) Link(s *SharedPacks) error {
 	return nil
 }
 
-// link hard-links a pack and its index, and opens them. The pack must be large enough that both stores would
-// seal it instead of appending to it.
+// link hard-links a pack and its index, and opens them. The pack must be so large that neither store would
+// append to it any more.
 func (w *diskWriter) link(s *SharedPacks, from, to *pack) error {
 	if from.size < w.d.opt.tailBytes() {
 		return errors.ErrUnsupported

@@ -6,8 +6,9 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// slots holds a [slot] for each frame of a pack. For a pack with an index file they are allocated on first
-// use, so that a command that reads little of a large repository allocates few slots.
+// slots holds a [slot], the position and cache entry of one compressed frame, for each frame of a pack. For a
+// pack with an index file the slots are allocated on first use, so that a command that reads little of a
+// large repository allocates few slots.
 type slots struct {
 	made  []*slot      // for a pack that has no index file, or that this store wrote
 	index extentSource // for any other pack
@@ -17,14 +18,14 @@ type slots struct {
 // extentSource supplies the positions and sizes (extents) of a pack's frames.
 type extentSource interface {
 	Frames() int
-	// ExtentsOf returns n extents, starting at from, encoded as in an index file. It returns nil if they
-	// cannot be read.
+	// ExtentsOf returns the positions and sizes of n of the pack's frames, starting at the frame with the
+	// index from, encoded as in an index file. It returns nil if they cannot be read.
 	ExtentsOf(from, n int) []byte
 	// Fits reports whether x is a possible extent of a frame in the pack.
 	Fits(x packfile.Extent) bool
 }
 
-// slotPage is a group of slots that are allocated together.
+// slotPage holds the records ([slot]) for consecutive frames of a pack, which are allocated together.
 type slotPage [64]slot
 
 func slotsOf(index extentSource) slots {
@@ -38,8 +39,8 @@ func (s *slots) len() int {
 	return s.index.Frames()
 }
 
-// at returns slot i. It returns nil if i is out of range, or if the index file has no valid extent for the
-// frame.
+// at returns the slot that holds the position and size of frame i of the pack. It returns nil if i is out of
+// range, or if the index file has no valid position and size for that frame.
 func (s *slots) at(i int) *slot {
 	if i >= s.len() {
 		return nil

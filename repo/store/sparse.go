@@ -18,9 +18,10 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// sparseIndex reads an index file piecemeal, so that the cost of a command does not grow with the repository.
-// A hit is reliable, because the frame confirms it. A miss is not, because the file's checksum is unverified,
-// so Disk.checkIndexes runs before any object is reported missing.
+// sparseIndex reads a pack's index file piecemeal, so that the cost of a command does not grow with the
+// repository. If it finds an object, the result is reliable, because the pack frame that holds the object
+// confirms it. If it does not, the result is unreliable, because the file's checksum has not been verified.
+// So Disk.checkIndexes runs before any object is reported missing.
 type sparseIndex struct {
 	*packfile.Table // only the header, the fan-out and the first extents
 	dir             *packDir

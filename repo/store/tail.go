@@ -20,17 +20,19 @@ type Tail struct {
 	isCommitted func(object.Hash) bool
 }
 
-// Holds reports whether an object lies in the tail and nowhere else.
+// Holds reports whether the object h is stored in the [Tail], the data after the last commit, and nowhere
+// else.
 func (t *Tail) Holds(h object.Hash) bool {
 	_, ok := t.index.Find(h)
 	return ok && !t.isCommitted(h)
 }
 
-// MayHold is like Holds, but also returns true if the store lacks the object and part of the tail is
-// unreadable.
+// MayHold is like Holds, but also returns true if no commit has the object and some of the data after the
+// last commit is unreadable.
 func (t *Tail) MayHold(h object.Hash) bool { return t.Holds(h) || t.hidden && !t.isCommitted(h) }
 
-// tail returns the data that the scan found after the last commit, or nil if there is none.
+// tail returns the data that the scan of a pack file found after the last committed write, or nil if there is
+// none.
 func (s *scanner) tail() *Tail {
 	if s.broken == nil {
 		return nil
@@ -40,8 +42,8 @@ func (s *scanner) tail() *Tail {
 	return t
 }
 
-// markBroken records the offset at which the tail stops being a valid commit, unless an offset is already
-// recorded. hidden is set if the data there is unreadable.
+// markBroken records the offset at which the pack's [Tail] stops being a valid commit, unless such an offset
+// is already recorded. hidden is set if the data at the offset is unreadable.
 func (s *scanner) markBroken(offset int64, reason string, hidden bool) {
 	if s.broken == nil {
 		s.broken = &CorruptError{File: s.name, Offset: offset, Reason: reason}
@@ -49,7 +51,8 @@ func (s *scanner) markBroken(offset int64, reason string, hidden bool) {
 	s.hidden = s.hidden || hidden
 }
 
-// readTailFrames searches for readable frames after a bad record that no later commit follows.
+// readTailFrames searches the rest of a pack for readable frames. It is used after a bad record, if no later
+// commit follows the commit that contains the record.
 func (s *scanner) readTailFrames() error {
 	for at := s.pos + 1; at+packfile.FrameHeaderBytes <= s.size; {
 		b, err := s.rest(at)
@@ -74,7 +77,8 @@ func (s *scanner) readTailFrames() error {
 	return nil
 }
 
-// findTail looks up an object in the tail. Its bytes are verified on reading, like any other object's.
+// findTail looks up an object in the [Tail], the data after the last commit of the last pack. The object's
+// bytes are verified on reading, like any other object's.
 func (d *Disk) findTail(h object.Hash) (location, bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -92,8 +96,9 @@ func (d *Disk) findTail(h object.Hash) (location, bool) {
 	return location{p, p.tail.slots[e.Frame], e}, true
 }
 
-// checkTailUnreferenced returns a CorruptError if [Options].Named finds a reference to an object in the
-// [Tail]. Such a tail is a damaged commit, and must not be cut off.
+// checkTailUnreferenced returns a CorruptError if [Options].Named finds a reference to an object in t, the
+// data after the store's last committed write. Such data is a committed write that was damaged, and must not
+// be cut off.
 func (d *Disk) checkTailUnreferenced(ctx context.Context, t *Tail, isCommitted func(object.Hash) bool) (*CorruptError, error) {
 	if t == nil || d.opt.Named == nil {
 		return nil, nil

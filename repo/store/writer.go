@@ -67,12 +67,13 @@ type pendingFrame struct {
 	appendedTo *packAppend // set once appended; plain and seals are then nil, unless isKept
 	number     uint32      // index among the frames of the pack
 
-	// packedBytes is the plain size of a frame that is copied without being decompressed. A writer with such
-	// frames is never read from.
+	// packedBytes is the uncompressed size of a frame that is copied without being decompressed. No object is
+	// ever read back from a writer that has such frames.
 	packedBytes int
 }
 
-// entry returns the index entry of object i of a frame that has been appended.
+// entry returns the index entry of object i in f, a group of objects that must already have been appended to
+// the pack.
 func (f *pendingFrame) entry(i int) packfile.Entry {
 	e := &f.entries[i]
 	return packfile.Entry{Frame: f.number, Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
@@ -266,7 +267,8 @@ func (w *diskWriter) finishFrame(f *pendingFrame) *pendingFrame {
 	return f
 }
 
-// startJob readies the workers for one more frame. The caller holds mu.
+// startJob counts one more frame as about to be sent to the goroutines that compress frames, and starts these
+// goroutines if necessary. The caller holds mu.
 func (w *diskWriter) startJob() {
 	if w.jobs == nil {
 		w.jobs = make(chan *pendingFrame, compressors)
@@ -301,8 +303,9 @@ func (w *diskWriter) nextJob() (f *pendingFrame, before <-chan struct{}, done ch
 	return f, before, done
 }
 
-// store compresses a frame, and appends it once turn is closed, or immediately if turn is nil. It does
-// nothing after a write has failed.
+// store compresses f, a group of objects that is stored together, and appends it to the pack. Unless the
+// channel turn is nil, it waits for that channel to be closed before appending. It does nothing after a write
+// has failed.
 func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}) []byte {
 	w.mu.Lock()
 	failed, fast := w.failed != nil, w.useFastCompression(f)

@@ -23,10 +23,10 @@ const (
 	maxRetryDelay = 5 * time.Minute
 )
 
-// Outcome says how a step has ended.
+// Outcome is the result of something that an agent has done, such as running a task or making a call.
 type Outcome string
 
-// The outcomes.
+// The outcomes that an agent reports for its own start, for a task, and for the call that answers a task.
 const (
 	Started Outcome = "started" // the agent has started; Source is its address, if it listens
 	Done    Outcome = "done"    // the action succeeded
@@ -56,7 +56,8 @@ type Agent struct {
 	Open func(ctx context.Context) (repo.API, error)
 	// State is the folder named by Settings.State. No other agent may use it at the same time.
 	State billy.Filesystem
-	// Report is called for each step, never concurrently.
+	// Report is called with each outcome that the agent reports, such as the result of a task. It is never
+	// called concurrently.
 	Report func(Report)
 	// Now is the clock for timers and delays; nil means time.Now.
 	Now func() time.Time

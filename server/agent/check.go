@@ -30,7 +30,8 @@ func (a *Agent) Check(ctx context.Context) error {
 		return nil
 	}
 
-	// Sign an empty batch to test the key, so that no action is taken whose result could not be written.
+	// Sign an empty batch to test the key, so that the agent does not perform an action and then find that it
+	// cannot write the result to the ledger.
 	l.request.Each, l.request.Hold = true, true
 	_, err = l.SubmitLines(ctx, strings.NewReader(""), l.request)
 	return err

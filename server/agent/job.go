@@ -78,7 +78,7 @@ func (j *job) close() {
 	}
 }
 
-// runPage runs one page of due tasks, and reports whether more are due.
+// runPage runs the next group of the job's due tasks, and reports whether more tasks are due.
 func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	var due []task
 	if j.Every != 0 {
@@ -107,7 +107,8 @@ func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	return more, j.submitAnswers(ctx)
 }
 
-// runTask runs the action of a task, and saves the task's completion and its answer in one write.
+// runTask runs the job's action for t, one event or timer tick. It then saves, in one write, that t is done
+// and the call that will report the result to the ledger.
 func (j *job) runTask(ctx context.Context, t task) error {
 	replyCall := j.answer
 	line, err := j.runAction(ctx, t)
@@ -142,7 +143,8 @@ func (j *job) runTask(ctx context.Context, t task) error {
 	return nil
 }
 
-// runAction runs the job's action, if it has one, and returns the encoded answer call.
+// runAction runs the job's action, if it has one. It returns, as a JSON line, the contract call with which
+// the job reports the action's result, or "" if the job makes no such call.
 func (j *job) runAction(ctx context.Context, t task) (line string, err error) {
 	var result any
 	if j.action != nil {
@@ -217,8 +219,8 @@ func (j *job) submitAnswers(ctx context.Context) error {
 	}
 }
 
-// sign signs the next queued answers as one batch. If the contract refuses any of them, sign drops the
-// refused answers and keeps no signed batch.
+// sign signs the next queued answers, the calls that report the job's results to the ledger, as one batch. If
+// the contract refuses any of them, sign drops the refused answers and keeps no signed batch.
 func (j *job) sign(ctx context.Context) error {
 	if err := j.ledger.refreshHead(ctx); err != nil {
 		return err
@@ -293,7 +295,8 @@ func (j *job) submit(ctx context.Context) error {
 	return nil
 }
 
-// reportAnswer reports the outcome of an answer.
+// reportAnswer reports the outcome r of an [answer], the contract call by which the job gives the result of a
+// task to the ledger.
 func (j *job) reportAnswer(a answer, r Report) {
 	r.Job, r.ID, r.Place, r.Source, r.Call = j.name, a.ID, a.Place, j.Source, a.Call
 	j.agent.report(r)

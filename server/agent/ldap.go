@@ -83,7 +83,8 @@ func (d *ldapAction) configure(s *Settings, j *jobSettings) (source string, err 
 	return d.URL, nil
 }
 
-// act returns a list of entries. Each attribute is null, a single value, or a list of values.
+// act searches the LDAP directory, and returns the list of entries that it finds. Each attribute of an entry
+// is null, a single value, or a list of values.
 func (d *ldapAction) act(ctx context.Context, t task) (any, error) {
 	filter, err := d.filter.fill(t.values, ldap.Escape)
 	if err != nil {

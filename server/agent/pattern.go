@@ -61,7 +61,8 @@ func (v values) get(name string) (any, error) {
 	return at, nil
 }
 
-// valueOf converts an encoded ledger value for use in values. Bytes are hex-encoded.
+// valueOf converts an encoded ledger value to a Go value that can be stored in a [values] map. Bytes are
+// hex-encoded.
 func valueOf(enc []byte) any {
 	plain := value.AppendPlain(nil, enc)
 	if v, ok := decodeJSON(plain); ok && bytes.Equal(plain, value.AppendJSON(nil, enc)) {

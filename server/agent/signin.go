@@ -163,8 +163,8 @@ func (d signInHandler) handleCallback(w http.ResponseWriter, r *http.Request) {
 	d.issueToken(w, r, account, err)
 }
 
-// issueToken responds with a new token once the call that records its hash is final. A non-nil err means that
-// the identity provider could not be asked, and is reported instead.
+// issueToken responds with a new token once the call that records the token's hash is final. A non-nil err
+// means that the identity provider could not be asked. issueToken then reports err and issues no token.
 func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
 	token := rand.Text()
 	sum := sha256.Sum256([]byte(token))
@@ -191,7 +191,8 @@ func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, accoun
 	}
 }
 
-// submitCall submits the job's answer call, and returns its block once that is final.
+// submitCall submits the contract call with which the job reports a sign-in to the ledger, and returns the
+// call's block once that block is final.
 func (d signInHandler) submitCall(ctx context.Context, v values) (block string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()

@@ -133,7 +133,8 @@ func (q *sqlAction) query(ctx context.Context, args []any) ([]any, error) {
 	return rows, err
 }
 
-// countMark separates a task's ID from the number of rows that it changed, in the Done table.
+// countMark separates a task's ID from the number of rows that the task changed, in the database table that
+// records executed tasks (the setting Done).
 const countMark = " changed "
 
 // execute runs the statement and records the task's ID in one transaction, unless the ID is already recorded.

@@ -32,8 +32,8 @@ type jobState struct {
 	Failing time.Time `json:"failing,omitzero"` // when the next task first failed
 
 	Answers []answer `json:"answers,omitempty"` // answers that are not final yet, in order
-	// Signed is the signed batch of the first InBatch answers. It may already have reached the ledger, so no
-	// other batch is signed for these answers.
+	// Signed is the signed batch that holds the calls in Answers[:InBatch]. It may already have reached the
+	// ledger, so no other batch is signed for these calls.
 	Signed  *repo.Submission `json:"signed,omitempty"`
 	InBatch int              `json:"in_batch,omitempty"`
 }

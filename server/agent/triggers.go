@@ -18,8 +18,8 @@ import (
 	"aergo/repo/object"
 )
 
-// pageTasks is the number of tasks that are fetched at a time. A page is extended to include all events of
-// its last call.
+// pageTasks is the number of tasks, for contract events or timer ticks, that a job fetches at a time. It may
+// fetch more, so that the events of one contract call are never divided between two fetches.
 const pageTasks = 1024
 
 // Values of the setting "missed": whether a timer runs only the last or all of the ticks that passed while
@@ -29,10 +29,10 @@ const (
 	missedAll  = "all"
 )
 
-// task is an event or a tick.
+// task is one piece of work for a job, triggered by a contract's event or by the job's timer.
 type task struct {
-	// id is the same on every attempt. An event's ID names its call, not its block, because the block changes
-	// when a push merges the call.
+	// id is the same on every attempt to run the task. An event's ID is based on the call that emitted the
+	// event, and not on its block, because the call ends up in another block when a push merges it.
 	id       string
 	position string // an event's position in its block
 	time     time.Time
@@ -51,7 +51,8 @@ func (j *job) newTask(id string, at time.Time) task {
 
 func number(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-// dueTicks returns the ticks that are due. Ticks fall on multiples of the interval since the Unix epoch.
+// dueTicks returns a task for each time at which the job's timer is due. These times are multiples of the
+// job's interval since the Unix epoch.
 func (j *job) dueTicks() (due []task, more bool) {
 	every := int64(j.Every / time.Second)
 	last := j.agent.now().Unix() / every
@@ -142,7 +143,8 @@ func (j *job) readEvents(ctx context.Context, after string) (found []repo.Traced
 	return found, true, err
 }
 
-// tasksOf returns a task for each of events, which must include all events of each call.
+// tasksOf returns a task for each event. If events has one event of a contract call, it must have all events
+// of that call.
 func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []task, err error) {
 	var iface *lang.Interface
 	var ifaceBlock object.Hash
@@ -199,7 +201,8 @@ func (j *job) markEventDone(t task, place, prefix string, endsCall bool) {
 	}
 }
 
-// addEvent adds the values of an event, by their numbers, and by the names that its contract gives them.
+// addEvent adds each value of an event to v under its position ("1", "2", ...), and also under its name if
+// the event's contract gives it a name.
 func (v values) addEvent(e repo.TracedEvent, offered *lang.Interface) {
 	names := make([]string, len(e.Values))
 	for _, known := range offered.Events() {

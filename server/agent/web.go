@@ -199,7 +199,8 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 	return strings.TrimSpace(string(body)), nil
 }
 
-// request builds the HTTP request for a task. Any error is a *failure.
+// request builds the HTTP request that an agent's job sends for t, one [task] that an event or a timer has
+// triggered. Any error is a *failure.
 func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error) {
 	address, err := w.fillAddress(t.values)
 	if err != nil {
@@ -242,9 +243,10 @@ func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error)
 
 func escapeURL(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
-// fillAddress returns the URL with its placeholders filled in. Many servers decode a path before they resolve
-// it, so escaping is not enough in the path: a value could lead to the parent folder, or to the listing of a
-// whole collection.
+// fillAddress returns the URL with its placeholders filled in. It refuses a value in the URL's path that is
+// empty or could lead to another path. Escaping such a value is not enough, because many servers decode a
+// path before they resolve it: the value could lead to the parent folder, or to the listing of a whole
+// collection.
 func (w *webRequest) fillAddress(v values) (string, error) {
 	for _, each := range w.address {
 		if strings.Contains(each.text, "?") {
@@ -265,7 +267,8 @@ func (w *webRequest) fillAddress(v values) (string, error) {
 	return w.address.fill(v, escapeURL)
 }
 
-// fillBody returns the body, and its media type if there is one.
+// fillBody returns the body of the HTTP request, with the values of t filled in, and the body's media type if
+// there is a body.
 func (w *webRequest) fillBody(t task) (kind, body string, err error) {
 	switch {
 	case w.Form != nil:

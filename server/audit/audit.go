@@ -77,7 +77,7 @@ func (f Filter) matches(e Event) bool {
 		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
 }
 
-// Trail is the result of Read.
+// Trail is the list of audit events that Read returns.
 type Trail struct {
 	Events []Event // newest first
 	More   bool    // older events were omitted because of the limit

@@ -98,7 +98,8 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 	}
 }
 
-// emitFunc emits an event. The formatted text follows the subject in the event's sentence.
+// emitFunc emits an audit event. The sentence that describes the event has subject, followed by the text that
+// results from format and args.
 type emitFunc func(verb, subject, format string, args ...any)
 
 func identityDifferences(emit emitFunc, was, now *directory.Identity) {

@@ -63,7 +63,7 @@ func (s *Service) allow(v gateway.Visit) error {
 		"ask the operator to run aergo people join "+who.Name+" "+people.Admins)
 }
 
-// read checks the visitor's access, and returns the trail selected by the request's parameters.
+// read checks the visitor's access, and returns the audit events that the request's parameters select.
 func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
 	if err := s.allow(v); err != nil {
 		return Trail{}, err

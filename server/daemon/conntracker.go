@@ -36,8 +36,8 @@ type trackedConn struct {
 
 type trackedConnKey struct{}
 
-// track registers a connection that cut closes, and returns its context. After untrack has returned, cut is
-// not called.
+// track registers a connection, and returns the connection's context. cut is the function that closes the
+// connection. It is not called after untrack has returned.
 func (p *connTracker) track(ctx context.Context, cut func()) (connCtx context.Context, untrack func()) {
 	s := &trackedConn{cut: cut}
 	return context.WithValue(ctx, trackedConnKey{}, s), func() {
@@ -94,8 +94,9 @@ func (s *trackedConn) end() {
 	}
 }
 
-// handler wraps a handler so that its requests can be cut. POST requests are left to finish, which they do
-// within the gateway's time limit: one of them may be the very request that signs the user out.
+// handler wraps a handler so that its requests can be aborted when the caller loses access. POST requests are
+// left to finish, which they do within the gateway's time limit: one of them may be the very request that
+// signs the user out.
 func (p *connTracker) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {

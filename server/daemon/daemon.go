@@ -39,8 +39,8 @@ type Options struct {
 	// Repository returns the options for opening the repository in a folder. The keys in the options sign the
 	// blocks that pushes create.
 	Repository func(folder string) (repo.Options, error)
-	// Caller returns the options with which the repository in a folder acts for a caller on this machine. If
-	// it is nil, the daemon opens no local sockets.
+	// Caller returns the options with which the repository in folder serves a client that has connected
+	// through a local socket. If Caller is nil, the daemon opens no local sockets.
 	Caller func(caller rpc.Caller, folder string, notes rpc.Notes) repo.Options
 	// Program is the program's name and version.
 	Program string

@@ -41,9 +41,9 @@ func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, op func
 	return found, err
 }
 
-// writeInTurn is runInTurn for an operation that changes a branch or a tag; an empty name means the branch
-// that is checked out. The node signs blocks for every caller of its socket, so the caller needs the same
-// right as for a push.
+// writeInTurn is like [runInTurn], for an operation that changes the named branch or tag. An empty name means
+// the branch that is checked out. It first checks that the caller may push to that name, because the node
+// would otherwise sign blocks for anyone who can connect to its socket.
 func writeInTurn[T any](ctx context.Context, d *delegatedRepo, name ref.Name, op func(r *repo.Repo) (T, error)) (T, error) {
 	if err := d.checkWrite(ctx, name); err != nil {
 		var nothing T
@@ -52,7 +52,8 @@ func writeInTurn[T any](ctx context.Context, d *delegatedRepo, name ref.Name, op
 	return runInTurn(ctx, d.member, d.Repo, op)
 }
 
-// dryRun runs an operation on the node's state without waiting for a turn, and discards its changes.
+// dryRun runs an operation on the node's state without waiting for the node's turn to propose a block, and
+// discards the operation's changes.
 func dryRun[T any](ctx context.Context, d *delegatedRepo, op func(r *repo.Repo) (T, error)) (out T, err error) {
 	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
 		out, err = op(r)
@@ -93,7 +94,7 @@ func withUndecidedHint(err error) error {
 	return err
 }
 
-// Merge implements repo.API. A dry run does not wait for the node's turn.
+// Merge implements repo.API. A dry run does not wait for this node's turn to make a block.
 func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.MergeResult, error) {
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })

@@ -23,7 +23,8 @@ func withStream(ctx context.Context, w *trackedStream) context.Context {
 	return context.WithValue(ctx, streamKey{}, w)
 }
 
-// markAnswerPending records that a merge has ended and its answer is not written yet.
+// markAnswerPending records that a merge which a peer requested has ended, and that the response has not been
+// written to the peer's stream yet.
 func markAnswerPending(ctx context.Context) {
 	if w, _ := ctx.Value(streamKey{}).(*trackedStream); w != nil {
 		w.answerPending.Store(true)

@@ -53,7 +53,7 @@ func needsOtherDelegate(err error) bool {
 }
 
 // forwardPush forwards to the delegates a push that this node has refused. It returns the refusal if the push
-// has no warrant, or if no delegate can take it.
+// lacks the pusher's signature (a [transfer.Warrant]), or if no delegate can take the push.
 func (s servedRepo) forwardPush(
 	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge, refusal error,
 ) (repo.RemoteMergeResult, error) {

@@ -117,11 +117,11 @@ func (h *serviceHost) checkMovable(name, folder, newName string) error {
 	return h.d.repositories.checkVacant(newName)
 }
 
-// closeTimeout is how long whileClosed waits for the users of a repository.
+// closeTimeout is how long whileClosed waits until a repository is no longer in use.
 const closeTimeout = 10 * time.Second
 
-// whileClosed waits for a repository's users, closes and locks it, and calls fn. New users are refused until
-// it returns.
+// whileClosed waits until the named repository is no longer in use, closes and locks it, and calls fn. New
+// attempts to use the repository are refused until whileClosed returns.
 func (r *Repositories) whileClosed(ctx context.Context, name string, fn func() error) error {
 	r.mu.Lock()
 	isClosing, o := r.closing[name], r.open[name]
@@ -205,8 +205,8 @@ func (s servedRepo) RenameRepository(ctx context.Context, name string) error {
 	return s.manage(ctx, func(by *provision.Service, who object.Identity) error { return by.Rename(ctx, who, s.name, name) })
 }
 
-// manage calls fn with the identity of the conversation's peer. Daemon.Stop waits for the call, as it does
-// for a push.
+// manage calls fn with the identity of the connected peer. Daemon.Stop waits for the call, as it does for a
+// push.
 func (s servedRepo) manage(ctx context.Context, fn func(*provision.Service, object.Identity) error) error {
 	provisioner := service.Find[*provision.Service](s.d.hosting.Services())
 	if provisioner == nil {

@@ -83,7 +83,7 @@ func newMetrics(d *Daemon) *metrics {
 	return m
 }
 
-// report counts a conversation.
+// report adds the duration and the traffic of a finished transfer session to the metrics.
 func (m *metrics) report(r transfer.Report) {
 	m.conversations.WithLabelValues(outcomeLabel(r.Err)).Observe(r.Elapsed.Seconds())
 	m.bytes.WithLabelValues("sent").Add(float64(r.Traffic.Sent))

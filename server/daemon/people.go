@@ -28,7 +28,7 @@ func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	return d.opts.Access.Allow(ctx, r, req)
 }
 
-// allowByName is like allow, but opens the repository itself.
+// allowByName authorizes a request as allow does, but first opens the repository that the request names.
 func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
 }
@@ -96,8 +96,8 @@ func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identit
 	return who, err
 }
 
-// session returns the identity that is signed in with a request's browser, and arranges for the request to be
-// cut when the session ends.
+// session returns the identity that is signed in to the browser which sent the request. It arranges for the
+// request's connection to be closed when that sign-in session ends.
 func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 	p, err := d.people.Session(r)
 	if p == nil {

@@ -141,8 +141,8 @@ func (d *Daemon) postgresConnections() int {
 	return 0
 }
 
-// readLog limits the log to one statement a minute for each client, database and verb. The zero value is
-// ready.
+// readLog remembers which statements have been logged, so that at most one statement a minute is logged for
+// each client, database and SQL verb. The zero value is ready.
 type readLog struct {
 	mu    sync.Mutex
 	since time.Time

@@ -31,8 +31,8 @@ func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
 	})
 }
 
-// objectsForPeer returns the objects that the conversation's peer may read. A peer that is a node of the
-// network has the rights of its server's identity.
+// objectsForPeer returns the objects that the peer at the other end of the connection may read. A peer that
+// is a node of the network has the rights of its server's identity.
 func (s servedRepo) objectsForPeer(ctx context.Context, r *repo.Repo) repo.Source {
 	objects := repo.AsRemote(r).Objects()
 	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(peerOf(ctx))

@@ -33,7 +33,8 @@ func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.S
 	return out, err
 }
 
-// SetRule implements repo.API. Like every change of the Directory, it does not wait for this node's turn.
+// SetRule implements repo.API. Like every change of the Directory, it does not wait for this node's turn to
+// make a block.
 func (d *delegatedRepo) SetRule(ctx context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	if req.Remote != "" {
 		return d.socketRepo.SetRule(ctx, req)

@@ -16,7 +16,8 @@ import (
 	"aergo/table/execution"
 )
 
-// A change that a rule refuses leaves no trace in a ledger, so each entry point reports it to the services.
+// A change that a rule refuses leaves no trace in a ledger, so each place where the daemon accepts changes
+// reports such refusals to the daemon's services.
 
 func isRuleViolation(err error) bool {
 	return errors.Is(err, edit.ErrBreaksRule) || errors.Is(err, edit.ErrContractRefuses) ||

@@ -29,7 +29,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// peerKey is the context key for a conversation's peerIdentity.
+// peerKey is the context key for the peerIdentity of the peer at the other end of a connection.
 type peerKey struct{}
 
 // peerIdentity holds a peer's ID and caches the public key derived from it, to avoid deriving it for each
@@ -43,13 +43,14 @@ func withPeer(ctx context.Context, id peer.ID) context.Context {
 	return context.WithValue(ctx, peerKey{}, peerIdentity{id, sync.OnceValues(id.Key)})
 }
 
-// peerOf returns the peer at the other end of the conversation of ctx, or "" if there is none.
+// peerOf returns the peer whose request is being served under ctx, or "" if there is none.
 func peerOf(ctx context.Context) peer.ID {
 	t, _ := ctx.Value(peerKey{}).(peerIdentity)
 	return t.id
 }
 
-// keyOf returns the public key of a peer. It uses the cached key if id is the conversation's peer.
+// keyOf returns the public key of a peer. If id is the connected peer that ctx records, it uses the key
+// cached in ctx.
 func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
 	if t, ok := ctx.Value(peerKey{}).(peerIdentity); ok && t.id == id {
 		return t.key()
@@ -135,7 +136,8 @@ func withRepo[T any](ctx context.Context, s servedRepo, fn func(*repo.Repo) (T, 
 	return out, err
 }
 
-// asPeer is like withRepo, but the operation log names the peer of the conversation, and args as its command.
+// asPeer is like withRepo, but the operation log attributes the changes to the connected peer, and records
+// args as the command.
 func asPeer[T any](ctx context.Context, s servedRepo, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (out T, err error) {
 		opts, err := s.d.optionsByName(s.name, args...)
@@ -215,8 +217,9 @@ func (s servedRepo) receive(
 	return out, explainNodeError(err)
 }
 
-// dropForbiddenTags removes from a push the new tags that the pusher may not write, applying the permissions
-// for branch names. An erasure's tag is exempt, because it is checked against its signer.
+// dropForbiddenTags removes from a push the new tags that the pusher may not write. A tag's name is checked
+// against the permissions as if it were a branch's name. An erasure's tag is exempt, because the rights of
+// its signer are checked instead.
 func (s servedRepo) dropForbiddenTags(
 	ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge,
 ) (refused []repo.TagConflict, err error) {

@@ -126,7 +126,7 @@ func List() []setting.Setting {
 	return s.settings()
 }
 
-// Sources are where settings come from.
+// Sources lists the places from which the daemon reads its settings; see [setting.Sources].
 type Sources = setting.Sources
 
 // Load reads the settings. Options override the environment, which overrides the file, which overrides the

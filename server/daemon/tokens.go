@@ -157,8 +157,8 @@ func (t Tokens) commentOut(match func(object.Identity) bool) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// lock keeps other writers out, in all processes. Without it, one revocation could bring back the tokens
-// that another has removed.
+// lock keeps other writers out, in all processes. Without it, one of two concurrent revocations could bring
+// back the tokens that the other has removed.
 func (t Tokens) lock() (unlock func(), err error) {
 	return lock.NewFile(t.path+".lock", "aergo daemon token").Acquire(context.Background(), nil)
 }

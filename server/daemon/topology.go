@@ -33,7 +33,7 @@ func (s *Settings) topologySettings() []setting.Setting {
 	}
 }
 
-// topology parses the settings. The error wraps ErrBadSetting.
+// topology parses the settings that name relays and neighbouring daemons. The error wraps ErrBadSetting.
 func (s Settings) topology() (t topology, err error) {
 	if !s.Public && (len(s.Relays) > 0 || s.HolePunching || s.MDNS) {
 		return t, fmt.Errorf("%w: relay, hole_punching and mdns let other machines connect, so they need public", ErrBadSetting)

@@ -22,8 +22,9 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 	return tunnel.NewServer(tunnel.ServerOptions{
 		Handlers: map[string]tunnel.Handler{transfer.Protocol: converse},
 		Token:    d.keyOfToken,
-		// The extra streams are for clients that are being told that the daemon is busy, or are fetching
-		// their last answers.
+		// Allow twice as many streams as the daemon allows concurrent transfer sessions (conversations). The
+		// extra streams are for clients that are being told that the daemon is busy, or are fetching their
+		// last answers.
 		MaxStreams: 2 * d.opts.Settings.Conversations,
 	})
 }

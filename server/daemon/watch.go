@@ -16,7 +16,7 @@ type changeCounter struct {
 	next chan struct{} // closed at the next change
 }
 
-// get returns a repository's counter, and starts counting if necessary.
+// get returns the counter of a repository's changes, and starts counting if necessary.
 func (c *changeCounters) get(name string) changeCounter {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,7 +19,8 @@ type WorkerSettings struct {
 	Timeout     time.Duration
 }
 
-// maxWorkerJobs bounds worker_jobs. Each job takes a goroutine in every open repository, and a connection.
+// maxWorkerJobs is the largest value of the setting worker_jobs. Each job that the setting allows takes a
+// goroutine in every open repository, and a connection.
 const maxWorkerJobs = 1024
 
 func defaultWorkerSettings() WorkerSettings {

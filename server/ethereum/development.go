@@ -23,8 +23,8 @@ import (
 const DevelopmentBranch = "dev"
 
 const (
-	// developmentChainID is the chain ID that tools expect. A transaction signed for it is invalid on other
-	// branches.
+	// developmentChainID is the chain ID of the development branches, and the ID that Ethereum development
+	// tools expect. A transaction signed for this ID is invalid on other branches.
 	developmentChainID = 31337
 
 	accountCount = 20

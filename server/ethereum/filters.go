@@ -113,7 +113,7 @@ func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
 	})
 }
 
-// watchKind selects the data that a watch reports about new blocks.
+// watchKind selects which data about new blocks is reported to a client that watches the chain.
 type watchKind int
 
 const (
@@ -132,7 +132,7 @@ type watch struct {
 	seen object.Hash // the last block reported
 }
 
-// newWatch returns a watch that begins after the head.
+// newWatch returns a [watch] that reports only changes after the current head.
 func (v *visit) newWatch(kind watchKind, q logQuery) (*watch, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -142,8 +142,8 @@ func (v *visit) newWatch(kind watchKind, q logQuery) (*watch, error) {
 	})
 }
 
-// poll returns the changes that a watch has not reported yet. If the branch has dropped blocks, their logs
-// come first, marked as removed.
+// poll returns the changes that w, a client's filter or subscription, has not reported yet. If the branch has
+// dropped blocks, the logs of these blocks come first, marked as removed.
 func (v *visit) poll(w *watch) ([]any, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -183,7 +183,9 @@ func (w *watch) covers(height uint64) bool {
 	return w.query.FromBlock.heightOr(height) <= height && height <= w.query.ToBlock.heightOr(height)
 }
 
-// changesAt returns the items that a watch reports for the block at height.
+// changesAt returns the notifications that w, a client's filter or subscription, reports for the block at
+// height. Depending on the kind of w, they are the block's hash, its header, the hashes of its transactions,
+// or its matching logs.
 func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
 	id, err := c.At(height)
 	if err != nil || !w.covers(height) {
@@ -220,7 +222,8 @@ func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []an
 	return news, nil
 }
 
-// filters holds the watches that clients poll. The zero value is ready to use.
+// filters holds the Ethereum filters that clients have installed and poll for changes. The zero value is
+// ready to use.
 type filters struct {
 	mu  sync.Mutex
 	all map[string]*filter // keyed by filter ID
@@ -242,7 +245,7 @@ func newID() string {
 	return id.String()
 }
 
-// newFilter returns the method that makes a kind of filter.
+// newFilter returns the handler of the JSON-RPC method that installs a filter of the given kind.
 func newFilter(kind watchKind) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var q logQuery

@@ -63,7 +63,8 @@ func methods() map[string]method {
 
 // findMethod returns the method with the given name, or an error that explains why it is unavailable.
 func (v *visit) findMethod(name string) (method, error) {
-	// Hardhat and anvil have the same methods under their own names.
+	// The development tools Hardhat and anvil offer the same methods under different prefixes, so look these
+	// methods up without the prefix.
 	own := name
 	if family, rest, _ := strings.Cut(name, "_"); family == "evm" || family == "hardhat" || family == "anvil" {
 		own = rest

@@ -46,7 +46,7 @@ type Options struct {
 	Development string
 	// Index is the folder of the index of receipts.
 	Index string
-	// Cipher, if not nil, encrypts the index.
+	// Cipher, if not nil, encrypts the index of receipts.
 	Cipher *crypt.Cipher
 	// Program is the program's name and version.
 	Program string
@@ -56,8 +56,8 @@ type Options struct {
 // Limits for clients.
 const (
 	timeout = 30 * time.Second // for one message, which may be a batch
-	// Limits on concurrent requests: for all clients without a token, for each such client, and for all other
-	// clients.
+	// Limits on concurrent requests, in this order: for all anonymous clients together, for each anonymous
+	// client, and for all other clients together.
 	maxAnonymous, maxPerAnonymous, maxAuthenticated = 64, 16, 1024
 )
 
@@ -190,7 +190,8 @@ func (s *Server) answer(r *http.Request, at endpoint, message []byte, sock *sock
 	return answer, err
 }
 
-// visitThrottled is like visit, but applies the limits on a client's concurrency and time.
+// visitThrottled is like visit, but limits how many requests a client runs at once, and how long the request
+// may take.
 func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
@@ -207,7 +208,7 @@ func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) er
 	return s.visit(ctx, at, fn)
 }
 
-// handle handles one JSON-RPC request, on its own copy of the visit.
+// handle handles one JSON-RPC request. The receiver is a value, so each request works on its own copy of v.
 func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 	defer func(began time.Time) {
 		if bug := recover(); bug != nil {

@@ -82,8 +82,8 @@ func (s receiptSource) mayHaveRun(ctx context.Context, b branch.Block) (bool, er
 	return slices.ContainsFunc(recorded.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
 }
 
-// receiptFrom builds the receipt of a call from its events, with all its logs. The receipt describes the
-// outermost run, which ends last.
+// receiptFrom builds the Ethereum receipt of a contract call from the call's events, with all its logs. If
+// the call ran the EVM several times, the receipt describes the outermost execution, which ends last.
 func receiptFrom(events []execution.Event) (r receipts.Receipt, hasRun bool, err error) {
 	var last runResult
 	for _, e := range events {
@@ -112,7 +112,8 @@ type callReader struct {
 	names   any // the prepared names of last
 }
 
-// complete fills in a transaction from the arguments of its call.
+// complete fills in the Ethereum transaction tx from the arguments of the contract call t, which ran that
+// transaction.
 func (c *callReader) complete(ctx context.Context, t branch.TxTrace, tx *wire.Transaction) error {
 	return c.chunks.Transactions(ctx, t.Batch, t.Index, 1, func(_ uint64, stored *object.Transaction, chunk *object.Chunk) error {
 		if chunk != c.last {
@@ -123,8 +124,8 @@ func (c *callReader) complete(ctx context.Context, t branch.TxTrace, tx *wire.Tr
 			return err
 		}
 
-		// The contract accepts its arguments in more forms than this code decodes. A receipt without them is
-		// better than no receipt.
+		// The contract accepts its arguments in more forms than this code decodes. Decoding errors are
+		// ignored, because a receipt that lacks the arguments is better than no receipt.
 		var raw wire.Bytes
 		if call.Function == "send_as" {
 			_ = decode(call.Args, nil, nil, &tx.Data, &tx.Value, &tx.Gas)

@@ -65,7 +65,8 @@ func (v *visit) head() (branch.Block, error) {
 	return v.ledger.Block(v.ctx, b.Head)
 }
 
-// withChain indexes the blocks up to the head, and calls fn with their chain. fn may be called twice.
+// withChain adds the blocks up to the branch's head to the index of receipts, and calls fn with the
+// [receipts.Chain] of these blocks. fn may be called twice.
 func withChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, error)) (out T, err error) {
 	head, err := v.head()
 	if err != nil {

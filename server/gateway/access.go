@@ -23,7 +23,7 @@ var (
 // Action is the kind of access to a repository that a caller asks for.
 type Action string
 
-// The actions.
+// The values of [Action]: the things that a caller may be allowed to do with a repository.
 const (
 	Read    Action = "read"
 	Propose Action = "propose"

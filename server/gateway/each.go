@@ -12,7 +12,8 @@ import (
 	"aergo/repo/shape"
 )
 
-// LineGatherer is a LineSubmitter that signs the lines of several requests as one batch.
+// LineGatherer is a LineSubmitter that combines the operations of several requests, given as JSON lines, and
+// signs them as one batch.
 type LineGatherer interface {
 	// GatherLines queues operations, given as JSON lines, that are independent of each other. The gateway has
 	// already checked with [Access] that the caller may perform the action Propose.

@@ -28,7 +28,7 @@ func editRoutes() []route {
 	return []route{form("edit", (*visit).editRow), form("settle", (*visit).resolveExcluded)}
 }
 
-// mayEdit reports whether the caller is shown forms.
+// mayEdit reports whether the caller may edit the repository, and so is shown the HTML forms for editing.
 func (v *visit) mayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }

@@ -68,7 +68,8 @@ func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
 	return out, err
 }
 
-// serveFieldFile answers with a file that a field names.
+// serveFieldFile responds with the content of the stored file to which enc, the value of a field of row,
+// refers.
 func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, error) {
 	ref, _ := value.AsFile(enc)
 	kind, _ := table.Lookup(row.Data, "type")

@@ -15,7 +15,7 @@ import (
 )
 
 // pageFrame is the data of layout.html, which surrounds every page. A handler sets the first group of fields,
-// and render the second.
+// and the render method sets the second group.
 type pageFrame struct {
 	Title string
 	Page  string // the page whose tab is open, if that is not the template's name
@@ -53,7 +53,7 @@ const (
 	proposalsTab = "Proposals"
 )
 
-// Tab returns the main tab with a title, or the zero tabLink.
+// Tab returns the page's main tab that has the given title, or the zero tabLink if there is no such tab.
 func (f pageFrame) Tab(title string) tabLink {
 	for _, t := range f.Tabs {
 		if t.Title == title {
@@ -125,7 +125,9 @@ func (v *visit) frameRepository(f *pageFrame) {
 	}
 }
 
-// bar returns the Bar function of the [Part] that defines it, or nil if no part does.
+// bar returns the function that supplies the controls beside the tabs of each page ([Part.Bar]). It takes the
+// function from the first of the gateway's extensions ([Part]) that has such a function, and returns nil if
+// none has.
 func (v *visit) bar() func(Visit, ref.Name) any {
 	for _, p := range v.g.opts.Parts {
 		if p.Bar != nil {
@@ -219,7 +221,8 @@ func (v *visit) refChoices(at string) []refChoice {
 	return out
 }
 
-// listedTables removes the internal tables from a list. Pages show them only if an address names them.
+// listedTables removes the internal tables from a list. A page shows such a table only if its URL names the
+// table.
 func listedTables(tables []repo.Table) []repo.Table {
 	return slices.DeleteFunc(tables, func(t repo.Table) bool { return display.IsInternal(t.Name) })
 }

@@ -25,17 +25,20 @@ type Options struct {
 	Access       Access
 	// Parts are the routes and pages that other packages add.
 	Parts []Part
-	// Aside, if not nil, sees each request for one of Hosts first, and reports whether it has handled the
-	// request. Such requests bypass the limits, Timeout and Report.
+	// Aside, if not nil, is called before routing for each request whose host name is in the field Hosts, and
+	// reports whether it has handled the request. Requests that it handles bypass the limits, Timeout and
+	// Report.
 	Aside func(w http.ResponseWriter, r *http.Request) bool
 	// Session identifies the sender of a request without a token, for example by a cookie. If it is nil or
 	// returns the zero identity, the sender is anonymous.
 	Session func(r *http.Request) (object.Identity, error)
 	// Submissions lets identities submit to repositories. Otherwise the routes for submitting do not exist.
 	Submissions bool
-	// Lines signs and submits operations for identities whose keys it has. It may be nil.
+	// Lines signs operations, given as JSON lines, and submits them on behalf of the identities whose keys
+	// the server holds. It may be nil.
 	Lines LineSubmitter
-	// Edit, unless it is nil, lets callers who may Edit change rows and resolve exclusions on the pages.
+	// Edit, unless it is nil, lets users change rows and resolve excluded transactions on the web pages, if
+	// they have the right named Edit.
 	Edit Editor
 	// Hosts are the host names that requests may be addressed to, without ports; if it is empty, any name is
 	// accepted. A gateway on a loopback address must list its names, to prevent DNS rebinding.

@@ -118,7 +118,7 @@ func (v *visit) serveObject() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	// Check the ETag only after the read, which verifies the bytes.
+	// Check the ETag only after reading the object, because reading it verifies its bytes.
 	a := answer{contentType: bytesType, body: data, etag: `"` + h.String() + `"`, immutable: true, ranges: true}
 	a.header = [][2]string{{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": h.String()})}}
 	return a, v.checkETag(a.etag)

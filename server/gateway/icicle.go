@@ -37,7 +37,8 @@ func newIcicle(s repo.Schedule) *icicle {
 	return picture
 }
 
-// addNode adds a node at the position of box, and then its descendants.
+// addNode adds the transaction tree's node n to the chart at the position of box, and then adds the
+// descendants of n.
 func (p *icicle) addNode(n *repo.ScheduleNode, box icicleBox) {
 	box.Kind, box.IsCritical = n.Kind, n.Critical
 	box.Label = words.Count(int64(n.Count), "transaction", "") + map[string]string{
@@ -62,7 +63,8 @@ func (p *icicle) addChildren(children []repo.ScheduleNode, parent icicleBox) {
 		total += float64(max(children[i].Cost, 1))
 	}
 
-	// next collects narrow children until they are wide enough to see, or a wide child follows.
+	// Children that are too narrow to draw are combined into one box, the variable next. That box ends when
+	// it is wide enough to see, or when a wide child follows.
 	next := icicleBox{X: parent.X, Y: parent.Y + icicleRowPixels, Kind: "several"}
 	transactions := 0
 	flush := func() {

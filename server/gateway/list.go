@@ -30,8 +30,8 @@ func (c cursor) String() string {
 
 var errBadCursor = usageError("the cursor does not belong to this list; start again without it")
 
-// readCursor returns the request's cursor, which must name the given number of blocks. ok is false if the
-// request has no cursor.
+// readCursor returns the request's pagination [cursor]. The parameter blocks is the number of block IDs that
+// the cursor must contain. ok is false if the request has no cursor.
 func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 	text := v.query["cursor"]
 	if text == "" {

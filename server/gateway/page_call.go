@@ -113,8 +113,8 @@ func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 	return v.render(a, "tried", pageFrame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
 }
 
-// postCall signs the call of a form, waits for its block, and redirects to its transaction. Other uncommitted
-// transactions are not affected.
+// postCall signs the contract call that a submitted HTML form describes, waits until the call is in a block,
+// and redirects to the page of its transaction. Other uncommitted transactions are not affected.
 func (v *visit) postCall() (answer, error) {
 	if err := v.checkOrigin(); err != nil {
 		return answer{}, err

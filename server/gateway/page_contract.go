@@ -125,8 +125,9 @@ func (v *visit) eventsPage() (answer, error) {
 	return v.render(answer{}, "events", pageFrame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
-// eventsFrom returns the position in the request's cursor. Without a cursor, it returns the position after
-// the last event of head.
+// eventsFrom returns the position in a contract's events at which a page of events starts, as the request's
+// pagination cursor gives it. Without a cursor, it returns the position after the last event of the block
+// head.
 func (v *visit) eventsFrom(head object.Hash) (callform.Position, error) {
 	c, hasCursor, err := v.readCursor(1)
 	if err != nil || !hasCursor {

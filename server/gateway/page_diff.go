@@ -72,7 +72,8 @@ type revisionGroup struct {
 
 type revisionOption struct{ Value, Title string }
 
-// pickedCommits is the number of recent commits that a picker offers.
+// pickedCommits is the number of recent commits in the menus from which a user picks the revisions to
+// compare.
 const pickedCommits = 30
 
 func (v *visit) diffPage() (answer, error) {
@@ -88,7 +89,8 @@ func (v *visit) diffPage() (answer, error) {
 	m.From = v.newPicker(revisionPicker{Name: "from", Label: "From", Default: "The commit before"}, recent)
 	m.To = v.newPicker(revisionPicker{Name: "to", Label: "To", Default: "The latest commit"}, recent)
 
-	// The head may be a merge that changed nothing.
+	// By default, show the newest commit that applied a transaction, since the head may be a merge that
+	// changed nothing.
 	last := slices.IndexFunc(recent, func(b repo.Block) bool { return b.Applied > 0 })
 	if m.From.Chosen == "" && m.To.Chosen == "" && last >= 0 {
 		v.query["to"] = recent[last].ID.String()
@@ -145,7 +147,8 @@ func (v *visit) recentCommits() (recent []repo.Block, err error) {
 	return recent, err
 }
 
-// newPicker fills a picker with branches, tags and commits, and with the revision that the address names.
+// newPicker fills p, a page's menu for choosing a revision, with branches, tags and recent commits. It
+// selects the revision that the request's URL names, and adds that revision if the menu lacks it.
 func (v *visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker {
 	p.Chosen = v.query[p.Name]
 	branches, tags, commits := revisionGroup{Label: "Branches"}, revisionGroup{Label: "Tags"}, revisionGroup{Label: "Commits"}

@@ -125,8 +125,8 @@ func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitg
 		}
 		return b, err == nil, err
 	}
-	// Hide a routine merge, drawing only its lines, unless a branch or tag points to it or this clone lacks
-	// its second parent.
+	// Hide a merge that adds nothing of interest (see display.IsRoutineMerge), and draw only its lines in the
+	// graph. Show it anyway if a branch or tag points to it, or if this clone lacks its second parent.
 	folds := func(b repo.Block) bool {
 		if v.query["merges"] == "all" || len(labels[b.ID]) > 0 || !display.IsRoutineMerge(b) {
 			return false
@@ -175,8 +175,8 @@ func (v *visit) historyPage() (answer, error) {
 	return v.render(answer{}, "history", pageFrame{Title: "History", At: v.query["rev"], Main: m})
 }
 
-// requestedHistory returns where the graph starts: at the cursor of the previous page, at a revision, or at
-// all branches.
+// requestedHistory returns where the requested graph of commits starts: at the cursor of the previous page,
+// at a revision, or at the heads of all branches.
 func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 	text := v.query["cursor"]
 	if text == "" {

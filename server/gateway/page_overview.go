@@ -31,7 +31,7 @@ type overviewView struct {
 	Tags         []ref.Tag
 	CanUpload    bool
 
-	// For a caller who may edit, on the checked-out branch:
+	// The following fields are set only if the page shows the checked-out branch to a caller who may edit.
 	Uncommitted uint64
 	Distances   []repo.Distance
 }

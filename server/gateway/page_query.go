@@ -57,7 +57,7 @@ type chartData struct {
 	IsHistory bool     `json:"history"` // the first column is the time of a commit
 }
 
-// JSON returns the data for an attribute of the page.
+// JSON returns the chart's data as JSON, to be put in an HTML attribute of the page.
 func (c chartData) JSON() (string, error) {
 	text, err := json.Marshal(c)
 	return string(text), err
@@ -103,7 +103,8 @@ func (v *visit) queryPage() (answer, error) {
 	return v.render(a, "query", pageFrame{Title: "Query", At: m.At, Main: m})
 }
 
-// answerQuery runs the query. The chart gets more rows than the table.
+// answerQuery runs the query in m, and fills in the page's result table and chart. The chart has a higher row
+// limit than the table.
 func (v *visit) answerQuery(m *queryView) error {
 	limits := v.g.opts.limits
 	q, err := v.beginQuery(m.SQL, max(limits.rows, limits.chartRows))

@@ -200,7 +200,8 @@ func caseVariants(text string) []string {
 	return []string{text, string(other) + text[size:]}
 }
 
-// searchTable adds rows whose key, or its first column, begins with a text.
+// searchTable adds to the search results m the rows whose key, or the first column of whose key, begins with
+// the text key.
 func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, at string) error {
 	schema, err := v.repo.Schema(ctx, tableName, at)
 	if err != nil {

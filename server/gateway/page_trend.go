@@ -84,8 +84,9 @@ func (v *visit) answerOverHistory(m *queryView, at string) error {
 	return nil
 }
 
-// sampleQuery runs the page's query at a commit. The page gets the newest warnings about values that the
-// query left out.
+// sampleQuery runs the page's query at a commit, and returns the beginning of the result. It copies the
+// query's warnings, such as about values that were left out, to m, unless m already has warnings from a newer
+// commit.
 func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (resultSample, error) {
 	var s resultSample
 	req := repo.QueryRequest{SQL: m.SQL, LeftOut: true, Stale: true}
@@ -142,7 +143,7 @@ func (t *trend) add(commit repo.Block, s resultSample) error {
 	return nil
 }
 
-// series returns the numbers of a result, and their names.
+// series returns the numbers in a query's result, and for each number its name in the chart.
 func (s resultSample) series(hasLabels bool) (names []string, numbers []cells.Cell, err error) {
 	for _, row := range s.rows {
 		for i, c := range row {
@@ -167,7 +168,8 @@ func (s resultSample) series(hasLabels bool) (names []string, numbers []cells.Ce
 	return names, numbers, nil
 }
 
-// finish trims the points to the series that were found, and returns their chart, oldest first.
+// finish trims each point's cells to one for each data series that was found. It returns the chart of the
+// points, oldest first.
 func (t *trend) finish() chartData {
 	chart := chartData{Columns: append([]string{"time"}, t.Series...), IsHistory: true}
 	for i := range slices.Backward(t.Points) {

@@ -24,7 +24,8 @@ import (
 //go:embed web
 var webFiles embed.FS
 
-// newPages loads the templates and static files of the gateway and its parts.
+// newPages loads the templates and static files of the gateway, and of each [Part] that another package adds
+// to the gateway.
 func newPages(parts []Part) (*render.Pages, error) {
 	trees := []fs.FS{webFiles}
 	for _, p := range parts {
@@ -97,8 +98,9 @@ func (v *visit) beginPage() (answer, error) {
 	return v.beginAnswer(false, version)
 }
 
-// withCaching wraps the handler of a page that depends only on the inputs to beginPage's ETag. The handler is
-// not called if the browser's copy is current. It may still mark its answer as transient.
+// withCaching wraps the handler of a page whose content depends only on the data from which beginPage
+// computes the ETag. The handler is not called if the browser's copy is current. The handler may still mark
+// its answer as transient, and the answer then does not get that ETag.
 func withCaching(page handler) handler {
 	return func(v *visit) (answer, error) {
 		if v.mayEdit() || v.bar() != nil {
@@ -138,7 +140,8 @@ func (v *visit) serveStatic() (answer, error) {
 	return a, v.checkETag(a.etag)
 }
 
-// signIn asks a browser for a token. It does not redirect, since the browser would not send the token there.
+// signIn asks a browser for a token. It does not redirect to another page afterwards, since the browser would
+// not send the token to that page.
 func (v *visit) signIn() (answer, error) {
 	if v.who == (object.Identity{}) {
 		return answer{}, errNoToken
@@ -167,7 +170,8 @@ func (v *visit) homeBranch() (ref.Branch, bool) {
 	return v.branches[max(slices.IndexFunc(v.branches, v.isHome), 0)], true
 }
 
-// branchOrHome returns the readable branch with a name, or the home branch if the name is empty.
+// branchOrHome returns the named branch, if the caller may read it. If name is empty, it returns the branch
+// that pages show by default.
 func (v *visit) branchOrHome(name string) (ref.Branch, bool) {
 	if name == "" {
 		return v.homeBranch()

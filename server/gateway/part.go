@@ -20,10 +20,11 @@ type Part struct {
 	// Routes replace earlier routes with the same address, including the gateway's own.
 	Routes []Route
 	Tabs   []Tab
-	// Bar returns the data of the controls beside the tabs, on every page of a repository, or nil to show
-	// none. branch is the branch that the page shows, and is empty at a tag or an old commit. Files must
-	// define the template "bar", which finds the data as .Bar, and may define "bar-head" for styles and
-	// scripts. Pages with a bar are not cached. Only one part has a Bar.
+	// Bar returns the template data for the controls that appear beside the tabs on every page of a
+	// repository, or nil to show no controls. branch is the branch that the page shows, and is empty at a tag
+	// or an old commit. The field Files must define the template "bar", which finds the data as .Bar, and may
+	// define "bar-head" for styles and scripts. Pages with these controls are not cached. Only one [Part] of
+	// a gateway sets Bar.
 	Bar func(v Visit, branch ref.Name) any
 	// Files holds templates, scripts and styles, in the layout that render.New expects. It may be nil. A page
 	// defines "main", and may define "head".
@@ -52,8 +53,8 @@ type Tab struct {
 	Host        bool
 	Param       string             // the parameter that passes the current revision on to the page, if any
 	Shown       func(v Visit) bool // nil means always shown
-	// Count returns the number beside the title, for the block that the page shows. It is called for every
-	// page, so it must be cheap. It may be nil.
+	// Count returns the number that is displayed beside the tab's title, for the block that the page shows.
+	// It is called for every page, so it must be cheap. It may be nil.
 	Count func(v Visit, at branch.Block) int
 }
 
@@ -188,7 +189,7 @@ func (v Visit) Decode(shape any) error {
 	return err
 }
 
-// Page is a page of a part.
+// Page is an HTML page of a [Part], an extension that another package adds to the gateway.
 type Page struct {
 	Template string // the template's file name, without .html
 	Title    string
@@ -204,7 +205,8 @@ func (v Visit) Render(p Page) (Answer, error) {
 	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
 }
 
-// partRoutes converts the routes of parts to the gateway's internal form.
+// partRoutes converts the routes that other packages add to the gateway (see [Part]) to the gateway's
+// internal form.
 func partRoutes(parts []Part) []route {
 	var out []route
 	for _, p := range parts {

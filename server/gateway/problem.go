@@ -184,7 +184,8 @@ func encode(shape any) []byte {
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(shape); err != nil {
-		// Not expected: shapes hold only strings, numbers and JSON that this program encoded.
+		// This should not happen: the response types hold only strings, numbers and JSON that this program
+		// encoded.
 		return []byte(`{"error":{"code":"bug","message":"the response cannot be encoded","hint":""}}` + "\n")
 	}
 	return out.Bytes()

@@ -57,8 +57,8 @@ func (v *visit) admitQuery() (context.Context, error) {
 	return ctx, nil
 }
 
-// readableView confines a query to the caller's scope. Tables are read at a revision, unless the query names
-// another.
+// readableView returns a view that confines a query to the branches and tags that the caller may read. Tables
+// are read at the revision in the argument at, unless the query names another revision.
 func (v *visit) readableView(at string) repo.QueryView {
 	return repo.QueryView{
 		Resolve: func(_ context.Context, rev string) (string, error) {

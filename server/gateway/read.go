@@ -14,7 +14,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// repositoryJSON is a repository in the list.
+// repositoryJSON is one entry in the list of repositories that the gateway returns.
 type repositoryJSON struct {
 	Name string `json:"name"`
 }
@@ -309,7 +309,8 @@ func (v *visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exc
 	})
 }
 
-// openConflicts is like openExclusions, but passes each exclusion with the details of its conflict.
+// openConflicts calls fn for each exclusion at rev that is not resolved yet, as openExclusions does, but also
+// passes the details of its conflict.
 func (v *visit) openConflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return v.repo.Conflicts(ctx, rev, func(c repo.Conflict) error {
 		if c.Exclusion.Decided {

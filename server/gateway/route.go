@@ -35,7 +35,7 @@ type route struct {
 // handler answers a request whose parameters, caller and repository have been checked.
 type handler func(v *visit) (answer, error)
 
-// requiring returns the route with parameters that must be given.
+// requiring returns a copy of rt in which the given parameters are required.
 func (rt route) requiring(params ...string) route {
 	rt.required = params
 	return rt

@@ -95,8 +95,8 @@ func (v *visit) readQuery() error {
 	return nil
 }
 
-// open opens the named repository, and sets the caller's scope. A repository that the caller may not see is
-// reported as missing.
+// open opens the named repository, and sets v.scope to the part of it that the caller may read. A repository
+// that the caller may not see is reported as missing.
 func (v *visit) open(name string) error {
 	v.name = name
 	if !isRepositoryName(name) {

@@ -27,7 +27,7 @@ import (
 // Kind is the value by which an archive's manifest identifies the archive as a host backup.
 const Kind = "host backup"
 
-// Names in an archive, in the folder of backups, and on a host.
+// The names of files and folders: within an archive, within the folder of backups, and on a host.
 const (
 	daemonPart   = "daemon"
 	homePart     = "home"

@@ -53,9 +53,9 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 	return required, nil
 }
 
-// checkPeopleKeys checks that the private keys which the registry stores for people are readable. For the
-// other people the daemon signs with keys from its user's home folder, and checkPeopleKeys adds these keys to
-// c.required.
+// checkPeopleKeys checks that the private keys which the registry stores for people are readable. For a
+// person whose key is not in the registry, the daemon signs with a key from the home folder of the user who
+// runs the daemon. checkPeopleKeys adds such keys to c.required.
 func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Registry) error {
 	roll, err := registry.Snapshot()
 	if err != nil {

@@ -82,7 +82,8 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 		return Backup{}, err
 	}
 
-	// Until it is checked, the archive has a name outside the series, so that no restore uses it.
+	// Until it is checked, the archive has a temporary name instead of the next backup number, so that no
+	// restore uses it.
 	disk := durable.Disk(into)
 	if c.writer, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
 		return Backup{}, err
@@ -227,8 +228,8 @@ func (c *backupJob) add(name string, data []byte) error {
 	return c.writer.Add(name, bytes.NewReader(data), int64(len(data)))
 }
 
-// copyTree copies the files below top into the given part of the archive, except for lock files and the
-// folders for which skip returns true. It is not an error if top does not exist.
+// copyTree copies the files below the folder top into the archive's folder named part, except for lock files
+// and the folders for which skip returns true. It is not an error if top does not exist.
 func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) error {
 	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		at := filepath.Join(top, filepath.FromSlash(name))
@@ -329,7 +330,8 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (entry Repo
 		return err
 	}
 	if entry.Store != nil {
-		// Only the address is copied, so the backup must not fail if the store is unreachable.
+		// For a repository in an object store, the backup holds only the store's address. So the backup must
+		// not fail if the store is unreachable.
 		if err := c.Repositories.Peek(ctx, name, requireKey); err != nil {
 			c.note("could not check the key of %s: %v", name, err)
 		}

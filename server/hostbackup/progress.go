@@ -53,7 +53,7 @@ func (p *progress) write(root string) error {
 	return durable.Replace(durable.Disk(root), progressFile, text, 0o600)
 }
 
-// unfinishedError reports that a root holds a partly restored host.
+// unfinishedError reports that the folder root holds a host whose restore has not finished.
 type unfinishedError struct{ root, backup string }
 
 func (e unfinishedError) Error() string { return "the restore into " + e.root + " is not finished" }
@@ -64,8 +64,8 @@ func (e unfinishedError) Hint() string {
 	return "finish it first: aergo daemon restore " + e.backup + " --root " + e.root
 }
 
-// CheckRestored fails if a restore into a root has begun and not finished. A daemon calls it before it writes
-// anything there.
+// CheckRestored fails if a restore into root, the folder that a daemon serves, has begun and not finished. A
+// daemon calls it before it writes anything there.
 func CheckRestored(root string) error {
 	if _, err := os.Lstat(filepath.Join(root, progressFile)); err != nil {
 		return nil //nolint:nilerr // the daemon reports a root that it cannot read

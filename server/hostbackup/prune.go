@@ -60,8 +60,8 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 	if err != nil {
 		return false, ignoreBroken(err)
 	}
-	// Version 0.3 did not check the keys of its backups. Such a backup counts only if it has all required
-	// keys that the new backup has.
+	// Version 0.3 of aergo did not check that a backup contains the required keys. Such a backup counts as
+	// restorable only if it has every required key that the new backup has.
 	lacks := func(required requiredKey) bool { return c.keys.has(required) && !keys.has(required) }
 	if !all.KeysChecked && slices.ContainsFunc(c.required, lacks) {
 		return false, nil
@@ -90,8 +90,8 @@ func ignoreBroken(err error) error {
 	return err
 }
 
-// findOldestNeeded maps the folder of each repository's series to the oldest archive in it that the numbered
-// host backups refer to.
+// findOldestNeeded returns, for each folder that holds a repository's backups, the oldest archive in that
+// folder that is still needed by one of the host backups with the given numbers.
 func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error) {
 	oldest := map[string]string{}
 	for _, n := range slices.Backward(numbers) {
@@ -100,7 +100,8 @@ func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error
 			return nil, err
 		}
 		for _, r := range hostIndex.Repositories {
-			// A later backup can refer to an older archive, if both the repository and its last copy were
+			// Take the minimum over all backups. A later backup can refer to an older archive of a repository
+			// than an earlier backup does. That happens if both the repository and its newest archive were
 			// damaged.
 			series := seriesDir(folder, r.Name)
 			if known, ok := oldest[series]; !ok || r.Archive < known {

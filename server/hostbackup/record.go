@@ -55,7 +55,8 @@ func RecordDaemon(ctx context.Context, h Host) error {
 	return durable.Replace(durable.Disk(folder), recordFile, text, 0o600)
 }
 
-// readRecord returns the record of a root, which is empty if no daemon has written one.
+// readRecord returns the daemon's record of its settings from the host's root folder. The record is empty if
+// no daemon has written it.
 func readRecord(root string) (record daemonRecord, err error) {
 	at := filepath.Join(root, daemonFolder, recordFile)
 	text, err := os.ReadFile(at)

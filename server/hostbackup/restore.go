@@ -139,7 +139,8 @@ func (j *restoreJob) begin() error {
 	return j.write(j.root)
 }
 
-// stage writes the host into stageFolder, and its keys into the home.
+// stage writes the backed-up host's files and repositories into stageFolder, and its keys into the home
+// folder j.home.
 func (j *restoreJob) stage(ctx context.Context) error {
 	stage := filepath.Join(j.root, stageFolder)
 	if err := writeFiles(filepath.Join(stage, daemonFolder), j.daemonFiles); err != nil {
@@ -182,7 +183,7 @@ func (j *restoreJob) describeDamage(ctx context.Context, r Repository, cause err
 	return damaged
 }
 
-// finish moves the staged host into the root.
+// finish moves the restored files from their temporary folder (stageFolder) into the host's root folder.
 func (j *restoreJob) finish() error {
 	stage, root := filepath.Join(j.root, stageFolder), durable.Disk(j.root)
 	all, err := os.ReadDir(stage)

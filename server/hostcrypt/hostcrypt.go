@@ -150,8 +150,8 @@ func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
 func applyToRepository(ctx context.Context, files billy.Filesystem, opts repo.Options, change encrypt.Change, recipients []string) error {
 	isEmpty := !change.Rotate && len(change.Add)+len(change.Remove) == 0
 	if _, err := plumbing.ReadConfig(files); err != nil && isEmpty {
-		// The repository is either encrypted already or unusable. Neither must keep a daemon from serving the
-		// others.
+		// The repository is either encrypted already or unusable. In both cases a daemon must still be able
+		// to serve the other repositories.
 		return nil //nolint:nilerr // opening the repository reports it
 	}
 	current, _, err := plumbing.LoadCipher(files, opts.Keys)

@@ -48,7 +48,8 @@ type Options struct {
 	Edit func(ctx context.Context, identity, command string, fn func(r repo.API) error) error
 	// Clone gives access to the working files and the remotes.
 	Clone workspace.Clone
-	// Committed is called within Edit when a page has moved a branch or HEAD. It may be nil.
+	// Committed is called within Edit after an action on a web page has moved a branch or HEAD. It may be
+	// nil.
 	Committed func(ctx context.Context, r repo.API)
 	// Guests are the names of other people who may read, and edit sheets. They connect to GuestsAt, which is
 	// IP or IP:PORT.
@@ -107,7 +108,7 @@ func Listen(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// edit is a gateway.Editor.
+// edit implements gateway.Editor. It runs fn with the repository opened for a change by its owner.
 func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.API) error) error {
 	return s.run(ctx, s.opts.Owner.Name, "", fn)
 }

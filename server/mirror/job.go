@@ -16,7 +16,7 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// minEvery is the shortest time between two runs.
+// minEvery is the shortest time between two runs of a scheduled mirror or merge.
 const minEvery = time.Second
 
 // job is a parsed mirror or merge rule from the settings.

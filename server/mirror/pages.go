@@ -41,7 +41,8 @@ func (s *Service) readableStates(v gateway.Visit) []State {
 
 	out := []State{}
 	for _, state := range s.States() {
-		// Only callers who may read all branches learn that a schedule's branch is missing.
+		// Only callers who may read all branches learn that the target branch of a scheduled merge is
+		// missing.
 		if state.Repository != v.Name() || hidden(Branch{Name: state.Into}) && v.Allow(gateway.Read, "") != nil {
 			continue
 		}
@@ -51,8 +52,8 @@ func (s *Service) readableStates(v gateway.Visit) []State {
 	return out
 }
 
-// visibleStates is like readableStates, but hides sources and errors from callers who may not write, since
-// both reveal other hosts and branches.
+// visibleStates is like readableStates, but hides each scheduled task's source address and error from callers
+// who may not write, since both reveal other hosts and branches.
 func (s *Service) visibleStates(v gateway.Visit) []State {
 	out := s.readableStates(v)
 	for i, state := range out {

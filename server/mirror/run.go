@@ -22,8 +22,8 @@ import (
 	"aergo/server/people/signin"
 )
 
-// run runs a job once, and returns the state of its target branches. It may return branches together with an
-// error.
+// run performs the scheduled mirroring or merge j once, and returns the state of its target branches. It may
+// return branches together with an error.
 func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
 	err = s.host.Use(ctx, j.repository, func(*repo.Repo) error { return nil })
 	if j.isMirror() && errors.Is(err, repo.ErrNoRepository) {
@@ -68,8 +68,9 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 // runs as a person.
 const scheduleAuthor = "schedule:host"
 
-// use runs fn with a repository that acts as the job's person, or as the daemon if the job has none. A daemon
-// whose own identity has no key uses the key of the repository's owner.
+// use runs fn with the repository of the scheduled mirroring or merge j. The repository acts as the person
+// that j names, or as the daemon if j names none. A daemon whose own identity has no key uses the key of the
+// repository's owner.
 func (s *Service) use(ctx context.Context, j job, fn func(*repo.Repo) error) error {
 	if j.person != "" {
 		return s.useAsPerson(ctx, j, fn)
@@ -176,7 +177,8 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 			return err
 		}
 
-		// Every reader of the branch can see the message, so it must not contain the source's address.
+		// Everyone who may read the branch can see the commit message, so the message must not contain the
+		// address of the source repository.
 		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
 		if j.person != "" {
 			signer, err := r.Signer(ctx, r.Opts.Identity)

@@ -19,10 +19,11 @@ import (
 	"aergo/server/jobs"
 )
 
-// maxRunning bounds how many schedules run at a time.
+// maxRunning limits how many scheduled tasks run at a time.
 const maxRunning = 4
 
-// Service runs schedules. It is a service.Service.
+// Service periodically runs the mirror and merge rules in the daemon's settings. It implements
+// [service.Service].
 type Service struct {
 	Mirrors, Merges []string // the rules from the settings
 

@@ -23,7 +23,7 @@ const stateFile = "state.json"
 // Outcome is the result of a schedule's last run.
 type Outcome string
 
-// The outcomes.
+// The outcomes of a schedule's last run.
 const (
 	Waiting   Outcome = "waiting"   // the schedule has not run yet
 	Current   Outcome = "ok"        // the last run merged everything
@@ -31,7 +31,7 @@ const (
 	Failed    Outcome = "failed"
 )
 
-// State describes a schedule and the results of its runs.
+// State describes one scheduled mirroring or merge, and the results of its runs.
 type State struct {
 	Kind       string   `json:"kind"` // "mirror" or "merge"
 	Repository string   `json:"repository"`
@@ -49,7 +49,7 @@ type State struct {
 	Branches  []Branch  `json:"branches"` // as of the last run that reached any branch
 }
 
-// Branch is a target branch of a schedule.
+// Branch holds the status of a branch that a scheduled mirror or merge updates.
 type Branch struct {
 	Name  ref.Name    `json:"name"`
 	Block object.Hash `json:"block"`
@@ -64,7 +64,8 @@ func (s State) Open() (n uint64) {
 	return n
 }
 
-// isSameSchedule reports whether two states belong to the same schedule, ignoring its period.
+// isSameSchedule reports whether s and other describe the same scheduled task, that is, have the same
+// Repository, Into and From. How often the task runs is ignored.
 func (s State) isSameSchedule(other State) bool {
 	return s.Repository == other.Repository && s.Into == other.Into && s.From == other.From
 }

@@ -31,7 +31,8 @@ func HeadsOf(ctx context.Context, r repo.Brancher) (Heads, error) {
 	return heads, err
 }
 
-// WithProposalsFrom returns a copy of h in which the branch of proposals is taken from later.
+// WithProposalsFrom returns a copy of h in which the head of the branch that stores proposals is taken from
+// the argument later.
 func (h Heads) WithProposalsFrom(later Heads) Heads {
 	out := maps.Clone(h)
 	if head, has := later[proposal.Branch]; has {
@@ -101,9 +102,9 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 		return err
 	}
 
-	// The count from the new blocks can be too high or too low, so correct it by the number of open
-	// conflicts. A conflict that one side has won needs no decision, and a conflict inherited from the merged
-	// branch appears in none of the new blocks.
+	// The number of conflicts that was counted in the new blocks can be too high, because a conflict that one
+	// side has won needs no decision. It can also be too low, because a conflict inherited from the merged
+	// branch appears in none of the new blocks. So correct it by the number of open conflicts.
 	openBefore, openAfter := countOpen(ctx, r, m.Before), countOpen(ctx, r, m.After)
 	m.conflicts.Count = min(openAfter, max(m.conflicts.Count, openAfter-min(openAfter, openBefore+m.broken.Count)))
 	return nil

@@ -19,7 +19,7 @@ import (
 // Type is the kind of an event. The part before the dot is its topic.
 type Type string
 
-// The types.
+// The types of events about which notifications are sent.
 const (
 	BranchCreated Type = "branch.created"
 	BranchMoved   Type = "branch.moved"
@@ -50,7 +50,8 @@ func Types() []Type {
 	}
 }
 
-// Topics returns the topics of Types.
+// Topics returns the categories, such as "branch" and "proposal", of the event types that a webhook can
+// subscribe to.
 func Topics() (all []string) {
 	for _, t := range Types() {
 		all = append(all, t.Topic())

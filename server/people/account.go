@@ -27,15 +27,16 @@ type Account struct {
 // Source identifies the mechanism that has suspended a person. Each source lifts only its own suspension.
 type Source string
 
-// The sources.
+// The mechanisms that can suspend a person.
 const (
 	ByProvider Source = "provider"    // the account is gone, or not in the required group
 	ByProfile  Source = "scim"        // the user is not active
 	ByGroup    Source = "scim-groups" // the user was removed from the required group
 )
 
-// suspension returns the entry by which source suspends the person for a reason, or lifts its suspension if
-// reason is empty. It returns nil if the person is already in that state.
+// suspension returns the journal entry that suspends the person's access on behalf of source, for the given
+// reason. If reason is empty, the entry lifts the suspension by source instead. It returns nil if the person
+// is already in that state.
 func (p *Person) suspension(source Source, reason string) []Entry {
 	switch isSuspended := slices.Contains(p.Suspensions, source); {
 	case isSuspended == (reason != ""):
@@ -61,9 +62,9 @@ func (a Account) teamsFor(p *Person) []string {
 	return sortedSet(with(a.Groups, without(p.Groups, func(team string) bool { return !slices.Contains(a.Ambiguous, team) })...))
 }
 
-// Update applies a provider's current view of an account, whether or not the account may sign in. a.Groups
-// and a.Ambiguous must already be team names. A non-empty refusal suspends the holder. Update does nothing
-// unless the holder last signed in with this account.
+// Update applies an identity provider's current data about an account, whether or not the account may sign
+// in. a.Groups and a.Ambiguous must already be team names. A non-empty refusal suspends the person who holds
+// the account. Update does nothing unless that person last signed in with this account.
 func (r *Registry) Update(ctx context.Context, a Account, refusal string) error {
 	_, err := r.writeAll(ctx, a.author(), func() ([]Entry, error) {
 		p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
@@ -119,7 +120,8 @@ func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 	return r.ByName(name)
 }
 
-// findHolder returns the person who is going to hold an account. A new person has no key yet.
+// findHolder returns the person to whom the sign-in account a belongs or will be assigned. If that person is
+// new to the registry, they have no key yet.
 func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil

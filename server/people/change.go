@@ -92,9 +92,9 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 	return Result{e, secret}, err
 }
 
-// checkHoldersFit is for a person, named in the argument by, who adds a key or token for p and so can sign as
-// p. It returns an error if a Directory could not record that fact. Without that record, this person could
-// approve work that they have signed as p.
+// checkHoldersFit is called when the person named in the argument by adds a key or token for p, and so
+// becomes able to sign as p. It returns an error if a Directory could not record that this person can sign as
+// p. Without that record, the person could approve work that they have signed as p.
 func (r *Registry) checkHoldersFit(p *Person, by string) error {
 	maker, err := r.ByName(by)
 	if err != nil {
@@ -284,8 +284,9 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 	return teams, nil
 }
 
-// teamsToLeave returns the typed team names. It fails unless an administrator has put p into each team, since
-// memberships from a provider cannot be removed here.
+// teamsToLeave returns the names of the teams that the user has entered in the argument typed. It fails
+// unless an administrator has put p into each team, since memberships that come from a sign-in provider
+// cannot be removed here.
 func teamsToLeave(p *Person, typed []string) ([]string, error) {
 	teams := teamNames(typed)
 	if len(teams) == 0 {
@@ -357,8 +358,9 @@ func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	return err
 }
 
-// RecordRepository logs that a repository was deleted or renamed, as verb says. words completes a sentence
-// that begins with the author's name.
+// RecordRepository logs that the person named by has deleted or renamed a repository. The parameter verb says
+// which of the two happened. The parameter words describes the action, as the rest of a sentence that begins
+// with that person's name.
 func (r *Registry) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) {
 		return Entry{Verb: Note, Person: by, Repository: repository, Act: verb, Label: words}, nil

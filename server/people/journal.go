@@ -208,7 +208,8 @@ func (r *Registry) History(after uint64, fn func(Entry) error) error {
 	})
 }
 
-// Reserve preallocates the space for revocations, which a copied or restored journal lacks.
+// Reserve preallocates disk space at the end of the registry's journal file, so that revocations can be
+// recorded even if the disk is full. A journal that was copied or restored lacks this space.
 func (r *Registry) Reserve() error {
 	f, err := os.OpenFile(r.journal, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {

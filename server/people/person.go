@@ -30,10 +30,10 @@ type Person struct {
 	Invited  bool     // the next new account with this name is linked to this person
 	Left     bool
 
-	// Account is the account of the last sign-in.
+	// Account is the account with which the person last signed in.
 	Account string
-	// Suspensions are the sources that deny the person access. While there is any, the person's keys, tokens
-	// and sessions are invalid, and the person is in no team.
+	// Suspensions lists each [Source] that has suspended the person's access. Unless the list is empty, the
+	// person's keys, tokens and sessions are invalid, and the person is in no team.
 	Suspensions []Source
 	// Profile is the person's profile from a SCIM client, or nil if there is none.
 	Profile *Profile
@@ -58,7 +58,7 @@ type Person struct {
 	Sessions uint64
 }
 
-// Machine is a key that a person keeps on a machine of their own.
+// Machine describes a signing key that a person stores on their own computer.
 type Machine struct {
 	Key   key.Public `json:"key"`
 	Label string     `json:"label"`
@@ -98,7 +98,8 @@ func (p *Person) HolderRoles() []string {
 	return roles
 }
 
-// holdersWith returns p's holders after maker has added a token or key. maker is nil for the operator.
+// holdersWith returns the value that p.Holders, the other people who could sign as p, has after the person
+// maker adds a token or key for p. maker is nil for the host's operator.
 func (p *Person) holdersWith(maker *Person) []string {
 	if maker == nil || maker.Name == p.Name {
 		return p.Holders

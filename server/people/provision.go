@@ -138,7 +138,7 @@ func (r *Registry) ChangeGroup(ctx context.Context, by, id string, edit func(*Gr
 	return id, err
 }
 
-// entries returns the entries that turn the group old into c.
+// entries returns the journal entries that change a group from its state old to the state that c describes.
 func (c *GroupChange) entries(old Group, snapshot Snapshot) (entries []Entry, err error) {
 	if old.Name != c.Name || old.ExternalID != c.ExternalID || !slices.Equal(old.Teams, c.Teams) {
 		entries = []Entry{{Verb: SetGroup, Person: c.Name, Group: c.Group, Teams: c.Teams}}

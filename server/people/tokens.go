@@ -17,8 +17,8 @@ const DefaultTokenDays = 365
 // limitFile stores the daemon's token limit, so that commands apply the same limit.
 const limitFile = "token-limit.json"
 
-// Parent identifies the token with which another token, or a machine's key, was added. The child becomes
-// invalid when its parent does.
+// Parent identifies the token that was used to add another token or a machine's key. The added token or key
+// becomes invalid when its Parent does.
 type Parent struct {
 	Person string `json:"person"`
 	Token  string `json:"token"` // the token's ID
@@ -79,8 +79,8 @@ func (p *Person) unexpiredTokens(now time.Time) []Token {
 	return without(p.Tokens, func(t Token) bool { return t.isExpired(now) })
 }
 
-// hasEnded reports whether a person's token is removed or expired, or has lost its parent. A suspension ends
-// no token.
+// hasEnded reports whether a person's token has been removed, has expired, or has lost its [Parent] (see
+// isOrphan). Suspending a person does not end their tokens.
 func (r *Registry) hasEnded(s *state, p *Person, id string) bool {
 	at := p.tokenIndex(id)
 	return at < 0 || p.Tokens[at].isExpired(r.now()) || r.IsTooOld(p.Tokens[at].Added) || r.isOrphan(s, p, p.Tokens[at].Parent)
@@ -109,8 +109,9 @@ func (r *Registry) ByToken(token string) (*Person, error) {
 	})
 }
 
-// RemoveOrphans removes the keys and tokens whose parents have ended. ByToken rejects an orphaned token even
-// before that, but an orphaned key stays valid until it is removed.
+// RemoveOrphans removes the keys and tokens that have lost their [Parent], the token with which they were
+// added. ByToken rejects such a token even before its removal, but such a key stays valid until it is
+// removed.
 func (r *Registry) RemoveOrphans(ctx context.Context) error {
 	find := func() ([]Entry, error) { return viewState(r, r.findOrphans) }
 	if found, err := find(); err != nil || len(found) == 0 {
@@ -138,8 +139,8 @@ func (r *Registry) findOrphans(s *state) (removals []Entry) {
 	return removals
 }
 
-// inherit makes the request's token, if any, the parent of the new key or token in e, and limits the child's
-// expiry to the parent's.
+// inherit records token, the token that authorized the request, as the parent of the new key or token in e.
+// It also makes the new key or token expire no later than its parent. It does nothing if token is empty.
 func (r *Registry) inherit(e *Entry, token string) error {
 	if token == "" {
 		return nil

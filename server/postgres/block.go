@@ -58,8 +58,9 @@ func (b *txBlock) checkCommand(c command.Command) error {
 	return nil
 }
 
-// transaction returns the block's transaction, and begins one if necessary. It fails if the user may no
-// longer read: a client can keep a transaction open indefinitely, and name later revisions in it.
+// transaction returns the transaction of the session's current SQL transaction block, and begins it if
+// necessary. It fails if the user has lost the right to read. That check is needed because a client can keep
+// a transaction open indefinitely, and read later revisions in it.
 func (s *session) transaction() (*database.Transaction, error) {
 	var err error
 	switch b := &s.block; {
@@ -134,7 +135,8 @@ func (s *session) commit(ctx context.Context) error {
 	return nil
 }
 
-// commitSoFar commits the block's changes, and lets the block continue with a new transaction.
+// commitSoFar commits the changes of the session's [txBlock]. The block stays open, and continues with a new
+// transaction.
 func (s *session) commitSoFar(ctx context.Context, message string) (database.CommitResult, error) {
 	b := &s.block
 	s.startCursors()
@@ -152,7 +154,7 @@ func (s *session) commitSoFar(ctx context.Context, message string) (database.Com
 	return done, nil
 }
 
-// writeChanges commits the block's transaction, if it has begun.
+// writeChanges commits the transaction of the session's [txBlock], if that transaction has begun.
 func (s *session) writeChanges(ctx context.Context, message string) (done database.CommitResult, err error) {
 	b := &s.block
 	if b.tx == nil {
@@ -190,7 +192,7 @@ func (s *session) reportCommit(done database.CommitResult) {
 	}
 }
 
-// rollback ends the block, and discards its uncommitted changes and settings.
+// rollback ends the session's SQL transaction block, and discards its uncommitted changes and settings.
 func (s *session) rollback() {
 	s.endPortals(false)
 	if s.block.tx != nil {

@@ -26,7 +26,8 @@ func (s *session) env() *pgtype.Env {
 	return env
 }
 
-// tableOptions returns the options for a statement in a workspace.
+// tableOptions returns the options for a statement that accesses the repository through the
+// [sqledit.Workspace] w.
 func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtable.Options {
 	env, in := s.env(), inputsOf(ctx)
 	system := s.catalog.Open(ctx, w)

@@ -81,8 +81,8 @@ func (s *session) releaseLocks(held *[]locks.Request, keep int) {
 }
 
 // runLocking runs a statement with FOR UPDATE, and locks its rows. If another connection has written one of
-// them since the transaction's state, the transaction moves on to the newest state and the statement runs
-// again. Where that is not possible, the commit finds out whether the rows have changed.
+// these rows after the snapshot that the transaction reads, the transaction moves to the newest snapshot, and
+// the statement runs again. If the transaction cannot move, its commit checks whether the rows have changed.
 func (s *session) runLocking(p *portal, answer func() error) error {
 	tx, err := s.transaction()
 	if err != nil {
@@ -161,8 +161,9 @@ func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock
 }
 
 // lockForCommit waits for the connections that have locked rows which the transaction writes, and keeps
-// others from locking them until the commit has ended. It holds none of these locks while it waits: the
-// client has not chosen their order, and must not get a deadlock from it.
+// others from locking these rows until the commit has ended. While it waits for one of these locks, it holds
+// none of the others. The client has not chosen the order in which they are taken, and so must not get a
+// deadlock because of that order.
 func (s *session) lockForCommit(ctx context.Context) error {
 	b := &s.block
 	keys := b.tx.WrittenKeys()

@@ -25,8 +25,9 @@ type memoryLimits struct {
 	overdraft chan struct{}
 
 	wait time.Duration // how long a session waits for memory before the client gets an error
-	// stall is how far the transfer of a large message, which counts against the budget, may fall behind the
-	// rate minBytesPerSecond.
+	// stall is the longest time by which the transfer of a large message may lag behind a transfer at the
+	// rate minBytesPerSecond. There is a limit because the message counts against the memory budget
+	// meanwhile.
 	stall time.Duration
 }
 
@@ -36,7 +37,8 @@ const (
 	allKeptBytes    = 128 << 20
 	allWorkBytes    = 256 << 20
 
-	// Amounts that a connection may use without being counted.
+	// Amounts of memory and of SQL tokens that a connection may use without counting against the limits for
+	// all connections.
 	freeMessageBytes = 64 << 10
 	freeTokens       = 1 << 12
 	freeKeptBytes    = 1 << 20
@@ -55,16 +57,16 @@ func newMemoryLimits() memoryLimits {
 	}
 }
 
-// budget is a counting semaphore. Unlike one with a queue, it lets a small request pass a large one that
-// waits. It is safe for concurrent use.
+// budget is a counting semaphore. Unlike a semaphore with a queue, it lets a small request pass a large
+// request that is waiting. It is safe for concurrent use.
 type budget struct {
 	mu       sync.Mutex
 	free     int
 	released chan struct{} // closed by the next release; nil if there is no waiter
 }
 
-// tryAcquire takes n units if they are free. Otherwise it returns a channel that is closed at the next
-// release.
+// tryAcquire takes the amount n from the budget if that much is free. Otherwise it returns a channel that is
+// closed at the next release.
 func (b *budget) tryAcquire(n int) (ok bool, released <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -78,7 +80,7 @@ func (b *budget) tryAcquire(n int) (ok bool, released <-chan struct{}) {
 	return false, b.released
 }
 
-// acquire takes n units, waiting at most wait for them.
+// acquire takes the amount n from the budget. If not enough is free, it waits for at most the duration wait.
 func (b *budget) acquire(ctx context.Context, n int, wait time.Duration) error {
 	timeout := time.After(wait)
 	for {
@@ -196,7 +198,7 @@ type rowReservation struct {
 	reservedBytes int64
 }
 
-// reserve grows the reservation, if needed, so that it covers sending row.
+// reserve reserves more memory for the session, if that is needed to send row to the client.
 func (r *rowReservation) reserve(row []pgtype.Value) error {
 	size := int64(valuesBytes(row))
 	if size > maxRowBytes {

@@ -29,8 +29,8 @@ func (s *session) runPrepare(c command.Prepare) error {
 	return s.prepareNamed(c.Name, c.Statement, stated)
 }
 
-// bindExecute turns the portal of an EXECUTE into a portal of the prepared statement, which then locks, waits
-// and runs again like any other.
+// bindExecute turns the portal of an EXECUTE into a portal of the prepared statement that it names. That
+// statement then takes locks, waits and is retried like any other statement.
 func (s *session) bindExecute(p *portal, c command.Execute) error {
 	if err := s.block.checkCommand(c); err != nil {
 		return err

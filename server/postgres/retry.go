@@ -66,7 +66,8 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 // outlast their transaction.
 func (s *session) forbidRerun() { s.held = nil }
 
-// dropHeldAnswer takes the answer of the running statement out of the buffer, if it is still there.
+// dropHeldAnswer removes the running statement's response from the output buffer, if the response is still
+// there.
 func (s *session) dropHeldAnswer() {
 	if h := s.held; h != nil {
 		s.out = s.out[:h.from]
@@ -74,7 +75,8 @@ func (s *session) dropHeldAnswer() {
 	}
 }
 
-// rerun replaces the held answer by running its statement again.
+// rerun runs a statement again, and replaces that statement's buffered, unsent answer ([heldAnswer]) with the
+// new answer.
 func (s *session) rerun() error {
 	h := s.held
 	later := slices.Clone(s.out[h.to:])

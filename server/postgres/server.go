@@ -34,8 +34,9 @@ type Options struct {
 	Connect func(ctx context.Context, login Login) (*database.Database, error)
 	TLS     *tls.Config
 	Clear   bool // allow passwords without TLS from other machines
-	// Connections limits the clients that are logged in; if Shared, one user gets at most half of them. In
-	// addition, up to Connections logins may be in progress from one machine, and twice that in total.
+	// Connections is the maximum number of clients that are logged in. If Shared is set, one user gets at
+	// most half of that number. In addition, up to Connections logins may be in progress from one machine,
+	// and twice as many in total.
 	Connections int
 	Shared      bool // there are several users
 	// Patience is how long a client may leave a transaction idle, or an answer unread. Zero means ten
@@ -143,7 +144,7 @@ func (v *Server) beginLogin(conn net.Conn) bool {
 	return true
 }
 
-// endLogin removes a connection from the count of beginLogin.
+// endLogin removes a connection from the number of logins in progress, to which beginLogin added it.
 func (v *Server) endLogin(conn net.Conn) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

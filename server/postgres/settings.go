@@ -69,7 +69,7 @@ var knownSettings = [...]setting{
 	{name: messageSetting},
 	{name: exceptionsSetting, value: "null"},
 
-	// Tools set these routinely, so they are accepted without a warning.
+	// Tools routinely set the following settings, so changes to them are accepted without a warning.
 	{name: "search_path", value: `"$user", public`},
 	{name: "extra_float_digits", value: "1"},
 	{name: "synchronous_commit", value: "on"},

@@ -23,7 +23,8 @@ const (
 	maxPasswordBytes = 1 << 10
 )
 
-// serve serves a connection that beginLogin has counted, and closes it.
+// serve serves a connection, and closes it. beginLogin must already have counted the connection as a login in
+// progress.
 func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	ctx, end := context.WithCancelCause(ctx)
 	s := newSession(ctx, v, conn)
@@ -146,7 +147,7 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 		}
 	}
 	if unknown != nil || hello.ProtocolVersion != pgproto3.ProtocolVersion30 {
-		// Despite its name, the field holds the whole version number, as Postgres sends it.
+		// Despite its name, NewestMinorProtocol holds the whole version number, as Postgres sends it.
 		s.send(&pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: unknown})
 	}
 }

@@ -90,7 +90,7 @@ func (st *statement) needParams(n int) {
 	}
 }
 
-// prepareInner prepares the query in a command.
+// prepareInner prepares an SQL statement that is nested in another command.
 func (s *session) prepareInner(ctx context.Context, sql string, params []pgtype.Type) (*statement, error) {
 	st := &statement{sql: sql, params: slices.Clone(params), isInner: true}
 	err := s.describeSQL(ctx, st)
@@ -98,8 +98,8 @@ func (s *session) prepareInner(ctx context.Context, sql string, params []pgtype.
 	return st, err
 }
 
-// describeSQL describes a statement that is not a command. For a long INSERT, it examines only the first
-// batch.
+// describeSQL describes an SQL statement other than the session commands that package command parses. The
+// rows of a long INSERT are parsed in groups, and it examines only the first group.
 func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	tx, err := s.transaction()
 	if err != nil {

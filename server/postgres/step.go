@@ -30,13 +30,14 @@ type lockCall struct {
 	succeeded bool
 }
 
-// maxLockCalls limits the lock results that a transaction records. A transaction with more cannot be
-// replayed.
+// maxLockCalls limits how many attempts to take or release a lock a transaction records, each with its
+// result. The statements of a transaction with more attempts cannot be replayed.
 const maxLockCalls = 1 << 14
 
 type stepInputsKey struct{}
 
-// runStep runs a step of the block's transaction, and records it with its inputs.
+// runStep runs a statement in the session's current SQL transaction. It records the statement with its
+// inputs, such as the settings and the random seed, so that it can be replayed on a later state.
 func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 	in := &stepInputs{settings: s.settings.settingValues, began: time.Now()}
 	_, _ = cryptorand.Read(in.seed[:]) // rand.Read never fails
@@ -55,7 +56,8 @@ func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 	return s.block.tx.RunStep(ctx, step)
 }
 
-// inputsOf returns the inputs of the step that ctx belongs to, or fresh inputs outside a step.
+// inputsOf returns the [stepInputs] of the statement that runs under ctx, or fresh inputs if ctx carries
+// none.
 func inputsOf(ctx context.Context) *stepInputs {
 	in, ok := ctx.Value(stepInputsKey{}).(*stepInputs)
 	if !ok {
@@ -64,8 +66,8 @@ func inputsOf(ctx context.Context) *stepInputs {
 	return in
 }
 
-// callLockOnce calls fn, which takes or releases a lock, and records whether it has succeeded. A replay gets
-// the recorded result instead.
+// callLockOnce calls fn, which takes or releases a lock, and records whether it has succeeded. If the
+// statement is being replayed on a later state, it returns the recorded result instead of calling fn.
 func (s *session) callLockOnce(ctx context.Context, name string, fn func() (bool, error)) (bool, error) {
 	in := inputsOf(ctx)
 	if in.isReplay {

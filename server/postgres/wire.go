@@ -55,7 +55,9 @@ func (s *session) flush() error {
 	return s.writeErr
 }
 
-// flushIfFull flushes the output buffer if it has reached bufferBytes, unless a held answer may stay in it.
+// flushIfFull flushes the output buffer if it has reached bufferBytes. The exception is an answer that is
+// being held back because its statement may have to run again: that answer stays in the buffer if keepHeld
+// allows it.
 func (s *session) flushIfFull() error {
 	if len(s.out) < bufferBytes {
 		return nil

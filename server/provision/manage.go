@@ -25,7 +25,8 @@ func (s *Service) EditBranch(ctx context.Context, who object.Identity, repositor
 	return b, err
 }
 
-// Delete deletes a repository for one of its administrators, unless it has a protected branch.
+// Delete deletes a repository at the request of one of its administrators. It refuses if the repository has a
+// protected branch.
 func (s *Service) Delete(ctx context.Context, who object.Identity, repository string) error {
 	err := s.move(ctx, who, repository, "")
 	s.logEdit("repository", err, who, "repository", repository, "to", "")

@@ -20,7 +20,7 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 	}
 
 	// Count this creation as pending before counting the existing repositories, so that two concurrent calls
-	// cannot both take the last slot.
+	// cannot both succeed when the quota allows only one more repository.
 	count := s.addPending(person, 1)
 	done = func() { s.addPending(person, -1) }
 

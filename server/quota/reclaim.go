@@ -24,7 +24,8 @@ func (s *Service) noteChange(ctx context.Context, repository string) {
 	}
 }
 
-// reclaim collects garbage if a branch has been deleted since its last call.
+// reclaim collects a repository's garbage if one of its branches has been deleted since reclaim last ran for
+// that repository.
 func (s *Service) reclaim(ctx context.Context, repository string, r *repo.Repo) error {
 	seen, newest, isDue := s.reclaimed[repository], uint64(0), false
 	for e, err := range r.Operations(ctx) {

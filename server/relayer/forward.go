@@ -53,7 +53,8 @@ func (s *Service) Open(ctx context.Context, repository string, route []string) (
 		return nil, err
 	}
 
-	// Only a daemon can say whether the next ledger forwards its own links.
+	// A route of several links needs a daemon at the next ledger, because only a daemon can say whether that
+	// ledger forwards requests over its own links.
 	address := c.Address(first)
 	isLedger := (first.Kind == link.Aergo || first.Kind == via.Name) && address != "" && address != links.Forwarded
 	if !isLedger || len(route) > 1 && !links.IsDaemon(address) {

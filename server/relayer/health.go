@@ -63,8 +63,8 @@ func (s *Service) watchHealth(repository string, loop *links.Loop) {
 	})
 }
 
-// diagnose returns the health of a repository's links. It returns nil if the repository cannot be read, which
-// the loop logs.
+// diagnose returns the health of a repository's links. It returns nil if the repository cannot be read; the
+// links.Loop logs that error.
 func (s *Service) diagnose(ctx context.Context, repository string, loop *links.Loop) (found []linkHealth) {
 	c := loop.Client()
 	defer func() { _ = c.Close() }() // read-only, so errors do not matter

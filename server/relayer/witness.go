@@ -73,8 +73,8 @@ func parseDuty(rule string) (*duty, error) {
 	return d, nil
 }
 
-// linkWitness runs the duties of one link sequentially, so that the statements that they propose do not
-// compete for the same statement number.
+// linkWitness runs the configured witness tasks ([duty]) of one link sequentially, so that the statements
+// that these tasks propose do not compete for the same statement number.
 type linkWitness struct {
 	duties []*duty
 	log    *slog.Logger
@@ -139,8 +139,9 @@ func (s *Service) startWitnesses() error {
 	return nil
 }
 
-// useAsWitness connects c to the repository of a duty, with the daemon's key, and calls fn. It fails while
-// the repository lacks the duty's link, because a links.Loop would not report a missing link.
+// useAsWitness connects c to the repository named by the witnessing task d, with the daemon's key, and calls
+// fn. It fails if that repository lacks the link that d names, because a [links.Loop] would not report a
+// missing link.
 func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn func() error) error {
 	own, err := s.host.Owner(ctx)
 	if err != nil {
@@ -159,8 +160,8 @@ func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn
 	})
 }
 
-// runRound is the links.Task of a witness. It checks the source for each duty that is due, and votes on other
-// witnesses' statements as soon as the repository has changed.
+// runRound is the links.Task of a witness. It runs each configured check of the linked source ([duty]) that
+// is due, and votes on other witnesses' statements as soon as the repository has changed.
 func (w *linkWitness) runRound(ctx context.Context, c *links.Client, l *link.Link) error {
 	if isHub, err := attestor.IsHubLink(ctx, c, l); err != nil {
 		return err

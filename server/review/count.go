@@ -14,8 +14,9 @@ import (
 // maxCounted caps the count of open proposals. At this count the tab shows "99+".
 const maxCounted = 100
 
-// openCounter counts open proposals for the tab. Reading a proposal plans its merge, which is too slow for
-// every page, so a count is cached until a branch moves.
+// openCounter counts open proposals, for the tab that shows their number on each page. Reading a proposal
+// involves planning its merge, which is too slow to do for every page, so a count is cached until a branch
+// moves.
 type openCounter struct {
 	counts *lru.Cache[[sha256.Size]byte, int] // by a digest of the branches
 }

@@ -136,7 +136,8 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 
 var errFull = errors.New("the page is full")
 
-// readChange lays out the rows of one page.
+// readChange reads the rows that the proposal changes, as many as fit one page, and prepares them for display
+// with their comments.
 func (m *proposalView) readChange(v gateway.Visit) error {
 	var list []repo.Difference
 	seen := uint64(0)

@@ -28,7 +28,7 @@ type ActFunc func(v gateway.Visit, fn func(repo.API) error) error
 
 type server struct{ act ActFunc }
 
-// Part returns the pages and the routes.
+// Part returns the web pages and API routes for proposals and protected branches, to be added to a gateway.
 func Part(act ActFunc) gateway.Part {
 	s := server{act}
 	return gateway.Part{
@@ -64,9 +64,9 @@ func remoteOf(v gateway.Visit) string {
 	return proposal.DefaultRemote(remotes, v.Branches())
 }
 
-// readHandler returns a handler that calls the function list if the URL names no proposal, and otherwise
-// calls the function one with the named proposal. Proposals reveal all branches, so the caller must be
-// allowed to read all branches.
+// readHandler returns a handler for reading proposals. If the URL names no proposal, the handler calls its
+// first argument, list. Otherwise it passes the named proposal to its second argument. Proposals reveal all
+// branches, so the caller must be allowed to read all branches.
 func readHandler(
 	list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error),
 ) func(gateway.Visit) (gateway.Answer, error) {

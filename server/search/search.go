@@ -41,8 +41,8 @@ type Request struct {
 	MayRead func(name string, r *repo.Repo) (bool, error)
 }
 
-// Hit is a repository, table, key or cell that contains the text. Fields that are more specific than the
-// match are empty.
+// Hit is a repository, table, key or cell that contains the search text. The fields for smaller units than
+// the match are empty; for example, a match in a table's name has no Key.
 type Hit struct {
 	Repository string `json:"repository"`
 	Table      string `json:"table"`

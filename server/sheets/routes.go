@@ -12,7 +12,7 @@ import (
 	"aergo/server/gateway"
 )
 
-// defaultRows is the number of rows in a window if the request gives no limit.
+// defaultRows is the number of a sheet's rows that are returned if the request gives no limit.
 const defaultRows = 100
 
 type windowJSON struct {

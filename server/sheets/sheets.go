@@ -31,7 +31,7 @@ type Options struct {
 	// As calls fn with a repository that signs on behalf of the caller, and with the API that must be used to
 	// update that repository's branches.
 	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.API) error) error
-	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
+	// Signs returns an error if nothing can be signed for the caller. If Signs is nil, signing is always
 	// possible.
 	Signs func(v gateway.Visit) error
 	// Local makes the sheets show the command line's uncommitted changes.
@@ -43,7 +43,7 @@ type server struct {
 	cache sheet.Cache
 }
 
-// Part returns the page and the routes.
+// Part returns the page and the HTTP routes that add the table editor to the gateway.
 func Part(opts Options) gateway.Part {
 	s := &server{Options: opts}
 	view := []string{"table", "branch", "sort", "order", "filter", "search", "only"}

@@ -16,10 +16,10 @@ import (
 	"aergo/internal/hint"
 )
 
-// ErrBusy is returned if a request cannot get a slot.
+// ErrBusy is returned if a request is not admitted because too many requests are running.
 var ErrBusy = hint.With(errors.New("too many concurrent requests"), "try again in a moment")
 
-// maxWait is how long a request waits for a free slot.
+// maxWait is how long a request waits to be admitted while too many others are running.
 const maxWait = 2 * time.Second
 
 // Gate is a semaphore that limits concurrent requests, in total and per client.
@@ -55,7 +55,7 @@ func (g *Gate) Enter(ctx context.Context, client string) (leave func(), err erro
 	return nil, err
 }
 
-// Clients returns the number of clients that hold a slot or wait for one.
+// Clients returns the number of clients that have a request running or waiting to be admitted.
 func (g *Gate) Clients() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -72,8 +72,8 @@ func (s *server) change(v gateway.Visit, action gateway.Action, b ref.Branch, co
 			return fn(repo.Over(r.Inside().OnBranch(b.Name)))
 		}
 
-		// The API makes the change through another process or a network, which can change only the branch
-		// that is checked out.
+		// This API forwards the change to another process or to a network. Either of these can change only
+		// the branch that is checked out.
 		_, current, err := api.Branches(v.Context())
 		if err != nil {
 			return err

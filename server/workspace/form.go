@@ -20,7 +20,7 @@ type form struct {
 	post   func(v gateway.Visit) (gateway.Answer, error)
 }
 
-// notice is the outcome of the last form, at the top of a page.
+// notice is the outcome of the last HTML form that the user submitted, as shown at the top of a page.
 type notice struct {
 	Problems []gateway.Problem
 	Commit   *repo.Block // the commit that the form has made, if any

@@ -18,7 +18,8 @@ import (
 	"aergo/table/keytext"
 )
 
-// conflictID identifies a conflict in a form, with a fingerprint of the values that the page showed.
+// conflictID identifies a conflict in a posted HTML form, with a fingerprint of the values that the page
+// showed.
 type conflictID struct {
 	Table string // empty for a waiting transaction without a conflicting cell
 	Tuple []byte // the encoded key; empty for a schema

@@ -41,7 +41,7 @@ type side struct {
 	By         *repo.Writer
 }
 
-// sideField is one field of a side whose value is a whole row.
+// sideField is one field of a row that is offered, as a whole, as one way to resolve a conflict (a [side]).
 type sideField struct{ Name, Text string }
 
 // Limits on the sides and fields that the page shows for one conflict.

@@ -134,8 +134,9 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 		return err
 	}
 
-	// If the upload is identical to a working file, record it as a commit. Undoing a commit leaves the file's
-	// edits uncommitted, so that the file does not lose them.
+	// If the upload is identical to a working file, log the operation as a commit instead of an import.
+	// Undoing a commit makes its edits uncommitted again, so an undo does not remove them from the working
+	// file.
 	command := "import"
 	if j.plan.IsInPlace {
 		command = "commit"
@@ -166,7 +167,8 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 // noBase is the value of the parameter "base" for a file that replaces the table's rows.
 const noBase = "none"
 
-// chooseBase sets the commit that the file started from: by default, the caller's last download.
+// chooseBase sets the commit on which the edits in the uploaded file are based. By default that is the commit
+// at which the caller last downloaded the table.
 func (j *uploadJob) chooseBase() error {
 	v := j.visit
 	if j.plan.IsNew || j.plan.IsInPlace {

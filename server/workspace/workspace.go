@@ -23,15 +23,16 @@ import (
 //go:embed web
 var files embed.FS
 
-// Change is the right to upload files, change columns, create branches, merge and revert. The gateway's
-// Access is asked for it with a branch.
+// Change is the right to upload files, change columns, create branches, merge and revert. It is checked per
+// branch, by calling the gateway's Access.
 const Change gateway.Action = "change tables and branches"
 
 // Options configure the pages.
 type Options struct {
 	// As calls fn with an API that signs for the caller. command names the change in the operation log.
 	As func(v gateway.Visit, command string, fn func(repo.API) error) error
-	// Clone is nil on a daemon.
+	// Clone describes the repository if the pages are served on its owner's machine. It is nil if a daemon
+	// serves them.
 	Clone *Clone
 }
 
@@ -41,7 +42,8 @@ type Clone struct {
 	Folder string
 	// Describe returns a commit message, for use if the owner has given none.
 	Describe func(ctx context.Context, api repo.API, staged []worktree.StageResult) string
-	// Publish creates a repository from this one, in a folder or on a host, and makes it the remote origin.
+	// Publish creates a copy of this repository at address, in a folder or on a host, and adds the copy as
+	// the remote named "origin".
 	Publish func(ctx context.Context, address string) error
 }
 
@@ -56,7 +58,7 @@ type server struct {
 // maxTransfers is the number of uploads and downloads that are converted at a time.
 const maxTransfers = 2
 
-// Part returns the pages and the routes.
+// Part returns this package's pages and HTTP routes, for adding to a gateway.
 func Part(opts Options) gateway.Part {
 	s := &server{Options: opts, transfers: make(chan struct{}, maxTransfers)}
 	download := []string{"table", "at", "format"}

@@ -11,7 +11,7 @@ import (
 // Verb is the kind of a statement.
 type Verb uint8
 
-// The verbs.
+// The kinds of SQL statement.
 const (
 	Select   Verb = iota
 	Insert        // INSERT

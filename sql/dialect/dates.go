@@ -11,7 +11,8 @@ const DateCollation = "dates"
 // isDate reports whether values of a kind are compared as dates.
 func (k Kind) isDate() bool { return k >= Date && k <= Dated }
 
-// isCollated reports whether dates of a kind need their collation even when compared with each other.
+// isCollated reports whether dates of kind k need their SQLite collation even when they are compared with
+// other dates of that kind.
 func (k Kind) isCollated() bool { return k == TimestampZ || k == Dated }
 
 // makeDatesComparable makes values compare as dates if one of them is a date.

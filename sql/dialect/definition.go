@@ -39,10 +39,11 @@ type Default struct {
 	IsRequired bool   // the column is NOT NULL
 }
 
-// Definition returns the content of a CREATE, ALTER or DROP.
+// Definition returns the parsed details of a CREATE, ALTER or DROP statement.
 func (s *Statement) Definition() *Definition { return s.definition }
 
-// ErrorInRules returns an error at a line and column of Definition.Ruled.
+// ErrorInRules returns an error about the given line and column of Definition.Ruled. It translates them to a
+// position in the statement's source.
 func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
 	for _, at := range slices.Backward(s.definition.comparisons) {
 		if inserted := ErrorAt(s.definition.Ruled, at, "", ""); inserted.Line == line && inserted.Column < column {
@@ -73,8 +74,8 @@ var typeWords = map[Kind][]string{
 	Any:        {"any"},
 }
 
-// parseIfExists reads an optional IF EXISTS, or IF NOT EXISTS if it is passed "not", and reports whether it
-// was present.
+// parseIfExists reads an optional IF EXISTS, and reports whether it was present. If it is called with the
+// argument "not", it reads IF NOT EXISTS instead.
 func (p *parser) parseIfExists(not ...string) bool {
 	if !p.Accept("if") {
 		return false
@@ -120,8 +121,8 @@ func (p *parser) parseCreateTable() *Definition {
 	return d
 }
 
-// comparisonWithTrue completes a check that is only a cast to a boolean. AERGOSQL refuses any cast as a whole
-// condition, and the editions have frozen that.
+// comparisonWithTrue is appended to a CHECK condition that is only a cast to a boolean. AERGOSQL refuses a
+// condition that is only a cast, and the rules of existing editions cannot be changed to allow it.
 const comparisonWithTrue = " = TRUE"
 
 // findCastChecks returns the offset in the source after each cast of the form CHECK (CAST(... AS BOOL)).
@@ -154,8 +155,8 @@ func isWholeCheck(tokens []token, first, last int) bool {
 	return first > 0 && tokens[first].Word == "(" && tokens[first-1].Word == "check"
 }
 
-// parseTableElement reads a column, the primary key or a constraint of a new table, and reports whether it
-// skipped any rules.
+// parseTableElement reads a column, the primary key or a constraint of a new table. It reports whether it has
+// skipped over the text of any constraint instead of parsing it.
 func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 	if p.Is("constraint") && p.Peek(2).Word == "primary" {
 		p.Pos += 2

@@ -23,8 +23,8 @@ const (
 	guardText  guard = "shown" // replaces an exception by its text
 )
 
-// guardOperands chooses the guards for the operands of e that may be exceptions, and determines whether e may
-// be an exception itself.
+// guardOperands chooses a wrapping SQL function ([guard]) for each operand of e whose value may not fit its
+// column's type. It also determines whether e itself may yield such a value.
 func (e *expr) guardOperands() {
 	if e.op == opQuery && len(e.query.columns) == 1 {
 		e.odd = e.query.columns[0].Odd
@@ -47,7 +47,8 @@ func (e *expr) guardOperands() {
 	}
 }
 
-// guardBy wraps e in the guard g if e may be an exception, and preserves its collation.
+// guardBy wraps e in the SQL function g if the value of e may not fit its column's type. It preserves e's
+// collation.
 func (e *expr) guardBy(g guard) {
 	if e == nil || !e.odd {
 		return
@@ -170,7 +171,8 @@ func (t *term) sortLast(results []Column) {
 	}
 }
 
-// resultIndex returns the index of the result column that a term refers to by name or number, or -1.
+// resultIndex returns the index of the result column that the ORDER BY term t refers to by name or number, or
+// -1.
 func (t *term) resultIndex(results []Column) int {
 	switch e := t.value; {
 	case e.op == opLiteral && e.kind == Integer && e.parameter == nil:
@@ -196,7 +198,8 @@ func (t *term) findBools(p *selectCore, results []Column) {
 	}
 }
 
-// writeGuarded writes an expression inside its guard function, if it has one.
+// writeGuarded writes the expression e. If e has a [guard], the SQL function that handles values which do not
+// fit their column's type, it writes e as the argument of that function.
 func (w *writer) writeGuarded(e *expr) {
 	if e.guard == "" {
 		w.writeBare(e)

@@ -74,7 +74,8 @@ func (p *parser) checkDepth(e *expr) *expr {
 	return e
 }
 
-// parseExpr reads an expression whose operators have a higher precedence than above.
+// parseExpr reads an expression. It stops at the first operator whose precedence is at most the value of the
+// parameter named above.
 func (p *parser) parseExpr(above int) *expr {
 	p.enter()
 	defer p.leave()

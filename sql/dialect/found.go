@@ -108,7 +108,8 @@ type incrementFinder struct {
 	others []*source // sources that do not depend on the changed row
 }
 
-// items returns the columns of TargetRowsQuery for an assignment.
+// items returns the three result columns that TargetRowsQuery selects for one assignment of an UPDATE: the
+// old value, the new value, and the amount added, which is NULL unless the assignment is an increment.
 func (a incrementFinder) items(set assignment) []*item {
 	at := set.column.token.At
 	added, ok := a.remainder(set.value, set.column.text)
@@ -119,8 +120,8 @@ func (a incrementFinder) items(set assignment) []*item {
 	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
 }
 
-// remainder removes a column from a sum and returns the remainder, or nil if nothing remains. It returns
-// false if the expression is not such a sum, or if the remainder depends on the row or on a query.
+// remainder takes a sum e that has column as a term, and returns the sum of the other terms, or nil if there
+// are none. It returns false if e is not such a sum, or if the other terms depend on the row or on a query.
 func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 	switch {
 	case e.op == opList && len(e.args) == 1:

@@ -20,7 +20,8 @@ const RangePlaces = 6
 // RangeFunction is the SQL function that converts an exact number to millionths, or fails.
 const RangeFunction = "range_units"
 
-// resolveRange decides whether the frame of a window is measured in millionths.
+// resolveRange decides whether the sort values and the offsets of a window's RANGE frame are converted to
+// integers that count millionths; see [RangeFunction].
 func (r *resolver) resolveRange(w *window, sc *scope) {
 	w.scaled = nil
 	offset := slices.IndexFunc(w.frame, func(t token) bool { return t.Kind == lexer.Number })
@@ -59,8 +60,8 @@ func (r *resolver) resolveRange(w *window, sc *scope) {
 	w.scaled = whole
 }
 
-// RangeUnits returns a number in millionths. It returns false if the result is not an integer, or is so large
-// that adding an offset could overflow.
+// RangeUnits returns n multiplied by one million. It returns false if the result is not an integer, or is so
+// large that adding the offset of a window frame's RANGE bound could overflow.
 func RangeUnits(n decimal.Number) (int64, bool) {
 	const most = 1e18
 	units, ok := n.Mul(decimal.Int(1e6)).Int64()
@@ -81,7 +82,8 @@ func (w *window) withBases(named []*window) *window {
 	return out
 }
 
-// writeScaledWindow writes the inside of a window whose frame is in millionths.
+// writeScaledWindow writes the definition of a window, without its parentheses, for a window whose frame
+// offsets have been scaled to count millionths.
 func (w *writer) writeScaledWindow(win *window) {
 	if win.partition != nil {
 		w.put("PARTITION BY")

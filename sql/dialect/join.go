@@ -33,7 +33,8 @@ type Equality struct {
 	Left  int // the table whose LEFT JOIN has this condition; -1 if it holds for every result
 }
 
-// asJoin describes a resolved query as a join. It returns nil if the query does anything else.
+// asJoin describes a query, whose names have been resolved, as a [Join]. It returns nil if the query does
+// more than a Join can describe.
 func (q *query) asJoin() *Join {
 	if len(q.parts) != 1 || len(q.common) > 0 || len(q.limit) > 0 {
 		return nil

@@ -168,8 +168,8 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 	}
 }
 
-// setResultKind sets the kind of an expression whose result loses its collation in SQLite, and adds the
-// wrapper that restores the collation.
+// setResultKind sets the inferred type of an expression whose result loses its collation in SQLite, and wraps
+// the expression in the SQL that restores the collation.
 func (e *expr) setResultKind(kind Kind) {
 	e.kind = kind
 	if kind.isExact() {
@@ -257,7 +257,7 @@ func (r *resolver) resolvePrefix(e *expr) {
 	}
 }
 
-// makeNativeInteger makes an expression a native integer, which bitwise operators need.
+// makeNativeInteger makes an expression yield one of SQLite's own integers, which bitwise operators need.
 func (e *expr) makeNativeInteger() {
 	if !e.kind.isNative() {
 		e.wrap = wrapInteger

@@ -12,13 +12,14 @@ import (
 	"aergo/table/value"
 )
 
-// A parameter is a literal whose token is made from its value each time it is resolved, so it is treated
-// exactly like any other literal. SQLite gets it as a bound value, never in the text of a statement.
+// A statement's parameter is handled as a literal. Each time the parameter is resolved, a token is made from
+// its current value, so it is treated exactly like a literal in the source. SQLite gets it as a bound value,
+// never in the text of a statement.
 
 // maxParameters bounds the parameters of a statement, as SQLite does.
 const maxParameters = 32766
 
-// parameter is shared by all occurrences of one name in a statement.
+// parameter is a parameter of an SQL statement. All placeholders with the same name share one parameter.
 type parameter struct {
 	first token
 	given *param.Param // nil if the statement is only being described
@@ -60,7 +61,8 @@ func (p *parser) parseParameter(e *expr) {
 	p.values[t.At] = true
 }
 
-// checkParameters refuses parameters that were not read as values, among the tokens of a statement.
+// checkParameters refuses a statement if its tokens include a parameter in a place where the parser did not
+// read a value.
 func (p *parser) checkParameters(tokens []token) {
 	for _, t := range tokens {
 		if t.Kind == lexer.Parameter && !p.values[t.At] {
@@ -127,8 +129,9 @@ func (s *Statement) SetParameters(params []param.Param) {
 	}
 }
 
-// ParameterKind returns the kind that the uses of a parameter expect, or Null if none does. It is known
-// once the statement has been written.
+// ParameterKind returns the kind of value that the statement expects for the named parameter, or Null if no
+// use of the parameter implies a kind. The result is valid once the statement has been translated into SQL
+// for SQLite.
 func (s *Statement) ParameterKind(name string) Kind {
 	if p := s.parameters[name]; p != nil {
 		return p.kind

@@ -12,15 +12,17 @@ import (
 
 // ScanRequest describes the rows that one use of a table in a statement needs.
 type ScanRequest struct {
-	// Conditions hold for all rows that the statement needs. They compare values of the column's own kind.
-	// Without Measures the statement checks the rows again, so the table may return other rows too.
+	// Conditions are true for all rows that the statement needs. Each compares a column with a value of the
+	// column's own kind. If the field Measures is empty, the statement checks the rows again, so the table
+	// may return other rows too.
 	Conditions []Condition
-	// Measures, if not empty, requests groups instead of rows; see summary.go. The first measure is the
-	// number of rows.
+	// Measures, if not empty, lists aggregates for the table to compute, so that it returns groups instead of
+	// rows; see summary.go. The first aggregate is the number of rows.
 	Measures []Measure
 	// Keys holds the encoded keys of the only rows that are needed, in ascending order, or nil for all rows.
 	Keys [][]byte
-	// Words, if not nil, is a search that all needed rows match. The statement checks the rows again.
+	// Words, if not nil, is a full-text search that every row needed by the statement matches. The statement
+	// itself checks the returned rows against the search again.
 	Words *WordSearch
 }
 

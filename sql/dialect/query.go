@@ -17,7 +17,7 @@ type Query struct {
 	// tables that are missing from the plan, because their rows are counted without being read.
 	Explains bool
 	Counted  []string
-	// Join is nil unless the statement is a plain join.
+	// Join is nil unless the statement is a simple join on equal columns, as [Join] defines it.
 	Join *Join
 
 	names  map[string]bool // lower-case column names in Text; nil if it may use any column

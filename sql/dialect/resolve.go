@@ -169,8 +169,9 @@ func (e *expr) makeExact() {
 	}
 }
 
-// resolveCommonTable resolves a query that WITH names. Its later parts can refer to the query itself, and can
-// widen a column from integers to exact numbers. In that case the whole query is resolved again.
+// resolveCommonTable resolves a query that WITH names. In a compound query, the SELECTs after the first can
+// refer to the query itself, and can widen a column from integers to exact numbers. If a column is widened,
+// the whole query is resolved again.
 func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 	named := func(columns []Column) []Column {
 		columns = slices.Clone(columns)
@@ -198,7 +199,8 @@ func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 	}
 }
 
-// resolveCore resolves one part of a query, and returns its columns and its scope.
+// resolveCore resolves the names in one SELECT or VALUES of a possibly compound query. It returns the result
+// columns, and the scope in which the names were looked up.
 func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	sc := &scope{outer: outer, windows: p.windows}
 	var columns []Column
@@ -257,7 +259,8 @@ func (i *item) name() string {
 	return i.text
 }
 
-// resolveSources resolves the sources of a FROM clause. Arguments may refer to earlier tables.
+// resolveSources resolves the sources of a FROM clause. The arguments of a table-valued function may refer to
+// tables that are listed before it.
 func (r *resolver) resolveSources(all []*source, sc *scope) {
 	for _, s := range all {
 		r.resolveSource(s, sc)
@@ -321,7 +324,8 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 	}
 }
 
-// checkAt fails if the catalogue has returned an error. An error without a position is reported at t.
+// checkAt fails the statement if err, an error from looking up a name in the catalogue, is not nil. An error
+// without a position is reported at the token t.
 func (r *resolver) checkAt(t token, err error) {
 	if e := new(Error); err != nil && !errors.As(err, &e) {
 		e = ErrorAt(r.source, t.At, "", "%v", err)
@@ -348,7 +352,8 @@ func (sc *scope) findCommonTable(name string) *commonTable {
 	return nil
 }
 
-// visibleName is the name of a source in expressions.
+// visibleName returns the name by which expressions refer to a table in FROM: its alias, or else its own
+// name.
 func (s *source) visibleName() string {
 	if s.alias != nil {
 		return s.alias.Unquoted()

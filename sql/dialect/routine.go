@@ -14,8 +14,8 @@ type Routine struct {
 	Result     Kind
 }
 
-// RoutineFunction is the SQL function that SQLite calls for a routine. Its arguments are the routine's
-// number, and then the kind and the value of each argument. No statement can name it.
+// RoutineFunction is the SQL function through which SQLite calls a contract's function (a [Routine]). Its
+// arguments are Routine.Number, and then the [Kind] and the value of each argument. No statement can name it.
 const RoutineFunction = "contract call"
 
 // resolveRoutine resolves the call of a contract's function.

@@ -62,8 +62,8 @@ func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	return script, names, nil
 }
 
-// newStatementParser returns a parser for one statement, including its semicolon. If the statement has
-// several batches of rows, the parser sees only the first.
+// newStatementParser returns a parser for one statement, including its semicolon. If the statement is a long
+// INSERT whose rows are divided into several ranges (o.Batches), the parser sees only the first range.
 func newStatementParser(source string, o lexer.Outline) *parser {
 	if o.Batches == nil {
 		return newParser(source, lexer.Span{From: o.From, To: o.Next})
@@ -131,7 +131,8 @@ func (s *Statement) withBatch(batch lexer.Span) (_ *Statement, err error) {
 	return &out, nil
 }
 
-// parseBatch reads the rows of a batch, at the same nesting depth as in their statement.
+// parseBatch parses one portion of the rows of a long INSERT, at the nesting depth that the rows have in the
+// whole statement.
 func (p *parser) parseBatch() *selectCore {
 	p.enter()
 	defer p.leave()

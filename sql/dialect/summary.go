@@ -12,15 +12,16 @@ import (
 )
 
 // A grouped sum spends most of its time passing rows to SQLite. So the largest table of such a query
-// pre-aggregates: it returns one row for each set of rows that agree in the columns which the statement still
-// uses, with their measures in hidden columns. For example,
+// pre-aggregates: it groups the rows that agree in the columns which SQLite still needs for the statement. It
+// returns one row for each group, with the group's partial aggregates ([Measure]) in hidden columns. For
+// example,
 //
 //	SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer
 //	WHERE o.quantity > 5 GROUP BY 1
 //
-// gets one row of orders per customer, and adds up their sums. SQLite still does the joins, the grouping and
-// everything else. Each set is represented by its first row, and the sets come in the order of these rows, so
-// the result is the same to the last digit.
+// gets one row of orders per customer, and adds up their sums. SQLite still does the joins, the final
+// grouping and everything else. Each group is represented by its first row, and the groups come in the order
+// of these rows, so the result is the same to the last digit.
 
 // Measure is an aggregate that a table computes for a group of its rows.
 type Measure struct {
@@ -29,7 +30,7 @@ type Measure struct {
 	Kind     Kind     // Integer requests a 64-bit result
 }
 
-// String returns the measure in SQL notation.
+// String returns the aggregate m in SQL notation, such as count(*).
 func (m Measure) String() string {
 	if m.Of == nil {
 		return m.Function + "(*)"
@@ -40,10 +41,12 @@ func (m Measure) String() string {
 	return m.Function + "(" + m.Of.String() + ")"
 }
 
-// MeasureColumn returns the name of the hidden column for the measure with index pos.
+// MeasureColumn returns the name of the hidden column that holds the partial aggregate ([Measure]) with index
+// pos.
 func MeasureColumn(pos int) string { return "\x01" + strconv.Itoa(pos) }
 
-// maxMeasures leaves room for a table's own columns among the 64 whose use SQLite reports.
+// maxMeasures limits the aggregates that a table computes itself, each in a hidden column. SQLite reports a
+// query's use of only 64 columns, and the limit leaves room among these for the table's own columns.
 const maxMeasures = 32
 
 // Formula is a column, a number, or +, - or * of two formulas.
@@ -64,8 +67,9 @@ func (f *Formula) String() string {
 	return string(f.Number.Append(nil))
 }
 
-// scalarFunctions lists the functions that are known not to be aggregates. Any other function might be one,
-// and would then see the groups instead of all rows.
+// scalarFunctions lists the functions that are known not to be aggregates. Any other function might be an
+// aggregate, and would give a wrong result if the table returned one pre-aggregated row for each group
+// instead of all its rows.
 const scalarFunctions = " abs ceil ceiling char coalesce concat concat_ws date datetime exp floor format glob hex if ifnull iif instr " +
 	"json_array json_object julianday length like ln log log10 log2 lower ltrim max min mod nullif pow power printf quote replace " +
 	"round rtrim sign sqrt strftime substr substring time trim trunc typeof unixepoch upper "
@@ -131,8 +135,8 @@ func (m *summarizer) findAggregates(q *query) bool {
 	return q == nil || !slices.ContainsFunc(q.order, func(t *term) bool { return !m.collectAggregates(t.value, false) })
 }
 
-// groupsBy reports whether GROUP BY names result column pos by its number or alias, and the column's kind has
-// a canonical form.
+// groupsBy reports whether GROUP BY names result column pos by its number or alias. It returns false if equal
+// values of that column can be written differently, like 1.10 and 1.1.
 func (p *selectCore) groupsBy(pos int) bool {
 	it := p.items[pos]
 	return it.value.kind.hasCanonicalForm() && slices.ContainsFunc(p.group, func(e *expr) bool {
@@ -195,8 +199,8 @@ func (m *summarizer) noteColumns(e *expr) bool {
 	})
 }
 
-// noteClauseColumns records the columns that filter, join and group rows, and reports whether groups can
-// replace rows in these clauses.
+// noteClauseColumns records the columns that the WHERE, JOIN and GROUP BY clauses use. It reports whether
+// these clauses can be evaluated on precomputed groups of the table's rows instead of on the individual rows.
 func (m *summarizer) noteClauseColumns(replaced []*expr) bool {
 	all := slices.DeleteFunc(conjuncts(m.part.where, nil), func(e *expr) bool { return slices.Contains(replaced, e) })
 	for _, s := range m.part.from {
@@ -222,13 +226,14 @@ func (m *summarizer) isWorthwhile(q *query) bool {
 	case isNamed(key[0]) && (q == nil || q.limit != nil):
 		return false
 	}
-	// SQLite finds the minimum or maximum key without a scan.
+	// Do not summarize a query that asks only for the minimum or maximum key, since SQLite finds that without
+	// a scan.
 	isExtreme := func(e *expr) bool { return e.word == "min" || e.word == "max" }
 	return len(m.part.group) > 0 || len(m.aggregates) > 1 || !isExtreme(m.aggregates[0]) || len(m.measures) > 1
 }
 
-// rewrite returns a function that writes an aggregate over groups. It returns nil if the aggregate stays as
-// it is, and false if it cannot be computed from groups.
+// rewrite returns a function that writes the SQL for the aggregate e in terms of pre-aggregated groups of
+// rows. The function is nil if e needs no rewriting. ok is false if e cannot be computed from such groups.
 func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 	isOwn := func(a *expr) bool {
 		return a.query == nil && !a.isAggregate() && (a.op != opColumn || slices.Contains(m.part.from, a.source))
@@ -269,7 +274,8 @@ func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 	return m.rewriteWeighted(e), hasFewValues && m.noteColumns(of)
 }
 
-// rewriteMinMax is like rewrite for min and max, whose results do not depend on how often a value occurs.
+// rewriteMinMax does the work of [summarizer.rewrite] for the aggregates min and max, whose results do not
+// depend on how often a value occurs.
 func (m *summarizer) rewriteMinMax(e *expr) (write func(*writer), ok bool) {
 	of := e.args[0]
 	isOrdered := of.kind == Integer || of.kind == Number || of.kind == Text || of.kind.isDate()
@@ -312,7 +318,8 @@ func (m *summarizer) formula(e *expr, anyKind bool) *Formula {
 	return nil
 }
 
-// measure returns the hidden column for a measure, adding the measure if it is new.
+// measure returns the name of the hidden column that holds the aggregate wanted. It adds the aggregate to
+// m.measures if it is new.
 func (m *summarizer) measure(wanted Measure) string {
 	pos := slices.IndexFunc(m.measures, func(had Measure) bool { return reflect.DeepEqual(had, wanted) })
 	if pos < 0 {
@@ -329,8 +336,9 @@ func (m *summarizer) hiddenColumn(pos int) string {
 // has weight 1.
 func (m *summarizer) weight() string { return "coalesce ( " + m.hiddenColumn(0) + " , 1 )" }
 
-// rewriteWeighted returns a function that writes a sum, an average or a count of values that SQLite computes
-// once per group.
+// rewriteWeighted returns a function that writes the SQL for a sum, an average or a count over pre-aggregated
+// rows. SQLite computes the aggregate's argument only once for each group of rows, so the SQL weights the
+// value by the group's number of rows.
 func (m *summarizer) rewriteWeighted(e *expr) func(*writer) {
 	sum := func(w *writer) {
 		if e.kind == Integer {
@@ -349,8 +357,8 @@ func (m *summarizer) rewriteWeighted(e *expr) func(*writer) {
 	return m.rewriteTotal(e, sum, count)
 }
 
-// rewriteTotal returns a function that writes a sum, an average or a count from the sums and counts of
-// groups.
+// rewriteTotal returns a function that writes the SQL for a sum, an average or a count in terms of the sums
+// and counts of pre-aggregated groups of rows.
 func (m *summarizer) rewriteTotal(e *expr, sum, count func(*writer)) func(*writer) {
 	return func(w *writer) {
 		switch e.word {

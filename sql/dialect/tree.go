@@ -5,7 +5,7 @@ import "aergo/sql/lexer"
 // Kind is the statically inferred type of an expression.
 type Kind uint8
 
-// The kinds, with their representation in SQLite.
+// The kinds of SQL value. The comment on each kind says how SQLite represents it.
 const (
 	Unknown    Kind = iota // any of SQLite's types
 	Null                   // NULL and nothing else
@@ -161,7 +161,7 @@ type expr struct {
 	parameter *parameter // set if the literal is a parameter
 	bound     any        // the parameter's value for SQLite
 
-	// The remaining fields are set by the resolver.
+	// The remaining fields are set after parsing, when names are resolved and types are inferred.
 	kind   Kind
 	source *source // the source of a column
 	as     string  // the column's name, or the function that implements the operation

@@ -17,7 +17,8 @@ func (e *expr) isSearch() bool {
 	return e.op == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
 }
 
-// expandSearchColumns replaces a table's name in a search by all its columns that can hold texts.
+// expandSearchColumns rewrites a call of the full-text search function whose first argument is a table's
+// name. It replaces that name with all of the table's columns that can hold texts.
 func (e *expr) expandSearchColumns(sc *scope) {
 	first := e.args[0]
 	if len(e.args) != 2 || first.op != opColumn || len(first.names) != 1 {
@@ -41,7 +42,8 @@ func (e *expr) expandSearchColumns(sc *scope) {
 // HasWords reports whether columns of a kind are included when a whole table is searched.
 func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
 
-// wordsOn returns the search that the WHERE clause requires all rows of s to match, or nil if there is none.
+// wordsOn returns the full-text search that a row of s must match to satisfy the WHERE clause, or nil if
+// there is none.
 func (p *selectCore) wordsOn(s *source) *WordSearch {
 	for _, e := range conjuncts(p.where, nil) {
 		if !e.isSearch() || e.word != "matches" {

@@ -12,8 +12,9 @@ type Cursor struct {
 // MaxTokens bounds the tokens of a Cursor, and so the memory that a parser takes for a statement.
 const MaxTokens = 1 << 19
 
-// Cursor scans parts of a source, or all of it if none is given, and returns a cursor at their first token.
-// If they have more than MaxTokens, it allocates nothing and returns false.
+// Cursor splits the given parts of source into tokens, and returns a cursor at the first token. If no parts
+// are given, it uses all of source. If there are more than MaxTokens tokens, it allocates nothing and returns
+// false.
 func (x Syntax) Cursor(source string, parts ...Span) (Cursor, bool) {
 	if parts == nil {
 		parts = []Span{{0, len(source)}}

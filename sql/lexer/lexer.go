@@ -207,7 +207,7 @@ func operatorLength(s string) int {
 	return max(1, len(strings.TrimRight(s[:n], "+-")))
 }
 
-// prefixLength returns how many leading bytes of s belong to a class.
+// prefixLength returns the number of leading bytes of s for which the given predicate returns true.
 func prefixLength(s string, is func(byte) bool) int {
 	n := 0
 	for n < len(s) && is(s[n]) {

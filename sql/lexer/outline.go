@@ -20,15 +20,18 @@ type Outline struct {
 }
 
 const (
-	// A batch ends with the row that reaches one of these sizes.
+	// The rows of a long INSERT are parsed in batches. A batch ends with the row that brings it to one of
+	// these sizes.
 	batchTokens = 1 << 15
 	batchBytes  = 1 << 20
-	// maxHeadBytes bounds the text before the rows, which is read again for each batch.
+	// maxHeadBytes bounds the text of an INSERT before its rows. That text is parsed again for each group of
+	// rows.
 	maxHeadBytes = 64 << 10
 )
 
-// Outline scans the statement that begins at an offset. It stops early if the statement has too many tokens
-// for a parser. The outline then extends to the end of the source.
+// Outline scans the statement that begins at the given offset in source, and returns its extent and its
+// number of tokens. It stops early if the statement has too many tokens for a parser, and then reports that
+// the statement extends to the end of source.
 func (x Syntax) Outline(source string, at int) Outline {
 	t := x.Scan(source, at)
 	o := Outline{Span: Span{t.At, t.At}}
@@ -74,7 +77,7 @@ const (
 	noRows // the statement is not a plain INSERT ... VALUES, or its rows have parameters
 )
 
-// rowScanner finds the batches of an INSERT.
+// rowScanner divides the rows of an INSERT into batches that can be parsed separately.
 type rowScanner struct {
 	state   rowState
 	depth   int // nesting depth of brackets

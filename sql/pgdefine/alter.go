@@ -147,7 +147,8 @@ func (e *tableEdit) dropColumn(name string, cascades bool) {
 		e.dropPrimaryKey()
 	}
 
-	// The column's constraints and indexes become inactive with it, and return if the drop is reverted.
+	// Dropping the column makes its constraints and indexes inactive. They become active again if the drop is
+	// reverted.
 	e.req.Drop = []string{name}
 	e.save()
 	for _, v := range views {

@@ -129,8 +129,8 @@ func (e *tableEdit) checkRows(c *pgschema.Constraint) {
 	}
 }
 
-// validate fails if a row breaks a constraint. Merges and other writers can break a constraint that has no
-// rule.
+// validate fails if an existing row breaks the constraint c. That can happen if no rule of the table enforces
+// c, because merges and other writers then do not check it.
 func (e *tableEdit) validate(c *pgschema.Constraint) {
 	switch {
 	case c.IsUnique():
@@ -230,7 +230,8 @@ func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {
 }
 
 // rulesOn returns the IDs of the rules of the given kind that involve only the column with index at, and that
-// belong to no named constraint. The only such check rules are the limits on the column's digits.
+// belong to no named constraint. Among rules of the kind "check", only the limits on the column's digits meet
+// these conditions.
 func (e *tableEdit) rulesOn(at int, kind lang.RuleKind) (ids []string) {
 	set := rule.Of(e.t.Name, e.t.Schema)
 	if set == nil {

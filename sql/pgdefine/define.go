@@ -172,7 +172,7 @@ func (r *runner) definitions() *pgschema.Database {
 	return pgschema.Open(must(r.w.Latest(r.ctx)), r.w.Source)
 }
 
-// withRows calls fn with a database of the tables' current rows.
+// withRows calls fn with a [pgtable.Database] through which fn can read the tables' current rows.
 func (r *runner) withRows(fn func(db *pgtable.Database)) {
 	ctx := must(r.w.Latest(r.ctx))
 	db := pgtable.Open(ctx, r.w, r.Options(ctx, r.w))

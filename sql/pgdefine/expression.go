@@ -123,7 +123,7 @@ func ruleName(name string) string {
 	return lexer.Quote(name)
 }
 
-// The classes of values that rules compare as Postgres does.
+// The classes of values for which aergo's table rules compare values in the same way as Postgres.
 const (
 	numberClass = "number"
 	textClass   = "text"
@@ -211,7 +211,8 @@ func (e *tableEdit) translateOperand(x *pgparse.Expr, previousClass string) (tex
 	return e.translate(x)
 }
 
-// translateCall is like translate, for a call of name whose translated arguments all have the same class.
+// translateCall is like translate, for a call of the named function. args are the translated arguments, and
+// the parameter of is the class of values, such as number or text, that they all have.
 func translateCall(name string, args []string, of string) (text, class string) {
 	list := "(" + strings.Join(args, ", ") + ")"
 	switch isUnary := len(args) == 1; {

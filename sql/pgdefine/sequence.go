@@ -129,8 +129,9 @@ func (e *tableEdit) alterIdentity(c *pgschema.Column, a *pgparse.Action) {
 	}
 }
 
-// storeSequence stores the definition of a sequence: with its owning column if it has one, and otherwise in
-// the table of objects. An empty definition removes the sequence.
+// storeSequence stores the definition of an SQL sequence. If a column owns the sequence, the definition goes
+// into the schema of that column's table. Otherwise it goes into the table of database objects that belong to
+// no table. An empty definition removes the sequence.
 func (r *runner) storeSequence(s pgschema.OwnedSequence, definition string) {
 	if s.Table == nil {
 		r.writeObject(pgschema.SequenceObject, s.Name, definition)

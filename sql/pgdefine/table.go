@@ -55,7 +55,8 @@ func (e *tableEdit) note(name, text string) {
 	e.req.Notes[name] = text
 }
 
-// optionalNote is like note, but does nothing if the repository's edition does not support schema notes.
+// optionalNote is like [tableEdit.note], which stores a named text in the table's schema, but does nothing if
+// the repository's edition does not support such notes.
 func (e *tableEdit) optionalNote(name, text string) {
 	if e.rules().SchemaNotes {
 		e.note(name, text)

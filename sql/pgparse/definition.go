@@ -1,7 +1,7 @@
 package pgparse
 
-// Definition is a statement that changes definitions. Command is one of the types in this file whose comment
-// names a statement.
+// Definition is a DDL statement, such as CREATE, ALTER or DROP. Its field Command holds one of the statement
+// types that this file declares.
 type Definition struct {
 	Tag     string // the command tag that the server reports, such as CREATE TABLE
 	Command any    // nil for a statement that has no effect here, such as OWNER TO
@@ -45,7 +45,7 @@ type Identity struct {
 	SequenceOptions
 }
 
-// Constraint is a new constraint.
+// Constraint is a constraint that a statement defines: a primary key, unique key, foreign key or check.
 type Constraint struct {
 	Name    string
 	Kind    string // as in pg_constraint: p, u, f or c
@@ -164,7 +164,7 @@ type AlterEnum struct {
 // Place is the position of a new enum label, relative to AlterEnum.Other.
 type Place uint8
 
-// The places.
+// The positions of a new enum label, relative to an existing label.
 const (
 	BeforeLabel Place = iota
 	AfterLabel
@@ -186,14 +186,14 @@ type Rename struct {
 	IfExists bool
 }
 
-// Drop is DROP.
+// Drop is a DROP statement.
 type Drop struct {
 	Kind               string // table, index, view, sequence, schema, extension or type
 	Names              []ObjectName
 	IfExists, Cascades bool
 }
 
-// Truncate is TRUNCATE.
+// Truncate is a TRUNCATE statement.
 type Truncate struct {
 	Names              []ObjectName
 	Restarts, Cascades bool
@@ -207,7 +207,8 @@ type Comment struct {
 	Text string
 }
 
-// Block is a DO whose body has nothing but definitions. Migration tools write one to ignore an error.
+// Block is a DO statement whose body contains only definitions, such as CREATE TYPE. Migration tools write
+// such a statement in order to ignore an error.
 type Block struct {
 	Definitions []*Definition
 	Ignored     []string // the conditions after EXCEPTION WHEN

@@ -78,8 +78,8 @@ func (p *parser) clause(keyword string) *Expr {
 	return p.value()
 }
 
-// expression reads an expression, and stops at the first operator whose precedence is not higher than the
-// parameter above.
+// expression reads an expression. It stops at the first operator whose precedence is at most the value of the
+// parameter named above.
 func (p *parser) expression(above int) *Expr {
 	p.enter()
 	defer p.leave()
@@ -232,7 +232,8 @@ func (p *parser) between(left *Expr) *Expr {
 	return e
 }
 
-// canonicalOperator returns the spelling of an operator that trees use, negated if not is set.
+// canonicalOperator returns the spelling under which an operator is stored in syntax trees. If the argument
+// not is true, it returns the negated operator.
 func canonicalOperator(operator string, not bool) string {
 	switch operator {
 	case "==":
@@ -250,7 +251,7 @@ func canonicalOperator(operator string, not bool) string {
 	return operator
 }
 
-// binary reads the right side of an operator.
+// binary parses the right operand of a binary operator, and returns the whole expression.
 func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	e := operation(operator, left)
 	if p.Is("any", "some", "all") && level >= levelCompare {
@@ -435,7 +436,8 @@ func (p *parser) typedLiteral() *Expr {
 	return e
 }
 
-// isTypedLiteral reports whether the name that comes next begins a type with a string after it.
+// isTypedLiteral reports whether the next tokens are a type name followed by a string, as in date
+// '2024-01-13'.
 func (p *parser) isTypedLiteral() bool {
 	n := 1
 	if p.Has("double", "precision") || p.Has("character", "varying") {

@@ -78,7 +78,8 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// fail panics with a syntax error saying that missing is expected before the next token.
+// fail panics with a syntax error. The argument missing describes the text that was expected before the next
+// token.
 func (p *parser) fail(missing string) {
 	if t := p.Next(); t.Kind != lexer.End {
 		panic(p.errorHere("%s is missing before %.40s", missing, t.Text))

@@ -176,7 +176,8 @@ func (p *parser) with() []*CommonTable {
 	return all
 }
 
-// operand reads a SELECT up to ORDER BY, VALUES, TABLE, or a query in brackets.
+// operand reads one operand of a set operation: a SELECT without its ORDER BY and later clauses, a VALUES
+// list, a TABLE command, or a query in brackets.
 func (p *parser) operand() *Query {
 	switch {
 	case p.Is("("):

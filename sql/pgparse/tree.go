@@ -142,7 +142,7 @@ type Source struct {
 // Op is the type of an expression node. The comment on each constant lists the fields of Expr that it uses.
 type Op uint8
 
-// The operations.
+// The kinds of expression node. Each comment names the fields that the node uses.
 const (
 	Null     Op = iota
 	Bool        // Text is true or false
@@ -185,7 +185,7 @@ type Expr struct {
 	Call  *Clauses
 }
 
-// Clauses are the parts of a call other than its arguments.
+// Clauses are the parts of an SQL function call other than its arguments, such as DISTINCT, FILTER and OVER.
 type Clauses struct {
 	Star     bool
 	Distinct bool
@@ -207,7 +207,7 @@ type Window struct {
 	IsReference bool // written as just the name Base, without brackets
 }
 
-// Frame is ROWS BETWEEN ... and the like.
+// Frame is the frame clause of a window, such as ROWS BETWEEN 1 PRECEDING AND CURRENT ROW.
 type Frame struct {
 	Unit       string // rows, range or groups
 	Start, End Bound
@@ -223,7 +223,7 @@ type Bound struct {
 // BoundKind is the position of a Bound relative to the current row.
 type BoundKind uint8
 
-// The kinds of bounds, in the order of the rows.
+// The kinds of bounds of a window frame, ordered from the first row of the partition to its last row.
 const (
 	UnboundedPreceding BoundKind = iota
 	Preceding

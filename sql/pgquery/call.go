@@ -332,7 +332,8 @@ func (s *setCalls) count() int {
 	return len(s.calls)
 }
 
-// add adds a call, and returns the expression for its current row.
+// add adds a call of a set-returning function, given as the relation r of its results. It returns an
+// expression that yields the current row of these results.
 func (s *setCalls) add(c *compiler, r *relation) *expr {
 	s.calls = append(s.calls, r)
 	c.use(frames{s.frame})
@@ -348,7 +349,8 @@ func (s *setCalls) add(c *compiler, r *relation) *expr {
 	return c.recordOf(fields, members)
 }
 
-// expand returns a loop that iterates over the rows of the calls for each iteration of input.
+// expand returns a loop that, for each row of the loop input, iterates over the rows that the set-returning
+// functions in s produce.
 func (s *setCalls) expand(c *compiler, input loop) loop {
 	if s.count() == 0 {
 		return input

@@ -69,7 +69,7 @@ type Table interface {
 	Count() (uint64, error)
 	// Key returns the columns that identify a row.
 	Key() []int
-	// Estimate describes how the table would search for the rows that satisfy the terms.
+	// Estimate describes how the table would search for the rows that satisfy the conditions in terms.
 	Estimate(terms []Term) Access
 	// Open returns a function that runs the requested search, and may be called repeatedly.
 	Open(r Request) Search
@@ -79,7 +79,8 @@ type Table interface {
 	IsLocked(id string) (bool, error)
 }
 
-// Term compares a column with a value that each search supplies.
+// Term is a search condition that compares a column with a value. The value is not part of the Term, but is
+// passed each time the search runs.
 type Term struct {
 	Column int
 	// Operator is =, <, <=, >, >=, or "in" for a pgtype.Array of values. For the function matches, whose
@@ -88,7 +89,7 @@ type Term struct {
 	Type     pgtype.Type // the type of the value, or of the array's elements
 }
 
-// Access describes a search.
+// Access describes how a table would find the rows of a search, and how many rows it would read.
 type Access struct {
 	Method string  // "key", "index NAME", "words" or "scan"
 	Terms  []int   // the indexes of the terms that narrow the search
@@ -114,19 +115,21 @@ type Sieve struct {
 	Admits func(v pgtype.Value) bool
 }
 
-// Search calls yield with the rows that may satisfy the terms, given their values, until yield returns false.
-// It may find too many rows, but never too few. A row is valid until yield returns.
+// Search calls yield with the rows that may satisfy a list of search conditions ([Term]), until yield returns
+// false. values holds the values with which the conditions compare their columns. A Search may find too many
+// rows, but never too few. A row is valid until yield returns.
 type Search func(revision string, values []pgtype.Value, yield func(row []pgtype.Value) bool) error
 
 // Summarizer is a Table that can aggregate its rows faster than they can be read one by one.
 type Summarizer interface {
 	Table
-	// Decides reports whether Summarize applies term exactly, so that the caller need not test it again.
+	// Decides reports whether Summarize applies the search condition term exactly, so that the caller need
+	// not test it again.
 	Decides(term Term) bool
 	CanMeasure(m Measure) bool
 	// Summarize is like a Search, but calls yield once for each group of rows that agree in the columns s.By,
-	// with the group's first row and its measures. If the table cannot summarize the rows, Summarize returns
-	// false without calling yield.
+	// with the group's first row and the values of the aggregates in s.Measures. If the table cannot
+	// summarize the rows, Summarize returns false without calling yield.
 	Summarize(s Summary, values []pgtype.Value, yield func(row, measures []pgtype.Value)) (bool, error)
 }
 
@@ -172,7 +175,8 @@ type ColumnRule struct {
 type Writer interface {
 	// Insert adds a row, and sets its ID.
 	Insert(row []pgtype.Value) error
-	// Update sets the assigned columns of the row old to their values in next, and sets the ID of next.
+	// Update changes the existing row old: each column in assigned gets its value from the row next. It also
+	// stores the row's ID in next.
 	Update(old, next []pgtype.Value, assigned []Assigned) error
 	Delete(old []pgtype.Value) error
 	// Reload replaces the values of a row that was just written with the values that the table stored.

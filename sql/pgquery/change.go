@@ -93,7 +93,7 @@ func (ch *change) finish() {
 	}
 }
 
-// findColumn returns the index of a column of the target.
+// findColumn returns the index of the named column in the table that the statement changes.
 func (ch *change) findColumn(name string) int {
 	all := ch.target.Columns
 	at := slices.IndexFunc(all, func(col Column) bool { return col.Name == name })
@@ -143,7 +143,7 @@ func (ch *change) generate(row []value) {
 	}
 }
 
-// assign converts an expression for a column of the target.
+// assign converts the expression x to the type of the given column of the table that is being changed.
 func (ch *change) assign(x *expr, column int) *expr {
 	c, to := ch.compiler, ch.target.Columns[column]
 	if !ch.target.Rules[column].NeverRounds || !isInteger(to.Type) || x.typ == pgtype.Unknown || isInteger(x.typ) {
@@ -186,7 +186,8 @@ func (ch *change) markWritten(row []value) (isAgain bool) {
 	return false
 }
 
-// exposeReturning reloads a written row from the table and puts it in the frame that RETURNING reads.
+// exposeReturning reloads a written row from the table, and makes it the current row for the RETURNING
+// clause.
 func (ch *change) exposeReturning(row []value) {
 	if ch.returning != nil {
 		check(ch.target.Writer.Reload(row))
@@ -240,7 +241,8 @@ func (ch *change) readWholeRows() {
 	f.markRead(f.width - 1)
 }
 
-// assignments compiles SET. It returns a function that updates the row in the frame, and returns the new row.
+// assignments compiles a SET clause. It returns a function that applies the assignments to the current row
+// (ch.frame.row), and returns the new row.
 func (ch *change) assignments(list []pgparse.Assignment, sc *scope) func() []value {
 	var all []assignment
 	var assigned []Assigned

@@ -49,7 +49,8 @@ func constant(t pgtype.Type, v value) *expr {
 	return &expr{typ: t, mod: pgtype.NoMod, isLiteral: true, eval: func() value { return v }}
 }
 
-// derive returns an expression that eval computes from args. It combines the properties of the args.
+// derive returns an expression of type t whose value the function eval computes from the operands args. The
+// expression inherits properties of its operands, such as being volatile.
 func derive(t pgtype.Type, eval func() value, args ...*expr) *expr {
 	x := &expr{typ: t, mod: pgtype.NoMod, eval: eval, args: args, isLiteral: len(args) > 0}
 	for _, a := range args {
@@ -201,8 +202,8 @@ func (c *compiler) guard(compile func()) {
 	c.guarded--
 }
 
-// shareEvaluation lets several tests share one evaluation of x. Calling set evaluates x, and the expression
-// held returns the latest result.
+// shareEvaluation lets several comparisons share one evaluation of x. It returns an expression, held, and a
+// function, set. Each call of set evaluates x, and held evaluates to the latest result.
 func shareEvaluation(x *expr) (held *expr, set func()) {
 	if x.isStable() || x.frame != nil {
 		return x, func() {}

@@ -18,7 +18,7 @@ type frame struct {
 
 func newFrame(width int) *frame { return &frame{width: width} }
 
-// addSlot widens the frame by a value, and returns its position.
+// addSlot makes room for one more value in the frame's row, and returns the position of that value.
 func (f *frame) addSlot() int {
 	f.width++
 	f.read = append(f.read, f.width-1)
@@ -31,8 +31,8 @@ func (f *frame) markRead(at int) {
 	}
 }
 
-// useOwnRow makes the frame's private buffer its current row, and returns that buffer. The caller may modify
-// it.
+// useOwnRow makes f's private buffer the current row of f, and returns that buffer. The caller may modify the
+// buffer.
 func (f *frame) useOwnRow() []value {
 	if f.own == nil {
 		f.own = make([]value, f.width)
@@ -49,8 +49,8 @@ func (f *frame) setNull() {
 	f.row = f.nulls
 }
 
-// presence returns a function that reports whether the frame holds a real row rather than the NULLs of an
-// outer join.
+// presence returns a function that reports whether f, which holds a table's current row, has a real row
+// rather than the NULLs of an outer join.
 func (f *frame) presence() func() bool {
 	f.tracksPresence = true
 	return func() bool { return !f.isNull() }
@@ -58,10 +58,12 @@ func (f *frame) presence() func() bool {
 
 func (f *frame) isNull() bool { return len(f.nulls) > 0 && len(f.row) > 0 && &f.row[0] == &f.nulls[0] }
 
-// frames is a set of frames.
+// frames is a set of [frame] values. Each holds the current row of a table, or the current results of
+// aggregates or window functions.
 type frames []*frame
 
-// save returns the values that expressions read from the frames, and charges them to an account.
+// save copies the current row of each [frame] in all, restricted to the values that expressions read. It
+// counts the copy's memory in a.
 func (all frames) save(a *account) []value {
 	n := 0
 	for _, f := range all {
@@ -83,7 +85,7 @@ func (all frames) save(a *account) []value {
 	return saved
 }
 
-// restore sets the frames to the values that save returned.
+// restore sets the current row of each [frame] to the values that the method save returned.
 func (all frames) restore(saved []value) {
 	for _, f := range all {
 		row := f.useOwnRow()
@@ -106,7 +108,7 @@ func (all frames) setNull() {
 	}
 }
 
-// union returns the frames that are in either set. It modifies neither set.
+// union returns every [frame] that is in either set. It modifies neither set.
 func (all frames) union(other frames) frames {
 	if len(all) == 0 {
 		return other
@@ -130,12 +132,14 @@ func (all frames) intersects(other frames) bool {
 	return slices.ContainsFunc(all, func(f *frame) bool { return slices.Contains(other, f) })
 }
 
-// use records that the query being compiled reads the given frames.
+// use records that the query being compiled reads the given frames. A [frame] holds the current row of a
+// table, or the current results of aggregates or window functions.
 func (c *compiler) use(some frames) { c.used = frames(c.used).union(some) }
 
-// trackFrames calls compile, which returns the frames that its part of the statement sets. trackFrames
-// returns the remaining frames that this part reads, which belong to enclosing queries. If there are none,
-// the part is not correlated.
+// trackFrames finds out which tables of enclosing queries a part of a statement reads. Each table is
+// represented by a [frame], which holds its current row. The function compile must compile the part and
+// return the frames that the part itself sets. trackFrames returns the frames that the part reads but does
+// not set. If there are none, the part is not correlated.
 func (c *compiler) trackFrames(compile func() (own frames)) frames {
 	outer := c.used
 	c.used = nil

@@ -142,7 +142,7 @@ func MissingRelation(schema, name string, at int) error {
 	return err.WithHint("SELECT * FROM aergo_tables lists the tables")
 }
 
-// listedRows returns the rows of a relation that cannot be searched.
+// listedRows compiles a Relation that supports no search, and so always yields all of its rows.
 func (c *compiler) listedRows(found *Relation) *relation {
 	var rows [][]value
 	isRead := false
@@ -165,8 +165,8 @@ func (c *compiler) listedRows(found *Relation) *relation {
 
 const maxViewDepth = 16
 
-// view compiles the query of a view. If the query is not valid in Postgres' dialect, it uses the view's
-// fallback.
+// view compiles the query of a view. If the query is not valid in Postgres' dialect, it gets the view's rows
+// from the function v.Fallback instead.
 func (c *compiler) view(v *View) *relation {
 	id := v.Name + "@" + v.Revision
 	if slices.Contains(c.views, id) || len(c.views) == maxViewDepth {

@@ -155,7 +155,8 @@ func (g *grouping) check() {
 	}
 }
 
-// groupingCall compiles GROUPING(a, b), which has a bit for each key that the current set lacks.
+// groupingCall compiles GROUPING(a, b), whose result has a bit set for each argument that is not in the
+// current grouping set.
 func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
 	if sc.output == nil {
 		panic(errorf(pgparse.CodeGrouping, "grouping operations are not allowed in %s", sc.clause))
@@ -314,8 +315,8 @@ func (acc *accumulator) add(args []value, kept *account) {
 	}
 }
 
-// feed evaluates the arguments for the current row and adds them to acc. scratch must be large enough for the
-// arguments.
+// feed evaluates the aggregate function's arguments for the current row, and adds them to acc. scratch must
+// be large enough for the arguments.
 func (a *aggregate) feed(acc *accumulator, scratch []value, kept *account) {
 	if a.filter != nil && !isTrue(a.filter.eval()) {
 		return
@@ -363,7 +364,8 @@ type group struct {
 
 const accumulatorBytes = 96
 
-// loop returns the loop over the groups of a join's rows.
+// loop returns a function that groups the rows of the join in the parameter from, and iterates over the
+// groups.
 func (g *grouping) loop(c *compiler, from *join) loop {
 	if g.sets == nil {
 		g.sets = [][]int{nil}

@@ -23,7 +23,7 @@ type join struct {
 	varying   frames  // the frames of enclosing joins, if this join is the optional side of an outer join
 }
 
-// orderTerm is a column of a frame to sort by.
+// orderTerm is a column to sort by. The column belongs to the current row of a table, which a [frame] holds.
 type orderTerm struct {
 	frame        *frame
 	at           int
@@ -48,7 +48,8 @@ type step struct {
 	cache
 }
 
-// access describes how a step finds its rows, given the current rows of the preceding steps.
+// access describes how one loop of a join (a [step]) finds its rows, given the current rows of the enclosing
+// loops.
 type access struct {
 	tests   []*expr // the conditions that can be evaluated once the step has a row
 	terms   []Term
@@ -58,8 +59,8 @@ type access struct {
 	isLookup    bool // the table can look up rows by a value that varies, without scanning
 	isBackwards bool
 
-	// keys[i] = probes[i] are the equality conditions for a hash join. keys read the step's row, and probes
-	// read earlier rows.
+	// keys[i] = probes[i] are the equality conditions for a hash join. The expressions in keys read the row
+	// of this loop of the join, and the expressions in probes read the rows of the outer loops.
 	keys, probes []*expr
 
 	rowsEach, cost float64 // the estimated rows per outer row, and the estimated total cost
@@ -71,7 +72,7 @@ func (c *compiler) newJoin() *join {
 	return j
 }
 
-// frames returns the frames that the join sets.
+// frames returns every [frame] that the join's loops set.
 func (j *join) frames() (all frames) {
 	for _, s := range j.steps {
 		all = append(all, s.frames...)
@@ -79,7 +80,7 @@ func (j *join) frames() (all frames) {
 	return all
 }
 
-// uses returns the frames that the join reads but does not set.
+// uses returns every [frame] that the join reads but does not set.
 func (j *join) uses() (all frames) {
 	for _, s := range j.steps {
 		all = all.union(s.uses)
@@ -108,7 +109,8 @@ const (
 	maxJoinTables  = 256
 )
 
-// plan orders the steps, and assigns each condition to the first step that can evaluate it.
+// plan chooses the order of the join's nested loops ([step]), and assigns each condition to the first loop
+// that can evaluate it.
 func (j *join) plan() {
 	if j.isPlanned {
 		return
@@ -150,7 +152,8 @@ func (j *join) plan() {
 	}
 }
 
-// arrange orders the steps greedily, beginning with first unless that is nil, and estimates the cost.
+// arrange greedily chooses the order of the join's nested loops, and estimates the cost of that order. If the
+// argument first is not nil, it becomes the outermost loop.
 func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses []access, cost float64) {
 	unset, waiting := j.frames(), slices.Clone(j.steps)
 	rows := 1.0
@@ -186,14 +189,14 @@ func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses
 	return steps, accesses, cost
 }
 
-// canEvaluate reports whether a condition can be evaluated while the given frames are unset. A volatile
-// condition must wait until all frames are set.
+// canEvaluate reports whether the condition x can be evaluated while the tables in unset have no current row
+// yet (see [frame]). A volatile condition must wait until every table has a current row.
 func canEvaluate(x *expr, unset frames) bool {
 	return !x.uses.intersects(unset) && (!x.isVolatile || len(unset) == 0)
 }
 
-// estimate returns the access path that s would use if the preceding steps produced rowsBefore rows and the
-// frames in unset were not yet set.
+// estimate returns how the join step s would find its rows, and the cost of that. It assumes that the
+// preceding steps produce rowsBefore rows, and that the tables in unset have no current row yet.
 func (j *join) estimate(s *step, conditions []*expr, unset frames, rowsBefore float64) (a access) {
 	for _, x := range conditions {
 		j.compiler.tick()
@@ -236,8 +239,8 @@ func (a *access) rowCost() float64 {
 	return indexedRowCost
 }
 
-// addComparison records x as a search term or hash key if it compares the row of s with a value that is known
-// before s runs.
+// addComparison records the condition x as a search term or hash key, if x compares the current row of the
+// join step s with a value that is known before s runs.
 func (a *access) addComparison(s *step, x *expr) {
 	k := x.comparison
 	if k == nil || s.frame == nil || x.isVolatile || k.operator == "<>" {
@@ -264,8 +267,8 @@ func (a *access) addComparison(s *step, x *expr) {
 	}
 }
 
-// yieldsOrder reports whether the step can produce its rows in the given order, and whether the table must be
-// read backwards for that.
+// yieldsOrder reports whether s, one loop of a join, can produce its rows in the given order, and whether the
+// table must be read backwards for that.
 func (s *step) yieldsOrder(a *access, order []orderTerm) (ok, isBackwards bool) {
 	if s.table == nil || order == nil || s.revision != nil {
 		return false, false

@@ -4,11 +4,11 @@ import (
 	"slices"
 )
 
-// cache is the state of a step while its join runs.
+// cache is the state of one of a join's nested loops ([step]) while the join runs.
 //
-// A step starts by rereading its source for each row of the preceding steps, so that a small result stays
-// cheap. Once that has cost as much as caching all its rows would, the step caches them in a hash table keyed
-// by its equality conditions.
+// A loop starts by rereading its source for each row of the outer loops, so that a small result stays cheap.
+// Once that has cost as much as caching all rows of the source would, the loop caches them in a hash table
+// keyed by its equality conditions.
 type cache struct {
 	search         Search
 	values         []value
@@ -30,8 +30,8 @@ type hashTable struct {
 	next  []int32 // the next row in each row's list; -1 at the end
 }
 
-// add saves the current rows of the frames under key. If key contains a NULL, the rows can never be found,
-// and are saved only if keepNullKeys is set.
+// add stores under key the current row of each [frame] in saved. If key contains a NULL, the rows can never
+// be found, and are stored only if keepNullKeys is set.
 func (m *hashTable) add(saved frames, key []value, a *account, keepNullKeys bool) {
 	isNull := hasNull(key)
 	if isNull && !keepNullKeys {
@@ -78,8 +78,8 @@ func (m *hashTable) find(key []value) int32 {
 // cachedRowBytes is the estimated size of a row in a hash table.
 const cachedRowBytes = 256
 
-// setCacheBudget decides whether and when a step caches its rows. varying lists the frames that change while
-// the join runs.
+// setCacheBudget decides whether and when s, one loop of a join, caches its rows. varying lists the current
+// rows ([frame]) that change while the join runs.
 func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 	c := j.compiler
 	s.account = c.newAccount()
@@ -108,7 +108,8 @@ func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 	}
 }
 
-// run sets the frames to each combination of rows that satisfies the conditions.
+// run goes through the combinations of the joined tables' rows that satisfy the conditions. It makes each
+// combination the current rows (see [frame]), and calls yield.
 func (j *join) run(yield func() bool) bool {
 	j.compiler.tick()
 	j.plan()
@@ -199,7 +200,8 @@ func (j *join) sieve() *Sieve {
 	return &Sieve{Column: j.order[0].at, Admits: j.cutoff.admits}
 }
 
-// read sets the step's frame to each row of its source.
+// read runs one loop of a join. It makes each row of the loop's source the current row (s.frame) in turn, and
+// calls yield.
 func (s *step) read(search Search, args []*expr, yield func() bool) bool {
 	more := true
 	take := func(row []value) bool {
@@ -225,7 +227,8 @@ func (s *step) read(search Search, args []*expr, yield func() bool) bool {
 	return more
 }
 
-// fillCache reads and caches all rows that pass the conditions that depend only on this step.
+// fillCache reads the rows of s, one loop of a join, and caches every row that passes the conditions which
+// involve no other loop.
 func (s *step) fillCache(c *compiler) {
 	var own []*expr
 	s.remainingTests = nil

@@ -46,9 +46,9 @@ func (m *memory) chargeExtra(n int64) {
 	m.charge(n)
 }
 
-// chargeResults makes x charge the memory budget for the largest value that it has computed. An operation
-// retains at most its last value, but a one-kilobyte statement can have a hundred operations that produce 16
-// MiB each.
+// chargeResults makes x charge the memory budget for the largest value that x has computed. This is needed
+// although each operation keeps at most its last result: a one-kilobyte statement can have a hundred
+// operations that produce 16 MiB each.
 func (c *compiler) chargeResults(x *expr) *expr {
 	if x.typ.Info().Bytes > 0 {
 		return x
@@ -81,7 +81,7 @@ type account struct {
 	slab   []value // the free part of the block from which newRow cuts rows
 }
 
-// maxSlabValues limits the size of a slab, in values.
+// maxSlabValues limits the number of values in one block of memory from which newRow allocates rows.
 const maxSlabValues = 1024
 
 // newRow returns an empty row with capacity for n values. Successive rows share a slab, which makes them

@@ -215,7 +215,7 @@ func (c *compiler) tick() {
 // statement's text.
 const maxNodes = 1 << 21
 
-// countNode charges one node of the compiled statement, and enforces maxNodes.
+// countNode counts one node of the compiled statement against the memory budget, and enforces maxNodes.
 func (c *compiler) countNode() {
 	c.tick()
 	c.nodes++

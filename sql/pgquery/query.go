@@ -25,7 +25,8 @@ type relation struct {
 	simple  *selection // set if the query only joins and filters
 }
 
-// loop sets some frames to each combination of their rows, and calls yield. It stops as relation.run does.
+// loop iterates over the combinations of rows of some tables. For each combination it sets the tables'
+// current rows (see [frame]) and calls yield. It stops as relation.run does.
 type loop func(yield func() bool) bool
 
 // collect returns copies of all rows.
@@ -95,7 +96,8 @@ func (c *compiler) convertColumns(r *relation, convert func(i int, x *expr) *exp
 // query compiles a query inside a scope.
 func (c *compiler) query(q *pgparse.Query, outer *scope) *relation { return c.queryAt(q, outer, false) }
 
-// queryAt is like query. Only a query at the top of the statement may have changes in its WITH.
+// queryAt is like query. isTop says that q is the statement's outermost query; only that query may have an
+// INSERT, UPDATE or DELETE in its WITH clause.
 func (c *compiler) queryAt(q *pgparse.Query, outer *scope, isTop bool) (r *relation) {
 	c.countNode()
 	volatile := c.volatile

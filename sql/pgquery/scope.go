@@ -33,7 +33,7 @@ type rangeVar struct {
 	isScalar bool // a function with one column, which the table's name also refers to
 }
 
-// column is a column that can be named.
+// column is a column to which an expression can refer by name.
 type column struct {
 	Column
 	owner *rangeVar    // nil for a column that USING merges
@@ -53,7 +53,8 @@ func (sc *scope) with(more names) *scope {
 	return &out
 }
 
-// in returns the scope for a clause that allows no aggregates, window functions or set-returning functions.
+// in returns a copy of sc for compiling the named clause, in which aggregates, window functions and
+// set-returning functions are not allowed.
 func (sc *scope) in(clause string) *scope {
 	return &scope{parent: sc.parent, names: sc.names, clause: clause}
 }
@@ -76,7 +77,8 @@ func (n names) table(name string) *rangeVar {
 	return nil
 }
 
-// rangeOver returns the names of a table whose rows a frame holds.
+// rangeOver returns the table name and the column names that a table adds to a query's scope. The columns
+// read their values from f, which holds the table's current row.
 func (c *compiler) rangeOver(name string, f *frame, columns []Column) names {
 	t := &rangeVar{name: name, frame: f, columns: make([]*column, len(columns))}
 	all := make([]column, len(columns))
@@ -87,7 +89,7 @@ func (c *compiler) rangeOver(name string, f *frame, columns []Column) names {
 	return names{[]*rangeVar{t}, t.columns}
 }
 
-// slot returns the expression for a value of a frame.
+// slot returns an expression that reads the value at position at in the current row of f.
 func slot(f *frame, at int, col Column) *expr {
 	f.markRead(at)
 	return &expr{
@@ -208,7 +210,7 @@ func (c *compiler) read(b binding) *expr {
 	return x
 }
 
-// expandStar returns an item for each column that * expands to.
+// expandStar returns an entry of the select list for each column that * expands to.
 func (c *compiler) expandStar(e *pgparse.Expr, sc *scope) (items []pgparse.Item) {
 	columns, at := sc.columns, sc
 	if len(e.Names) > 0 {

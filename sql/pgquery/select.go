@@ -131,7 +131,8 @@ func (s *selection) canBeNulled() bool {
 		!slices.ContainsFunc(s.outputs, func(x *expr) bool { return x.frame != s.from.steps[0].frame })
 }
 
-// findItem returns the index of the item that ORDER BY or GROUP BY names or numbers, or -1.
+// findItem returns the index of the entry in the select list that ORDER BY or GROUP BY refers to by name or
+// by number, or -1 if there is no such entry.
 func (c *compiler) findItem(items []pgparse.Item, e *pgparse.Expr, sc *scope, clause string) int {
 	if e.Op != pgparse.Column || len(e.Names) > 1 {
 		return position(e, len(items), clause)
@@ -191,7 +192,7 @@ func (c *compiler) distinctOn(s *selection, list []*pgparse.Expr, order []sortKe
 	return firsts, all
 }
 
-// keepFirsts keeps the first of each run of rows that are equal by some keys.
+// keepFirsts drops each row that equals the previous row in all the given sort keys.
 func keepFirsts(run rowFunc, keys []sortKey) rowFunc {
 	return func(yield func([]value) bool) bool {
 		var last []value
@@ -205,7 +206,8 @@ func keepFirsts(run rowFunc, keys []sortKey) rowFunc {
 	}
 }
 
-// sortOutputs sorts the rows, unless the join can read them in that order.
+// sortOutputs returns a function that yields the rows of run sorted by keys. It skips the sorting if the FROM
+// clause can read the rows in that order.
 func (c *compiler) sortOutputs(s *selection, run rowFunc, keys []sortKey, window rowLimit, isPlain bool) rowFunc {
 	by := &cutoff{keys: keys}
 	sorted := c.sort(run, by, window)
@@ -278,7 +280,8 @@ func filterRows(run rowFunc, keeps func(row []value) bool) rowFunc {
 	}
 }
 
-// truncateRows removes the trailing outputs that are not result columns.
+// truncateRows returns a version of run that cuts each row to the given number of result columns, dropping
+// the extra values after them.
 func truncateRows(run rowFunc, columns int) rowFunc {
 	return func(yield func([]value) bool) bool {
 		return run(func(row []value) bool { return yield(row[:columns]) })

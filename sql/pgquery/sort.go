@@ -151,7 +151,7 @@ type cutoff struct {
 	worst []value // nil while all rows are needed
 }
 
-// admits reports whether a row may be needed, given its value for the first key.
+// admits reports whether a row whose first sort key has the value v may still be within the query's LIMIT.
 func (t *cutoff) admits(v value) bool {
 	return t.worst == nil || t.keys[0].order(v, t.worst[t.keys[0].at]) <= 0
 }

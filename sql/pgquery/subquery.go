@@ -181,7 +181,8 @@ func isHashable(a, b pgtype.Type) bool {
 	return a == b && a != pgtype.RecordType || isInteger(a) && isInteger(b) || isText(a) && isText(b)
 }
 
-// each sets the frame to each row until yield returns false.
+// each makes each row of the relation in turn the current row (q.frame.row) and calls yield, until yield
+// returns false.
 func (q *quantifier) each(yield func() bool) {
 	if len(q.rows.uses) > 0 || q.rows.isVolatile {
 		q.rows.run(func(row []value) bool {
@@ -204,7 +205,8 @@ func (q *quantifier) eachOf(rows [][]value, yield func() bool) {
 	}
 }
 
-// cacheRows reads and caches the rows on its first call. It also hashes them if the test allows that.
+// cacheRows reads and caches the subquery's rows on its first call. It also puts them in a hash set if the
+// comparison of ANY or ALL can be answered by a lookup.
 func (q *quantifier) cacheRows() {
 	if q.isCached {
 		return

@@ -21,10 +21,12 @@ type summary struct {
 	measures []int   // the index of each aggregate's first measure; -1 if duplicate rows cannot affect the aggregate
 }
 
-// minSummaryRows is the smallest number of rows for which a summary is worth preparing.
+// minSummaryRows is the smallest number of rows for which it is worth aggregating a table's rows before a
+// join (see [summary]).
 const minSummaryRows = 256
 
-// summarize returns the summary for the groups of a planned join, or nil if there is none.
+// summarize returns a [summary], which lets the first table of a planned join aggregate its rows before they
+// are joined. It returns nil if the query does not allow that, or if it is not worthwhile.
 func (g *grouping) summarize(c *compiler, from *join) *summary {
 	if len(from.steps) == 0 || from.isOrdered || c.volatile > 0 || g.expanded.count() > 0 || len(from.uses()) > 0 {
 		return nil
@@ -61,7 +63,8 @@ func (g *grouping) summarize(c *compiler, from *join) *summary {
 	return s
 }
 
-// addAggregate adds the measures that an aggregate needs, and reports whether a summary can serve it.
+// addAggregate requests from the table the counts, sums or extremes ([Measure]) that the aggregate a needs.
+// It reports whether a can be computed from rows that the table has grouped in advance.
 func (s *summary) addAggregate(a *aggregate, table Summarizer, by *columnSet) bool {
 	name := a.source.Text
 	if a.filter != nil {
@@ -93,8 +96,8 @@ func (s *summary) addAggregate(a *aggregate, table Summarizer, by *columnSet) bo
 	return a.distinct || name == "min" || name == "max"
 }
 
-// formulaOf returns x as a formula over the first table, or nil if that is not possible. Integer arithmetic
-// is excluded because it may overflow.
+// formulaOf converts x to a [Formula], an arithmetic expression over the columns of the join's first table.
+// It returns nil if that is not possible. Integer arithmetic is not converted, because it may overflow.
 func (s *summary) formulaOf(x *expr) *Formula {
 	switch {
 	case x.frame == s.step.frame && x.at < len(s.step.columns) && x.typ == s.step.columns[x.at].Type:
@@ -124,12 +127,13 @@ func numberFormula(v value) *Formula {
 	return nil
 }
 
-// maxSummaryBytes limits the size of a summary. A larger summary means that rows rarely repeat, so it would
-// save little.
+// maxSummaryBytes limits the memory that the pre-aggregated rows of a [summary] may take. If they take more,
+// few rows were alike, so aggregating them before the join would save little.
 const maxSummaryBytes = 16 << 20
 
-// run is like join.run, but calls yield with the measures of the first table's rows. If the table cannot
-// summarize its rows, run returns false without calling yield.
+// run is like join.run, but the first table supplies one row for each group of its rows, and yield receives
+// that group's counts, sums and extremes. If the table cannot aggregate its rows, run returns false without
+// calling yield.
 func (s *summary) run(from *join, yield func(measures []value)) bool {
 	first := s.step
 	if !passes(from.tests) {
@@ -156,7 +160,8 @@ func (s *summary) run(from *join, yield func(measures []value)) bool {
 	}))
 }
 
-// feed adds the measures of a group of rows to the accumulator of the ith aggregate.
+// feed adds measures, the counts, sums and extremes that the table has computed for a group of rows, to the
+// accumulator of the ith aggregate.
 func (s *summary) feed(i int, a *aggregate, acc *accumulator, measures []value, kept *account) {
 	if a.filter != nil && !isTrue(a.filter.eval()) {
 		return
@@ -207,7 +212,7 @@ func (t *total) result(a *aggregate) value {
 	return n
 }
 
-// columnSet collects the columns of a step's table that expressions read.
+// columnSet collects the columns that expressions read from one table of a join.
 type columnSet struct {
 	step      *step
 	columns   []int
@@ -230,9 +235,9 @@ func (set *columnSet) add(x *expr) {
 	}
 }
 
-// addSteps adds the columns that later steps of the join read. On the nullable side of an outer join,
-// conditions are not assigned to the steps until they first run, so the conditions of that whole side are
-// used instead.
+// addSteps adds to the set the columns that are read by the given later loops of the join (see [step]). The
+// loops on the nullable side of an outer join get their conditions only when they first run. So for these
+// loops, addSteps uses the conditions of that whole side instead.
 func (set *columnSet) addSteps(steps []*step) {
 	for _, s := range steps {
 		for _, x := range s.tests {

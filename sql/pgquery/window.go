@@ -157,8 +157,9 @@ func (c *compiler) typeWindowFunction(name string, args []*expr) Column {
 	return result
 }
 
-// loop returns a loop that buffers the saved frames for every row of input, and then replays the rows with
-// the results of the window functions. The rows come in the order of the last window that has sort keys.
+// loop returns a loop that computes the window functions. For every row of input, it buffers the current row
+// of each [frame] in saved. It then yields the buffered rows with the results of the window functions, in the
+// order of the last window that has sort keys.
 func (all *windows) loop(c *compiler, input loop, saved frames) loop {
 	return func(yield func() bool) bool {
 		kept := c.newAccount()

@@ -23,7 +23,7 @@ type commonTable struct {
 // correlatedTables lists the shared WITH queries whose rows depend on enclosing queries.
 type correlatedTables []*commonTable
 
-// resetBeforeRun makes r drop the tables' cached rows each time it runs.
+// resetBeforeRun makes r drop the cached rows of these WITH queries each time r runs.
 func (all correlatedTables) resetBeforeRun(r *relation) {
 	if len(all) == 0 {
 		return
@@ -73,8 +73,8 @@ func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (
 	return varying
 }
 
-// rename returns the columns with the given names applied to the first visible ones. It does not modify
-// columns.
+// rename returns a copy of columns in which the first columns that are not hidden have the given names, in
+// order. If names is nil, it returns columns itself.
 func rename(columns []Column, names []string, table string) []Column {
 	if names == nil {
 		return columns

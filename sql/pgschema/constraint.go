@@ -71,8 +71,8 @@ type ConstraintRecord struct {
 	Columns []string `json:"columns,omitempty"` // column IDs
 	Check   string   `json:"check,omitempty"`
 	IsIndex bool     `json:"index,omitempty"`
-	// HasRule is set if a rule of the same name enforces the constraint. The note is ignored if that rule is
-	// missing.
+	// HasRule is set if a rule of the same name enforces the constraint. This record is ignored if that rule
+	// is missing.
 	HasRule bool `json:"rule,omitempty"`
 	Options
 }
@@ -86,15 +86,16 @@ type Index struct {
 	IndexRecord
 }
 
-// IndexRecord is the content of the schema note about an index that is more than a list of plain columns. Its
-// expressions refer to columns by ID in the note, and by name in an Index.
+// IndexRecord describes an index that is more than a list of plain columns. It is stored as a note in the
+// table's schema. Its expressions refer to columns by ID in the stored note, and by name when the record is
+// part of an [Index].
 type IndexRecord struct {
 	Method   string         `json:"method,omitempty"` // empty for btree
 	Elements []IndexElement `json:"elements"`
 	Where    string         `json:"where,omitempty"`
 	IsUnique bool           `json:"unique,omitempty"`
-	// HasIndex is set if the schema declares an index of the same name. The note is ignored if that index is
-	// missing.
+	// HasIndex is set if the schema declares an index of the same name. If HasIndex is set and that index is
+	// missing, this record is ignored.
 	HasIndex bool `json:"stored,omitempty"`
 }
 

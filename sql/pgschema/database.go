@@ -24,7 +24,8 @@ const (
 // ObjectKind is the kind of an object that belongs to no table.
 type ObjectKind string
 
-// The kinds of objects, and their definitions.
+// The kinds of database objects. The comment beside each kind shows the definition that is stored for such an
+// object.
 const (
 	SchemaObject    ObjectKind = "schema"    // {}
 	DroppedSchema   ObjectKind = "dropped"   // {}, only for public, which needs no row to exist
@@ -80,7 +81,7 @@ func Open(ctx context.Context, source sqlquery.Source) *Database {
 	return &Database{ctx: ctx, source: source, reader: source.Reader(), tables: map[string]*Table{}}
 }
 
-// Reader returns the reader of the state.
+// Reader returns the [query.Reader] through which d reads the repository's tables.
 func (d *Database) Reader() *query.Reader { return d.reader }
 
 // Branch returns the name of the branch that statements change.

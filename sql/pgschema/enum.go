@@ -76,7 +76,8 @@ const (
 	enumArrayPrefix = "enum[] "
 )
 
-// TypeNoteText returns the TypeNote of a column.
+// TypeNoteText returns the text by which the schema's TypeNote records the column's declared Postgres type,
+// or "" if no type was declared.
 func (c *Column) TypeNoteText() string {
 	switch {
 	case !c.IsDeclared:

@@ -78,7 +78,8 @@ func (t *Table) describeRow(env *pgtype.Env, row []pgtype.Value) string {
 	return "Failing row contains (" + t.showValues(env, shown, row) + ")."
 }
 
-// CheckNotNull fails if a row has NULL in a column that is NOT NULL. It ignores a hidden key.
+// CheckNotNull fails if a row has NULL in a column that is NOT NULL. It ignores the generated key column of a
+// table that has no primary key.
 func (t *Table) CheckNotNull(env *pgtype.Env, row []pgtype.Value) error {
 	for i := range t.Columns {
 		if c := &t.Columns[i]; c.NotNull && !c.IsHidden && row[i] == nil {

@@ -25,7 +25,7 @@ const (
 	OrderNote      = "order"      // present if the key columns keep their places, instead of coming first
 	ReferencedNote = "referenced" // present if a foreign key without a rule may refer to the table
 
-	// Notes about a column:
+	// The names of the schema notes that describe a column.
 	TypeNote      = query.TypeNote // see Column.TypeNoteText
 	DefaultNote   = "default"      // an expression; a constant is a rule instead
 	LiteralNote   = "literal"      // see LiteralNoteText

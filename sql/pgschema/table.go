@@ -39,7 +39,7 @@ type Table struct {
 // Identity says whether a column is GENERATED ... AS IDENTITY.
 type Identity string
 
-// The kinds of identity.
+// The ways in which a column can be declared GENERATED ... AS IDENTITY.
 const (
 	NoIdentity        Identity = ""
 	IdentityAlways    Identity = "always"

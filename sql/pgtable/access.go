@@ -8,8 +8,9 @@ import (
 	"aergo/sql/pgquery"
 )
 
-// prefix holds the indexes of the terms that fix the leading columns of a key or an index, and of the terms
-// that bound the next column.
+// prefix says which search conditions (terms) a lookup in a key or an index can use: the conditions that fix
+// its leading columns, and the conditions that bound the next column. Each is given by its position in the
+// list of terms.
 type prefix struct {
 	equal     []int // the terms with = or "in"
 	low, high int   // the terms for the lower and upper bound; -1 for none
@@ -19,7 +20,8 @@ func (p prefix) terms() []int {
 	return slices.DeleteFunc(append(slices.Clone(p.equal), p.low, p.high), func(i int) bool { return i < 0 })
 }
 
-// isUsable reports whether stored values can be compared with the value of a term without decoding them.
+// isUsable reports whether the stored values of a column can be compared, without being decoded, with the
+// value in term, a search condition on that column.
 func (t *storedTable) isUsable(term pgquery.Term) bool {
 	c := &t.Columns[term.Column]
 	isAlike := term.Type == c.Type || isInteger(term.Type) && isInteger(c.Type) || isText(term.Type) && isText(c.Type)
@@ -51,8 +53,8 @@ func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {
 // guessedListLength is the assumed number of values in an IN list.
 const guessedListLength = 10
 
-// estimateRows estimates how many of all rows match the prefix. isUnique means that each combination of the
-// fixed values matches at most one row.
+// estimateRows estimates how many rows meet the search conditions that p selects, in a table whose number of
+// rows is all. isUnique means that each combination of the fixed values matches at most one row.
 func (p prefix) estimateRows(all float64, terms []pgquery.Term, isUnique bool) float64 {
 	rows, lists := all, 1.0
 	for _, i := range p.equal {

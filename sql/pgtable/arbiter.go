@@ -38,8 +38,8 @@ func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*p
 	return constraints, nil, err
 }
 
-// isInferred reports whether an ON CONFLICT clause has exactly the elements of the index x, and repeats every
-// conjunct of the index's condition.
+// isInferred reports whether an ON CONFLICT clause refers to the index x. The clause must list exactly the
+// columns and expressions of x, and repeat every conjunct of x's WHERE condition.
 func isInferred(x *pgschema.Index, on *pgparse.Conflict) bool {
 	var elements []*pgparse.Expr
 	for _, e := range x.Elements {

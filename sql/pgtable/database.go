@@ -29,7 +29,7 @@ type Options struct {
 	Catalogs []pgquery.Catalog // searched before the repository
 	// Values holds the values of the statement's parameters, if they are known.
 	Values []pgtype.Value
-	// Reserve is as in pgquery.Options.
+	// Reserve reserves memory for the statement; see the field of the same name in [pgquery.Options].
 	Reserve func(moreBytes int64) error
 	// IsLocked reports whether another transaction has locked the row with the given state key. It may be
 	// nil.
@@ -57,7 +57,8 @@ type Database struct {
 	isFallback    bool // the statement reads a view on behalf of aergo's own SQL
 }
 
-// Open returns the database of a workspace. ctx must be the context of the workspace's current step.
+// Open returns the database that w gives access to. ctx must be the context of the statement ([sqledit.Step])
+// that is currently running in w.
 func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
 	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Database{
@@ -135,7 +136,7 @@ func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (co
 	return count, p.db.finish()
 }
 
-// CompileExpr is like pgquery.CompileExpr.
+// CompileExpr calls [pgquery.CompileExpr] with the database's context and options.
 func (db *Database) CompileExpr(
 	e *pgparse.Expr, columns []pgquery.Column, as pgquery.Column,
 ) (func(row []pgtype.Value) (pgtype.Value, error), error) {
@@ -178,8 +179,8 @@ func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.St
 	return exceptions, stale, nil
 }
 
-// Quotes returns the log of the statement's reads of tables quoted from another ledger, where the result is
-// not proven to match that ledger. See [query.UnprovenRead].
+// Quotes returns a log of the statement's unproven reads. Such a read is of a table quoted from another
+// ledger, and its result is not proven to match that ledger. See [query.UnprovenRead].
 func (db *Database) Quotes() *query.QuoteLog { return db.quotes }
 
 // store implements pgquery.Store.

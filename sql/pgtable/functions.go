@@ -106,7 +106,7 @@ func typeByName(name string) value.Type {
 	return value.TypeAny
 }
 
-// routine returns a function of a contract.
+// routine returns the named function of a contract, as of revision, as an SQL function that queries can call.
 func (db *Database) routine(contract, name, revision string) (*pgtype.Function, error) {
 	db.isUsed = true
 	contracts, err := sqlquery.ContractsAt(db.ctx, db.reader, revision)

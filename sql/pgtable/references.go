@@ -43,8 +43,8 @@ type pendingWork struct {
 	isRunning bool
 }
 
-// Write adds operations to a workspace. If they violate a foreign key, Write makes the workspace postpone its
-// foreign key checks, and tries again.
+// Write passes table operations to w.Write. If they violate a foreign key, Write makes w postpone its foreign
+// key checks, and tries again.
 func Write(w *sqledit.Workspace, specs ...table.Spec) error {
 	err := w.Write(specs...)
 	if pgschema.BreaksReference(err) && !w.DefersReferences() {
@@ -179,7 +179,8 @@ func (db *Database) finish() error {
 	return db.ctx.Err()
 }
 
-// changedKeys is a catalog whose only table has the rows of a keyChanges.
+// changedKeys is a catalog with a single table, whose rows are the old and new foreign key values that a
+// [keyChanges] has recorded.
 type changedKeys struct{ relation *pgquery.Relation }
 
 const changedKeysName = "aergo_changed_keys"
@@ -193,7 +194,8 @@ func (c changedKeys) Relation(_, name string) (*pgquery.Relation, error) {
 
 func (changedKeys) Functions(string) []*pgtype.Function { return nil }
 
-// runLatest runs a statement that sees all writes so far, and returns its last row. keys may be nil.
+// runLatest runs a statement that sees all writes so far, and returns the last row of its result. keys, if
+// not nil, is an additional table of changed foreign key values that the statement can read.
 func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype.Value, err error) {
 	st, err := pgparse.Parse(sql)
 	if err != nil {
@@ -220,7 +222,8 @@ func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype
 	return last, err
 }
 
-// relationOf returns rows of key values with the columns old0, old1 and so on, and then new0 and so on.
+// relationOf wraps rows, which hold old and new values of the given key columns, as a relation. Its columns
+// are named old0, old1 and so on, followed by new0, new1 and so on.
 func relationOf(t *pgschema.Table, columns []int, rows [][]pgtype.Value) *pgquery.Relation {
 	r := &pgquery.Relation{Rows: func() ([][]pgtype.Value, error) { return rows, nil }}
 	for _, age := range []string{"old", "new"} {
@@ -290,7 +293,8 @@ func (db *Database) CheckReference(r pgschema.Reference, parent *pgschema.Table)
 	return parent.NotPresent(db.opts.Env, r, found)
 }
 
-// checkKeyChanges fails if one of the recorded values has a child row but no parent row.
+// checkKeyChanges fails if a foreign key is violated for one of the key values recorded in k, that is, if a
+// row refers to that value and the referenced table has no row with it.
 func (db *Database) checkKeyChanges(k *keyChanges) error {
 	sql := fmt.Sprintf("SELECT k.* FROM %s k, %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
 		changedKeysName, lexer.Quote(k.From.Name), formatEach(k.From, k.Columns, "c.%s = k.old%d", " AND "),

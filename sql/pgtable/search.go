@@ -147,8 +147,9 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 	return nil
 }
 
-// encodeOperands returns the values of each term in their stored encoding. A term's list is nil if the term
-// cannot be used, as for a date that aergo cannot store.
+// encodeOperands returns, for each condition of the search ([pgquery.Term]), the values to compare with, in
+// their stored encoding. A condition's list is nil if the condition cannot be used, as for a date that aergo
+// cannot store.
 func (s *search) encodeOperands(values []pgtype.Value) [][][]byte {
 	all := make([][][]byte, len(s.Terms))
 	for i, term := range s.Terms {
@@ -177,8 +178,8 @@ func (s *search) encodeOperands(values []pgtype.Value) [][][]byte {
 // keyRanges returns the ranges of keys that may contain matches, in ascending order, and whether each range
 // is a single complete key.
 func (s *search) keyRanges(operands [][][]byte) (ranges []keyRange, arePoints bool) {
-	// extend returns each prefix extended by each value of a term, or nil if the term cannot be used for
-	// keys.
+	// extend appends each value of a search condition (term) to each key prefix, and returns all the
+	// combinations. It returns nil if the condition cannot be used to look up keys.
 	extend := func(prefixes [][]byte, term int) [][]byte {
 		if term < 0 || operands[term] == nil {
 			return nil
@@ -227,8 +228,8 @@ func (s *search) keyRanges(operands [][][]byte) (ranges []keyRange, arePoints bo
 	return ranges, fixed == len(s.table.Table.Key)
 }
 
-// conditions converts the search's terms to filters for the columnar reader. It also returns, for each term,
-// the sort keys of the term's values.
+// conditions converts the search's terms, each of which compares a column with values, to filters for package
+// columnar. It also returns the sort keys of each term's values.
 func (s *search) conditions(operands [][][]byte) (where []columnar.Condition, keys [][][]byte) {
 	keys = make([][][]byte, len(s.Terms))
 	for i, term := range s.Terms {

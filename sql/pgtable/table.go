@@ -208,7 +208,7 @@ func errMisfit(c pgquery.Column, enc []byte) error {
 
 // decodeSlow sets a column of row from a stored value that pgtype.Decode alone may not handle, such as a long
 // value, an enum label or an exception. If showsException is set, the text of an exception is stored in the
-// column's exception slot.
+// extra element of row that is reserved for the exceptions of that column.
 func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []byte, showsException bool) error {
 	enc, err := t.db.loadValue(enc)
 	if err != nil {

@@ -28,8 +28,9 @@ type target struct {
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
 }
 
-// rowCheck is a CHECK in the dialect of Postgres. It is tested here even if a rule enforces it too, since
-// Postgres tests checks before it looks for duplicates.
+// rowCheck is a CHECK constraint written in Postgres' dialect. This package tests it even if a rule of the
+// table enforces it too, so that errors come in the same order as in Postgres, which tests CHECK constraints
+// before it looks for duplicate keys.
 type rowCheck struct {
 	constraint *pgschema.Constraint
 	test       func(row []pgtype.Value) (pgtype.Value, error)

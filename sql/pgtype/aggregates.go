@@ -43,7 +43,7 @@ func (a *accumulator[S]) Result() (Value, error) {
 
 func (a *accumulator[S]) Size() int { return 128 + a.bytes }
 
-// define adds an aggregate to a library.
+// define registers the aggregate function g in l under the given names.
 func (g aggregate[S]) define(l library, names string, result Type, args ...Type) *Function {
 	f := l.add(names, result, nil, args...)
 	f.NewState = func(c *Call) State { return &accumulator[S]{aggregate: &g, call: c} }

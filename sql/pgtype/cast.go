@@ -15,7 +15,7 @@ import (
 // contexts.
 type Context uint8
 
-// The contexts.
+// The contexts in which a cast can occur.
 const (
 	Implicit   Context = iota // an argument or operand
 	Assignment                // a value stored in a column
@@ -67,14 +67,15 @@ func (convert conversion) forElements() conversion {
 	}
 }
 
-// CanCast reports whether a context allows a cast.
+// CanCast reports whether a value of the type from may be cast to the type to in the cast context c, such as
+// an assignment.
 func CanCast(from, to Type, c Context) bool {
 	_, needed := findConversion(from, to)
 	return needed <= c
 }
 
-// FindCast returns the cast from one type to another type with a modifier. The cast is nil if values need no
-// conversion.
+// FindCast returns the cast from one type to another. mod is the modifier of the target type, such as the
+// length in varchar(10). The cast is nil if values need no conversion.
 func FindCast(from, to Type, mod Mod, c Context) (Cast, error) {
 	convert, needed := findConversion(from, to)
 	if needed > c {

@@ -11,7 +11,7 @@ import (
 	"aergo/sql/pgtype/pgjson"
 )
 
-// treeOf returns the tree of a json or a jsonb.
+// treeOf returns the parse tree of a value of the type json or jsonb.
 func treeOf(v Value) *pgjson.Node {
 	if text, ok := v.(string); ok {
 		return pgjson.ParseVerbatim(text)
@@ -40,7 +40,7 @@ func (t Type) fromJSONText(text []byte) Value {
 	return string(text)
 }
 
-// textsOf returns the strings among values that are not NULL, and reports whether there were no NULLs.
+// textsOf returns the values that are not NULL, as strings, and reports whether there were no NULLs.
 func textsOf(values []Value) (texts []string, noNulls bool) {
 	for _, v := range values {
 		if v != nil {

@@ -116,7 +116,8 @@ func (t Type) encodeMod(mods []int) Mod {
 	panic(invalidArgument("invalid type modifier %v for type %s", mods, t))
 }
 
-// encodeFields returns the bits of "day" or "day to second".
+// encodeFields returns the modifier bits for the fields of an interval type, given as a text such as "day" or
+// "day to second".
 func encodeFields(text string) (bits Mod) {
 	from, to, _ := strings.Cut(text, " to ")
 	first, last := slices.Index(intervalFields[:], from), slices.Index(intervalFields[:], cmp.Or(to, from))

@@ -142,8 +142,8 @@ func chooseOverloads(overloads []*Function, args []Type) []*Call {
 	return calls
 }
 
-// keepBest scores each call by the number of arguments of known type for which passes returns true. It
-// returns the calls with the highest score.
+// keepBest returns the candidate overloads in calls that have the highest score. An overload scores one point
+// for each argument whose type is known and is accepted by the function passes.
 func keepBest(calls []*Call, args []Type, passes func(given, wanted Type) bool) (best []*Call) {
 	most := 0
 	for _, c := range calls {
@@ -163,9 +163,10 @@ func keepBest(calls []*Call, args []Type, passes func(given, wanted Type) bool) 
 	return best
 }
 
-// narrowByCategory picks a type category for each unknown argument: the string category if any call accepts
-// it there, and otherwise the category that all calls agree on. It keeps the calls that accept this category,
-// or only the calls that accept its preferred type if there are any.
+// narrowByCategory narrows calls, the candidate overloads of a function, using the arguments whose type is
+// unknown. For each such argument it picks a type category: the string category if any candidate accepts a
+// string in that position, and otherwise the category on which all candidates agree. It keeps the candidates
+// that accept this category. If some of them accept the category's preferred type, it keeps only these.
 func narrowByCategory(calls []*Call, args []Type) []*Call {
 	left := slices.Clone(calls)
 	for i, given := range args {

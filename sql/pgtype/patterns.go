@@ -53,7 +53,8 @@ func (l library) addPatterns() {
 	l.addElements("regexp_matches", TextArray, allMatchGroups, Text, Text, Text).withOptional(1)
 }
 
-// compiledPattern caches the last regular expression of a call, which is usually the same for all rows.
+// compiledPattern caches the regular expression that a call of an SQL function has used last, since it is
+// usually the same for all rows.
 type compiledPattern struct {
 	source, flags string
 	regexp        *pattern.Regexp
@@ -193,9 +194,9 @@ func countMatches(c *Call, v []Value) (count int64) {
 	return count
 }
 
-// findOccurrence returns the byte offsets of the requested group in the nth match, where n is the fourth
-// argument. It returns -1, -1 if there is no such match. flagsAt is the index of the flags argument, which
-// the group number follows.
+// findOccurrence returns the byte offsets of a capture group in the nth match of a regular expression, or -1,
+// -1 if there is no such match. v holds the arguments of the SQL function: n is v[3], the flags are
+// v[flagsAt], and the number of the group is v[flagsAt+1].
 func findOccurrence(c *Call, v []Value, flagsAt int) (start, end int) {
 	left, group := intArgAtLeast(v, 3, 1), int(intArgAtLeast(v, flagsAt+1, 0))
 	re := c.compile(v[1].(string), optional(v, flagsAt, ""))

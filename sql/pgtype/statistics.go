@@ -22,7 +22,8 @@ func addMoments(a *accumulator[moments], v []Value) {
 	m.x += x
 	m.y += y
 
-	// The conversions prevent fused multiply-adds. For a single row, dx is 0, or NaN if x is infinite.
+	// The explicit float64 conversions keep the compiler from fusing a multiplication with an addition, which
+	// would round differently. For a single row, dx is 0, or NaN if x is infinite.
 	dx, dy := float64(x*m.n)-m.x, float64(y*m.n)-m.y
 	pairs := max(m.n*(m.n-1), 1)
 	if len(v) == 1 {

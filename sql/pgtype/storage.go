@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Of returns the Postgres type of a column that has only the storage type t. Files and columns of the type
-// any are text.
+// Of returns the Postgres type of a column that has the aergo type t and no declared Postgres type. Columns
+// of files, and columns of the type "any", get the type text.
 func Of(t value.Type) Type {
 	for _, candidate := range [...]Type{Int8, Text, Numeric, Bool, Date, Time, Timestamp, TimestampZ, Bytea} {
 		if candidate.Storage() == t {
@@ -142,8 +142,9 @@ func decodeDate(t Type, text []byte) Value {
 	return moment
 }
 
-// Encode appends a value of type t as a column of type t.Storage() holds it. It refuses values that aergo
-// cannot store: NaN, infinities, numbers of over 77 digits and years outside 1 to 9999.
+// Encode appends v, a value of the Postgres type t, in the encoding that aergo uses for a column of the type
+// t.Storage(). It refuses values that aergo cannot store: NaN, infinities, numbers of over 77 digits and
+// years outside 1 to 9999.
 func Encode(dst []byte, t Type, v Value) ([]byte, error) { return EncodeFor(dst, t.Storage(), t, v) }
 
 // EncodeFor is like Encode, but for a column of the given storage type. It differs only for a list column,

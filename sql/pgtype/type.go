@@ -18,7 +18,7 @@ import (
 // Type is the OID of a type.
 type Type uint32
 
-// The types that have values.
+// The Postgres types that a value can have, numbered by their OIDs.
 const (
 	Bool         Type = 16
 	Bytea        Type = 17

@@ -48,7 +48,7 @@ type Array struct {
 	Elements []Value
 }
 
-// Record is a row as a value. Rows of one kind share their Fields.
+// Record is a Postgres value that holds a whole row. Records of the same row type share one Fields slice.
 type Record struct {
 	Fields []Field
 	Values []Value

@@ -269,7 +269,8 @@ func (p *parser) readValue(c *Call, name string) error {
 	}
 	p.take()
 
-	// Some drivers cast each text that they send.
+	// Accept an optional cast to text or varchar, since some database drivers add such a cast to every string
+	// that they send.
 	if p.acceptOperator("::") && !p.accept("text") && !p.accept("varchar") {
 		return p.unexpected()
 	}

@@ -21,13 +21,14 @@ type Part struct {
 	line, column int // the zero-based position of the part in the script
 }
 
-// SQL returns the statements of a part that is not a call. They are padded to the same lines and columns as
-// in the script, so that errors report the right position.
+// SQL returns the statements in p, a part of a script that is not a procedure call. They are padded to the
+// same lines and columns as in the script, so that errors report the right position.
 func (p Part) SQL() string {
 	return strings.Repeat("\n", p.line) + strings.Repeat(" ", p.column) + p.sql
 }
 
-// Texts returns the part's parameters for Call.Run.
+// Texts returns the parameters of p as text, by name, in the form that Call.Run takes. It omits parameters
+// that are NULL.
 func (p Part) Texts() map[string]string {
 	texts := map[string]string{}
 	for _, each := range p.Params {
@@ -94,8 +95,8 @@ func InTransactionError(script string, at int, c *Call) error {
 	return dialect.ErrorAt(script, at, "write COMMIT before it", "%s cannot run inside a transaction", c.Name())
 }
 
-// numberParameters gives each bare ? an explicit number, because the parts are parsed separately and would
-// each count from 1.
+// numberParameters gives each bare ? an explicit number, because the parts of the script are parsed
+// separately, and each part would number its parameters from 1.
 func numberParameters(script string) string {
 	var out strings.Builder
 	copied, highest := 0, 0
@@ -124,7 +125,8 @@ type splitter struct {
 	from, line, column int // where the next part begins
 }
 
-// addPart adds the part that ends at the offset to, unless it has no statements.
+// addPart adds the section of the script from the offset s.from to the offset to as a [Part], unless the
+// section has no statements.
 func (s *splitter) addPart(to int, call *Call) error {
 	part := Part{Call: call, sql: s.script[s.from:to], line: s.line, column: s.column}
 	isEmpty := true

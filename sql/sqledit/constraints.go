@@ -11,7 +11,8 @@ type Check interface {
 	Run(ctx context.Context, w *Workspace) error
 }
 
-// Deferred returns the transaction's check. It calls create if there is none yet.
+// Deferred returns the [Check] that the transaction must pass before it is committed. If the transaction has
+// none yet, Deferred calls create to make it.
 func (w *Workspace) Deferred(create func() Check) Check {
 	if w.tx.deferred == nil {
 		w.tx.deferred = create()
@@ -32,7 +33,7 @@ func (w *Workspace) DefersReferences() bool {
 	return w.tx.draft != nil && w.tx.draft.DefersReferences()
 }
 
-// ChangeSchema changes the schema of a table, even if the step has already changed rows.
+// ChangeSchema changes the schema of a table, even if the current statement has already changed rows.
 func (w *Workspace) ChangeSchema(req edit.SchemaChange) error {
 	w.tx.draft.Savepoint()
 	_, err := w.Script.ChangeSchema(req)

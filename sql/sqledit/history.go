@@ -41,8 +41,8 @@ func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error {
 	return nil
 }
 
-// replay runs the steps in a new transaction on another base. It returns ErrOvertaken if a result differs
-// from the recorded one.
+// replay runs the recorded statements in steps again, in a new transaction that starts from another state,
+// on. It returns ErrOvertaken if a result differs from the recorded one.
 func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*historyEntry) (_ *Transaction, err error) {
 	opts := t.opts
 	opts.Base, opts.MayWrite = on, func(context.Context) error { return nil }
@@ -118,7 +118,8 @@ func (h *history) add(sql string, params []param.Param, changes bool, maxBytes i
 	return s
 }
 
-// record adds an entry that retains sizeBytes of memory, or discards the history if it would exceed maxBytes.
+// record appends s, which retains sizeBytes of memory, to the history of the SQL transaction. If the history
+// would then exceed maxBytes, record discards the whole history instead.
 func (h *history) record(s *historyEntry, sizeBytes, maxBytes int64) {
 	s.answer.SetSeed(h.seed)
 	h.sizeBytes += stepBytes + sizeBytes
@@ -130,8 +131,9 @@ func (h *history) record(s *historyEntry, sizeBytes, maxBytes int64) {
 	}
 }
 
-// truncate keeps only the given number of steps. If a dropped step is a query, the history is lost: the query
-// may have seen changes that were rolled back, so it cannot be replayed.
+// truncate keeps only the given number of the transaction's recorded statements. If a dropped statement is a
+// query, the history is marked as lost: the query may have seen changes that were rolled back, so it cannot
+// be replayed.
 func (h *history) truncate(steps int) {
 	if h.isLost {
 		return

@@ -106,7 +106,8 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// indexesNamed returns the indexes of a name in a table, or in all tables if tableName is empty.
+// indexesNamed returns the indexes with the given name. It searches the table tableName, or all tables if
+// tableName is empty.
 func (x *executor) indexesNamed(name, tableName string) (found []index.Definition, err error) {
 	all, err := x.source.Tables(x.ctx, "")
 	if err != nil {

@@ -15,7 +15,8 @@ type memoryShare struct {
 	reservedBytes             int64
 }
 
-// grow extends the reservation to the current size of the changes and the history.
+// grow reserves more memory, so that the reserved amount covers the transaction's changes and its recorded
+// statements.
 func (m *memoryShare) grow() error {
 	more := changeOverhead*m.changeBytes + m.historyBytes - m.reservedBytes
 	if m.reserve == nil || more <= reserveStepBytes {

@@ -74,7 +74,8 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	})
 }
 
-// eachBatch calls fn with each batch of an INSERT. All of them see the state before the statement.
+// eachBatch splits an INSERT with many rows into smaller statements, and calls fn with each of them. They all
+// see the state from before the original statement.
 func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.Statement) error) error {
 	if _, onlyDescribes := x.queries.(describer); onlyDescribes || !st.HasBatches() {
 		return fn(st)
@@ -227,7 +228,8 @@ func decodeKey(enc []byte) ([]rowkey.Component, error) {
 	return rowkey.Decode(slices.Clone(tuple))
 }
 
-// setColumns sets columns of a row; found is a row of dialect.Statement.TargetRowsQuery.
+// setColumns updates the named columns of one row. The argument found is that row's entry in the result of
+// dialect.Statement.TargetRowsQuery.
 func (x *executor) setColumns(st *dialect.Statement, t target, sets []string, found [][]byte, effect *Effect) error {
 	key, specs, err := x.changesOf(st, t, sets, found)
 	if err != nil {

@@ -22,12 +22,13 @@ type Step struct {
 
 // Workspace gives a Step access to the repository.
 type Workspace struct {
-	// Source reads the repository. Under the step's context, a read that names no revision sees the state at
-	// the start of the step.
+	// Source reads the repository. If a read is made with the [Step]'s context.Context and names no revision,
+	// it sees the state at the start of that Step.
 	Source sqlquery.Source
-	// Script holds the transaction's changes. It is nil for a step that only reads.
+	// Script holds the transaction's changes. It is nil for a [Step] that only reads.
 	Script *edit.Script
-	// IsReplay is set if the step has run before, so the client already has its result.
+	// IsReplay is set if this [Step] of the SQL transaction has run before, so the client already has its
+	// result.
 	IsReplay    bool
 	MemoryBytes int64 // the memory limit for a query
 
@@ -37,7 +38,7 @@ type Workspace struct {
 	draws  int
 }
 
-// RunStep runs a step, and records it.
+// RunStep runs the statement s, and records it so that the transaction can replay it on a later state.
 func (t *Transaction) RunStep(ctx context.Context, s Step) error { return t.runStep(ctx, s, false) }
 
 func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error {
@@ -96,8 +97,8 @@ func (w *Workspace) Write(specs ...table.Spec) error {
 // NoteRewrite makes the transaction depend on a row as if it had changed the row.
 func (w *Workspace) NoteRewrite(r edit.Rewrite) { w.tx.draft.NoteRewrite(r) }
 
-// Observe records part of the step's result. If a replay observes a different result, the commit fails with
-// ErrOvertaken.
+// Observe records part of the result of the current [Step]. If the Step gives a different result when it is
+// replayed on a newer state, the commit fails with ErrOvertaken.
 func (w *Workspace) Observe(answer []byte) {
 	if w.answer != nil {
 		_, _ = w.answer.Write(answer) // never fails
@@ -105,8 +106,8 @@ func (w *Workspace) Observe(answer []byte) {
 }
 
 // Draw calls next for a number that may differ between calls, such as the next value of a sequence, and
-// records the result. When the step is replayed, Draw returns the recorded results instead, since the client
-// may have seen them.
+// records the result. When the current statement ([Step]) is replayed, Draw returns the recorded results
+// instead, since the client may have seen them.
 func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
 	if w.step == nil {
 		return next()
@@ -122,8 +123,8 @@ func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
 	return w.step.drawn[w.draws-1], nil
 }
 
-// Latest returns a context under which a read that names no revision also sees the changes that the step has
-// made so far.
+// Latest returns a context under which a read that names no revision also sees the changes that have been
+// made through w so far.
 func (w *Workspace) Latest(ctx context.Context) (context.Context, error) { return w.tx.Context(ctx) }
 
 // Query answers a query in aergo's SQL.

@@ -65,7 +65,7 @@ func (t target) column(name string) (typ value.Type, fixed bool) {
 	return c.Type, ok && !c.Found
 }
 
-// kinds returns the kinds of the values in columns.
+// kinds returns the type ([dialect.Kind]) of the values in each of the named columns.
 func (t target) kinds(columns []string) []dialect.Kind {
 	kinds := make([]dialect.Kind, len(columns))
 	for i, name := range columns {

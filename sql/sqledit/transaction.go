@@ -147,7 +147,7 @@ func (t *Transaction) Describe(ctx context.Context, sql string, params []param.P
 	return d, err
 }
 
-// describer answers a query with its columns alone.
+// describer is a session that returns only the columns of a query's result, and no rows.
 type describer struct{ *sqlquery.Session }
 
 // Answer implements querySession.
@@ -222,7 +222,8 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 	return x.effects[0], nil
 }
 
-// openDraft creates the draft if it does not exist yet.
+// openDraft creates the [edit.Draft] that keeps the transaction's changes in memory, if it does not exist
+// yet.
 func (t *Transaction) openDraft(ctx context.Context) error {
 	if t.draft != nil {
 		return nil
@@ -245,7 +246,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 // Savepoint is a point in a transaction. The zero Savepoint is its beginning.
 type Savepoint struct{ mark, steps int }
 
-// Save returns the current point.
+// Save returns a savepoint for the current state of the transaction.
 func (t *Transaction) Save() Savepoint {
 	at := Savepoint{steps: len(t.history.steps)}
 	if t.draft != nil {

@@ -26,7 +26,8 @@ type upsert struct {
 	deferred [][][]byte      // the deferred rows, in statement order
 }
 
-// Limits on the deferred rows and values in one query.
+// Limits on the number of rows, and of their values, in one of the further queries to which an [upsert]
+// defers rows with repeated keys.
 const (
 	upsertRows   = 1000
 	upsertValues = 20_000

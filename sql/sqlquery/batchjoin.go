@@ -28,7 +28,8 @@ type batchJoinPlanner struct {
 	order []int   // the index in Tables of each plan's table
 }
 
-// planBatchJoin returns the batch join for a query, or nil if the query cannot run in batches.
+// planBatchJoin returns a plan that runs a query's join in package columnar, on many rows at a time, or nil
+// if the query cannot run that way.
 func (s *Session) planBatchJoin(q *dialect.Query) (*columnar.Join, error) {
 	if q.Join == nil || s.avoidsBatchJoin || !s.hasLargeTable() {
 		return nil, nil
@@ -97,8 +98,8 @@ func (b *batchJoinPlanner) readPlans(s *Session, text string) bool {
 	return st.Err() == nil && len(b.plans) == len(b.Tables)
 }
 
-// describe returns the join without its readers, and the conditions on its first table. It adds the fields
-// that the join needs to the plans.
+// describe builds the [columnar.Join], still without readers for its tables, and returns it with the
+// conditions on its first table. It adds the fields that the join needs to each table's plan in b.plans.
 func (b *batchJoinPlanner) describe() (join *columnar.Join, where []columnar.Condition, ok bool) {
 	join = &columnar.Join{}
 	for _, c := range b.Columns {
@@ -151,7 +152,8 @@ func (b *batchJoinPlanner) describeLookup(at int) (l columnar.Lookup, ok bool) {
 }
 
 // findEqual looks for a join condition that equates c with a column of one of the given tables, and returns
-// that column. It considers only the equalities e with e.Left == left.
+// that column. It considers only the conditions of the LEFT JOIN of the table with the index left or, if left
+// is -1, the conditions that hold for every result row.
 func (b *batchJoinPlanner) findEqual(c dialect.JoinColumn, left int, tables []int) (dialect.JoinColumn, bool) {
 	for _, e := range b.Equalities {
 		if side := slices.Index(e.Sides[:], c); side >= 0 && e.Left == left && slices.Contains(tables, e.Sides[1-side].Table) {

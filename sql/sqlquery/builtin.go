@@ -40,7 +40,8 @@ func (s *Session) View(name, revision string) (stored, definition string, err er
 	return v.name, v.definition, err
 }
 
-// InferColumns infers the columns of a table, key first, by reading all its rows.
+// InferColumns infers the columns of a table by reading all its rows. The key columns come first in the
+// result.
 func (s *Session) InferColumns(t *query.TableReader) ([]format.Column, error) {
 	return s.inferColumns(t)
 }

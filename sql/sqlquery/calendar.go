@@ -63,7 +63,7 @@ func TruncateTime(at time.Time, unit string) (time.Time, error) {
 	return at, fmt.Errorf("%.40q is not a unit of time", unit)
 }
 
-// TimeField returns a field of a time, such as its year, or with epoch the seconds since 1970.
+// TimeField returns a field of a time, such as its year. The field "epoch" gives the seconds since 1970.
 func TimeField(at time.Time, field string) (decimal.Number, error) {
 	seconds := func(whole int64) decimal.Number {
 		fraction, digits := int64(at.Nanosecond()), 9

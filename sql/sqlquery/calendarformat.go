@@ -37,8 +37,8 @@ func FormatTime(at time.Time, pattern string) (string, error) {
 	return b.String(), nil
 }
 
-// formatTimeField formats the field whose name pattern begins with. n is the length of that name, or 0 if
-// there is no such field.
+// formatTimeField formats one field of a time. The field's name, such as YYYY, is at the start of pattern. n
+// is the length of that name, or 0 if pattern does not start with a field's name.
 func formatTimeField(at time.Time, pattern string) (text string, n int) {
 	isoYear, week := at.ISOWeek()
 	for _, f := range [...]struct {

@@ -82,7 +82,8 @@ func typeOf(k dialect.Kind) value.Type {
 	return value.TypeAny
 }
 
-// declarations maps each kind to the column declaration that makes SQLite compare its values correctly.
+// declarations maps each type of expression ([dialect.Kind]) to the column declaration that makes SQLite
+// compare values of that type correctly.
 var declarations = map[dialect.Kind]string{
 	dialect.Integer: "INTEGER COLLATE exact", dialect.Bool: "INTEGER", dialect.Number: "TEXT COLLATE exact", dialect.Any: "TEXT COLLATE exact",
 	dialect.Text: "TEXT", dialect.JSON: "TEXT", dialect.Bytes: "BLOB",
@@ -135,7 +136,8 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 	return columns, nil
 }
 
-// keyMisfitName returns the name under which Session.misfits records the key of a table.
+// keyMisfitName returns the entry of Session.misfits which records that a table's key has values that do not
+// fit their column's type.
 func keyMisfitName(name string) string { return name + "/key" }
 
 // inferColumns infers the columns of a table by reading all its rows.

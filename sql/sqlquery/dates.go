@@ -48,7 +48,8 @@ func (c *column) setDateResult(to sqlite3.Context, text []byte, scratch *[]byte)
 	to.ResultRawText(text)
 }
 
-// timestamp is CAST(x AS TIMESTAMP). It keeps a zone, and is NULL for anything but a date.
+// timestamp implements CAST(x AS TIMESTAMP). If x has a time zone, the result keeps it. The result is NULL
+// unless x is a date or a timestamp.
 func timestamp(to sqlite3.Context, args ...sqlite3.Value) {
 	if args[0].Type() != sqlite3.TEXT {
 		return

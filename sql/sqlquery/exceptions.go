@@ -44,8 +44,8 @@ func (s *Session) exceptionColumnOf(tableName, name string) *exceptionColumn {
 	return nil
 }
 
-// setExceptionResult passes an exception to SQLite, or ends the attempt if this is the column's first
-// exception.
+// setExceptionResult passes a cell that does not fit its column's type to SQLite. If this is the first such
+// cell in the column, it instead registers the column and returns errRetry, so that the query runs again.
 func (c *rowsCursor) setExceptionResult(to sqlite3.Context, col *column, enc []byte) error {
 	s, name := c.table.session, c.table.ref.name
 	if col.exceptions == nil {
@@ -64,8 +64,9 @@ func (c *rowsCursor) setExceptionResult(to sqlite3.Context, col *column, enc []b
 	return nil
 }
 
-// parseException returns the text of an exception and the digits of its column's number, and false for other
-// texts.
+// parseException splits the marked text in which an exception passes through SQLite. It returns the
+// exception's own text, and the number of its column in decimal digits. It returns false for a text without
+// the marker.
 func parseException(marked []byte) (text, column []byte, ok bool) {
 	if rest, ok := bytes.CutPrefix(marked, []byte(exceptionMark)); ok {
 		column, text, ok = bytes.Cut(rest, []byte(exceptionMark))

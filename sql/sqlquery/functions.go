@@ -94,7 +94,8 @@ func changeCase(change func([]byte) []byte) sqlite3.ScalarFunction {
 	}
 }
 
-// rangeUnits implements dialect.RangeFunction.
+// rangeUnits implements the SQL function [dialect.RangeFunction], which converts an exact number to
+// millionths.
 func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
 	n, ok := numberArg(to, args[0])
 	if !ok {

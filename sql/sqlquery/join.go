@@ -9,9 +9,9 @@ import (
 	"aergo/ops/index"
 )
 
-// hashJoin is the state that the searches of a plan share. SQLite joins by searching one table for each row
-// of another. Once these searches have cost as much as scanning the table, the table is read into a hash,
-// which serves the remaining searches.
+// hashJoin is the state that all searches of one table under one query plan share. SQLite joins by searching
+// one table for each row of another. Once these searches have cost as much as scanning the table, the table
+// is read into a hash table, which serves the remaining searches.
 type hashJoin struct {
 	searches int
 	work     uint64 // the cost so far, in rows read sequentially
@@ -37,7 +37,8 @@ func (p *plan) hashTerms() (by []term) {
 	return by
 }
 
-// searchHash runs a search in the plan's hash, and reports whether the hash could be used.
+// searchHash answers a search from the in-memory hash table of the plan's rows, which it builds once that is
+// worthwhile. It reports whether the hash table could be used.
 func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	p := c.plan
 	p.searches++

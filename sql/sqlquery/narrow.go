@@ -10,7 +10,8 @@ import (
 	"aergo/sql/dialect"
 )
 
-// Narrow implements dialect.Catalogue. The returned table is valid for one attempt at a query.
+// Narrow implements dialect.Catalogue. The returned table is valid for one run of a query, and not for a
+// retry.
 func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*dialect.Table, error) {
 	base := s.modules[described.Name]
 	if base == nil || want.Measures != nil && s.rowByRow[base.ref.name] {

@@ -36,7 +36,8 @@ func operandOf(v sqlite3.Value) operand {
 	return o
 }
 
-// operand returns the value of a term that is not a list, given the arguments of a search.
+// operand returns the value with which the search condition k compares its column: a literal, or one of args.
+// k must not compare with a list.
 func (k term) operand(args []sqlite3.Value) operand {
 	if k.isLiteral() {
 		return k.literal
@@ -47,8 +48,8 @@ func (k term) operand(args []sqlite3.Value) operand {
 // endOfList is SQLITE_DONE, for which the library has no constant.
 const endOfList = sqlite3.ExtendedErrorCode(101)
 
-// condition converts a term to a columnar condition for one search. It returns false if the rows that satisfy
-// the term cannot be determined.
+// condition converts k to a [columnar.Condition], using the values that args supplies for one search. It
+// returns false if the rows that satisfy k cannot be determined.
 func (k term) condition(c *column, args []sqlite3.Value) (out columnar.Condition, ok bool, err error) {
 	out.Operator = k.operator
 	if !k.isList {
@@ -124,8 +125,8 @@ func (c *column) findsBy(collation string, op columnar.Operator) bool {
 	return c.kind == dialect.Integer || collation == "BINARY"
 }
 
-// keyComponent returns the key component that equals an operand. It returns false if other components might
-// equal the operand too.
+// keyComponent converts the SQLite value o to the equal component of a row's key, for a search of column c.
+// It returns false if other components might equal o too.
 func (c *column) keyComponent(o operand) (key.Component, bool) {
 	switch o.typ {
 	case sqlite3.INTEGER:

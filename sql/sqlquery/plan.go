@@ -178,8 +178,8 @@ func (p *plan) hasVaryingKey() bool {
 	return slices.ContainsFunc(p.keyed, func(k term) bool { return !k.isLiteral() })
 }
 
-// chooseIndex selects the index that serves the most terms, if it serves more than the key, and returns the
-// terms that it serves.
+// chooseIndex selects the index that can look up the most search conditions (terms), provided that it can
+// look up more of them than the table's key can. It returns the conditions that the index looks up.
 func (p *plan) chooseIndex(all []term) (indexed []term) {
 	if p.isPoint() {
 		return nil
@@ -290,7 +290,7 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	info.EstimatedCost, info.EstimatedRows = searchCost+cost, int64(rows)+1
 }
 
-// estimateRows guesses how many of some rows satisfy all terms.
+// estimateRows guesses how many rows satisfy all search conditions in terms, out of the given number of rows.
 func estimateRows(rows float64, terms []term) float64 {
 	for _, k := range terms {
 		if k.operator == columnar.Equal {
@@ -310,7 +310,8 @@ func (p *plan) indexedRows() float64 {
 		return 1
 	}
 
-	// In a join, assume that the rows are spread evenly over the rows of the next smaller table.
+	// In a join, estimate that each row of the next smaller table matches an equal share of this table's
+	// rows.
 	smaller := uint64(0)
 	for _, other := range t.session.tables {
 		if other.count < t.count {

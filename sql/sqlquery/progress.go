@@ -33,7 +33,8 @@ type progress struct {
 	values     [][]byte       // a reused buffer
 }
 
-// Limits on the rows and hashes that are retained for a join.
+// Limits on the result rows of a join that are held back, and on the hashes of sent rows that are kept in
+// case the query is retried.
 const (
 	maxHeldRows  = 1 << 10
 	maxHeldBytes = 1 << 20
@@ -49,7 +50,7 @@ type heldRow struct {
 // errDifferentRows reports that a retry did not reproduce the rows that an earlier attempt returned.
 var errDifferentRows = hint.With(errors.New("a retry of the query returned different rows"), "run the query again")
 
-// begin starts an attempt.
+// begin resets p for a new attempt at running the query, which skips the rows that were already returned.
 func (p *progress) begin(joins bool) {
 	p.joins, p.held, p.heldBytes, p.toSkip, p.missing = joins, nil, 0, p.sent, nil
 	p.skippedSum.SetSeed(p.sum.Seed())
@@ -61,7 +62,8 @@ func (p *progress) begin(joins bool) {
 	}
 }
 
-// add skips, buffers or sends the next row of the attempt.
+// add handles the next result row of the current run of a query. It skips the row if an earlier run has
+// already sent it, and otherwise buffers or sends it.
 func (p *progress) add(cells []byte, ends []int) error {
 	switch {
 	case p.toSkip > 0 && p.missing == nil:
@@ -88,7 +90,7 @@ func (p *progress) add(cells []byte, ends []int) error {
 	return p.sendRow(cells, ends)
 }
 
-// end finishes an attempt after its last row.
+// end finishes one attempt to run a query, after the attempt's last row.
 func (p *progress) end() error {
 	if p.toSkip > 0 && p.missing != nil {
 		return errDifferentRows
@@ -108,7 +110,7 @@ func (p *progress) sendColumns() error {
 	return p.fn(Row{Columns: p.columns})
 }
 
-// flushHeld sends the rows that were held back.
+// flushHeld sends the result rows that are buffered in p.held.
 func (p *progress) flushHeld() error {
 	held := p.held
 	p.held = nil

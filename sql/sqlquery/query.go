@@ -73,9 +73,9 @@ func (s *Session) Refresh() {
 	clear(s.modules)
 }
 
-// Answer calls fn with the result of a query. It first assumes 64-bit integers and no exceptions, which is
-// fast and nearly always sufficient. Otherwise Answer retries the query, and skips the rows that fn has
-// already received.
+// Answer calls fn with the result of a query. It first assumes that all integers fit in 64 bits and that all
+// values fit their column's type, which is fast and nearly always true. If an assumption fails, Answer
+// retries the query without it, and skips the rows that fn has already received.
 func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	s.avoidsBatchJoin = false

@@ -63,7 +63,8 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 	return c.startBatch(all)
 }
 
-// isNullIn returns a function that reports whether the value of a term is NULL in a search.
+// isNullIn returns a function that reports whether a condition ([term]) compares its column with NULL, given
+// the arguments that SQLite has passed for a search.
 func isNullIn(args []sqlite3.Value) func(term) bool {
 	return func(k term) bool { return !k.isLiteral() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
 }
@@ -78,7 +79,8 @@ func (c *rowsCursor) readRemaining(maxBytes int) (*columnar.Batch, bool, error) 
 	return c.reader.All(maxBytes)
 }
 
-// start starts the reader on the rows that the key, the index and some of the filters select.
+// start makes c.reader read the rows that the search selects. It narrows them by the key, by an index, and by
+// each of filters that the reader can evaluate itself.
 func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	p := c.plan
 	var where []columnar.Condition
@@ -155,8 +157,9 @@ func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bo
 	return from, to, false
 }
 
-// A row found through an index costs as much as indexedRowWork rows read sequentially, because a whole frame
-// of stored data must be read for that one row. So if an index finds many rows, the table is scanned instead.
+// A row found through an index costs as much as indexedRowWork rows read sequentially, because a whole
+// compressed section of a pack file must be read for that one row. So if an index finds many rows, the table
+// is scanned instead.
 const (
 	indexedRowWork = 256
 	fewIndexedRows = 64

@@ -71,7 +71,7 @@ type Session struct {
 	attempt
 }
 
-// attempt is the state of one attempt at a query.
+// attempt holds the state of one run of a query. [Session.Answer] may run a query several times.
 type attempt struct {
 	query       *dialect.Query
 	narrowed    int                  // the number of tables that Narrow has made
@@ -87,7 +87,8 @@ func (l limits) newAttempt() attempt {
 	return attempt{cursors: map[*rowsCursor]bool{}, leftSteps: l.steps}
 }
 
-// endAttempt frees the resources of an attempt, even if SQLite crashed during it.
+// endAttempt frees the resources of one attempt at running a query, even if SQLite crashed during that
+// attempt.
 func (s *Session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
@@ -239,7 +240,8 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 	return nil, nil
 }
 
-// declareHistory makes a table known to SQLite and to Function.
+// declareHistory registers the virtual table h with SQLite, and records it so that [Session.Function] finds
+// it.
 func (s *Session) declareHistory(h *historyTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
 		return h, db.DeclareVTab(h.declaration())

@@ -42,7 +42,7 @@ type ViewRequest struct {
 // MaxBytes bounds the size of a script.
 const MaxBytes = dialect.MaxScriptBytes
 
-// Request is a script to answer.
+// Request holds SQL statements to run, with their parameters and options.
 type Request struct {
 	SQL string // statements with semicolons between them
 	At  string // the revision for tables without AS OF; empty includes uncommitted changes
@@ -51,8 +51,9 @@ type Request struct {
 	// LeftOut requests a final row after each result that has skipped values which do not fit their column's
 	// type; see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
-	// Stale, together with LeftOut, also requests that final row if the statement has read out-of-date
-	// formula results, or has read another ledger's tables without a proof; see Row.Stale and Row.Unproven.
+	// Stale extends LeftOut. If both are set, a result also ends with an extra row of notices if the
+	// statement has read out-of-date formula results, or has read another ledger's tables without a proof;
+	// see Row.Stale and Row.Unproven.
 	Stale bool `json:",omitempty"`
 }
 
@@ -71,13 +72,14 @@ type Row struct {
 	// row with this field has no Values, and is sent only if the request asks for it.
 	LeftOut []table.Exceptions `json:",omitempty"`
 	// Stale lists the columns that the statement has read and that hold out-of-date formula results. It is
-	// sent in the same row as LeftOut.
+	// sent in the same result row as LeftOut.
 	Stale []derived.Stale `json:",omitempty"`
-	// Unproven lists the reads of tables quoted from another ledger whose results are not proven to match
-	// that ledger. A contract function could not have made these reads. It is sent in the same row as
-	// LeftOut.
+	// Unproven lists the statement's reads of tables that are quoted from another ledger, if no proof shows
+	// that the rows read match that ledger. A contract function could not have made these reads. The list is
+	// sent in the same result row as LeftOut.
 	Unproven []query.UnprovenRead `json:",omitempty"`
 }
 
-// HasWarnings reports whether r is the row with LeftOut, Stale and Unproven.
+// HasWarnings reports whether r carries warnings about the query's result, in its fields LeftOut, Stale or
+// Unproven.
 func (r Row) HasWarnings() bool { return len(r.LeftOut)+len(r.Stale)+len(r.Unproven) > 0 }

@@ -97,7 +97,8 @@ type median struct {
 // numberBytes is the approximate size of a number, excluding its digits.
 const numberBytes = 32
 
-// chargeMemory accounts for a number that is added (sign 1) or removed (sign -1).
+// chargeMemory updates the memory usage of the median and of its session for a number that is added (sign 1)
+// or removed (sign -1).
 func (m *median) chargeMemory(v sqlite3.Value, sign int64) {
 	size := int64(numberBytes)
 	if v.Type() == sqlite3.TEXT {

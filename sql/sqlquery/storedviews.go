@@ -72,8 +72,8 @@ func (s *Session) ViewName(name string) (string, error) {
 	return v.name, err
 }
 
-// fallBackToView is called for a table that does not exist. It returns the view with that name, or the error
-// missing if there is none.
+// fallBackToView is called for a table that does not exist. It returns the view with the same name. If there
+// is no such view, it returns the error that the caller has passed as missing.
 func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, error) {
 	v, err := s.viewAt(ref.name, ref.revision)
 	switch {

@@ -60,8 +60,8 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 	}
 	t.keys = keysAmong(t.columns)
 	if !s.misfits[keyMisfitName(ref.name)] && len(t.keys) > 0 {
-		// Texts and integers sort apart in keys, so check that all keys have the kind of the first key
-		// column.
+		// In key order, texts and integers occupy separate ranges. Use that to check that the first component
+		// of every key has the kind of the first key column.
 		from, to := []byte(nil), []byte{firstInteger}
 		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.typ.IsDate() {
 			from, to = to, nil
@@ -169,7 +169,8 @@ func (t *rowsTable) declaration() string {
 		lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
 }
 
-// isKeyed reports whether rows are sorted by this part of the key as SQLite sorts it.
+// isKeyed reports whether the values of c, a key column, are stored in the same order in which SQLite sorts
+// them.
 func (c *column) isKeyed() bool {
 	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
 }

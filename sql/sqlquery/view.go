@@ -34,7 +34,7 @@ func QueryView(ctx context.Context, source Source, view View, req Request, fn fu
 	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), viewSource{WithResolver(source, view.Resolve, view.Resolve), view}, req, fn)
 }
 
-// viewSource is a source that lists only the branches and tags of a view.
+// viewSource is a [Source] that lists only the branches and tags that a [View] includes.
 type viewSource struct {
 	Source
 	view View
@@ -48,12 +48,13 @@ func (v viewSource) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 // Tags implements Source.
 func (v viewSource) Tags(context.Context) ([]ref.Tag, error) { return v.view.Tags, nil }
 
-// Resolver translates a revision that a query names into the one to read, or refuses it.
+// Resolver maps a revision that a query names to the revision that is actually read. It returns an error if
+// the query may not read that revision.
 type Resolver func(ctx context.Context, rev string) (string, error)
 
-// WithResolver returns a source that passes each revision through a [Resolver]. The resolver state is used
-// for reading rows, where a revision may include uncommitted changes. The resolver block is used for reading
-// history.
+// WithResolver returns a source that passes each revision through a [Resolver]. The argument state resolves
+// revisions for reading rows, where a revision may include uncommitted changes. The argument block resolves
+// revisions for reading history.
 func WithResolver(source Source, block, state Resolver) Source {
 	return resolvedSource{source, block, state}
 }

@@ -27,7 +27,7 @@ func (t Tx) Compare(u Tx) int {
 // Cell.HasRivals.
 const Existence = ""
 
-// Present returns the value of Existence in a row that exists.
+// Present returns the encoded value, true, that the cell [Existence] has if its row exists.
 func Present() []byte { return value.AppendBool(nil, true) }
 
 // Alternative is one of the values of a cell. It already includes the additions (incr, append, remove) that
@@ -55,7 +55,7 @@ func (c Cell) Has(v []byte) bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return value.Equal(a.Value, v) })
 }
 
-// Listed returns the alternatives that are not shown.
+// Listed returns the cell's conflicting values that differ from the value that the branch shows.
 func (c Cell) Listed() []Alternative {
 	return slices.DeleteFunc(slices.Clone(c), func(a Alternative) bool { return value.Equal(a.Value, c[0].Value) })
 }

@@ -33,13 +33,16 @@ type CellOp struct {
 	Value []byte // encoded; nil is absent
 	// Place orders all ops so that each comes after the ops that its author had seen.
 	Place Position
-	// Whole is a hash that identifies the transaction's changes if the transaction is atomic (rule 8), and
-	// zero otherwise. Transactions with the same hash make the same changes, so they are interchangeable.
+	// Whole is a hash that identifies the transaction's changes if the transaction is atomic (rule 8 in the
+	// package documentation), and zero otherwise. Transactions with the same hash make the same changes, so
+	// they are interchangeable.
 	Whole object.Hash
-	// Makes is set if the row operation creates the row when it is missing. Replaces is set if the operation
-	// removes the fields that it does not name.
+	// Makes and Replaces describe the operation on the whole row of which this op is a part. Makes is set if
+	// that operation creates the row when the row is missing. Replaces is set if that operation removes the
+	// fields that it does not name.
 	Makes, Replaces bool
-	// Exact is set if the op counts only when the cell is as its author saw it.
+	// Exact is set if the operation takes effect only when the cell still has the value that the operation's
+	// author saw.
 	Exact bool
 	// Chooses marks the op as a user's choice among conflicting values (rule 5 of the package comment), even
 	// if the cell had no conflict in the preceding block.
@@ -77,12 +80,14 @@ func sortedOps(lists ...[]*CellOp) []*CellOp {
 func (a *CellOp) isAddition() bool { return a.Kind == Add || a.Kind == Append || a.Kind == Remove }
 func (a *CellOp) deletesRow() bool { return a.Field == Existence && a.Value == nil }
 
-// resetsRow reports whether the op may change fields that its row operation does not name.
+// resetsRow reports whether a deletes, creates or replaces its whole row, and so may change fields that the
+// operation does not name.
 func (a *CellOp) resetsRow() bool {
 	return a.Field == Existence && (a.deletesRow() || a.Makes || a.Replaces)
 }
 
-// fieldEffect converts an addition to the equivalent field effect.
+// fieldEffect converts a, which must be an increment, append or removal, to the equivalent
+// [execution.FieldEffect].
 func (a *CellOp) fieldEffect() execution.FieldEffect {
 	kinds := [...]execution.FieldEffectKind{Add: execution.FieldIncr, Append: execution.FieldAdd, Remove: execution.FieldRemove}
 	return execution.FieldEffect{Name: a.Field, Kind: kinds[a.Kind], Value: a.Value}
@@ -105,7 +110,8 @@ func ApplyAddition(v []byte, addition execution.FieldEffect) ([]byte, bool) {
 }
 
 // applyAdditions applies the additions among ops to v, and ignores the other ops. misfit is the last addition
-// that was skipped because it did not fit, or nil.
+// that was skipped because it could not be applied, as when a number is added to a text. It is nil if no
+// addition was skipped.
 func applyAdditions(v []byte, ops []*CellOp) (sum []byte, misfit *CellOp) {
 	for _, a := range ops {
 		if !a.isAddition() {
@@ -120,7 +126,8 @@ func applyAdditions(v []byte, ops []*CellOp) (sum []byte, misfit *CellOp) {
 	return v, misfit
 }
 
-// withAdditions returns the cell with the additions among ops applied to each of its values.
+// withAdditions returns the cell after applying, to each of its values, the operations in ops that increment
+// a number, or append to or remove from a list.
 func (c Cell) withAdditions(ops []*CellOp) Cell {
 	if !slices.ContainsFunc(ops, (*CellOp).isAddition) {
 		return c
@@ -143,8 +150,8 @@ func filterOps(ops []*CellOp, keep func(*CellOp) bool) []*CellOp {
 	return out
 }
 
-// repacksList reports whether the op writes a list with the same elements as the long list in the argument
-// before, and changes only its stored form.
+// repacksList reports whether the op only stores a long list in a different form, with the same elements. The
+// argument before is the list's previous value.
 func (a *CellOp) repacksList(before []byte) bool {
 	return a.Kind == Write && value.IsAnew(a.Value, before)
 }

@@ -12,36 +12,38 @@ import (
 type cellSide struct {
 	number int       // 0 for ours, 1 for theirs
 	ops    []*CellOp // the ops on the cell that only this side has
-	// cell is the side's cell. Values that the other side may not have seen carry the transactions that wrote
-	// them.
+	// cell is the content of the cell on this side. Each value that the other side may not have seen names
+	// the transaction that wrote it.
 	cell Cell
 	// misfit is the side's last addition (incr, append or remove) that cannot be applied to a value of the
 	// other side.
 	misfit *CellOp
-	// isExplained is set if the side's values result from applying the side's ops to the base. If not, they
-	// came from a contract call, or from an earlier merge that combined several values.
+	// isExplained is set if applying this side's operations to the merge base gives this side's values. If it
+	// is not set, the values came from a contract call, or from an earlier merge that combined several
+	// values.
 	isExplained bool
 }
 
 // cellBase is the content of a cell that both sides have had in common.
 type cellBase struct {
 	cell Cell // a single absent value if the sides share no history
-	// If isSingle is set, the field block names a block that has seen exactly the ops on the cell that both
-	// sides have seen. block is zero if the sides share no history. After criss-cross merges there may be no
-	// such block, and the field cell then holds the values of all merge bases.
+	// isSingle is set if one block contains exactly the operations on the cell that both sides of the merge
+	// have seen. The field block then names that block, or is zero if the sides share no history. After
+	// criss-cross merges there may be no such block, and the field cell then holds the values of all merge
+	// bases.
 	block    Block
 	isSingle bool
 }
 
-// mergeByValue merges the cell by comparing the two sides' values (rules 1, 2, 5, 6 and 9). It returns nil if
-// a contract call may have produced the source's value: calls run again on the target, so their results must
-// not be copied.
+// mergeByValue merges the cell by comparing the two sides' values (rules 1, 2, 5, 6 and 9 of the package
+// comment). It returns nil if a contract call may have produced the source's value: calls run again on the
+// target, so their results must not be copied.
 //
-// It first applies each side's additions to the other side's values. Both then contain the same additions,
-// and any remaining difference is due to writes. With a base of 20, ours += 5 and theirs = 100, it compares
-// 25 with 105. Our side has only added, so it counts as unchanged and the result is 105. If our side had
-// written 50, neither would be unchanged, both writes would survive, and the cell would be open with 50 and
-// 100.
+// It first applies each side's additions (increments, appends and removals) to the other side's values. Both
+// then contain the same additions, and any remaining difference is due to writes. With a base of 20, ours +=
+// 5 and theirs = 100, it compares 25 with 105. Our side has only added, so it counts as unchanged and the
+// result is 105. If our side had written 50, neither would be unchanged, both writes would survive, and the
+// cell would be open with 50 and 100.
 func (c *cellMerge) mergeByValue() Cell {
 	ops := [2][]*CellOp{c.cellOps(c.own[0]), c.cellOps(c.own[1])}
 	ourCell := c.rowAt(c.Ours).cell(c.field)
@@ -92,8 +94,8 @@ func (c *cellMerge) hasLostWrite(theirs *cellSide) bool {
 	return len(written) > 0 && !written.Has(theirs.cell.Shown())
 }
 
-// withCoauthors adds further writers of the same values to cell, which belongs to the block given as of. It
-// appends each alternative of other whose value cell already has, if that block has not seen the
+// withCoauthors returns cell, which belongs to the block given as of, with further writers of its values. It
+// appends each [Alternative] of other whose value cell already has, if that block has not seen the
 // alternative's writer. A later write must have seen all these writers to replace the value.
 func (c *cellMerge) withCoauthors(cell, other Cell, of Block) Cell {
 	for _, a := range other {
@@ -124,8 +126,9 @@ func (c *cellMerge) findBase() cellBase {
 	return out
 }
 
-// lacksSharedCall reports whether another merge base has a call that base b lacks, and a different value in
-// the cell. The sides may then derive from that value rather than from b's.
+// lacksSharedCall reports whether a merge base other than b has both a contract call that b lacks and a
+// different value in the cell. The values on the two sides of the merge may then derive from that other
+// value, rather than from the value in b.
 func (c *cellMerge) lacksSharedCall(b Block) bool {
 	return c.Options(c.key).KeepsWritesAfterCalls && slices.ContainsFunc(c.Bases(c.Ours, c.Theirs), func(other Block) bool {
 		return other != b && c.lastCall(other, b) != Tx{} && !c.rowAt(other).cell(c.field).sameValues(c.rowAt(b).cell(c.field))
@@ -144,22 +147,24 @@ func (c *cellMerge) isUsableBase(b Block) bool {
 	})
 }
 
-// loadSide returns one side of the cell. ops are the ops on the cell that only that side has.
+// loadSide returns the state of the cell on the side of the merge with the given number. ops are the
+// operations on the cell that only that side has.
 func (c *cellMerge) loadSide(number int, ops []*CellOp, base cellBase) *cellSide {
 	s := &cellSide{number: number, ops: ops, cell: c.rowAt(c.sides[number]).cell(c.field)}
 	written := c.writtenValues(c.sides[number], ops)
 	isExplained := func(a Alternative) bool { return written.Has(a.Value) || base.cell.withAdditions(ops).Has(a.Value) }
 	s.isExplained = !slices.ContainsFunc(s.cell, func(a Alternative) bool { return !isExplained(a) })
 	if len(s.cell) == 1 && !(len(written) > 0 && s.onlyAdds(base)) {
-		// A list that equals one of several bases may still have lost an element that another base added.
+		// If there are several merge bases, a list that equals its value in one base may still have lost an
+		// element that another base added.
 		isOld := base.cell.withAdditions(ops).Has(s.cell.Shown()) && (base.isSingle || !c.tracksMovesOf(s.cell.Shown()))
 		s.cell = attribute(s.cell.Shown(), written, isOld)
 	}
 	return s
 }
 
-// writtenValues returns the writes among ops that have not been overwritten. Each has the value that it has
-// in block b, after later additions.
+// writtenValues returns the writes among ops that have not been overwritten. The value of each write includes
+// the later additions in block b, such as increments.
 func (c *cellMerge) writtenValues(b Block, ops []*CellOp) Cell {
 	writes, written := c.liveWrites(ops)
 	if writes == nil || written.Has(c.rowAt(b).cell(c.field).Shown()) {
@@ -172,10 +177,12 @@ func (c *cellMerge) writtenValues(b Block, ops []*CellOp) Cell {
 	return written
 }
 
-// attribute returns a cell with the value v, listed once for each transaction that wrote v. These are the
-// writers of the alternatives in written that equal v. If no alternative equals v, an earlier merge has
-// combined their values into v, and all their writers count. But if isOld is set in that case, v was already
-// in the base and needs no writer.
+// attribute returns a cell that lists the value v once for each transaction that wrote v. The writers are
+// taken from the argument written:
+//
+//   - If some alternatives in written equal v, their writers count.
+//   - Otherwise, if isOld is set, v was already in the merge base and needs no writer.
+//   - Otherwise an earlier merge has combined the alternatives into v, and all their writers count.
 func attribute(v []byte, written Cell, isOld bool) Cell {
 	var out Cell
 	for _, w := range written {
@@ -206,9 +213,10 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 	return len(base.cell) == 1 && !s.cell.IsOpen() && value.Equal(v, s.cell.Shown())
 }
 
-// withOtherAdditions applies the additions of one side, from, to the cell of the other side, to, and returns
-// the result. It sets from.misfit if an addition cannot be applied. It skips list elements whose membership
-// has not changed on balance, such as an element that was appended and removed again.
+// withOtherAdditions returns the cell of the side to, with the additions of the side from applied: its
+// increments and its changes of list elements. It sets from.misfit if an addition cannot be applied. It skips
+// list elements whose membership has not changed on balance, such as an element that was appended and removed
+// again.
 func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	additions := filterOps(from.ops, func(a *CellOp) bool {
 		if !base.isSingle || a.Kind != Append && a.Kind != Remove {
@@ -238,11 +246,13 @@ func (c *cellMerge) isUnchanged(s *cellSide, base cellBase) bool {
 	return !slices.ContainsFunc(s.ops, c.isChoice) && !c.revertsCall(s)
 }
 
-// revertsCall reports whether s is the source, and has set the cell back to the base value after a call may
-// have changed it. The call runs again on the target, so that write is needed there too.
+// revertsCall reports whether s is the source side of the merge, and has set the cell back to the base value
+// after a contract call may have changed it. The call runs again on the target, so that write is needed there
+// too.
 //
-// Suppose a call pays 10 out of 100, and its revert writes 100. If that counted as no change, a target with
-// 50 would keep its value, run the call and end with 40, while the revert takes the 10 from the payee.
+// Suppose a call pays 10 out of a balance of 100, and the revert of the call writes 100 back. If that counted
+// as no change, a target with a balance of 50 would run the call without the write and end with 40, although
+// the revert still takes the 10 back from the payee.
 func (c *cellMerge) revertsCall(s *cellSide) bool {
 	if s.number == 0 || c.field == Existence || !c.Options(c.key).KeepsWritesAfterCalls || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
 		return false
@@ -250,8 +260,9 @@ func (c *cellMerge) revertsCall(s *cellSide) bool {
 	return slices.ContainsFunc(s.ops, func(w *CellOp) bool { return w.Kind == Write && c.lastCall(w.Place.Block, c.Ours) != Tx{} })
 }
 
-// isEdited reports whether the cell is Existence and the side has changed the row since the base. Increments
-// count as an edit even if they cancel out: a deposit and an equal withdrawal still conflict with a deletion.
+// isEdited reports whether the cell being merged is the row's existence, and the side s has changed the row
+// since the base. Increments count as an edit even if they cancel out: a deposit and an equal withdrawal
+// still conflict with a deletion.
 func (c *cellMerge) isEdited(s *cellSide, base cellBase) bool {
 	if c.field != Existence || !base.isSingle || base.block == (Block{}) {
 		return false
@@ -309,9 +320,9 @@ func (c *cellMerge) attributeAll(s *cellSide, cell Cell) Cell {
 	return cell
 }
 
-// survivors returns the values of side s that remain in the merged cell (rule 2 of the package comment): each
-// value that the other side has not seen, or still has. mine is the cell of s and theirs is the cell of
-// other, each with the opposite side's additions applied.
+// survivors returns the values of side s that remain in the merged cell (rule 2 of the package comment). A
+// value remains if the other side has never seen it, or has seen it and still has it. The parameters mine and
+// theirs hold the cell on side s and on the other side, each with the opposite side's additions applied.
 func (c *cellMerge) survivors(s, other *cellSide, mine, theirs Cell) Cell {
 	var out Cell
 	for _, a := range mine {
@@ -329,8 +340,9 @@ func (c *cellMerge) survivors(s, other *cellSide, mine, theirs Cell) Cell {
 	return out
 }
 
-// choiceYields reports whether the alternative a was written by a choice among ops, and others contains a new
-// value whose author knew the chosen value (rule 5).
+// choiceYields reports whether the cell's value a gives way to a newer value (rule 5 of the package comment).
+// That is so if one of ops wrote a by choosing it to resolve a conflict, and an operation in others wrote a
+// new value whose author knew the chosen value.
 //
 // Suppose a cell is open with 15 and 24. Ann chooses 24 while Bob, who has seen 24, writes 30. Ann only
 // endorsed a value that Bob has knowingly replaced, so the result is 30 and nothing is open.
@@ -353,9 +365,10 @@ func (c *cellMerge) choiceYields(a Alternative, ops, others []*CellOp) bool {
 	})
 }
 
-// mayBeJoined reports whether the chosen value may have been joined from several writes, so that it equals
-// none of them. since holds the ops that the author of w lacked. If Ann appends to a list while Bob removes
-// from it, a choice of the merged list holds Ann's element, which Bob's next write has never seen.
+// mayBeJoined reports whether the value that choice selected may combine several writes, so that it equals
+// none of them. since holds the operations that the author of the write w had not seen. For example, if Ann
+// appends to a list while Bob removes from it, and someone chooses the merged list, the chosen value holds
+// Ann's element, which Bob had not seen when he made his next write.
 func (c *cellMerge) mayBeJoined(choice, w *CellOp, since []*CellOp) bool {
 	if !c.Options(c.key).KeepsJoins || c.rowAt(c.Before(w.Tx)).cell(c.field).Has(choice.Value) {
 		return false
@@ -363,8 +376,9 @@ func (c *cellMerge) mayBeJoined(choice, w *CellOp, since []*CellOp) bool {
 	return value.KindOf(choice.Value) == value.KindList || c.Options(c.key).HasLogic && !slices.ContainsFunc(since, (*CellOp).isAddition)
 }
 
-// isChosenBy reports whether the op choice resolved a conflict by picking the value that the op write had
-// written, allowing for the additions made between the two.
+// isChosenBy takes two cell operations, choice and write. It reports whether the first resolved a conflict by
+// picking the value that the second had written. Additions, such as increments, that were made between the
+// two are applied to that value before comparing.
 func (r *rowMerge) isChosenBy(choice, write *CellOp) bool {
 	if !r.sawOp(choice, write) {
 		return false
@@ -424,13 +438,15 @@ func (c *cellMerge) joinLists(base, a, b []byte) ([]byte, bool) {
 	return value.MergeLists(base, a, b)
 }
 
-// tracksMovesOf reports whether v is a list that is merged by the rules of edition 3.
+// tracksMovesOf reports whether v is a list, and the merge takes moved list elements into account, as edition
+// 3 does (see value.MergeListsWithMoves).
 func (c *cellMerge) tracksMovesOf(v []byte) bool {
 	return value.KindOf(v) == value.KindList && c.Options(c.key).TracksMoves
 }
 
-// joinBases is for sides that have no single merge base. It returns their newest merge base. If there are
-// exactly two bases, and the cell holds lists in both that can be merged, it also returns the merged list.
+// joinBases returns the newest merge base of the two sides of a merge that has several merge bases. If there
+// are exactly two bases, and the cell's values in them are lists that can be merged, it also returns the
+// merged list.
 func (c *cellMerge) joinBases() (newest Block, list []byte) {
 	bases := c.Bases(c.Ours, c.Theirs)
 	if len(bases) != 2 {

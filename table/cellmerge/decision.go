@@ -5,7 +5,8 @@ import "slices"
 // Decision records how users have resolved a transaction that waits, unapplied, because of a conflict. Merges
 // carry the Decision from branch to branch.
 type Decision struct {
-	// Round is a logical clock: the author of a decision has seen a decision of each earlier round.
+	// Round is a logical clock for the decisions about one transaction: the author of this decision had seen
+	// at least one decision from each earlier round.
 	Round uint64
 	Said  DecisionKind
 }
@@ -23,8 +24,9 @@ const (
 // Next returns the decision that supersedes d.
 func (d Decision) Next(kind DecisionKind) Decision { return Decision{d.Round + 1, kind} }
 
-// Join merges the decisions of two branches. The higher round wins. Different decisions of the same round
-// were made independently, and cancel out to Undecided in the next round.
+// Join merges the decisions that two branches have made about a transaction. The decision with the higher
+// Round, a counter that each new decision increments, wins. Different decisions with the same Round were made
+// independently, so the result is Undecided, with the next Round.
 func (d Decision) Join(other Decision) Decision {
 	switch {
 	case d.Round > other.Round, d == other:
@@ -44,11 +46,13 @@ type DecidedTx struct {
 	IsRepeated bool
 }
 
-// MergeDecisions joins the decisions of both sides. It adds to m.Left each transaction that is given up and
-// that exactly one side has. Call it before FindBlocked.
+// MergeDecisions combines the decisions that the two branches have made about transactions. It adds to
+// m.Left, the transactions excluded from the merge, each transaction that is given up and that exactly one
+// branch has. Call it before FindBlocked.
 //
-// If each side has given up a transaction of the other on the same row, each meant to keep its own. Honoring
-// both decisions would lose both transactions, so they become Undecided again.
+// If each branch has given up a transaction of the other branch on the same row, each branch meant to keep
+// its own transaction. Honoring both decisions would lose both transactions, so the transactions become
+// Undecided again.
 func (m *Merge) MergeDecisions(decided []DecidedTx) map[Tx]Decision {
 	out := make(map[Tx]Decision, len(decided))
 	var undone [2]map[string][]Tx // by side and row: the side's transactions that the other side gave up

@@ -52,7 +52,8 @@ func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 }
 
 // OpenAfterCall is like OpenAfterEdit for an effect of a contract call. A contract cannot see that a cell is
-// open, so its write replaces the shown value and leaves the listed values in place.
+// in conflict, so its write replaces only the value that the branch shows, and leaves the conflict's other
+// candidate values in place.
 func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if open[Existence].HasRivals() {
 		return rivalsAfterCall(open, e)
@@ -78,13 +79,15 @@ func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	return open
 }
 
-// ReplaceShown returns a copy of open in which shown replaces the shown value of field's cell. The cell is
-// dropped if that leaves it with a single value.
+// ReplaceShown returns a copy of the map open, which holds a row's conflicting cells. In the copy, the
+// visible value of field's cell is replaced by the argument shown. The cell is removed from the copy if it
+// then has only a single value.
 func ReplaceShown(open map[string]Cell, field string, shown []byte) map[string]Cell {
 	return withCell(open, field, open[field].replaceShown(shown))
 }
 
-// withCell returns a copy of open with field set to c, or without field if c is not open.
+// withCell returns a copy of the map open, which holds a row's conflicting cells, with c as the entry for
+// field. If c has no conflict, the copy has no entry for field.
 func withCell(open map[string]Cell, field string, c Cell) map[string]Cell {
 	open = maps.Clone(open)
 	open[field] = c

@@ -21,7 +21,8 @@ type History interface {
 	// Row returns a row as of a block. Open returns only its open cells, which is cheaper.
 	Row(at Block, row string) Row
 	Open(at Block, row string) map[string]Cell
-	// Only returns the ops on a row that the first block has and the second block does not, in any order.
+	// Only returns, in any order, the operations on a row that the history of the block in contains and the
+	// history of the block notIn does not.
 	Only(in, notIn Block, row string) []*CellOp
 	// Call returns the last contract call that the first block has and the second block does not. It returns
 	// the zero Tx if there is none, or if no call can change the row. The effects of calls are not available
@@ -38,37 +39,40 @@ type History interface {
 	Saw(by, tx Tx) bool
 	// Bases returns the merge bases of two blocks: their newest common ancestors.
 	Bases(a, b Block) []Block
-	// Options returns the merge rules that later editions add to edition 2 for a row.
+	// Options returns which of the merge rules that were added after edition 2 apply to row.
 	Options(row string) RowOptions
 }
 
 // RowOptions selects the rules for one row.
 type RowOptions struct {
-	// MayHaveRivals enables rule 10: rows that were created independently under one key are merged
-	// separately.
+	// MayHaveRivals enables rule 10 of this package's merge rules: rows that were created independently under
+	// one key (rivals) are merged separately.
 	MayHaveRivals bool
 	// PrefersTheirs makes the merge show the source's row if the two sides show different rows that were
 	// created independently under the key.
 	PrefersTheirs bool
-	// HasLogic is set if Merge.Join asks the target's merge logic, which may combine two rivals into one row.
+	// HasLogic is set if Merge.Join consults the target's merge logic. That logic may combine two rows that
+	// were created independently under the same key into one row.
 	HasLogic bool
-	// TracksMoves merges lists by value.MergeListsWithMoves.
+	// TracksMoves makes the merge take account of list elements that have been moved, by using
+	// [value.MergeListsWithMoves].
 	TracksMoves bool
 	// KeepsWritesAfterCalls enables extra checks for cells that both plain writes and contract calls have
 	// changed. Without the checks, a change can be lost when values are equal by chance, as when a call
 	// restores the value from before a write.
 	KeepsWritesAfterCalls bool
-	// ReplaysUnseenWrites concerns a row that the target has written and then deleted. If the source has
-	// contract calls, and has recreated the row without having seen the target's writes, the option makes the
-	// merge keep these writes.
+	// ReplaysUnseenWrites makes the merge keep the target's writes to a row that the target has later
+	// deleted. It applies if the source has contract calls, and has recreated the row without having seen
+	// these writes.
 	ReplaysUnseenWrites bool
 	// KeepsJoins protects a value that a merge combined from both sides, such as a merged list, and that a
-	// user then chose to resolve the cell. Despite rule 5, the choice does not yield to a write whose author
-	// has seen only a part of the combined value.
+	// user then chose to resolve the cell. As an exception to rule 5 of this package's merge rules, the
+	// choice is not overridden by a write whose author has seen only a part of the combined value.
 	KeepsJoins bool
 }
 
-// Conflict is a field that was not open before, and to which the two sides have given different values.
+// Conflict is a field that was not in conflict before the merge, and to which the two sides have given
+// different values.
 type Conflict struct {
 	Row, Field string
 	// Base, Ours and Theirs are the encoded rows, nil if absent.
@@ -89,12 +93,14 @@ type ListJoin struct {
 type Merge struct {
 	History
 	Ours, Theirs Block
-	// Done holds, by row, the ops of the transactions that a conflict has held back and that a user now
-	// forces through. It is used when Ours equals Theirs, and takes the place of the source's ops.
+	// Done holds, by row, the operations of the transactions that a conflict has held back and that a user
+	// now applies by force. Such a decision is run as a merge in which Ours equals Theirs, and Done takes the
+	// place of the source's operations.
 	Done map[string][]*CellOp
 	// Join, which may be nil, can resolve a conflict. If it returns false, the field is left open.
 	Join func(Conflict) (joined []byte, ok bool)
-	// OnListJoin, which may be nil, observes each join of two lists. It has no effect on the result.
+	// OnListJoin, which may be nil, is called whenever two versions of a list are merged element by element.
+	// It has no effect on the result.
 	OnListJoin func(ListJoin)
 	// IsIndivisible, which may be nil, reports whether a list in a cell is one value, and never merged by
 	// element.
@@ -118,13 +124,13 @@ type RowResult struct {
 	// Cells holds every merged cell by field, open or not. Writers are filled in only where the merge needed
 	// them.
 	Cells map[string]Cell
-	// Forced lists, in ascending order, the open fields that show the value of a forced transaction. The
-	// user who forces it must sign a choice of these values.
+	// Forced lists, in ascending order, the fields in conflict that show the value of a transaction which a
+	// user applies in spite of the conflict. That user must sign a resolution that chooses these values.
 	Forced []string
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
-	// CannotUndo is set if the merge excludes a write of the target on whose value a contract call has built.
-	// The caller must include the transaction that made the write, and merge again.
+	// CannotUndo is set if the merge excludes a write that the target has, although a contract call has since
+	// used the written value. The caller must include the transaction that made the write, and merge again.
 	CannotUndo bool
 
 	byTx   map[Tx][]*CellOp // built on demand by opsOf
@@ -149,8 +155,9 @@ func (r *RowResult) opsOf(tx Tx) []*CellOp {
 	return r.byTx[tx]
 }
 
-// SideValue returns the value that a side (0 for ours, 1 for theirs) showed in a field, with the other side's
-// additions applied, and reports whether the merged cell still has that value.
+// SideValue returns the value that a side of the merge (0 for ours, 1 for theirs) showed in a field, after
+// applying the other side's increments and changes of list elements. It also reports whether the merged cell
+// still has that value.
 func (r *RowResult) SideValue(side int, field string) ([]byte, bool) {
 	if sides, ok := r.disputed[field]; ok {
 		return sides[side].Value, true
@@ -161,8 +168,8 @@ func (r *RowResult) SideValue(side int, field string) ([]byte, bool) {
 	return v, r.Cells[field].Has(v) && (row.Fields != nil || field == Existence)
 }
 
-// Row returns the merged row, leaving out the transactions now in m.Left. The result is cached until
-// Invalidate or SetExcluded names the row.
+// Row returns the merged row, without the changes of the transactions that are currently excluded (m.Left).
+// The result is cached until Invalidate or SetExcluded is called for the row.
 func (m *Merge) Row(row string) *RowResult {
 	if m.rows[row] == nil {
 		if m.rows == nil {
@@ -203,8 +210,9 @@ func (m *Merge) overwrites(ops []*CellOp, tx Tx) bool {
 	return slices.ContainsFunc(ops, func(w *CellOp) bool { return !w.isAddition() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
 }
 
-// liveWrites returns the writes among ops that have not been overwritten, and their values, each with the
-// additions that its author had not seen. The ops must be on one cell, and sorted.
+// liveWrites returns the writes among ops that have not been overwritten, and the value of each write. Each
+// value includes the additions (incr, append, remove) that the write's author had not seen. The ops must be
+// on one cell, and sorted.
 func (r *rowMerge) liveWrites(ops []*CellOp) (writes []*CellOp, values Cell) {
 	for i, w := range ops {
 		if w.Kind == Write && !r.isOverwritten(ops, i) {
@@ -216,11 +224,12 @@ func (r *rowMerge) liveWrites(ops []*CellOp) (writes []*CellOp, values Cell) {
 	return writes, values
 }
 
-// missedAdditions returns the additions among ops that count on top of the write w, because its author had
-// not seen them.
+// missedAdditions returns the additions (incr, append, remove) among ops that must be applied on top of the
+// write w, because the author of w had not seen them.
 //
-// An addition that was waiting on the author's branch needs care. If w chose a value whose own writer had
-// seen the addition, the value contains it already, and it must not count twice.
+// There is one exception, for an addition that was waiting, unapplied, on that author's branch. Suppose w
+// resolved a conflict by choosing a value, and the writer of that value had seen the addition. Then the value
+// already contains the addition, which must not count twice.
 func (r *rowMerge) missedAdditions(w *CellOp, ops []*CellOp) []*CellOp {
 	return filterOps(ops, func(d *CellOp) bool {
 		if !d.isAddition() || r.sawOp(w, d) {
@@ -282,8 +291,8 @@ func (r *rowMerge) rowAt(b Block) *indexedRow {
 	return r.rows[len(r.rows)-1]
 }
 
-// opsOnlyIn returns the ops on the row that the first block has and the second block does not. It leaves out
-// the ops that findVoid has marked as void.
+// opsOnlyIn returns the operations on the row that the first block has and the second block does not. It
+// leaves out the operations of a side that only created the row and deleted it again; see findVoid.
 func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	for _, l := range r.lists {
 		if l.in == in && l.notIn == notIn {
@@ -369,8 +378,8 @@ func (r *rowMerge) run() *RowResult {
 }
 
 // findVoid detects a side that created the row and deleted it again, while the other side independently
-// created a row with the same key. On balance the first side has changed nothing (rule 1), so its
-// transactions are marked void: they neither hide the other side's row nor add fields to it.
+// created a row with the same key. The first side has then made no net change (see rule 1 in the package
+// comment), so its transactions are marked void: they neither hide the other side's row nor add fields to it.
 func (r *rowMerge) findVoid() {
 	for side, here := range r.sides {
 		ops, there := r.ownOps(side).all, r.sides[1-side]
@@ -396,15 +405,16 @@ func (r *rowMerge) findVoid() {
 	}
 }
 
-// needsReplay reports whether the op a, which only the given side has, prevents a merge by comparing the
-// sides' values. That is so if the merge excludes a, or if a is in the other side's history but is waiting
-// there or was given up.
+// needsReplay reports whether the operation a, which only the given side has, makes it impossible to merge by
+// comparing the two sides' values. That is so if the merge excludes the operation, or if the operation is in
+// the other side's history but is waiting there or was given up (see [GivenUp]).
 func (r *rowMerge) needsReplay(a *CellOp, side int) bool {
 	return r.Left[a.Tx] || r.Lacks(r.sides[1-side], a.Tx)
 }
 
-// fieldsToReplay returns the fields that have an op for which needsReplay is true. all is set if such an op
-// affects the whole row.
+// fieldsToReplay returns the fields that have an operation in own for which needsReplay is true. own holds,
+// for each side of the merge, the operations that only this side has. The result all is set if such an
+// operation affects the whole row.
 func (r *rowMerge) fieldsToReplay(own [2]*opList) (fields map[string]bool, all bool) {
 	fields = map[string]bool{}
 	for side := range own {

@@ -35,8 +35,8 @@ func (c *cellMerge) run(mustReplay bool) Cell {
 	return cell.withShown(c.shownCandidates(cell)...)
 }
 
-// shownCandidates returns the values that the target would prefer to show of a merged cell, best first (rule
-// 3).
+// shownCandidates returns the values that the target would prefer to show in a merged cell, best first. See
+// rule 3 of the package comment.
 func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 	var ours, theirs [][]byte
 	if row := c.rowAt(c.Ours); row.Fields != nil || c.field == Existence {
@@ -49,14 +49,15 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 		return append(ours, theirs...)
 	}
 
-	// If the target has deleted the row, it prefers the values that it had written there.
+	// If the target has deleted the row, prefer the values that the target had written to this cell.
 	for _, a := range cell {
 		if ours == nil && c.Has(c.Ours, a.By) && !c.Has(c.Theirs, a.By) {
 			ours = append(ours, a.Value)
 		}
 	}
 
-	// If the target's own write is excluded, it prefers the value that it showed before that write.
+	// If the merge excludes a write that the target has, prefer the value that the target showed before that
+	// write.
 	undone := filterOps(c.own[0].forField(c.field), func(a *CellOp) bool { return c.Left[a.Tx] && !a.isAddition() })
 	if undone != nil {
 		before := c.mergedValue(c.rowAt(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
@@ -73,7 +74,8 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 	return append(ours, theirs...)
 }
 
-// forcedValue returns the value that the latest forced transaction wrote to an open cell, if any.
+// forcedValue considers the transactions that a user has forced to apply in spite of an obstacle. It returns
+// the value that the latest of them wrote to the open cell, if there is such a value.
 func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 	if len(c.Forced) == 0 || !cell.IsOpen() {
 		return nil, false
@@ -86,8 +88,8 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
 			return cell[at].Value, true
 		}
-		// On Existence a later edit of the row replaces the earlier edits as the writer, so w may be missing
-		// from the cell although its value still holds.
+		// The Existence cell records only the latest edit of the row as its writer. So the write w may be
+		// missing from the cell although the value that w wrote still holds.
 		isOverruled := func(x *CellOp) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
 		if c.field == Existence && !slices.ContainsFunc(ops[i+1:], isOverruled) {
 			return w.Value, true
@@ -108,9 +110,9 @@ func (c *cellMerge) supersedesOurs(a Alternative) bool {
 	return c.lastCall(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, before)), isUnseen)
 }
 
-// mergedValue returns the value in merged that corresponds to the shown value of sideCell, which is one
-// side's cell before the merge. other is the index of the opposite side. The result differs from the shown
-// value by the opposite side's additions.
+// mergedValue finds the value that one side showed before the merge among the values of the merged cell, and
+// returns the merged value. The two differ by the opposite side's additions, such as increments. sideCell is
+// the first side's cell before the merge, and other is the index of the opposite side.
 func (c *cellMerge) mergedValue(sideCell, merged Cell, other int) []byte {
 	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == sideCell[0].By }); at >= 0 && sideCell[0].By != (Tx{}) {
 		return merged[at].Value
@@ -120,8 +122,10 @@ func (c *cellMerge) mergedValue(sideCell, merged Cell, other int) []byte {
 		return v
 	}
 
-	// The value's author had seen some of these additions, so the sum above is wrong. Look for a merged value
-	// whose writer the other side does not have, and did not write any of sideCell's listed values.
+	// The sum above is wrong, because the author of the value that this side shows had already seen some of
+	// the other side's increments or list changes. Instead look for a merged value whose writing transaction
+	// meets two conditions: the other side does not have that transaction, and it wrote none of the
+	// conflicting values that sideCell lists.
 	for _, a := range merged {
 		sameWriter := func(b Alternative) bool { return a.By == b.By }
 		if sideCell.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(sideCell.Listed(), sameWriter) {
@@ -151,9 +155,10 @@ func (c *cellMerge) cellOps(l *opList) []*CellOp {
 	return sortedOps(ops, implied)
 }
 
-// impliedWrite returns the write that a, an op on Existence, makes to this cell without naming it, or nil.
-// Deleting a row chooses the shown value of each open cell. Replacing a row, or creating it while it is
-// hidden, unsets the fields that are left out. named are the ops that do name the cell.
+// impliedWrite takes a, an operation on the row's existence, and returns the write that a implicitly makes to
+// this cell, or nil if it makes none. Deleting a row resolves each of the row's conflicts in favor of the
+// shown value. Replacing a row, or creating it while it is hidden, unsets the fields that the operation
+// leaves out. The argument named lists the operations that change the cell explicitly.
 func (c *cellMerge) impliedWrite(a *CellOp, named []*CellOp) *CellOp {
 	if !a.deletesRow() && (a.Chooses || !a.Replaces && !c.unhidesRow(a)) {
 		return nil
@@ -187,13 +192,14 @@ func (r *rowMerge) restoresField(a *CellOp) bool {
 	return a.Chooses && a.Replaces || r.unhidesRow(a) && value.Equal(r.rowAt(r.Before(a.Tx)).cell(a.Field).Shown(), a.Value)
 }
 
-// unhidesRow reports whether the row operation of the op a recreates a hidden row.
+// unhidesRow reports whether the cell operation a belongs to an operation that creates its row, and that row
+// was hidden before a's transaction.
 func (r *rowMerge) unhidesRow(a *CellOp) bool {
 	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
 }
 
-// createsRow reports whether the row operation of the op a creates a row of which its author had no version,
-// not even a hidden version.
+// createsRow reports whether a is part of an operation that creates a row of which the operation's author had
+// no version, not even as a hidden row.
 func (r *rowMerge) createsRow(a *CellOp) bool { return a.Makes && !a.Chooses && !r.unhidesRow(a) }
 
 // isChoice reports whether the op a resolved an open cell by writing one of the cell's values.

@@ -9,19 +9,22 @@ import (
 	"aergo/table/value"
 )
 
-// rivalView is the history of a key as if only one of its rival rows had ever existed. It lets the ordinary
-// rules merge that row: the rivals' operations are left out, and a decision for a rival becomes a deletion.
+// rivalView is for a key under which several rows (rivals) were created independently. It is the key's
+// history as if only one of these rows had ever existed. It lets the ordinary rules merge that row: the other
+// rows' operations are left out, and a decision in favor of another row becomes a deletion.
 //
-// Suppose Ann creates {name: Cy} and Bob {name: Bo}. Ann merges Bob and keeps her row, while Bob adds a phone
-// number. In the view of Cy nothing conflicts. In the view of Bo, Ann has deleted a row that Bob has edited,
-// so it survives (rule 7). Ann's next merge of Bob therefore lists Bo again, now with the number.
+// Suppose Ann creates {name: Cy} and Bob {name: Bo}. Ann merges Bob's branch and keeps her row, while Bob
+// adds a phone number. In the view of the row Cy nothing conflicts. In the view of the row Bo, Ann has
+// deleted a row that Bob has edited, so the row survives (rule 7 of the package comment). Ann's next merge of
+// Bob's branch therefore lists Bo again, now with the number.
 type rivalView struct {
 	History
 	rivalry *rivalry
 	origins []Tx // the row's lineage
 }
 
-// includes reports whether operations on the row with the given origin count in the view.
+// includes reports whether w shows the operations on one of the rows that compete for a key, namely the row
+// that was created by the transaction origin.
 func (w *rivalView) includes(origin Tx) bool {
 	return origin == Tx{} || slices.Contains(w.origins, origin)
 }
@@ -52,9 +55,10 @@ func (w *rivalView) Row(at Block, _ string) Row {
 	return out
 }
 
-// addVersion returns the open cells of row, extended by each value of version that row lacks. version is
-// another listed copy of the same row (see listVersions). It does not record which transactions wrote its
-// values, so addVersion looks them up in the history.
+// addVersion returns the cells of row that are in conflict, after adding each field value that version has
+// and row lacks as a further conflicting value. version is another variant of the same row, as produced by
+// listVersions. A variant does not record which transactions wrote its values, so addVersion looks them up in
+// the history.
 func (w *rivalView) addVersion(at Block, row Row, version Alternative) map[string]Cell {
 	v := w.rivalry
 	var ops []*CellOp
@@ -93,8 +97,9 @@ func (w *rivalView) Only(in, notIn Block, row string) []*CellOp {
 	return w.translate(w.History.Only(in, notIn, row))
 }
 
-// translate converts ops on the key to ops on the view's row. It drops the ops on rivals, and turns an op
-// that deletes or gives up the view's row into a deletion.
+// translate converts the ops on a key, for which several rows compete, to ops on the one row that w follows.
+// It drops the ops on the other rows. An op that deletes w's row, or chooses another row in its place,
+// becomes a deletion.
 func (w *rivalView) translate(ops []*CellOp) (out []*CellOp) {
 	v := w.rivalry
 	for _, o := range splitRowOps(sortedOps(ops)) {
@@ -121,9 +126,10 @@ func (w *rivalView) translate(ops []*CellOp) (out []*CellOp) {
 
 func (v *rivalry) isOrigin(tx Tx) bool { return slices.Contains(v.origins, tx) }
 
-// translateChoice returns the ops of o, an operation that keeps the view's row and gives up its rivals. Such
-// an operation has to write the whole row, but only the fields that it changes count as written, so that it
-// does not conflict with concurrent edits.
+// translateChoice returns the cell operations for o. The operation o resolves a conflict between rows that
+// were created under the same key: it keeps the row that w represents, and gives up the other rows. Such an
+// operation has to write the whole row. But only the fields that it changes count as written, so that it does
+// not conflict with concurrent edits.
 func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
 	v := w.rivalry
 	before := w.Row(w.Before(o.Tx), v.key)
@@ -153,7 +159,7 @@ func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
 	return ops
 }
 
-// rivalResult is one of the rival rows after its merge.
+// rivalResult is the merged state of one of several rows that were created independently under the same key.
 type rivalResult struct {
 	*RowResult
 	origins []Tx
@@ -161,7 +167,8 @@ type rivalResult struct {
 
 func (r *rivalResult) has(origin Tx) bool { return slices.Contains(r.origins, origin) }
 
-// mergeRow merges the row that has the given origins.
+// mergeRow merges one of the different rows that were created under the same key. origins lists the
+// transactions that created this row.
 func (v *rivalry) mergeRow(origins []Tx) *rivalResult {
 	view := &rivalView{History: v.History, rivalry: v, origins: origins}
 	m := *v.Merge
@@ -170,7 +177,8 @@ func (v *rivalry) mergeRow(origins []Tx) *rivalResult {
 	return &rivalResult{m.newRowMerge(v.key).run(), origins}
 }
 
-// run merges each rival by itself, and combines the survivors into one RowResult.
+// run separately merges each of the rows that were created independently under the same key, and combines the
+// rows that still exist afterwards into one RowResult.
 func (v *rivalry) run() *RowResult {
 	var all, alive []*rivalResult
 	for _, origins := range v.latestLineages(v.origins) {
@@ -207,8 +215,9 @@ func (v *rivalry) run() *RowResult {
 	return out
 }
 
-// rank returns the priority with which a merged row is shown; the lowest number wins. As in a cell, the
-// target keeps showing its own row, unless a user forces another.
+// rank returns the priority of r among the rows that compete for one key. The row with the lowest number is
+// shown. As with a conflicting cell, the target branch keeps showing its own row, unless a user forces
+// another row.
 func (v *rivalry) rank(r *rivalResult) int {
 	isShownOn := func(b Block) bool { return v.rowAt(b).Shown() != nil && r.has(v.originAt(b)) }
 	switch {
@@ -228,8 +237,9 @@ func (v *rivalry) rank(r *rivalResult) int {
 	return 4
 }
 
-// joinByLogic merges two rivals into one row if they have different values in some fields, and the target's
-// merge logic resolves all of these fields. Otherwise it returns nil.
+// joinByLogic merges two rows that were created independently under one key into a single row. It does so if
+// they have different values in some fields, and the target's merge logic resolves all of these fields.
+// Otherwise it returns nil.
 func (v *rivalry) joinByLogic(alive []*rivalResult) *rivalResult {
 	differs := func(f value.Field) bool {
 		other, has := rowcodec.Lookup(alive[1].Fields, f.Name)
@@ -244,7 +254,8 @@ func (v *rivalry) joinByLogic(alive []*rivalResult) *rivalResult {
 	return nil
 }
 
-// listRivals adds an Existence cell that lists the surviving rows to out, which is the result of alive[0].
+// listRivals records in out a conflict about the row's existence, which lists the rows in alive: the
+// surviving rows that were created independently under the same key. out is the merge result of alive[0].
 func (v *rivalry) listRivals(out *RowResult, alive []*rivalResult) {
 	rivals, listed := Cell{{By: alive[0].origins[0]}}, slices.Clone(alive)
 	if !out.IsHidden() {
@@ -263,15 +274,17 @@ func (v *rivalry) listRivals(out *RowResult, alive []*rivalResult) {
 	}
 }
 
-// rivalOutcome is the part of a RowResult that concerns the key's other rows.
+// rivalOutcome is the part of a RowResult that concerns rivals: different rows that were created
+// independently under the same key.
 type rivalOutcome struct {
 	*rivalry
 	shown *rivalResult
 	alive []*rivalResult
 }
 
-// blocks reports whether tx has to wait. It does if it is atomic and changes a rival row that is listed but
-// not shown, or if it edits a row whose creating transaction is waiting or was given up.
+// blocks reports whether tx has to wait because different rows were created under the same key. An atomic tx
+// has to wait if it changes one of these rows that the conflict lists but the branch does not show. Any tx
+// has to wait if it edits a row whose creating transaction is waiting or was given up.
 func (r *rivalOutcome) blocks(tx Tx) bool {
 	return slices.ContainsFunc(r.ops, func(o *rowOp) bool {
 		at := slices.IndexFunc(r.alive, func(x *rivalResult) bool { return x.has(o.origin) })
@@ -282,7 +295,8 @@ func (r *rivalOutcome) blocks(tx Tx) bool {
 	})
 }
 
-// IsOnRival reports whether tx changes only current or former rivals of the row that the merge shows.
+// IsOnRival reports whether tx leaves the row that the merge shows untouched, and changes only other rows
+// that compete, or once competed, for the same key.
 func (r *RowResult) IsOnRival(tx Tx) bool {
 	if r.rivals == nil {
 		return false
@@ -290,7 +304,8 @@ func (r *RowResult) IsOnRival(tx Tx) bool {
 	return !slices.ContainsFunc(r.rivals.ops, func(o *rowOp) bool { return o.Tx == tx && (o.origin == Tx{} || r.rivals.shown.has(o.origin)) })
 }
 
-// SidesAreRivals reports whether the two sides show different rows that both survive the merge.
+// SidesAreRivals reports whether the two sides show different rows that were created independently under the
+// same key, and that both survive the merge.
 func (r *RowResult) SidesAreRivals() bool {
 	if r.rivals == nil || r.Shown() == nil || r.Ours.Shown() == nil || r.Theirs.Shown() == nil {
 		return false
@@ -302,8 +317,9 @@ func (r *RowResult) SidesAreRivals() bool {
 	return ours != theirs && min(ours, theirs) == 0
 }
 
-// IsGivenUp reports whether the merge drops the row that a side (0 for ours, 1 for theirs) showed in favor of
-// a rival, so that the side's row is neither shown nor listed.
+// IsGivenUp reports whether the merge drops the row that a side (0 for ours, 1 for theirs) showed, in favor
+// of a rival: another row that was created independently under the same key. The side's row is then neither
+// shown nor listed in a conflict.
 func (r *RowResult) IsGivenUp(side int) bool {
 	if r.rivals == nil || r.Shown() == nil {
 		return false

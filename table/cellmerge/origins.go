@@ -7,23 +7,26 @@ import (
 	"aergo/table/value"
 )
 
-// rowOp is one row operation: its op on Existence, and its ops on the fields that it names.
+// rowOp is one operation on a row, split by cell: the embedded CellOp is its effect on the row's existence,
+// and fields holds its effects on the fields that it names.
 type rowOp struct {
 	*CellOp
 	fields []*CellOp
 
-	// origin identifies the row on which the author worked. It is zero for a row that is older than all
-	// rivals or that an addition has created. Operations on such a row count for every rival.
+	// origin says which of the rows that compete for the key the author worked on, by naming the transaction
+	// that created that row. It is zero for a row that is older than all competing rows, or that was created
+	// by an addition such as an increment. Operations on such a row count for every competing row.
 	origin  Tx
 	creates bool
-	// decides is set if the operation keeps the row that origin identifies, and gives up the rival rows.
-	// rivals is the Existence cell that listed the rivals, or nil if a merge with --ours or --theirs made the
-	// decision.
+	// decides is set if the operation resolves a conflict between rows that compete for one key: it keeps the
+	// row that the field origin identifies, and discards the other rows. rivals is the Existence cell that
+	// listed the competing rows, or nil if a merge with --ours or --theirs made the decision.
 	decides bool
 	rivals  Cell
 }
 
-// splitRowOps groups sorted ops by row operation.
+// splitRowOps splits sorted cell operations into one group per operation on a whole row: an operation on the
+// Existence cell, with the operations on fields that follow it.
 func splitRowOps(ops []*CellOp) (out []*rowOp) {
 	for _, a := range ops {
 		if a.Field == Existence {
@@ -46,13 +49,13 @@ func (o *rowOp) written() (fields []value.Field) {
 }
 
 // rivalry distinguishes the rows that have been created under one key. Each row is identified by its origin,
-// the transaction that created it.
+// the transaction that created it. Rows that were created independently of each other are called rivals.
 //
-// Nothing stores which row a branch shows, except while rivals are listed. It is inferred from history: a
-// block that has one origin shows that row, and a block that has several shows the row that it has not
-// deleted or given up. If that leaves more than one row and the block lists none, an earlier merge has found
-// them identical, and they are one row from then on. An operation belongs to the row that its author's branch
-// showed.
+// Which of these rows a branch shows is stored only while a conflict lists the rivals. Otherwise it is
+// inferred from history. If a block's history has one origin, the block shows that row. If it has several,
+// the block shows the row that has not been deleted or given up. If that leaves more than one row and the
+// block lists no rivals, an earlier merge has found these rows identical, and they are one row from then on.
+// An operation belongs to the row that its author's branch showed.
 //
 // A row that is deleted and created again is not a rival of its predecessor, but continues it, as in edition
 // 2. So operations on a predecessor count for all its successors, which may be rivals of each other.
@@ -63,15 +66,16 @@ type rivalry struct {
 	origins []Tx
 	sameAs  map[Tx]Tx // a union-find forest of the origins that are one row
 	shown   map[Block]Tx
-	// previous maps each origin to the origin of its predecessor: the deleted row that its author had last.
+	// previous maps the transaction that created a row (its origin) to the origin of the row's predecessor.
+	// The predecessor is the last deleted row with the same key that the transaction's author had.
 	previous map[Tx]Tx
-	// isDisputed is set if the row's existence is open in a block that the merge may read, and isRecorded if
-	// such a block lists rivals.
+	// isDisputed is set if a block that the merge may read has an unresolved conflict about whether the row
+	// exists. isRecorded is set if such a block lists several rows that compete for the key.
 	isDisputed, isRecorded bool
 }
 
-// findRivalry analyzes the rows that were created under the key. It returns nil if there are no rivals that
-// matter to this merge.
+// findRivalry looks for rivals: rows that were created independently of each other under the key that is
+// being merged. It returns nil if there are no rivals that matter to this merge.
 func (r *rowMerge) findRivalry() *rivalry {
 	if !r.Options(r.key).MayHaveRivals {
 		return nil
@@ -101,7 +105,7 @@ func (r *rowMerge) findRivalry() *rivalry {
 	return v
 }
 
-// originBefore returns the origin of the row that the author of v.ops[i] had.
+// originBefore returns the transaction that created the row on which the author of v.ops[i] worked.
 func (v *rivalry) originBefore(i int) Tx {
 	o := v.ops[i]
 	switch {
@@ -141,8 +145,9 @@ func (v *rivalry) addRecorded(existence Cell) {
 	}
 }
 
-// loadOps fills v.ops and v.origins. It begins with the ops that only one side has, and adds the ops that the
-// author of each origin had not seen, which may include further origins.
+// loadOps fills v.ops with the operations on the row's key, and v.origins with the transactions that created
+// a row under that key. It begins with the operations that only one side has. For each creating transaction
+// it then adds the operations that its author had not seen, which may create further rows.
 func (v *rivalry) loadOps() {
 	ops := sortedOps(v.ownOps(0).all, v.ownOps(1).all)
 	v.classify(ops)
@@ -177,9 +182,10 @@ func (v *rivalry) loadOps() {
 	}
 }
 
-// loadAbsentDecisions sets v.ops to ops plus the ops that some author had seen, but that have since been held
-// back by a conflict or given up. The added ops may include a decision between rival rows. Without that
-// decision, the author's branch would seem to have joined the rivals as identical.
+// loadAbsentDecisions sets v.ops to the given operations, plus the operations that some author had seen but
+// that have since been held back by a conflict or abandoned. One of the added operations may have chosen
+// between different rows that were created under the same key. Without that operation, the author's branch
+// would seem to have combined these rows because they were identical.
 func (v *rivalry) loadAbsentDecisions(ops []*CellOp) {
 	lists := [][]*CellOp{ops}
 	for i, o := range v.ops {
@@ -195,14 +201,16 @@ func (v *rivalry) loadAbsentDecisions(ops []*CellOp) {
 	}
 }
 
-// lacksRow reports whether a side has neither the row nor ops of its own on it.
+// lacksRow reports whether the row is absent on one side of the merge, and that side has no operation on the
+// row that the other side lacks.
 func (v *rivalry) lacksRow(side int) bool {
 	return len(v.ownOps(side).all) == 0 && v.rowAt(v.sides[side]).Fields == nil
 }
 
-// hasHiddenHistory reports whether the ops that only one side has may belong to different rival rows,
-// although both sides have all transactions that created these rows. That requires an op that a conflict has
-// held back, or the removal of a row while another row remains under the key.
+// hasHiddenHistory reports whether the operations that only one side of the merge has may belong to different
+// rows that were created under the same key, although both sides have all transactions that created these
+// rows. That is possible only if a conflict has held back an operation, or if a row was removed while another
+// row remains under the key.
 func (v *rivalry) hasHiddenHistory() bool {
 	isRemoval := func(a *CellOp) bool { return a.deletesRow() || a.Replaces && a.ChosenSide != Block{} }
 	for side, b := range v.sides {
@@ -217,8 +225,8 @@ func (v *rivalry) hasHiddenHistory() bool {
 	return false
 }
 
-// classify sets v.ops to the given sorted ops, and marks the operations that create a row or decide between
-// rivals.
+// classify sets v.ops to the given sorted ops. It marks the operations that create a row, and the operations
+// that choose among rows that were created independently under the same key.
 func (v *rivalry) classify(ops []*CellOp) {
 	v.ops = splitRowOps(ops)
 	var exists bool
@@ -283,7 +291,8 @@ func (v *rivalry) joinEqualCreations() {
 	}
 }
 
-// rowOf returns the representative of origin's set in the union-find forest v.sameAs.
+// rowOf returns the representative, in the union-find forest v.sameAs, of the transactions that count as
+// having created the same row as origin.
 func (v *rivalry) rowOf(origin Tx) Tx {
 	for v.sameAs[origin] != (Tx{}) {
 		origin = v.sameAs[origin]
@@ -297,7 +306,9 @@ func (v *rivalry) join(a, b Tx) {
 	}
 }
 
-// lineage returns the origins of one row and of all its predecessors, beginning with origin.
+// lineage returns the transactions that created a row, and the transactions that created the earlier rows
+// under the same key of which this row is a continuation. The first result is origin, which identifies the
+// row.
 func (v *rivalry) lineage(origin Tx) []Tx {
 	found := []Tx{origin}
 	for i := 0; i < len(found); i++ {
@@ -310,9 +321,11 @@ func (v *rivalry) lineage(origin Tx) []Tx {
 	return found
 }
 
-// latestLineages returns the lineage of each row that has no successor, among the given origins.
+// latestLineages returns the [rivalry.lineage] of each row that was created by a transaction in origins and
+// has no successor. A row that is deleted and created again is the successor of the deleted row.
 func (v *rivalry) latestLineages(origins []Tx) (out [][]Tx) {
-	// Each lineage is named by its first origin, so put the origins that the merge includes first.
+	// Each row's history is identified by the first creating transaction (origin) in its list. So start with
+	// the origins that the merge includes.
 	origins = slices.SortedFunc(slices.Values(origins), Tx.Compare)
 	origins = slices.Concat(slices.DeleteFunc(slices.Clone(origins), func(tx Tx) bool { return !v.isIncluded(tx) }), origins)
 	for _, origin := range origins {
@@ -325,7 +338,9 @@ func (v *rivalry) latestLineages(origins []Tx) (out [][]Tx) {
 	return out
 }
 
-// removes reports whether o deletes or gives up the row with the given lineage.
+// removes reports whether the operation o deletes a row, or discards it in favor of another row with the same
+// key. The row is identified by lineage, the transactions that created it and its predecessors under that
+// key.
 func (v *rivalry) removes(o *rowOp, lineage []Tx) bool {
 	switch {
 	case slices.Contains(lineage, o.origin):
@@ -336,8 +351,9 @@ func (v *rivalry) removes(o *rowOp, lineage []Tx) bool {
 	return o.decides && slices.ContainsFunc(lineage, func(origin Tx) bool { return v.Saw(o.Tx, origin) })
 }
 
-// originsOf returns the origins that block b has, and the origins that it lacks although it has later edits
-// of their rows.
+// originsOf selects from v.origins, the transactions that each created a row under the key. It returns a
+// transaction if it is in the history of block b, or if b lacks the transaction itself but has later edits of
+// the row that it created.
 func (v *rivalry) originsOf(b Block) []Tx {
 	return slices.DeleteFunc(slices.Clone(v.origins), func(tx Tx) bool {
 		isEdit := func(o *rowOp) bool { return o.origin == tx && v.Has(b, o.Tx) }
@@ -345,8 +361,9 @@ func (v *rivalry) originsOf(b Block) []Tx {
 	})
 }
 
-// originAt returns the origin of the row that block b shows, or last showed. It is zero if b has no origin.
-// All operations that b has must have their origins.
+// originAt returns the transaction that created the row which block b shows under the key, or last showed.
+// The result is zero if b contains no transaction that created such a row. Every operation in b's history
+// must already be assigned to the transaction that created its row.
 func (v *rivalry) originAt(b Block) Tx {
 	origin, known := v.shown[b]
 	if known {
@@ -369,13 +386,14 @@ func (v *rivalry) originAt(b Block) Tx {
 	return origin
 }
 
-// findDisputed returns the origin of the row that block b shows when guess, the result of findSurvivor, is
-// unreliable: a row's deletion is in conflict in b, or b shows a row although every row seems deleted. The
-// latter happens because a merge keeps a row when in doubt, even if each edit of the row was followed by some
-// author's deletion.
+// findDisputed returns the origin (the creating transaction) of the row that block b shows. It is used when
+// guess, the result of findSurvivor, is unreliable: either a row's deletion is in conflict in b, or b shows a
+// row although every row seems deleted. The second case arises because a merge keeps a row when in doubt,
+// even if each edit of the row was followed by some author's deletion.
 //
-// findDisputed picks the row whose operations have written most of the values that b shows or lists. Rivals
-// share the values of a common predecessor, and may differ only in the transactions that deleted them.
+// findDisputed picks the row whose operations have written most of the values that b shows or lists in
+// conflicts. Rows that compete for one key share the values of a common predecessor, and may differ only in
+// the transactions that deleted them.
 func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	countWritten := func(origin Tx) (count int) {
 		lineage := v.lineage(origin)
@@ -405,9 +423,10 @@ func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	return guess
 }
 
-// findSurvivor is originAt for a block that has several origins and lists no rivals. It prefers the row whose
-// creation or choice has not been undone, then a row that an edit has kept alive. If there is neither, it
-// returns the row that was touched last, and isAlive is false.
+// findSurvivor is like [rivalry.originAt], for a block b that includes several creations of the key, listed
+// in had, but records no conflict between them. It prefers a row that was created, or chosen in a conflict,
+// and has not since been deleted or given up for another row. Next it prefers a row that an edit has kept
+// from being deleted. If there is neither, it picks the row that was touched last, and isAlive is false.
 func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 	ops := slices.DeleteFunc(slices.Clone(v.ops), func(o *rowOp) bool { return !v.Has(b, o.Tx) })
 	var claimed, edited, last Tx
@@ -436,9 +455,10 @@ func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 	return cmp.Or(claimed, edited, last), cmp.Or(claimed, edited) != Tx{}
 }
 
-// areListedApart reports whether a side of the merge lists two origins as rivals. That record outweighs the
-// inference that some block has found them identical: the block may have lost one of the rows through a
-// decision that waits, or that this merge excludes.
+// areListedApart reports whether a side of the merge records the rows created by the transactions a and b as
+// different rows that compete for one key. Such a record counts for more than the inference that some block
+// has found the two rows identical. That block may merely have lost one of the rows, through a conflict
+// resolution that is waiting or that this merge excludes.
 func (v *rivalry) areListedApart(a, b Tx) bool {
 	return slices.ContainsFunc(v.sides[:], func(side Block) bool {
 		rivals := v.Open(side, v.key)[Existence]

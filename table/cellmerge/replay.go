@@ -5,17 +5,18 @@ import (
 	"slices"
 )
 
-// replay rebuilds the cell from its ops, applying rules 2 and 6 literally. It is needed where a side's value
-// is useless, because the side has deleted the row or the value contains an excluded op.
+// replay rebuilds the cell from its ops, by applying rules 2 and 6 of the package documentation literally. It
+// is needed where a side's value is useless, because the side has deleted the row or the value includes the
+// effect of an excluded op.
 //
-// A write cannot be undone, so replay never subtracts. It starts from a block whose value contains no
-// excluded op, and applies the ops that this block is missing. The result thus contains each included op once
-// and no excluded op. A value survives unless a write that saw it follows, and gets the additions that its
-// writer had not seen.
+// A write cannot be undone, so replay never subtracts. It starts from a block whose value includes no
+// excluded op, and applies the ops that this block is missing. The result thus includes each op that is not
+// excluded exactly once, and no excluded op. A value survives unless it is followed by a write whose author
+// had seen it. A surviving value gets the additions that its own writer had not seen.
 //
-// Suppose stock is 20. Ours adds 5. Theirs writes 100 in a transaction that has to wait, and then subtracts
-// 3. Their 97 contains the waiting write, so replay starts from our 25 and applies only the -3, which gives
-// 22.
+// Suppose stock is 20. Our side adds 5. Their side writes 100 in a transaction that has to wait, and then
+// subtracts 3. Their 97 includes the waiting write, so replay starts from our 25 and applies only the -3,
+// which gives 22.
 func (c *cellMerge) replay() Cell {
 	start, isKnown := c.findStart()
 	cell := Cell{{}}
@@ -51,8 +52,8 @@ func (c *cellMerge) replay() Cell {
 			out = append(out, sumOrSplit(a, c.missedByValue(start, a, missing))...)
 		}
 	}
-	// If the start block's value is unknown, it cannot represent the block's concurrent writes, so replay
-	// them too.
+	// The start block's value normally stands for the concurrent writes in that block. If the value is
+	// unknown, replay these writes too.
 	replaysAll := !isKnown && c.Options(c.key).ReplaysUnseenWrites
 	for i, w := range all {
 		if w.Kind == Write && (replaysAll || !c.Has(start, w.Tx)) && !c.isOverwritten(all, i) {
@@ -71,8 +72,9 @@ func (c *cellMerge) replay() Cell {
 	return out
 }
 
-// missedByValue is like missedAdditions for a value that is stored in block b, when the caller has only the
-// value's writer and not the op that wrote it.
+// missedByValue returns the additions in ops, such as increments, that the writer of a value in block b had
+// not seen. It is like missedAdditions, for a caller that knows only the transaction that wrote the value,
+// and not the operation.
 func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*CellOp) []*CellOp {
 	if a.By == (Tx{}) {
 		return ops
@@ -89,9 +91,10 @@ func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*CellOp) []*Cell
 	return ops
 }
 
-// replayExistence finishes replay for the Existence cell. Only a deletion overwrites an edit, and only an
-// edit overwrites a deletion. An edit does not overwrite earlier edits, because the author of a deletion may
-// have seen it while the earlier edits were waiting.
+// replayExistence finishes the method replay for the cell that says whether the row exists. In this cell,
+// only a deletion of the row overwrites an edit, and only an edit overwrites a deletion. An edit does not
+// overwrite earlier edits, because the author of a deletion may have seen the later edit while the earlier
+// edits were still waiting to be applied.
 func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing []*CellOp) (out Cell) {
 	all := sortedOps(concurrent, missing)
 	against := [2][]*CellOp{filterOps(all, (*CellOp).deletesRow), filterOps(all, func(a *CellOp) bool { return !a.deletesRow() })}
@@ -121,8 +124,9 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 	return append(out, newest...)
 }
 
-// sumOrSplit returns a cell that holds the alternative a with the additions among ops applied. An addition
-// that does not fit becomes a second alternative, so that it is not lost.
+// sumOrSplit applies the additions among ops to the value of a, and returns a cell with the result. An
+// addition that cannot be applied to that value becomes a second, conflicting value of the cell, so that it
+// is not lost.
 func sumOrSplit(a Alternative, ops []*CellOp) Cell {
 	v, misfit := applyAdditions(a.Value, ops)
 	if misfit != nil {
@@ -142,9 +146,10 @@ func (m *Merge) liveAdditions(ops []*CellOp) (out []*CellOp) {
 	return out
 }
 
-// attributeStart returns cell, the cell in the block start from which a replay begins, for the case that no
-// op remains to be replayed. If start is a side of the merge, attributeStart records which transaction wrote
-// the value, looking among the transactions that the other side has not seen.
+// attributeStart returns the result of a replay that has no ops to apply. The argument cell is the cell's
+// content in start, the block from which the replay begins. If start is a side of the merge, the result also
+// names the transaction that wrote the value, which is searched for among the transactions that the other
+// side has not seen.
 func (c *cellMerge) attributeStart(start Block, cell Cell) Cell {
 	side := slices.Index(c.sides[:], start)
 	if side < 0 || len(cell) > 1 {
@@ -153,8 +158,9 @@ func (c *cellMerge) attributeStart(start Block, cell Cell) Cell {
 	return attribute(cell.Shown(), c.writtenValues(start, c.cellOps(c.own[side])), true)
 }
 
-// concurrentOps returns the sorted ops that start has and that the author of some missing op had not seen. If
-// such an op was waiting on that author's branch, the ops that may have overwritten it are included too.
+// concurrentOps returns the sorted operations on the cell that the block passed as start has, but that the
+// author of some operation in missing had not seen. If such an unseen operation was waiting, unapplied, on
+// that author's branch, the operations that may have overwritten it are included too.
 func (c *cellMerge) concurrentOps(start Block, missing []*CellOp) []*CellOp {
 	var lists [][]*CellOp
 	done := map[Block]bool{}
@@ -178,9 +184,9 @@ func (c *cellMerge) concurrentOps(start Block, missing []*CellOp) []*CellOp {
 	return sortedOps(lists...)
 }
 
-// findCall returns the contract call that may have produced a, a value in start without a writer. It returns
-// the zero Tx if the author of a missing write had seen the value, which is then overwritten like any old
-// value. concurrent is the result of concurrentOps.
+// findCall returns the contract call that may have produced a, a value that the cell has in the block start
+// without a known writer. It returns the zero Tx if the author of a write in missing had seen the value,
+// which is then overwritten like any old value. concurrent is the result of concurrentOps.
 func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*CellOp) Tx {
 	var call Tx
 	for _, w := range missing {
@@ -200,8 +206,9 @@ func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*
 	return call
 }
 
-// isExplainedByOps reports whether v, the field's value in the first block, follows by ops alone from the
-// last row that this block shared with the other block. If so, no call produced the value.
+// isExplainedByOps reports whether ops alone account for v, the field's value in the block passed as in. It
+// applies the ops to the row as it was at a merge base of that block and the block other. If they account for
+// v, no contract call produced the value.
 func (c *cellMerge) isExplainedByOps(in, other Block, v []byte) bool {
 	lacksRow := func(b Block) bool { return c.rowAt(b).Fields == nil }
 	bases := slices.DeleteFunc(slices.Clone(c.Bases(in, other)), lacksRow)
@@ -262,9 +269,10 @@ func (c *cellMerge) cellOpsWithClears(l *opList) []*CellOp {
 	return sortedOps(named, cleared)
 }
 
-// findStart returns the block from which replay starts. It prefers a side of the merge, or the block before a
-// side deleted the row, and otherwise goes back in history. If isKnown is false, replay must ignore the
-// block's value and start from an absent value.
+// findStart returns the block from which the cell's operations are replayed to recompute its value. It
+// prefers the head of either side of the merge, or the block before a side deleted the row, and otherwise
+// goes back in history. If isKnown is false, the replay must ignore the cell's value in that block, and start
+// from an absent value.
 func (c *cellMerge) findStart() (b Block, isKnown bool) {
 	knows := func(b Block) bool { return c.field == Existence || c.rowAt(b).Fields != nil }
 	isCalled := c.lastCall(c.Theirs, c.Ours) != Tx{}
@@ -316,9 +324,11 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 	return b, true
 }
 
-// wouldMisplaceCall reports whether a replay from b would count a call that waits on the target, or would
-// overwrite a call with a write of the target whose author had not seen it. The target may have run that call
-// after the write, which a replay cannot repeat.
+// wouldMisplaceCall reports whether recomputing the cell by replaying its operations from block b would treat
+// a contract call wrongly. That happens in two cases:
+//   - The replay would include the effect of a call that waits on the target.
+//   - The replay would overwrite a call's effect with a write of the target whose author had not seen the
+//     call. The target may have run that call after the write, which a replay cannot repeat.
 func (c *cellMerge) wouldMisplaceCall(b Block) bool {
 	if !c.Options(c.key).KeepsWritesAfterCalls {
 		return false
@@ -328,8 +338,8 @@ func (c *cellMerge) wouldMisplaceCall(b Block) bool {
 	})
 }
 
-// blocksBeforeCalls returns blocks that may have had the row before the target lost it and before the
-// source's calls, most recent first.
+// blocksBeforeCalls returns blocks in which the row may still exist, most recent first. They date from before
+// the row was deleted on the target, and from before the source's contract calls.
 func (c *cellMerge) blocksBeforeCalls() (blocks []Block) {
 	older := append(c.olderBlocks(c.own), c.Theirs)
 	var revivers []Block // the op that restored the row may be waiting, and in neither side's ops
@@ -347,9 +357,9 @@ func (c *cellMerge) blocksBeforeCalls() (blocks []Block) {
 	return blocks
 }
 
-// olderBlocks returns candidates for the start of a replay. First come the blocks on top of which the ops in
-// own were applied, oldest first. They are followed by the block before each deletion of the row that the
-// target has and the first candidate does not.
+// olderBlocks returns the blocks from which a replay of the row's operations could start. The list begins
+// with the block before each operation in own that concerns the row's existence, oldest first. It continues
+// with the block before each deletion of the row that the target has and the list's first block lacks.
 func (r *rowMerge) olderBlocks(own [2]*opList) (blocks []Block) {
 	ops := sortedOps(own[0].forField(Existence), own[1].forField(Existence))
 	for _, a := range ops {
@@ -363,7 +373,8 @@ func (r *rowMerge) olderBlocks(own [2]*opList) (blocks []Block) {
 	return slices.Compact(blocks)
 }
 
-// rewindSurplus goes back from b to a block that has no surplus op, which may be b itself.
+// rewindSurplus goes back from b to a block that has no operation that the merge excludes and that may have
+// changed the cell. The result may be b itself.
 func (c *cellMerge) rewindSurplus(b Block) Block {
 	for a := c.firstSurplus(b); a != nil; a = c.firstSurplus(b) {
 		b = c.Before(a.Tx)
@@ -371,8 +382,8 @@ func (c *cellMerge) rewindSurplus(b Block) Block {
 	return b
 }
 
-// firstSurplus returns the oldest surplus op of block b, or nil. An op is surplus if b has it, the merge
-// excludes it, and it may have changed the cell.
+// firstSurplus returns the oldest operation that block b includes, that the merge excludes, and that may have
+// changed the cell. It returns nil if there is no such operation.
 func (c *cellMerge) firstSurplus(b Block) *CellOp {
 	for _, a := range sortedOps(c.opsOnlyIn(b, c.Ours).all, c.opsOnlyIn(b, c.Theirs).all) {
 		if a.Field != c.field && !a.resetsRow() {

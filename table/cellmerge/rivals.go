@@ -21,10 +21,12 @@ import (
 // if the shown row has been deleted since. A listed row that has open cells of its own is listed several
 // times, so that each of their values appears.
 
-// HasRivals reports whether c, an Existence cell, lists whole rows.
+// HasRivals reports whether c, the cell for a row's existence, lists at least one other whole row that was
+// created independently under the same key.
 func (c Cell) HasRivals() bool { return len(c) > 1 && IsRivalRow(c[1].Value) }
 
-// IsRivalRow reports whether v, a value of an Existence cell, is a whole row.
+// IsRivalRow reports whether v, a value of a row's Existence cell, is the encoding of a whole row that
+// competes for the same key, rather than just the mark that the row is present or absent.
 func IsRivalRow(v []byte) bool { return v != nil && !bytes.Equal(v, Present()) }
 
 // HasRivals reports whether other rows compete for the row's key.
@@ -37,7 +39,8 @@ func sameFields(a, b []value.Field) bool {
 	return slices.EqualFunc(a, b, func(x, y value.Field) bool { return x.Name == y.Name && value.Equal(x.Enc, y.Enc) })
 }
 
-// findRival returns the origin of the listed row that has exactly the given fields, or the zero Tx.
+// findRival searches the competing rows that c, an Existence cell, lists besides the shown row. It returns
+// the transaction that created the row with exactly the given fields, or the zero Tx if there is no such row.
 func (c Cell) findRival(fields []value.Field) Tx {
 	for _, a := range c[1:] {
 		if sameFields(rowcodec.List(a.Value), fields) {
@@ -47,9 +50,10 @@ func (c Cell) findRival(fields []value.Field) Tx {
 	return Tx{}
 }
 
-// rivalsAfterEdit is OpenAfterEdit for a row with rivals. Changing or deleting the shown row does not decide
-// anything about its rivals, so they stay listed. Only writing a whole row resolves the rivalry, as does any
-// operation once the shown row is deleted.
+// rivalsAfterEdit is like OpenAfterEdit, but for a row with rivals: other rows that were created
+// independently under the same key. The branch shows one of the rows. Changing or deleting the shown row does
+// not decide anything about its rivals, so they stay listed. The conflict is resolved only by writing a whole
+// row or, once the shown row is deleted, by any operation.
 func rivalsAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	rivals, fields := open[Existence], withCell(open, Existence, Cell{{}})
 	switch {
@@ -70,7 +74,8 @@ func rivalsAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell 
 	return fields
 }
 
-// rivalsAfterCall is OpenAfterCall for a row with rivals. The rivals stay listed whatever the call does.
+// rivalsAfterCall is like OpenAfterCall, for a key under which different rows (rivals) were created. The
+// conflict keeps listing these rows whatever the call does.
 func rivalsAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if e.Kind == execution.EffectDelete {
 		return withRivals(nil, open[Existence], nil)
@@ -78,8 +83,8 @@ func rivalsAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell 
 	return withRivals(OpenAfterCall(withCell(open, Existence, Cell{{}}), e), open[Existence], Present())
 }
 
-// withRivals returns the open cells of a row: the cells in fields, plus an Existence cell that shows the
-// value shown and lists the same rival rows as rivals.
+// withRivals returns the conflicting cells of a row: the cells in fields, plus an [Existence] cell that lists
+// the same competing rows as rivals and shows the value shown.
 func withRivals(fields map[string]Cell, rivals Cell, shown []byte) map[string]Cell {
 	open := map[string]Cell{}
 	maps.Copy(open, fields)
@@ -87,8 +92,9 @@ func withRivals(fields map[string]Cell, rivals Cell, shown []byte) map[string]Ce
 	return open
 }
 
-// listVersions returns the alternatives by which a row is listed as a rival. The first version has the row's
-// shown values, and each further version has the next value of every open cell.
+// listVersions returns the versions of a row that are recorded in a conflict between rows created
+// independently under one key. The first version has the row's shown values. Each further version takes the
+// next competing value of every open cell of the row.
 func listVersions(row Row, origin Tx) Cell {
 	versions := Cell{{row.Fields, origin}}
 	for n := 0; ; n++ {

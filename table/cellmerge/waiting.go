@@ -24,27 +24,28 @@ type Obstacle struct {
 
 // Trial checks a tentative merge against the rules of tables and contracts, by executing it.
 type Trial interface {
-	// All runs the transactions that are not excluded, in order, and returns the transactions that are
-	// refused.
+	// All runs the merge's transactions in order, except for the excluded transactions, and returns the
+	// transactions that a rule or a contract refuses.
 	All() []Tx
 	// Might reports whether a refused transaction is worth retrying after all the others.
 	Might(t IncomingTx) bool
-	// Late runs t after all the others, and reports whether it is accepted. before holds t's rows as merged
-	// without it.
+	// Late runs t after all other transactions of the merge, and reports whether t is accepted. The parameter
+	// before holds the rows that t touches, as merged without t.
 	Late(t IncomingTx, before []*RowResult) bool
 }
 
-// FindBlocked finds the transactions that must wait (rule 8) and adds them to m.Left. It returns the obstacle
-// of each, or a nil obstacle if the trial refused it.
+// FindBlocked finds the transactions that must wait because they cannot be applied as a whole (rule 8 of this
+// package), and adds them to m.Left. It returns the [Obstacle] that blocks each of them. The obstacle is nil
+// for a transaction that was refused by trial, the check against the rules of tables and contracts.
 //
 // Excluding a transaction changes the merged value of its rows, which can block further transactions. So
 // FindBlocked iterates until nothing changes; this ends because each round only excludes. Afterwards every
-// included transaction is complete. A transaction may, however, have been blocked by another that was
-// excluded too, so each is retried once, oldest first.
+// included transaction is complete. A transaction may, however, have been blocked by another transaction that
+// was excluded too, so each is retried once, oldest first.
 //
-// Suppose ours sets r.price=15, and theirs sets r.price=24 and s.price=24 in one transaction. Row r would
-// show 15 and only list 24, while s would show 24: half of the transaction. It therefore waits with the
-// obstacle r.price, and s keeps its old price.
+// Suppose the target sets r.price=15, and the source sets r.price=24 and s.price=24 in one transaction. Row r
+// would show 15, with 24 only as a conflicting value, while s would show 24. That would apply half of the
+// transaction. The transaction therefore waits with the obstacle r.price, and s keeps its old price.
 func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle {
 	waiting := map[Tx]*Obstacle{}
 	byRow, byTx := map[string][]IncomingTx{}, map[Tx]IncomingTx{}
@@ -111,8 +112,9 @@ func (m *Merge) Invalidate(rows []string) {
 	}
 }
 
-// retry includes the waiting transaction t again if it has no obstacle, blocks no other transaction and
-// passes the trial. It reports whether it did.
+// retry tries to include the waiting transaction t in the merge again, and reports whether it did. It does so
+// if no conflict keeps t or another transaction on t's rows from being applied, and trial finds that t breaks
+// no rule.
 func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, trial Trial) bool {
 	before := make([]*RowResult, len(t.Rows))
 	for i, row := range t.Rows {
@@ -133,8 +135,8 @@ func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, trial Trial) 
 	return false
 }
 
-// FindObstacle returns the cell that keeps t from being applied in full. It returns nil if there is none, or
-// if t is excluded or forced.
+// FindObstacle returns the cell that keeps t from being applied in full. It returns nil if there is no such
+// cell, if t is excluded, or if a user applies t in spite of conflicts (m.Forced).
 func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
 	if m.Left[t.Tx] || m.Forced[t.Tx] {
 		return nil
@@ -192,11 +194,12 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	})
 }
 
-// blockingField returns the field that blocks a, an op of an atomic transaction. The op is blocked if:
+// blockingField returns the field that keeps the operation a, a part of an atomic transaction, from being
+// applied. The operation is blocked if:
 //   - its row would be hidden;
 //   - its value would not be shown;
-//   - it requires the cell to be as its author saw it (CellOp.Exact), and the cell differs from the source's;
-//     or
+//   - it requires the cell to be as its author saw it (CellOp.Exact), and the cell differs from the source's
+//     cell; or
 //   - the target has made the same change as part of a different transaction.
 func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	m := r.merge
@@ -246,9 +249,9 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	})
 }
 
-// matchesSource reports whether the cell that the op a changes has the same values after the merge as on the
-// source, which an op with CellOp.Exact requires. It is false if the target has appended or removed the same
-// list element as a.
+// matchesSource reports whether the cell changed by the given operation has the same values after the merge
+// as on the source. An operation with CellOp.Exact requires that. The result is false if the operation
+// appends or removes a list element, and the target has done the same with that element.
 func (r *RowResult) matchesSource(a *CellOp) bool {
 	isSame := func(b *CellOp) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
 	if a.Kind != Add && a.isAddition() && slices.ContainsFunc(r.merge.ownOps(0).forField(a.Field), isSame) {

@@ -84,12 +84,14 @@ func hash(parts ...string) uint64 {
 // inputsHash hashes the inputs of a formula. The result is odd, so it never equals typedInputs.
 func inputsHash(parts []string) uint32 { return uint32(hash(parts...)) | 1 }
 
-// typedFact returns the fact that a value was typed into a cell.
+// typedFact returns a [fact] which records that the cell's current value was typed in, not calculated by a
+// formula.
 func typedFact(row Row, field string) fact {
 	return fact{cell: hash(row.ID(), field), value: uint32(hash(canonical(row.Values[field])))}
 }
 
-// factOf returns the fact that the formula has calculated a row's value from the row's inputs.
+// factOf returns a [fact] which records that the formula f, applied to the values of its input fields in row,
+// produced the value that row has in the formula's own field.
 func (f Formula) factOf(row Row) fact {
 	parts := []string{f.Digest}
 	for _, field := range f.Inputs {
@@ -100,9 +102,10 @@ func (f Formula) factOf(row Row) fact {
 	return out
 }
 
-// columnFact is like factOf, but its value is the whole column, and its inputs are the columns that the
-// formula reads across rows (Formula.Ranges). A single fact covers all rows, since a change of one cell in
-// such a column would otherwise need a new fact for every row.
+// columnFact is like factOf, but returns one record of the formula's results ([fact]) for the whole column: a
+// hash of all the column's values, and a hash of the columns that the formula reads across rows
+// (Formula.Ranges). With a record per row, a change of one cell in these input columns would need a new
+// record for every row.
 func (f Formula) columnFact(rows []Row) fact {
 	sum := func(field string) (sum uint64) { // the sum does not depend on the order of the rows
 		for _, row := range rows {
@@ -170,14 +173,16 @@ func (r *Record) AddResult(f Formula, row Row) {
 	}
 }
 
-// AddTyped records that a cell of a derived column has been saved with a value and no formula.
+// AddTyped records that a cell in a column of formulas has been saved with a typed-in value instead of a
+// formula.
 func (r *Record) AddTyped(row Row, field string) {
 	if r.expectsResult(row, field) {
 		r.addFact(typedFact(row, field))
 	}
 }
 
-// AddColumn records that a spreadsheet has calculated a whole column of saved rows.
+// AddColumn records that a spreadsheet has calculated the formula f for all of the given rows, as they were
+// saved. It records nothing unless f reads a range of cells.
 func (r *Record) AddColumn(f Formula, rows []Row) {
 	if len(f.Ranges) == 0 {
 		return
@@ -188,14 +193,14 @@ func (r *Record) AddColumn(f Formula, rows []Row) {
 	}
 }
 
-// Stale describes the stale results in one column.
+// Stale describes the formula results in one column that are out of date.
 type Stale struct {
 	Table, Column string
 	Count         uint64
 	First         [][]byte // the encoded keys of up to MaxNamed stale rows
 }
 
-// MaxNamed is the maximum length of Stale.First.
+// MaxNamed is the maximum number of elements in Stale.First, the examples of out-of-date formula results.
 const MaxNamed = 10
 
 // FindStale returns the stale results in a column, given all rows of the table. It leaves Stale.Table and

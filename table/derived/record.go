@@ -21,7 +21,7 @@ import (
 // highest clock that the author had seen.
 const Table = "aergo-results"
 
-// The fields of rows in Table. Each row has one of them.
+// The field names of the rows in the table that [Table] names. Each row has just one of these fields.
 const (
 	formulaField = "formula" // a Formula, as JSON
 	factsField   = "facts"   // concatenated facts, each of factBytes bytes
@@ -44,7 +44,8 @@ type Formula struct {
 // Equal reports whether f and g are equal in all fields.
 func (f Formula) Equal(g Formula) bool { return reflect.DeepEqual(f, g) }
 
-// fact records that a cell was saved with a value. All three numbers are hashes.
+// fact records that a cell in a column of formulas was saved with a certain value, and from which inputs that
+// value was calculated. All three fields are hashes.
 type fact struct {
 	cell   uint64 // hash of the row's key and the field
 	value  uint32
@@ -54,11 +55,11 @@ type fact struct {
 const (
 	factBytes   = 16
 	typedInputs = 0
-	// factsPerRow limits the facts in a row so that they are stored inline, where a merge reads them without
-	// fetching a long value.
+	// factsPerRow limits how many records of formula results ([fact]) one row holds. The limit keeps them
+	// inside the row, where a merge reads them without fetching a long value.
 	factsPerRow = 1000
-	// spareRows is the number of extra rows of facts that a record may accumulate before Compact drops its
-	// outdated facts.
+	// spareRows is the number of extra rows that a [Record] may accumulate in its hidden table before Compact
+	// drops the entries about outdated formula results.
 	spareRows = 64
 )
 
@@ -83,17 +84,18 @@ type formulaRow struct {
 	key []key.Component
 }
 
-// NewRecord returns an empty record for the table with the given ID.
+// NewRecord returns an empty [Record] of formula results for the table with the given ID.
 func NewRecord(tableID string) *Record {
 	return &Record{table: tableID, formulas: map[string][]formulaRow{}, facts: map[uint64][]fact{}}
 }
 
-// Prefix returns the common prefix of the state keys of a table's record.
+// Prefix returns the common prefix of the state keys under which the [Record] of a table's formula results is
+// stored.
 func Prefix(tableID string) []byte {
 	return key.RowFromEncoded(Table, key.Append(nil, key.Text(tableID)))
 }
 
-// Load reads the record's rows from a state tree.
+// Load reads the stored facts about the table's formula results from a state tree into r.
 func (r *Record) Load(ctx context.Context, tree state.Tree) error {
 	prefix, skip := Prefix(r.table), len(key.TablePrefix(Table))
 	return tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
@@ -102,8 +104,9 @@ func (r *Record) Load(ctx context.Context, tree state.Tree) error {
 	})
 }
 
-// AddRow adds a row of Table to the record. Rows must be added in key order. It skips the rows of other
-// records and rows that it cannot decode, such as erased rows.
+// AddRow adds to r a row of [Table], the hidden table that stores facts about formula results. Rows must be
+// added in key order. It skips rows that describe other tables, and rows that it cannot decode, such as
+// erased rows.
 func (r *Record) AddRow(tuple, row []byte) {
 	formula, _ := table.Lookup(row, formulaField)
 	facts, _ := table.Lookup(row, factsField)
@@ -134,7 +137,7 @@ func (r *Record) addFields(tuple, formula, facts []byte) {
 	}
 }
 
-// Fields returns the sorted fields of the derived columns.
+// Fields returns the sorted field names of the columns that formulas calculate.
 func (r *Record) Fields() []string { return slices.Sorted(maps.Keys(r.formulas)) }
 
 // Formula returns the formula of a column. It returns false if there is none, or if two branches have changed
@@ -164,7 +167,8 @@ func (r *Record) AddFormula(f Formula) {
 	}
 }
 
-// HasOlderFacts reports whether the record had any facts when it was read.
+// HasOlderFacts reports whether the record, as it was read from the state, already held any [fact] about
+// whether a cell's value was typed or calculated.
 func (r *Record) HasOlderFacts() bool { return len(r.factRows) > 0 }
 
 // RemoveFormula removes all formulas of a column, which makes it an ordinary column.
@@ -180,9 +184,9 @@ func (r *Record) addFact(f fact) {
 	r.newFacts = append(r.newFacts, f)
 }
 
-// Compact drops the facts about values that are not in the table's rows, once enough facts have accumulated.
-// A branch that still has such a value also has its fact, so a merge can still recognize the value as a
-// result.
+// Compact drops the facts (records of the values that cells were saved with) about values that the table's
+// rows no longer have, once enough facts have accumulated. A branch that still has such a value also still
+// has the fact about it, so a merge can still recognize the value as a formula's result.
 func (r *Record) Compact(rows []Row) {
 	if len(r.factRows) <= spareRows+2*len(rows)*len(r.formulas)/factsPerRow {
 		return
@@ -212,7 +216,8 @@ func (r *Record) Compact(rows []Row) {
 	}
 }
 
-// Transactions returns the transactions that store the changes of the record.
+// Transactions returns the transactions that store the changes made to r, the record of a table's formulas
+// and their results.
 func (r *Record) Transactions() (all [][]table.Spec) {
 	for _, k := range r.deleted {
 		all = append(all, []table.Spec{{Code: table.Del, Table: Table, Key: k}})

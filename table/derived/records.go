@@ -8,8 +8,8 @@ import (
 	"aergo/table"
 )
 
-// Records loads the Record of each table from a state on demand. It retains the first error, after which it
-// reports no cell as a result.
+// Records loads each table's [Record] of formula results from a state on demand. It retains the first error,
+// after which it reports no cell as the result of a formula.
 type Records struct {
 	ctx  context.Context
 	tree state.Tree
@@ -17,7 +17,8 @@ type Records struct {
 	err  error
 }
 
-// NewRecords returns the records of a state.
+// NewRecords returns a reader of the [Record] values in a state, which say which cells hold the results of
+// formulas.
 func NewRecords(ctx context.Context, tree state.Tree) *Records {
 	return &Records{ctx: ctx, tree: tree, byID: map[string]*Record{}}
 }
@@ -46,7 +47,8 @@ func (all *Records) IsResult(row []byte, field string, enc []byte) bool {
 		record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.err == nil
 }
 
-// Observe adds the rows that a transaction writes to Table, as if they were in the state.
+// Observe adds the formula records that ops write, that is, their rows of the table [Table], as if these rows
+// were already in the state.
 func (all *Records) Observe(ops []table.Op) {
 	for i := range ops {
 		comps, err := key.Decode(ops[i].Tuple)

@@ -21,23 +21,25 @@ var ErrUndeclared = errors.New("access outside the declared list")
 // field; transactions can conflict only if they access the same unit.
 type Part uint8
 
-// The kinds of unit. A write of one field also declares a Delta of PartRow, so that it conflicts with reads
-// and writes of the whole row but not with writes of other fields.
+// The parts of the state that an access can name. A write of one field also declares an access to the whole
+// row (PartRow) in the mode Delta, so that it conflicts with reads and writes of the whole row but not with
+// writes of other fields.
 const (
 	PartExistence Part = iota // whether the row exists
 	PartRow                   // all fields of the row together
 	PartField                 // one field, or a sub-unit of one (see Access.Field)
 	// PartAll is the whole state, for a transaction whose accesses are known only when it runs. Such a
-	// transaction runs alone, in block order, and is not confined. Access.Key is a prefix of the keys of all
-	// rows that it may change.
+	// transaction runs alone, in block order, and is not restricted to a list of declared rows. Access.Key is
+	// a prefix of the keys of all rows that it may change.
 	PartAll
 	// PartBelow is all rows whose keys begin with Access.Key, including rows that are inserted or deleted
 	// meanwhile. It can only be read: a transaction that changes rows which it cannot name needs PartAll.
 	PartBelow
 )
 
-// Mode is the way in which a unit is accessed. Two Reads commute, and so do two Deltas; every other pair
-// conflicts. A Delta and a Read of one unit by the same transaction amount to a Write.
+// Mode is the way in which a unit of state, such as a row or a field, is accessed. Two Reads commute, and so
+// do two Deltas; every other pair conflicts. A Delta and a Read of one unit by the same transaction amount to
+// a Write.
 type Mode uint8
 
 // The modes of access, weakest first.
@@ -47,16 +49,16 @@ const (
 	Write
 )
 
-// Access declares that a transaction touches one unit. A transaction may list a unit more than once; the
-// executor combines the entries.
+// Access declares that a transaction touches one unit of the state, such as a row or a field. A transaction
+// may list a unit more than once; the executor combines the entries.
 type Access struct {
 	// Key is the state key of the row.
 	Key  []byte
 	Part Part
-	// Field names the unit if Part is PartField. It is a field's name, optionally followed by a byte below
-	// 0x20, which no name contains, and the name of a sub-unit: one aspect of the field, such as its type.
-	// The runtime defines its sub-units; the executor only compares their names. A sub-unit is never read
-	// through the View.
+	// Field names the accessed field if Part is PartField. The field's name may be followed by a byte below
+	// 0x20, which no name contains, and the name of a sub-unit. A sub-unit is one aspect of the field, such
+	// as its type. The runtime defines its sub-units; the executor only compares their names. A sub-unit is
+	// never read through the View.
 	Field string
 	Mode  Mode
 	// Premise tracks which state an access list was computed from. On a Read, it marks the parts of the row,
@@ -73,10 +75,11 @@ type Access struct {
 	GrowBytes int
 }
 
-// Dependency is a set of parts of a row, usually a schema, from which access lists are derived.
+// Dependency says which aspects of a row, such as the rules or the columns in a table's schema, are used to
+// compute access lists. It is a bit set.
 type Dependency uint8
 
-// The parts on which an access list can depend.
+// The parts of a table's schema on which a transaction's access list can depend.
 const (
 	DependsOnRules   Dependency = 1 << iota // the table's rules
 	DependsOnColumns                        // the columns and the key
@@ -84,15 +87,17 @@ const (
 )
 
 // View is the state as a transaction sees it. Everything that it returns is immutable, and valid while the
-// block runs. Reading a unit outside the transaction's access list fails with ErrUndeclared. A runtime must
-// return a View's errors unchanged.
+// block runs. Reading a row, or a part of a row, outside the transaction's access list fails with
+// ErrUndeclared. A runtime must return a View's errors unchanged.
 //
-// A field declared as a Delta may be read, but the value may or may not include other transactions' deltas. A
-// runtime may rely only on properties that no commuting delta changes, such as the value's kind.
+// A field that is declared for a relative change such as an increment ([Delta]) may be read, but the value
+// may or may not include the relative changes of other transactions. A runtime may rely only on properties
+// that no such commuting change alters, such as the value's kind.
 type View interface {
 	Reader
-	// Rows calls fn in key order for each row whose key has the prefix, until fn returns false. It requires
-	// PartBelow of this prefix or of a shorter prefix. fn may return a *Seek, at most once.
+	// Rows calls fn in key order for each row whose key has the prefix, until fn returns false. The
+	// transaction must have declared an access with PartBelow for this prefix or for a shorter prefix. fn may
+	// return a *Seek, at most once.
 	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
 	// Identity returns the name of a key's holder in blocks of edition 1, or "" for an unknown key. signed
 	// reports whether this key signed the transaction.
@@ -125,14 +130,16 @@ type Member struct {
 	Key        [object.PublicSize]byte // the current key
 	Roles      []string                // ascending
 	Permission string                  // permission on all branches: none, read, propose, write or admin
-	// IsTimed is set if the membership is limited in time, so that the answer depends on the block.
+	// IsTimed is set if the membership is limited in time, so that looking up the member may give another
+	// result in another block.
 	IsTimed bool
 }
 
-// Reader is the part of a View that reads single rows. PartBelow of a prefix of the key permits all its
-// methods.
+// Reader is the part of a View that reads single rows. All its methods are also permitted if the transaction
+// has declared a [PartBelow] access to a prefix of the row's key.
 type Reader interface {
-	// Exists reports whether the row exists. It requires PartExistence.
+	// Exists reports whether the row exists. The transaction must have declared an [Access] to the row's
+	// PartExistence.
 	Exists(key []byte) (bool, error)
 	// Field returns the encoded value of a field (see package value), or false if the row or the field is
 	// absent. It requires PartField of that name, or PartRow.
@@ -145,11 +152,12 @@ type Reader interface {
 // Declarer computes the access lists of a block's transactions from the state before the block. It is safe
 // for concurrent use.
 type Declarer interface {
-	// Declare calls add for every unit that tx may touch, including the units that resolver, which may be
-	// nil, reads to resolve its conflicts. A malformed transaction declares nothing.
+	// Declare calls add for every row or part of a row that tx may touch. That includes the data that
+	// resolver, which may be nil, reads to resolve the conflicts of tx. A malformed transaction declares
+	// nothing.
 	Declare(tx *object.Transaction, dict any, resolver Resolver, add func(Access)) error
-	// DeclareRuled calls add for the units that the precomputed effects in ruling touch, other than the rows
-	// that these effects change.
+	// DeclareRuled calls add for each part of the state that is accessed when the row changes in ruling,
+	// which a merge has computed in advance, are applied. It leaves out the changed rows themselves.
 	DeclareRuled(ruling *Ruling, add func(Access)) error
 }
 
@@ -160,15 +168,16 @@ type CallDeclarer interface {
 	DeclareCall(tx *object.Transaction, dict any, add func(Access)) (steps uint32, err error)
 }
 
-// PlainDeclarer is a Declarer that can recognize plain transactions without decoding them fully. A plain
-// transaction touches a single row, and apart from that only reads the schema of the row's table, with the
-// premise DependsOnRules. It may be malformed, and then touches nothing.
+// PlainDeclarer is a Declarer that can recognize plain transactions without decoding them fully. A
+// transaction is plain if it touches a single row, and otherwise only reads the schema of the row's table, a
+// read that is declared as DependsOnRules. A plain transaction may be malformed, and then touches nothing.
 type PlainDeclarer interface {
 	Declarer
 	// AppendRowKey appends to dst the state key of the only row that tx names. It also returns the state key
 	// of that row's schema, which is immutable. If tx names no row or several, schemaKey is nil.
 	AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte)
-	// IsPlainTable reports whether the transactions for which AppendRowKey returns schemaKey are plain.
+	// IsPlainTable reports whether the transactions for which AppendRowKey returns schemaKey are plain: they
+	// touch a single row, and otherwise only read the schema of its table.
 	IsPlainTable(schemaKey []byte) bool
 }
 
@@ -188,21 +197,21 @@ type Effect struct {
 	Kind EffectKind
 	// Ensure, with EffectFields, first creates an empty row if none exists.
 	Ensure bool
-	// Row is the encoded new row, with EffectPut.
+	// Row is the encoded new row, if Kind is EffectPut.
 	Row []byte
 	// Fields, with EffectFields, is sorted by name. A name has either one FieldSet, FieldUnset or FieldIncr,
 	// or any number of FieldAdd and FieldRemove effects, sorted by the elements' encoding. An element that is
 	// added and then removed has both effects, in that order.
 	Fields []FieldEffect
-	// Op is the index of the last operation that contributed to the effect.
+	// Op is the index of the transaction's last operation that contributed to this change of the row.
 	Op uint64
 }
 
 // FieldEffectKind is the kind of change that a FieldEffect makes.
 type FieldEffectKind uint8
 
-// The kinds of field effect. The last three are deltas: they commute with other transactions' deltas on the
-// same field, wherever the access lists let the transactions run in any order.
+// The kinds of change to a field. The last three are deltas: they commute with other transactions' deltas on
+// the same field, wherever the access lists let the transactions run in any order.
 const (
 	FieldSet    FieldEffectKind = iota // the field becomes Value
 	FieldUnset                         // the field is removed
@@ -240,8 +249,9 @@ type Outcome struct {
 	Ruled bool
 	// Timed is set if a call has read facts about its block, so that the outcome may differ in another block.
 	Timed bool
-	// HasDeltas is set if the transaction contains a delta or a deletion, whatever its verdict. Reset leaves
-	// it unchanged; the executor clears it.
+	// HasDeltas is set if the transaction contains a relative change, such as an increment, or a deletion,
+	// whatever the transaction's verdict. The method Reset leaves HasDeltas unchanged; the executor clears
+	// it.
 	HasDeltas bool
 	// Memory is a buffer to which a runtime appends the bytes that Effects refer to.
 	Memory []byte
@@ -271,7 +281,8 @@ func (o *Outcome) Reset() {
 	o.Memory = o.Memory[:0]
 }
 
-// Add appends an effect on a row. The returned pointer is valid until the next call of Add.
+// Add appends to o an [Effect], a change to the row with the given key. The returned pointer is valid until
+// the next call of Add.
 func (o *Outcome) Add(key []byte, kind EffectKind) *Effect {
 	if n := len(o.Effects); n < cap(o.Effects) {
 		o.Effects = o.Effects[:n+1]

@@ -36,5 +36,6 @@ func (g *Growth) Add(a *Access) {
 // Bytes returns the upper bound on the row's growth, in bytes.
 func (g *Growth) Bytes() int { return g.bytes }
 
-// Reset sets the bound to zero, and keeps g's buffer.
+// Reset clears the bound that g has accumulated on how much longer a row becomes, and keeps g's buffer for
+// reuse.
 func (g *Growth) Reset() { g.bytes, g.fields = 0, g.fields[:0] }

@@ -20,7 +20,8 @@ type MergeContext struct {
 	// SourceRow reads a row from the state of the merge's source. It is nil if the rules of the block's
 	// edition do not let contract calls read the source.
 	SourceRow RowReader
-	// Ruling, if not nil, replaces the transaction's operations with precomputed effects.
+	// Ruling, if not nil, holds changes to rows that the merge has computed in advance. They are applied
+	// instead of the transaction's operations.
 	Ruling  *Ruling
 	Settled *Settlement
 	// Resolver decides cells that both sides have changed; it is nil if the target has no merge logic. If it
@@ -52,7 +53,8 @@ type Author struct {
 	Roles []string
 }
 
-// Side returns the source's version of a row, or nil if it is unknown or there is no resolver. m may be nil.
+// Side returns the source's version of a row. It returns nil if that version is unknown, or if the merge has
+// no resolver. m may be nil.
 func (m *MergeContext) Side(key []byte) *Side {
 	if m == nil || m.Resolver == nil {
 		return nil
@@ -104,8 +106,8 @@ func (r *Resolution) Words() string {
 // Resolver is the merge logic of a branch. It is a pure function of the conflict, and safe
 // for concurrent use.
 type Resolver interface {
-	// Looks returns the other fields of the row that the rule for a field reads. It returns false if the
-	// field has no rule, in which case its conflicts remain.
+	// Looks returns the names of the other fields in the row that are read by the resolver's rule for field.
+	// It returns false if field has no rule, in which case conflicts in that field stay unresolved.
 	Looks(table, field string) (fields []string, ok bool)
 	// Mends reports whether the resolver can repair rows of the table that would break one of the table's
 	// rules.

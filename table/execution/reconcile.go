@@ -47,7 +47,8 @@ func (c *RowVersions) Join(row []byte, clashes []string) {
 	}
 }
 
-// CellBase is the base of a cell whose history differs from its row's, because of earlier conflicts.
+// CellBase holds the base value against which a merge compares one cell. It is needed if earlier conflicts
+// have given the cell a different history from the rest of its row.
 type CellBase struct {
 	Base []byte // the encoded row that holds the base value
 	// Clashed is set if several merge bases disagree on the cell. It then counts as changed by both sides.
@@ -67,13 +68,14 @@ type CellBase struct {
 	Kept bool
 }
 
-// IsNews reports whether the source has a resolution that the target has not already excluded.
+// IsNews reports whether the merge's source has resolved the cell's conflict, and the target has not already
+// received and excluded that resolution.
 func (a CellBase) IsNews() bool { return a.Decided && !a.Known }
 
 // CellStatus is the outcome for a cell in a merge of edition 1.
 type CellStatus uint8
 
-// The statuses of a cell.
+// The possible outcomes for a cell in a merge of edition 1.
 const (
 	CellKept     CellStatus = iota // the target's value stays, because the source's is older
 	CellAgreed                     // both sides have the same value
@@ -88,21 +90,23 @@ type DisputedCell struct {
 	Key    []byte // state key of the row
 	Field  string // empty for the row as a whole
 	Number int
-	// Beside is the index of the last transaction on the row that the merge brings, or -1.
+	// Beside is the index of the last of the merged transactions that touch this cell's row, or -1 if there
+	// is none.
 	Beside int
 }
 
 // Basis classifies the state on which the source of a merge applied a transaction.
 type Basis uint8
 
-// The kinds of basis.
+// The values of [Basis], which classify the state on which the source of a merge applied a transaction.
 const (
-	// BasisCommon means that the author saw the common state, and the source applied the whole transaction.
+	// BasisCommon means that the transaction's author saw the common state (the merge base), and that the
+	// source branch applied the whole transaction.
 	BasisCommon Basis = iota
-	// BasisOlder means that the source applied the whole transaction before it merged the common state, and
-	// that the two did not conflict.
+	// BasisOlder means that the source branch applied the whole transaction before that branch merged in the
+	// common state (the merge base), and that the transaction did not conflict with the common state.
 	BasisOlder
-	// BasisOther covers all remaining cases.
+	// BasisOther is for a transaction to which none of the other values of [Basis] applies.
 	BasisOther
 	// BasisLeft means that the target has excluded the transaction in an earlier merge.
 	BasisLeft

@@ -12,9 +12,10 @@ type Seek struct {
 	Key []byte
 	// Back selects the rows below Key, in descending order. Otherwise the scan ascends from Key.
 	Back bool
-	// Narrow, if not nil, lets a view skip rows. A view that overlays a tree with changed rows may call it
-	// with that tree. If ok is set, the scan needs only the tree's rows whose keys are in keys, which ascend.
-	// The view still passes all its changed rows to the scan, and still counts the whole prefix as read.
+	// Narrow, if not nil, lets a [View] skip rows. A View that consists of a state tree with changed rows on
+	// top may call Narrow with that tree. If ok is set, the scan needs only the tree's rows whose keys are in
+	// keys, which ascend. The View still passes all its changed rows to the scan, and still counts the whole
+	// key prefix as read.
 	Narrow func(ctx context.Context, base state.Tree) (keys [][]byte, ok bool)
 }
 

@@ -6,8 +6,8 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrEffect is wrapped when an effect would make its row larger than the limit. The transaction is then
-// excluded.
+// ErrEffect is wrapped when a transaction's change to a row ([Effect]) would make the row larger than the
+// limit. The transaction is then excluded.
 var ErrEffect = errors.New("effect does not fit the row")
 
 // Settlement lists the cells that a merge can leave untouched, found before any transaction runs. A cell (a
@@ -21,16 +21,17 @@ var ErrEffect = errors.New("effect does not fit the row")
 // A nil *Settlement settles nothing.
 type Settlement struct{ rows map[string]*SettledRow }
 
-// SettledRow lists the settled cells of one row.
+// SettledRow lists the cells of one row that a merge can leave untouched. See [Settlement].
 type SettledRow struct {
 	All    bool // existence and every field
 	Fields map[string]bool
 }
 
-// NewSettlement returns the settlement of rows, which are indexed by state key. It retains the map.
+// NewSettlement returns a [Settlement], which lists the cells that a merge need not change. The map rows is
+// indexed by state key, and is retained.
 func NewSettlement(rows map[string]*SettledRow) *Settlement { return &Settlement{rows: rows} }
 
-// Row returns the settled cells of a row, or nil if there are none.
+// Row returns the cells of a row that the merge need not change, or nil if there are none.
 func (s *Settlement) Row(key []byte) *SettledRow {
 	if s == nil {
 		return nil
@@ -38,20 +39,22 @@ func (s *Settlement) Row(key []byte) *SettledRow {
 	return s.rows[string(key)]
 }
 
-// Field reports whether a field is settled. r may be nil.
+// Field reports whether the named field is settled, that is, whether the merge can leave it untouched (see
+// [Settlement]). r may be nil.
 func (r *SettledRow) Field(name string) bool { return r != nil && (r.All || r.Fields[name]) }
 
-// Settler computes the Settlement of a merge in two passes. The caller first passes every transaction to
-// Count, in any order, and then again to Observe, in the order of the merge. dict is the dictionary of the
-// transaction's chunk, as prepared by the runtime.
+// Settler finds the cells that a merge can leave untouched ([Settlement]), in two passes. The caller first
+// passes every transaction to Count, in any order, and then again to Observe, in the order of the merge. dict
+// is the dictionary of names to which the transaction's payload refers, as prepared by the runtime.
 type Settler interface {
 	Count(tx *object.Transaction, dict any)
-	// Repeats reports whether two counted operations may touch the same row. If not, the second pass is
-	// unnecessary.
+	// Repeats reports whether two of the operations passed to Count may touch the same row. If not, the
+	// second pass, with Observe, is unnecessary.
 	Repeats() bool
 	Observe(tx *object.Transaction, dict any)
 	// Keys returns the sorted state keys of the rows that Decide needs.
 	Keys() [][]byte
-	// Decide returns the settlement, given the target's rows for Keys before the merge. A nil row is absent.
+	// Decide returns the cells that the merge can leave untouched. rows holds the target's row before the
+	// merge for each key that Keys returned, or nil if the row is absent.
 	Decide(rows [][]byte) *Settlement
 }

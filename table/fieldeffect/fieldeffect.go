@@ -1,5 +1,5 @@
-// Package fieldeffect applies effects to the value of a single field, and combines a field's deltas. It does
-// not check schemas.
+// Package fieldeffect applies changes ([execution.FieldEffect]) to the value of a single field, and combines
+// a field's deltas: increments, and additions to or removals from a set. It does not check schemas.
 package fieldeffect
 
 import (
@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Apply applies effects, which must all be on one field, to the field's current value, which is nil if
-// absent. It appends the new value to dst, and reports whether the field exists afterwards.
+// Apply applies the changes in effects, which must all concern one field, to the field's current value, which
+// is nil if absent. It appends the new value to dst, and reports whether the field exists afterwards.
 func Apply(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
 	e := effects[0]
 	switch {
@@ -108,8 +108,9 @@ func CanAdd(isIncrement bool, v []byte) bool {
 	return false
 }
 
-// JoinSet folds the deltas list[1:] into list[0], which sets or unsets a field, and returns that single
-// effect. It modifies list in place.
+// JoinSet combines the effects on one field into a single effect, and returns it. list[0] must set or unset
+// the field, and the remaining effects must be relative changes, such as increments. JoinSet modifies list in
+// place.
 func JoinSet(list []execution.FieldEffect) []execution.FieldEffect {
 	var from []byte
 	if list[0].Kind == execution.FieldSet {

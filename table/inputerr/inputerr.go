@@ -25,7 +25,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Text }
 
-// Unwrap returns the sentinel.
+// Unwrap returns e.Sentinel, the error that errors.Is matches.
 func (e *Error) Unwrap() error { return e.Sentinel }
 
 // New returns an *Error with a formatted text.

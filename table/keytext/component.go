@@ -55,7 +55,7 @@ func componentOf(enc []byte) (key.Component, bool) {
 }
 
 // ComponentFromJSON converts a value that was read from JSON to a key component for a column of type t. Texts
-// and numbers are converted through their plain form: "1" becomes the integer 1 in an integer column, and 1
+// and numbers are converted into each other as needed: "1" becomes the integer 1 in an integer column, and 1
 // becomes the text "1" in a text column.
 func ComponentFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	want, fixed := table.ComponentType(t)

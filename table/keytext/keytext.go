@@ -91,8 +91,8 @@ func FromJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 	return comps, nil
 }
 
-// Format writes a row's key for people and command lines: one component in plain form,
-// several as a JSON array. Parse reads it with the columns' types.
+// Format writes a row's key for people and command lines. A key with one column is written as its bare value,
+// and a key with several columns as a JSON array. Parse reads the result back, given the columns' types.
 func Format(comps []key.Component) string {
 	if len(comps) == 1 {
 		return comps[0].String()

@@ -32,7 +32,8 @@ func KeyVariants(comps []key.Component) [][]key.Component {
 	return all[1:] // the first is the key itself
 }
 
-// componentVariants returns the other spellings of a component.
+// componentVariants returns the equivalent spellings of one component of a row's key, such as other Unicode
+// normal forms of a text, or 101.0 for 101.
 func componentVariants(c key.Component) []key.Component {
 	text := c.String()
 	switch {
@@ -52,7 +53,8 @@ func componentVariants(c key.Component) []key.Component {
 	return append([]key.Component{parseInteger(whole)}, out...)
 }
 
-// distinctOthers returns, as components, the distinct texts in all that differ from text.
+// distinctOthers returns, as key components, the strings in the list all that differ from the argument text,
+// without duplicates.
 func distinctOthers(text string, all ...string) []key.Component {
 	var out []key.Component
 	for i, s := range all {
@@ -63,14 +65,15 @@ func distinctOthers(text string, all ...string) []key.Component {
 	return out
 }
 
-// parseInteger converts the plain form of an integer to a key component.
+// parseInteger converts an integer, written in decimal digits, to a key component.
 func parseInteger(text string) key.Component {
 	n, _ := new(big.Int).SetString(text, 10)
 	return key.BigInt(n)
 }
 
-// IntegerText returns the plain form of the integer that text spells, which may have zeros after a decimal
-// point: 101 for 101.0. It returns false for all other texts, such as 0101.
+// IntegerText returns the integer that text spells, without any decimal point and the zeros after it: 101 for
+// 101.0. It returns false unless text is an integer in standard notation, optionally followed by a point and
+// zeros. For example, it rejects 0101.
 func IntegerText(text string) (string, bool) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	if strings.Trim(fraction, "0") != "" || len(whole) == len(text)-1 || !value.IsInteger([]byte(whole)) {

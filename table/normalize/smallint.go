@@ -3,8 +3,8 @@ package normalize
 // MaxSmallDigits is the number of digits that always fit an int64.
 const MaxSmallDigits = 18
 
-// SmallInt parses the plain form of an integer of at most 18 digits, without allocating. Text that it
-// refuses may still be an integer.
+// SmallInt parses an integer of at most 18 digits in standard decimal notation, without allocating. Text that
+// it refuses may still be an integer.
 func SmallInt(c []byte) (int64, bool) {
 	digits, sign := c, int64(1)
 	if len(digits) > 0 && digits[0] == '-' {

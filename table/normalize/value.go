@@ -33,8 +33,8 @@ func AtScale(enc []byte, digits int) []byte {
 	return out
 }
 
-// SamePlain reports whether two encoded values have the same plain form, and so look the same in a CSV cell.
-// An absent or null value looks like an empty text.
+// SamePlain reports whether two encoded values look the same when they are written in a CSV cell. An absent
+// or null value looks like an empty text.
 func SamePlain(a, b []byte) bool {
 	return value.Equal(a, b) || bytes.Equal(plainForm(a), plainForm(b))
 }

@@ -27,7 +27,8 @@ type Builder struct {
 	count int
 }
 
-// NewBuilder returns a builder of payloads that refer to names.
+// NewBuilder returns a Builder of transaction payloads. A payload refers to table and field names by their
+// indexes in a dictionary, which the argument names assigns.
 func NewBuilder(names Namer) *Builder { return &Builder{names: names} }
 
 // Reset begins a new transaction.
@@ -55,7 +56,8 @@ func (b *Builder) Add(op *Op) error {
 	return nil
 }
 
-// AppendPayload appends the payload of the operations so far.
+// AppendPayload appends to dst the encoded array of the operations that have been added to b. This array is
+// the payload of a transaction.
 func (b *Builder) AppendPayload(dst []byte) []byte {
 	return append(object.AppendArray(dst, b.count), b.body...)
 }
@@ -191,8 +193,9 @@ type Template struct {
 	nameBytes    int
 }
 
-// NewTemplate returns a template whose payloads refer to names, which must not be reset while the template is
-// in use. The fields must be strictly ascending.
+// NewTemplate returns a [Template] that encodes transactions which insert rows with the given fields into a
+// table. The encoded transactions refer to table and field names by the indexes that the argument names
+// assigns, so names must not be reset while the template is in use. The fields must be strictly ascending.
 func NewTemplate(names Namer, table string, fields []string) (*Template, error) {
 	null := value.AppendNull(nil)
 	op := Op{Code: Insert, Table: table, Tuple: key.Append(nil, key.Int(0))}

@@ -2,7 +2,7 @@ package operation
 
 import "slices"
 
-// Writes reports whether op may change a field. The empty name means the whole row.
+// Writes reports whether op may change the named field. An empty field name stands for the whole row.
 func (op *Op) Writes(field string) bool {
 	return field == "" || op.Code.IsWholeRow() || slices.ContainsFunc(op.Fields, func(a Arg) bool { return a.Name == field })
 }

@@ -61,7 +61,7 @@ func (c Code) IsFieldwise() bool { return c == Put || c == Define }
 // Flags modify the preconditions of an operation.
 type Flags uint8
 
-// The flags. Numbers are part of the format.
+// The flags of an operation. Their numeric values are part of the storage format.
 const (
 	// Create lets Incr, Append and Remove create a missing row.
 	Create Flags = 1
@@ -153,7 +153,7 @@ func (d *Dict) Name(i uint64) (string, bool) {
 	return d.entries[i].name, true
 }
 
-// Rules returns the rules by which payloads are read.
+// Rules returns the [Rules] that apply when the payload of a transaction is decoded with d.
 func (d *Dict) Rules() Rules { return d.rules }
 
 // Dict is the dictionary of names of a chunk, prepared for decoding. It is immutable and may be shared.
@@ -164,7 +164,8 @@ type Dict struct {
 	files   map[object.FileRef]bool
 }
 
-// entry is a name in the dictionary, prepared for use as either a table or a field.
+// entry is a name from the name dictionary of a chunk of transactions, prepared for use as the name of either
+// a table or a field.
 type entry struct {
 	name      string
 	text      []byte // the name, encoded as a text

@@ -30,11 +30,13 @@ func RulesOf(edition uint64) Rules {
 	return rules
 }
 
-// HasFile reports whether the dictionary names a file, which is then stored and fetched with the chunk.
+// HasFile reports whether d, the list of names and references that a chunk of transactions uses, includes a
+// stored file. A listed file is stored and fetched with the chunk.
 func (d *Dict) HasFile(ref object.FileRef) bool { return d.files[ref] }
 
-// checkLong fails r if enc refers to a long value or a file that the chunk's dictionary does not name.
-// Fetching and garbage collection find such objects only through dictionaries.
+// checkLong sets an error in r if enc refers to a long value or a file that is not listed in d, the
+// dictionary of the chunk that stores the transaction. Fetching and garbage collection find such objects only
+// through these dictionaries.
 func (d *Dict) checkLong(r *object.Reader, enc []byte) {
 	if r.Err() != nil {
 		return

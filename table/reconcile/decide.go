@@ -12,8 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// Decide compares the rows that Contest returned. It returns the rulings, indexed by transaction number and
-// nil for a transaction that runs unchanged, and the cells that stay in dispute.
+// Decide compares the rows that Contest returned. Its first result holds each transaction's outcome in the
+// merge ([execution.Ruling]), indexed by transaction number; the entry is nil for a transaction that runs
+// unchanged. Its second result lists the cells that stay in conflict.
 //
 // ask, which may be nil, is called to resolve each field that both sides have changed. It receives the number
 // of the transaction that set the source's value, and returns false if no rule applies. An error from ask
@@ -102,10 +103,10 @@ func (row *mergedRow) isChanged(side []byte, decided func(execution.CellBase) bo
 }
 
 // isAlreadyExcluded reports whether the target has excluded all the source's changes to a cell in an earlier
-// merge. That remains true until a new transaction writes the cell or recreates the row. An increment does
-// not count as such a write, because it does not determine the cell's value. It does count if an atomic
-// transaction sets the field, since the value that was set is held back with the rest of that transaction
-// anyway.
+// merge. That remains true until a new transaction writes the cell or recreates the row. An increment
+// normally does not count as such a write, because it does not determine the cell's value. But an increment
+// does count if an atomic transaction sets the same field, since the value that was set is held back with the
+// rest of that transaction anyway.
 func (r *Reconciler) isAlreadyExcluded(row *mergedRow, field string, left, isNew bool) bool {
 	setsAtomically := func(at opPosition) bool { return r.txs[at.tx].isAtomic() && r.txs[at.tx].setsField(row.key, field) }
 	isSetAtomically := slices.ContainsFunc(row.ops, setsAtomically)
@@ -117,8 +118,8 @@ func (r *Reconciler) isAlreadyExcluded(row *mergedRow, field string, left, isNew
 	})
 }
 
-// carryDisputes handles a row that the merge takes from the source without its disputed fields. It marks
-// these fields as disputed on the target too.
+// carryDisputes handles a row that the merge copies from the source except for the fields that are in
+// conflict there. It marks these fields as in conflict on the target too.
 func (r *Reconciler) carryDisputes(row *mergedRow) {
 	for _, name := range roweffect.FieldNames(row.Theirs) {
 		if row.Apart[name].Open {
@@ -129,7 +130,7 @@ func (r *Reconciler) carryDisputes(row *mergedRow) {
 	}
 }
 
-// compareFields decides the fields of a row that both sides have.
+// compareFields determines the outcome of the merge for each field of a row that exists on both sides.
 func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 	for _, name := range roweffect.FieldNames(all.Base, row.Base, row.Ours, row.Theirs) {
 		at, apart := row.Apart[name]
@@ -161,8 +162,8 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 	}
 }
 
-// theirsWithoutDisputes returns the source's row without the fields that are in dispute on the source, or nil
-// if that removes all its fields.
+// theirsWithoutDisputes returns the source's row without the fields that have an unresolved conflict on the
+// source, or nil if that removes all its fields.
 func (row *mergedRow) theirsWithoutDisputes() []byte {
 	e := execution.Effect{Kind: execution.EffectFields}
 	for _, name := range roweffect.FieldNames(row.Theirs) {
@@ -243,8 +244,9 @@ func (c *mergedCell) isProducedBy(op *operation.Op) bool {
 	return !op.Code.IsDelta() && (i >= 0 && value.Same(op.Fields[i].Value, theirs) || i < 0 && op.Code.IsWholeRow() && theirs == nil)
 }
 
-// resolve asks the target's merge logic about the fields in dispute. It skips the fields that an exact or
-// forced transaction has set, since these are meant literally.
+// resolve asks the target's merge logic about the fields in conflict. It skips the fields set by a
+// transaction with the flag [operation.Exact] or [operation.Force], since the author of such a transaction
+// wants exactly the values that it writes.
 func (r *Reconciler) resolve(ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) error {
 	for _, row := range r.compared {
 		kind, table, tuple, err := key.Split(row.key)

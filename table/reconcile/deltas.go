@@ -36,8 +36,8 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 			found, sums = true, sums || op.Code == operation.Incr
 		}
 	}
-	// After criss-cross merges the sides have no single starting value, but the source's increments can still
-	// be merged.
+	// After criss-cross merges the source and the target have no single base value for the cell, but the
+	// source's increments can still be merged.
 	early, isWriteExcluded := opPosition{}, false
 	if sums && set >= 0 && !r.explains(c, from, set+1) {
 		if base := roweffect.Value(c.row.baseOf(c.field), c.field); r.explainsSums(c, base) {
@@ -55,8 +55,8 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 		since = c.row.ops[set]
 	}
 	if !unseen && !isWriteExcluded && (set >= 0 || !c.row.Joined || c.decided) && !r.explains(c, stored, afterStored) {
-		// Applying the operations does not reproduce the source's value exactly, but their deltas are still
-		// merged.
+		// Applying the operations does not reproduce the source's value exactly, but the additions (deltas)
+		// among the operations are still merged.
 		if found && c.status == execution.CellDisputed {
 			c.deltas, c.since = true, since
 		}
@@ -85,10 +85,13 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 }
 
-// unseenDeltas looks for increments that precede c.row.ops[set], the source's last write to a number, but
-// that the author of that write had not seen. The write did not overwrite such increments, so they are merged
-// too. It returns the position of the operation after the last such increment, or the zero position if no
-// such increments add up to the source's value.
+// unseenDeltas looks for concurrent increments of a number. c.row.ops[set] is the source's last write to the
+// number. An increment that comes before this write, but that the write's author had not seen, was not
+// overwritten, so it is merged too.
+//
+// unseenDeltas adds earlier increments in order until the sum equals the source's value, and returns the
+// position of the operation after the last increment added. It returns the zero position if no increment is
+// needed or the sum never matches.
 func (r *Reconciler) unseenDeltas(c *mergedCell, from []byte, set int) opPosition {
 	sum, ok := r.applyDeltas(c, from, c.row.ops[set+1:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
@@ -143,8 +146,9 @@ func (r *Reconciler) explains(c *mergedCell, from []byte, since int) bool {
 	return ok && (value.Same(result, theirs) || c.changedOnTarget && fieldeffect.SameSet(result, theirs))
 }
 
-// applyDeltas applies the deltas at the given positions to from, a value of the cell. It returns the new
-// value, which is nil if absent, and false if the deltas do not fit the value.
+// applyDeltas applies the increments and list changes of the operations that ops locates to from, a value of
+// the cell c. It returns the new value, which is nil if absent, and false if these changes cannot be applied
+// to that kind of value.
 func (r *Reconciler) applyDeltas(c *mergedCell, from []byte, ops []opPosition) ([]byte, bool) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	for _, at := range ops {

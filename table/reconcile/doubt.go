@@ -27,9 +27,10 @@ const (
 	contested           // the versions must be compared cell by cell
 )
 
-// Doubt takes the target's versions of the rows that Keys returned, and returns the rows that must also be
-// looked up in the common state (the merge base). The transactions on all other rows can run unchanged. sole
-// reports whether Add has been called for everything that the source did since the common state.
+// Doubt returns the indexes of the rows whose versions in the merge base are needed, in addition to their
+// versions in the target. The transactions on all other rows can run unchanged. The parameter ours holds the
+// target's versions of the rows that Keys returned. The parameter sole must be true only if Add has been
+// called for all of the source's changes since the merge base.
 func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 	isDoubtful := make([]bool, len(r.order))
 	var wg sync.WaitGroup
@@ -55,9 +56,9 @@ func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 // rowsPerGoroutine is the number of rows that each goroutine of Doubt checks.
 const rowsPerGoroutine = 1 << 12
 
-// Question takes the common state's versions of the rows that Doubt returned, and returns the rows that must
-// also be looked up on the source. expected holds, for each of these, the row that the source's transactions
-// alone would produce.
+// Question narrows down the rows that Doubt returned. common holds the versions of these rows in the merge
+// base. Question returns the rows that must also be looked up on the source branch. expected holds, for each
+// returned row, the version that the source's transactions alone would produce.
 func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expected [][]byte) {
 	var found []int
 	for i, row := range r.order {
@@ -84,8 +85,8 @@ func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expec
 	return rows, expected
 }
 
-// Contest takes the source's versions of the rows that Question returned, and returns the rows that must be
-// compared cell by cell.
+// Contest returns the indexes of the rows that the merge must compare cell by cell. The parameter theirs
+// holds the source's versions of the rows that [Reconciler.Question] returned.
 func (r *Reconciler) Contest(theirs [][]byte) []int {
 	var found []int
 	for i, row := range r.order {
@@ -160,7 +161,8 @@ func (r *Reconciler) appliesOnTarget(row *mergedRow) bool {
 	return s.basis == execution.BasisCommon && !s.mayCancel && s.flags == 0 && !r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
-// appliesGivenBase is like appliesOnTarget, but also uses the row in the common state.
+// appliesGivenBase reports whether the source's operations on a row can simply run on the target. Unlike
+// appliesOnTarget, it also uses the row as it was in the merge base.
 func (r *Reconciler) appliesGivenBase(row *mergedRow) bool {
 	s := r.summarizeOps(row)
 	addsUp := s.onlyDeltas && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
@@ -168,8 +170,8 @@ func (r *Reconciler) appliesGivenBase(row *mergedRow) bool {
 		(addsUp || roweffect.Equal(row.Ours, row.Base) && r.allPreconditionsHold(row))
 }
 
-// changesSets reports whether each append or remove by the source really changes its list in the common
-// state: appended elements were absent there, and removed elements were present.
+// changesSets reports whether each append or remove by the source really changes its list in the merge base:
+// appended elements were absent there, and removed elements were present.
 func (r *Reconciler) changesSets(row *mergedRow) bool {
 	return !slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		op := &r.txs[at.tx].ops[at.op]
@@ -180,8 +182,9 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 	})
 }
 
-// isAsExpected is like appliesGivenBase, but also uses the source's row, which must be the result that its
-// transactions alone would produce.
+// isAsExpected reports whether the source's operations on a row can run unchanged on the target. It is like
+// appliesGivenBase, but also requires the source's row to equal the row that the source's transactions alone
+// would produce.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
 	return roweffect.Equal(row.Ours, row.Base) && roweffect.Equal(row.expected, row.Theirs) &&
 		!r.dropsColumn(row) && r.allPreconditionsHold(row)

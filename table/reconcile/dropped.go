@@ -12,9 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// If one side of a merge drops a column that the other side has edited meanwhile, that is a conflict. It is
-// reported on the schema's cell if the source has dropped the column, and on the edited values if the target
-// has.
+// If one side of a merge drops a column that the other side has edited meanwhile, that is a conflict. If the
+// source has dropped the column, the conflict is reported on the column's cell in the schema row. If the
+// target has dropped the column, the conflict is reported on the edited values.
 
 // dropsColumn reports whether row is a table's schema, and the source's operations on it drop a column.
 func (r *Reconciler) dropsColumn(row *mergedRow) bool {
@@ -31,8 +31,8 @@ func (r *Reconciler) isDropped(field string, cell []byte) bool {
 // errEdited stops a scan of changed rows at the first edited value.
 var errEdited = errors.New("edited")
 
-// disputeEditedColumns leaves in dispute the columns that the source has dropped and whose values the target
-// has changed since the common state.
+// disputeEditedColumns marks a column as conflicting if the source has dropped it and the target has changed
+// its values since the merge base.
 func (r *Reconciler) disputeEditedColumns(row *mergedRow) error {
 	kind, table, _, err := key.Split(row.key)
 	if err != nil || kind != key.KindSchema || row.Changes == nil {

@@ -16,19 +16,20 @@ import (
 	"aergo/table/roweffect"
 )
 
-// Reconciler compares the two sides of a merge cell by cell. The common state determines whether a cell is in
-// dispute, and the source's transactions determine how the target changes.
+// Reconciler compares the two sides of a merge cell by cell. Comparing both sides with the merge base
+// determines whether a cell is a conflict, and the source's transactions determine how the target changes.
 //
-// The caller passes the source's transactions to Add in order, which numbers them from 0. It then calls Keys,
-// Doubt, Question, Contest and Decide, in this order, and after them Carried and Status. A Reconciler is not
-// safe for concurrent use.
+// The caller passes the source's transactions in order to Add, which numbers them from 0. The caller then
+// calls Keys, Doubt, Question, Contest and Decide, in this order, and after them Carried and Status. A
+// Reconciler is not safe for concurrent use.
 type Reconciler struct {
 	decoder Decoder
 	tables  Schemas
 	txs     []mergedTx
 	rows    map[string]*mergedRow
 	order   []*mergedRow // all rows; Keys sorts them by key
-	// compared holds the rows to decide, in the order in which Contest returned them.
+	// compared holds the rows that must be compared cell by cell, in the order in which Contest returned
+	// them.
 	compared []*mergedRow
 
 	// Slabs, which allocate many small values at once.
@@ -44,7 +45,7 @@ type slab[T any] struct {
 	next int // length of the next array
 }
 
-// slabItems is the maximum length of a slab's array.
+// slabItems is the maximum length of the arrays that a [slab] allocates, unless one request needs more.
 const slabItems = 1 << 10
 
 // alloc returns a slice of n items.
@@ -75,8 +76,8 @@ type mergedTx struct {
 	blocker *mergedCell
 }
 
-// needsRuling reports whether the transaction touches a row that is compared cell by cell, so that a ruling
-// must replace its operations.
+// needsRuling reports whether the transaction touches a row that is compared cell by cell. The merge must
+// then apply the effects that this comparison yields (a ruling) instead of the transaction's operations.
 func (t *mergedTx) needsRuling() bool { return t.doubt == contested }
 
 // mergedRow is a row that the source's transactions touch.
@@ -189,7 +190,7 @@ func (r *Reconciler) Keys() [][]byte {
 	return keys
 }
 
-// addOp adds to e the change that op makes to the field arg.
+// addOp adds to the row change e the change that op makes to one field, which arg names.
 func addOp(e *execution.Effect, op *operation.Op, arg *operation.Arg) {
 	kind := execution.FieldIncr
 	switch op.Code {

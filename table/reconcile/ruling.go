@@ -34,8 +34,8 @@ func (r *Reconciler) disputes() []execution.DisputedCell {
 			}
 		}
 	}
-	// If a transaction is excluded as a whole, its deltas are missing on the target too, so their cells are
-	// also in dispute.
+	// If a transaction is excluded as a whole, its relative changes, such as increments, are missing on the
+	// target too, so the cells that they change are also in conflict.
 	for i := range r.txs {
 		if t := &r.txs[i]; t.blocker != nil && t.needsRuling() {
 			for _, c := range r.cellsOf(t) {
@@ -48,9 +48,10 @@ func (r *Reconciler) disputes() []execution.DisputedCell {
 	return out
 }
 
-// isLost reports whether a transaction has applied a delta to a row that is in dispute as a whole because of
-// another transaction. The delta must be recorded as missing, since the target may later get the row from
-// elsewhere, and then needs the delta too.
+// isLost reports whether the transaction with the given number has applied a delta, such as an increment, to
+// a row that is in conflict as a whole because of another transaction. The delta must then be recorded as not
+// applied on the target: the target may later get the row from another branch, and will then need the delta
+// too.
 func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	if c := row.rowCell; c == nil || c.status != execution.CellDisputed || c.writer == number || row.Theirs == nil {
 		return false
@@ -66,7 +67,8 @@ func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	return false
 }
 
-// isMissing reports whether the target lacks the effect of one of t's deltas on the field c.
+// isMissing reports whether t has a relative change of the field c (an increment, or the addition or removal
+// of an element) whose effect the target lacks.
 func (t *mergedTx) isMissing(c *mergedCell) bool {
 	ours := roweffect.Value(c.row.Ours, c.field)
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
@@ -93,14 +95,14 @@ func (r *Reconciler) MissingSums(key []byte, row execution.RowVersions) (fields 
 	return fields
 }
 
-// addsToField reports whether t has a delta on the field c.
+// addsToField reports whether t increments the field c, or appends or removes a list element in it.
 func (t *mergedTx) addsToField(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field)
 	})
 }
 
-// Carried returns the effects that bring in the source's values that no transaction passed to Add has
+// Carried returns the row changes that bring in the source's values that no transaction passed to Add has
 // produced. Such values occur after criss-cross merges, in which two sides may have merged the same
 // transactions and ended with different values. If disputed is set, as in a merge that prefers the source,
 // Carried also includes such values in cells that are in conflict.
@@ -116,8 +118,8 @@ func (r *Reconciler) Carried(disputed bool) []execution.Effect {
 	return out
 }
 
-// makeRuling returns the outcome of the merge for the transaction with the given number: its effects on the
-// target, and its changes that remain in conflict.
+// makeRuling returns the outcome of the merge for the transaction with the given number: the changes that it
+// makes to the target's rows, and its changes that remain in conflict.
 func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 	t := &r.txs[number]
 	out := &execution.Ruling{}
@@ -158,8 +160,8 @@ func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 	return out
 }
 
-// appendTheirs appends the effect that gives the cell the source's value. A change of a field is added to the
-// last effect of dst if that sets fields of the same row.
+// appendTheirs appends to dst the row change that gives the cell the source's value. If the cell is a field,
+// and the last change in dst already sets fields of the same row, it extends that change instead.
 func (c *mergedCell) appendTheirs(dst []execution.Effect) []execution.Effect {
 	theirs := c.row.Theirs
 	if c.field != "" {
@@ -182,8 +184,8 @@ func (c *mergedCell) appendTheirs(dst []execution.Effect) []execution.Effect {
 	return append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectPut, Row: theirs})
 }
 
-// rowEffect returns the effect of a transaction on a row, or nil if it has none. It also updates out.Wide and
-// out.Resolved.
+// rowEffect returns the change that the merge makes to a row on behalf of the transaction with the given
+// number, or nil if there is none. It also updates out.Wide and out.Resolved.
 func (r *Reconciler) rowEffect(row *mergedRow, number int32, out *execution.Ruling) *execution.Effect {
 	if c := row.rowCell; c != nil {
 		if c.writer != number || c.status != execution.CellTaken {
@@ -230,8 +232,9 @@ func (t *mergedTx) setsField(row []byte, field string) bool {
 	})
 }
 
-// addDeltas adds to e the deltas that a transaction applies to the field c, leaving out the deltas that do
-// not count.
+// addDeltas adds to e the increments and list changes that the transaction with the given number applies to
+// the cell c. It leaves out the changes that were reverted. It also leaves out the operations whose position
+// among the source's operations is at or after c.early, and at or before c.since.
 func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32) {
 	from := len(e.Fields)
 	ops := r.txs[number].ops

@@ -51,10 +51,11 @@ func (r *Reconciler) enforceAtomicity() {
 	}
 }
 
-// excludeCreatedRow puts a whole row in dispute if the source has the row only because of the excluded
-// transaction with the given number. That requires that no included operation has created the row since its
-// last deletion. If the target has the row too, the source must also have deleted and recreated it, losing a
-// field that the base and the target have.
+// excludeCreatedRow marks a whole row as a conflict if the source has the row only because of the excluded
+// transaction with the given number. It does nothing if a transaction that the merge applies has created the
+// row since the row's last deletion. If the target has the row too, two more conditions must hold: the source
+// has deleted and recreated the row, and the recreated row lacks a field that the merge base and the target
+// have.
 func (r *Reconciler) excludeCreatedRow(row *mergedRow, number int32) {
 	isRecreated := false
 	for _, at := range slices.Backward(row.ops) {
@@ -77,10 +78,10 @@ func (r *Reconciler) excludeCreatedRow(row *mergedRow, number int32) {
 	row.cells = nil
 }
 
-// findOtherWriter looks for an included transaction that gives the cell the same value as an excluded
-// transaction does. If it finds such a transaction, it stores it in c.writer and returns true. If no
-// operation has written the cell, the value reaches the target as part of its row, and the writer is a
-// transaction that edited the row on top of the common state.
+// findOtherWriter looks for a transaction that the merge applies, and that gives the cell the same value as
+// an excluded transaction does. If it finds such a transaction, it stores it in c.writer and returns true. If
+// no operation has written the cell, the value reaches the target as part of its row, and the writer is a
+// transaction that edited the row on top of the merge base.
 func (r *Reconciler) findOtherWriter(c *mergedCell) bool {
 	isWritten := false
 	for _, at := range slices.Backward(c.row.ops) {
@@ -114,9 +115,9 @@ func (c *mergedCell) reasonOr(other object.Reason) object.Reason {
 	return c.reason
 }
 
-// findSplitCell returns the cell because of which a transaction would apply only in part, or nil if there is
-// none. That is a cell in dispute, or a cell in which the target keeps its value while the transaction's
-// other cells are merged.
+// findSplitCell returns a cell that would cause a transaction to apply only in part, or nil if there is none.
+// Such a cell either is in conflict, or keeps the target's value while the transaction's other cells are
+// merged.
 func (r *Reconciler) findSplitCell(number int32) *mergedCell {
 	t := &r.txs[number]
 	exact := t.has(operation.Exact)
@@ -154,7 +155,8 @@ func (t *mergedTx) emptiesSet(c *mergedCell) bool {
 }
 
 // isReplaced reports whether t has set the field c to a value that differs from the target's. The caller uses
-// it for fields in which only other transactions' deltas are merged.
+// it for fields in which the merge applies only the relative changes, such as increments, of other
+// transactions.
 func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) &&
@@ -179,13 +181,14 @@ func (t *mergedTx) onlyIncrements(c *mergedCell) bool {
 	})
 }
 
-// hasNewChanges reports whether the source has set or decided one of t's cells since the target excluded t.
+// hasNewChanges reports whether the source has set one of t's cells, or resolved a conflict in it, since the
+// target excluded t.
 func (r *Reconciler) hasNewChanges(t *mergedTx) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return r.changedSinceExclusion(r.rows[string(op.Key)], op.Names()) })
 }
 
-// changedSinceExclusion reports whether the source has set or decided one of the given fields of a row since
-// the target excluded the source's earlier changes to them.
+// changedSinceExclusion reports whether the source has set one of the given fields of a row, or resolved a
+// conflict in it, since the target excluded the source's earlier changes to these fields.
 func (r *Reconciler) changedSinceExclusion(row *mergedRow, fields []string) bool {
 	return row.Apart[""].IsNews() || slices.ContainsFunc(fields, func(field string) bool {
 		return row.Apart[field].IsNews() || slices.ContainsFunc(row.ops, func(at opPosition) bool {
@@ -196,8 +199,8 @@ func (r *Reconciler) changedSinceExclusion(row *mergedRow, fields []string) bool
 	})
 }
 
-// firstTaken returns the first of t's cells that takes the source's value or t's deltas. Such a cell must
-// exist.
+// firstTaken returns the first cell changed by the transaction t in which the merge takes the source's value,
+// or applies a relative change by t, such as an increment. Such a cell must exist.
 func (r *Reconciler) firstTaken(t *mergedTx) *mergedCell {
 	cells := r.cellsOf(t)
 	return cells[slices.IndexFunc(cells, func(c *mergedCell) bool { return c.status == execution.CellTaken || c.deltas && t.addsToField(c) })]

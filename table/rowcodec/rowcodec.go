@@ -157,8 +157,8 @@ func (c *Cursor) Next() bool {
 	return true
 }
 
-// shortItemSize is object.ItemSize for texts of up to 23 bytes, and returns zeros for other items. It is
-// small enough to be inlined.
+// shortItemSize is like object.ItemSize if b begins with a CBOR text of up to 23 bytes. For any other CBOR
+// item it returns zeros. It is small enough to be inlined.
 func shortItemSize(b []byte) (head, size int) {
 	if len(b) == 0 {
 		return 0, 0
@@ -169,7 +169,7 @@ func shortItemSize(b []byte) (head, size int) {
 	return 0, 0
 }
 
-// VersionOf is Version as a slice.
+// VersionOf returns the hash that [Version] computes for a row, as a slice.
 func VersionOf(row []byte) []byte {
 	h := Version(row)
 	return h[:]

@@ -1,5 +1,5 @@
-// Package roweffect applies effects to encoded rows, and merges rows field by field. It does not check
-// preconditions or schemas.
+// Package roweffect applies the changes that transactions make ([execution.Effect]) to encoded rows, and
+// merges rows field by field. It does not check preconditions or schemas.
 package roweffect
 
 import (
@@ -16,8 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoRow is wrapped when an effect changes the fields of a row that does not exist. That never happens with
-// an effect that a Runner computed on the same state.
+// ErrNoRow is wrapped when an [execution.Effect] changes the fields of a row that does not exist. That never
+// happens if a Runner computed the Effect on the same state.
 var ErrNoRow = problem.New("table.no-row", "row is not there")
 
 // Apply applies e to row, which is absent unless exists is set. It appends the resulting row to dst, and
@@ -57,7 +57,7 @@ func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, maxBytes int
 	return dst, true, nil
 }
 
-// maxHeadBytes is the size of the longest head of an array, a name or a value.
+// maxHeadBytes is the size of the longest CBOR header of an array, a name or a value.
 const maxHeadBytes = 9
 
 // ApplyFields applies effects, which must be sorted by name, to the fields of a row, and appends the
@@ -117,7 +117,8 @@ func (w *rowWriter) copyField(entry []byte) {
 	w.count++
 }
 
-// changeField applies effects to the field's current value, and appends the field unless it is then absent.
+// changeField applies the changes in effects to the field's current value, and appends the field to the row
+// that is being written. It appends nothing if the changes leave the field absent.
 func (w *rowWriter) changeField(name string, current []byte, effects []execution.FieldEffect) error {
 	before := len(w.buf)
 	w.buf = object.AppendText(w.buf, name)

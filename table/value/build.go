@@ -108,7 +108,7 @@ func AppendRecord(dst []byte, members []Field) []byte {
 	return dst
 }
 
-// AppendEmptyRecord appends the record without members.
+// AppendEmptyRecord appends the encoding of an empty record, the value that JSON writes as {}.
 func AppendEmptyRecord(dst []byte) []byte { return append(dst, 0x81, tagRecord) }
 
 // AsText returns the content of a text as a slice of enc, and reports whether enc is a text.

@@ -37,13 +37,14 @@ func AsFile(enc []byte) (object.FileRef, bool) {
 // which can give false positives but no false negatives.
 func MayHoldFile(values []byte) bool { return bytes.Contains(values, []byte{fileHead, tagFile}) }
 
-// appendFilePlain appends the plain form of a file.
+// appendFilePlain appends a file reference as it is written in a CSV cell or on a terminal: HASH/SIZE.
 func appendFilePlain(dst []byte, ref object.FileRef) []byte {
 	dst = append(hex.AppendEncode(dst, ref.Hash[:]), '/')
 	return strconv.AppendUint(dst, ref.SizeBytes, 10)
 }
 
-// parseFilePlain reads the plain form of a file.
+// parseFilePlain parses the text form of a reference to a stored file, HASH/SIZE, and reports whether cell
+// has exactly that form.
 func parseFilePlain(cell []byte) (object.FileRef, bool) {
 	digits, size, _ := bytes.Cut(cell, []byte{'/'})
 	hash, err := object.ParseHash(string(digits))

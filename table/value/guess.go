@@ -3,9 +3,9 @@ package value
 import "bytes"
 
 // ColumnGuess infers the type of a column from its cells, such that parsing and then formatting each cell
-// reproduces it byte for byte. The type is integer if every cell is the plain form of an integer, failing
-// that decimal, failing that bool, and otherwise text. Null and empty cells fit every type, and a column with
-// only such cells is text.
+// reproduces it byte for byte. The type is integer if every cell is an integer written exactly as AppendPlain
+// would write it. Failing that, the same test is made for decimal and then for bool, and otherwise the type
+// is text. Null and empty cells fit every type, and a column with only such cells is text.
 type ColumnGuess struct {
 	null        string
 	hasNull     bool
@@ -15,7 +15,7 @@ type ColumnGuess struct {
 	ruledOut    typeSet
 }
 
-// typeSet is a set of types that a cell has ruled out.
+// typeSet is a set of column types, used for the types that a cell's text does not fit.
 type typeSet uint8
 
 const (
@@ -25,8 +25,8 @@ const (
 	onlyText = noInteger | noDecimal | noBool
 )
 
-// NewColumnGuess returns a guess that has seen no cells. If hasNull is set, a cell whose text equals the
-// argument null counts as a null value; otherwise no cell does.
+// NewColumnGuess returns a [ColumnGuess], which infers a column's type, that has seen no cells yet. If
+// hasNull is set, a cell whose text equals the argument null counts as a null value; otherwise no cell does.
 func NewColumnGuess(null string, hasNull bool) ColumnGuess {
 	return ColumnGuess{null: null, hasNull: hasNull}
 }

@@ -50,7 +50,7 @@ func (e syntaxError) Unwrap() error { return ErrSyntax }
 // a map.
 const maxLinearNames = 32
 
-// Begin starts reading a text.
+// Begin resets r to read the JSON in text.
 func (r *JSONReader) Begin(text []byte) {
 	r.text, r.in = text, *bytes.NewBuffer(text)
 	r.dec.Reset(&r.in, jsontext.AllowDuplicateNames(true)) // Members detects duplicates faster

@@ -86,8 +86,8 @@ func (r *JSONReader) list(dst []byte, at, depth int) ([]byte, error) {
 	return append(dst, body...), err
 }
 
-// record reads a JSON object and appends it as a record, or as bytes or a file if it is {"$bytes":...}. At
-// depth 0 a record must be empty.
+// record reads a JSON object and appends it as a value of KindRecord, or as bytes or a file if it is
+// {"$bytes":...}. A record that is not nested in another value (depth 0) must be empty.
 func (r *JSONReader) record(dst []byte, start, depth int) ([]byte, error) {
 	var fields []Field
 	var blob []byte

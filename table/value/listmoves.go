@@ -8,11 +8,12 @@ import (
 // MergeListsWithMoves is like MergeLists, but recognizes an element that a side has moved. It also returns
 // false if the sides have put the elements that they both keep into different new orders.
 //
-// MergeLists takes a move for a removal and an insertion. So if one side sorts [zoe, ann, bob] and the other
-// removes zoe, her insertion at the end survives; and if both sides move her, she is there twice. Here each
-// occurrence of an element has an identity, and membership is merged apart from order: an occurrence is in
-// the result once, unless a side has removed it. The order is that of the side which has changed the order,
-// and the other side's insertions stay in front of the elements that they precede there.
+// MergeLists treats a move as a removal and an insertion. So if one side sorts [zoe, ann, bob] and the other
+// removes zoe, the insertion of zoe at the end survives; and if both sides move zoe, the result has zoe
+// twice. MergeListsWithMoves gives each occurrence of an element an identity, and merges membership
+// separately from order: an occurrence is in the result once, unless a side has removed it. The result has
+// the order of the side that has changed the order. Each insertion by the other side stays in front of the
+// element that it precedes on that side.
 func MergeListsWithMoves(base, ours, theirs []byte) (merged []byte, ok bool) {
 	if KindOf(base) != KindList || KindOf(ours) != KindList || KindOf(theirs) != KindList {
 		return nil, false
@@ -41,14 +42,15 @@ type occurrence struct {
 	element string
 	isNew   bool
 	// number is the element's position in the base list. For a new element it is instead the count of equal
-	// new elements before it, so that an element that both sides insert is the same occurrence on both.
+	// new elements before it, so that an element that both sides insert gets the same number on both sides.
 	number int
 }
 
-// alignedList is one side's version of a list, in terms of the base.
+// alignedList describes one side's version of a merged list by how its elements correspond to the elements of
+// the base version.
 type alignedList struct {
-	// sequence holds the list's occurrences in order, and also the removed occurrences at their old
-	// positions.
+	// sequence holds the list's elements in order, each as an [occurrence] that distinguishes it from equal
+	// elements. It also holds the removed elements, at their old positions.
 	sequence []occurrence
 	removed  []bool              // by position in the base
 	inserted [][]occurrence      // the new occurrences in front of each position in the base, and at its end
@@ -114,7 +116,8 @@ func (l *alignedList) replacesDifferently(other *alignedList) bool {
 	return false
 }
 
-// orderOfKept returns the base positions of the occurrences that both sides keep, in the order of l.
+// orderOfKept takes the elements of the merge base's list that neither side has removed. It returns their
+// positions in that list, in the order that these elements have in l.
 func (l *alignedList) orderOfKept(other *alignedList) (positions []int) {
 	for _, x := range l.sequence {
 		if !x.isNew && !l.removed[x.number] && !other.removed[x.number] {
@@ -124,7 +127,8 @@ func (l *alignedList) orderOfKept(other *alignedList) (positions []int) {
 	return positions
 }
 
-// weave returns the encoded list that has the order of l, and the insertions and removals of both sides.
+// weave merges two edited versions of a list, l and other, and returns the encoded result. The result keeps
+// the element order of l, and has the insertions and removals of both versions.
 func (l *alignedList) weave(other *alignedList) []byte {
 	inFront := map[occurrence][][]byte{}
 	var run [][]byte

@@ -74,8 +74,9 @@ func NatureOf(enc []byte) Kind {
 	return KindOf(enc)
 }
 
-// content returns the index in longKinds of an inline value, and the bytes that would be stored if it became
-// a long value. It returns false unless enc is a text, byte string or list.
+// content takes an encoded value that is stored inside its row. It returns the index of the value's kind in
+// longKinds, and the bytes that would be stored if the value became a long value. It returns false unless enc
+// is a text, byte string or list.
 func content(enc []byte) (kind int, data []byte, ok bool) {
 	switch KindOf(enc) {
 	case KindText:
@@ -158,8 +159,9 @@ func equalLong(a, b []byte) bool {
 	return err == nil && bytes.Equal(name, bareReference(b))
 }
 
-// describeLong returns the kind, size and hash of a long value, for display. For a list with pending changes,
-// the size assumes that all appended elements are new, and the hash is that of enc.
+// describeLong returns the kind, size and hash of a long value, for display. If enc is a list with appended
+// or removed elements that are not in its stored pieces yet, the size assumes that all appended elements are
+// new, and the hash is the hash of enc.
 func describeLong(enc []byte) (Kind, object.BlobRef) {
 	kind, ref, _ := AsLong(enc)
 	for _, c := range longChanges(enc) {

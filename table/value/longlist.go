@@ -65,7 +65,8 @@ func readSortedElements(r *object.Reader, lim limits) []SetChange {
 	return out
 }
 
-// longChanges returns the pending changes of a long list, sorted by element, or nil if there are none.
+// longChanges returns the elements that were appended to or removed from a long list since its pieces were
+// stored. They are sorted by element. It returns nil if there are none.
 func longChanges(enc []byte) []SetChange {
 	if len(enc) == 0 || enc[0] != longChangeHead {
 		return nil
@@ -134,9 +135,10 @@ func appendChangedLong(dst, enc []byte, changes []SetChange) []byte {
 	return dst
 }
 
-// AppendAnew repacks enc, an inline list or a long list with pending changes, as a new long value. It appends
-// the new reference, which records the value that it replaces. It returns dst unchanged if enc is not a list.
-// The old pieces are read from the Getter, and put is called for each new piece.
+// AppendAnew stores the list enc as a new long value, and appends a reference to that value to dst. enc is an
+// inline list, or a long list with pending changes. The reference includes a hash of enc, to record which
+// value is replaced. AppendAnew returns dst unchanged if enc is not a list. The old pieces are read from the
+// Getter, and put is called for each new piece.
 func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte, put object.PutBlob) ([]byte, error) {
 	if NatureOf(enc) != KindList {
 		return dst, nil
@@ -153,8 +155,8 @@ func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte,
 	return object.AppendBytes(append(append(dst, longAnewHead), name[1:]...), seen[:]), nil
 }
 
-// IsAnew reports whether enc is the result of repacking the list before with AppendAnew, and so has the same
-// elements.
+// IsAnew reports whether enc was made by applying AppendAnew to the list passed as before. If so, the two
+// lists have the same elements, and differ only in how they are stored.
 func IsAnew(enc, before []byte) bool {
 	if len(enc) <= HashSize || enc[0] != longAnewHead || !IsLong(enc) || Absent(before) {
 		return false
@@ -163,8 +165,8 @@ func IsAnew(enc, before []byte) bool {
 	return bytes.HasSuffix(enc, seen[:])
 }
 
-// HasChanges reports whether a value is a long list that has changed since it was stored: it can be compared
-// only by reading its pieces.
+// HasChanges reports whether enc is a long list to which elements have been appended, or from which elements
+// have been removed, since its pieces were stored. Such a list can be compared only by reading its pieces.
 func HasChanges(enc []byte) bool { return IsLong(enc) && enc[0] == longChangeHead }
 
 // Holds reports whether a list has an element, and whether the answer is known. For a long list, whose

@@ -68,7 +68,8 @@ func JoinPath(members ...string) string {
 	return b.String()
 }
 
-// isPlainName reports whether name is a single member that needs no escaping, even if it contains dots.
+// isPlainName reports whether a field's name can stand, without escaping, for a single member of a JSON
+// object rather than for a path of nested members. Such a name may still contain dots.
 func isPlainName(name string) bool {
 	if strings.IndexByte(name, '\\') >= 0 {
 		return false

@@ -17,12 +17,13 @@ import (
 // as JSON. Within any one type except TypeAny, the plain form of a value that is not null parses back to the
 // same bytes.
 
-// maxNumeralBytes bounds the length of a number in plain form. It allows for a sign, a decimal point and the
-// digits: up to 78 for a coefficient below 2^256, or a small coefficient padded with leading zeros to
-// MaxScale decimal places.
+// maxNumeralBytes bounds the length of a number that is written in canonical decimal digits. It allows for a
+// sign, a decimal point and the digits: up to 78 for a coefficient below 2^256, or a small coefficient padded
+// with leading zeros to MaxScale decimal places.
 const maxNumeralBytes = 1 + 78 + 2
 
-// AppendPlain appends the plain form of an encoded value; nothing if it is absent.
+// AppendPlain appends the plain form of an encoded value, as written in a CSV cell: a number as digits, a
+// text as it is, bytes in hex, and a list as JSON. It appends nothing if the value is absent.
 func AppendPlain(dst, enc []byte) []byte {
 	switch KindOf(enc) {
 	case KindInvalid, KindAbsent:
@@ -119,15 +120,15 @@ func parseAny(dst, cell []byte) ([]byte, error) {
 // IsBool reports whether cell is exactly true or false.
 func IsBool(cell []byte) bool { return string(cell) == "true" || string(cell) == "false" }
 
-// IsInteger reports whether cell is the plain form of an integer below 2^OperandBits: no leading zeros, no
-// plus, no minus zero.
+// IsInteger reports whether cell is an integer below 2^OperandBits, written as [AppendPlain] writes it: no
+// leading zeros, no plus, no minus zero.
 func IsInteger(cell []byte) bool {
 	_, scale, ok := scanNumeral(cell)
 	return ok && scale == 0 && inRange(cell, scale)
 }
 
-// IsDecimal reports whether cell is the plain form of a decimal or integer with a coefficient below
-// 2^OperandBits.
+// IsDecimal reports whether cell is a decimal or an integer, written as [AppendPlain] writes it, whose
+// coefficient is below 2^OperandBits.
 func IsDecimal(cell []byte) bool {
 	_, scale, ok := scanNumeral(cell)
 	return ok && inRange(cell, scale)
@@ -188,7 +189,8 @@ func coefficient(cell []byte, scale int) *big.Int {
 	return c
 }
 
-// parseInteger parses cell as the plain form of an integer, and appends the encoded value.
+// parseInteger parses cell as an integer in the notation that [AppendPlain] writes, and appends the encoded
+// value.
 func parseInteger(dst, cell []byte) ([]byte, bool) {
 	_, scale, ok := scanNumeral(cell)
 	if !ok || scale != 0 {
@@ -197,7 +199,8 @@ func parseInteger(dst, cell []byte) ([]byte, bool) {
 	return parseNumeral(dst, cell)
 }
 
-// parseNumeral parses cell as the plain form of an integer or decimal, and appends the encoded value.
+// parseNumeral parses cell as an integer or decimal in the notation that [AppendPlain] writes, such as
+// -12.50, and appends the encoded value.
 func parseNumeral(dst, cell []byte) ([]byte, bool) {
 	negative, scale, ok := scanNumeral(cell)
 	if !ok {

@@ -56,7 +56,7 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind %d", uint8(k))
 }
 
-// Tags of the values that are arrays.
+// Tags that identify the kind of a value that is encoded as an array.
 const (
 	tagNull = iota
 	tagBool
@@ -136,14 +136,15 @@ func ReadStored(r *object.Reader) []byte {
 	return read(r, limits{bits: StoredBits, bytes: MaxBytes})
 }
 
-// ReadOperand reads a value as an operation holds it: it may be absent, and its numbers are
-// below 2^OperandBits.
+// ReadOperand reads a value in the form that it has inside an operation: the value may be absent, and its
+// numbers are below 2^OperandBits.
 func ReadOperand(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, absent: true, bytes: MaxBytes})
 }
 
 // ReadElement reads a list element that is the argument of an operation. Unlike the values that ReadOperand
-// accepts, it is never absent, may be a record with members, and may be nested one level less deeply.
+// accepts, the element is never absent, and may be a non-empty record (a JSON object). Its limit on nesting
+// is one level lower.
 func ReadElement(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, depth: 1, bytes: MaxBytes})
 }
@@ -153,13 +154,14 @@ func readInput(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, absent: true, bytes: maxInputBytes})
 }
 
-// Check returns an error unless enc is one stored value.
+// Check returns an error unless enc is the encoding of exactly one value, in the form that rows store.
 func Check(enc []byte) error { return check(enc, ReadStored, MaxBytes) }
 
-// CheckElement checks that enc is one element that an operation may hold.
+// CheckElement checks that enc is exactly one encoded list element, valid as the argument of an operation.
 func CheckElement(enc []byte) error { return check(enc, ReadElement, MaxBytes) }
 
-// CheckOperand checks that enc is one operand.
+// CheckOperand checks that enc is exactly one encoded value that [ReadOperand] accepts as the argument of an
+// operation.
 func CheckOperand(enc []byte) error { return check(enc, ReadOperand, MaxBytes) }
 
 // CheckGiven is like CheckOperand, but also accepts a value that is too long to be stored inside a row: see

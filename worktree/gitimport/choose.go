@@ -146,8 +146,8 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	return all, nil
 }
 
-// minNestedRows is the number of rows that a table nested in a document needs to be imported without being
-// requested.
+// minNestedRows is the minimum number of rows for which a table that is nested in a document is imported
+// automatically, without the user naming it.
 const minNestedRows = 10
 
 var errSettings = hint.With(errors.New("it looks like a configuration file; to import it, name it as a FILE"),

@@ -62,7 +62,7 @@ func open(ctx context.Context, from string, env []string) (*source, error) {
 	return s, nil
 }
 
-// clone makes the source a temporary copy of a repository.
+// clone clones the git repository at from into a temporary folder, and makes s read from that folder.
 func (s *source) clone(from string) error {
 	folder, err := os.MkdirTemp("", "aergo-from-git-")
 	if err != nil {

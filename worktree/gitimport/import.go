@@ -122,7 +122,8 @@ func (im *importer) renameInitialBranch(main ref.Name) error {
 	return err
 }
 
-// importCommit imports a commit's changes to data files as a merge, a batch, both or nothing.
+// importCommit imports a git commit's changes to data files. Depending on the commit, it makes an aergo
+// merge, a batch of transactions, both, or nothing.
 func (im *importer) importCommit(c *commit) error {
 	head := im.blocks[c.diffs[0].from]
 	var others []object.Hash

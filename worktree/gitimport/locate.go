@@ -53,8 +53,9 @@ func (s *source) locateFiles(commits []*commit, newest *commit) error {
 	return nil
 }
 
-// followDiff returns the locations of files on the other side of a diff: in the parent if back is set,
-// otherwise in the child.
+// followDiff takes the locations of files in one of the two commits that the diff st compares, and returns
+// their locations in the other commit. It goes from the child to the parent if back is set, and otherwise
+// from the parent to the child.
 func (s *source) followDiff(files []location, st *parentDiff, back bool) ([]location, error) {
 	if len(st.changes) == 0 {
 		return files, nil
@@ -96,8 +97,8 @@ func (c change) side(before bool) blob {
 	return c.after
 }
 
-// mergeLocations returns a commit's known locations. For files that are absent there, it takes the locations
-// from the parameter more.
+// mergeLocations combines two lists that give the location of each file in a commit. A file gets its location
+// from known or, if it is absent there, from more, unless another file has that location.
 func mergeLocations(known, more []location) []location {
 	if known == nil {
 		return more

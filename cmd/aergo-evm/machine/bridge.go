@@ -20,16 +20,18 @@ var (
 	gateAddress   = common.Address{18: 0xae, 19: 0x61}
 )
 
-// Gas that the gate charges in addition to the gas of the called contract.
+// Gas that the precompiled contract at gateAddress charges for a call from Solidity to a contract in another
+// language, in addition to the gas of the called contract.
 const (
 	gateGas    = 5000
 	entryGas   = 200  // per account, slot and log of the job, which must all be sent to the host or read again
 	passingGas = 3000 // upper bound on the gas used between the bridge's GAS and the gate
 )
 
-// bridgeCode returns the code of the bridge. The code calls the gate with its remaining gas, its caller and
-// its input, and returns or reverts as the gate does. It accepts no ether, and in a static call it only
-// reads.
+// bridgeCode returns the EVM code of the account at bridgeAddress, through which Solidity calls contracts in
+// other languages. The code passes its remaining gas, its caller and its input to the precompiled contract at
+// gateAddress, and returns or reverts as that contract does. It accepts no ether, and in a static call it
+// only reads.
 func bridgeCode() []byte {
 	p := program.New()
 	unless := func(ops ...vm.OpCode) { // skips ops if the top of the stack is not zero
@@ -60,8 +62,9 @@ type hostPrecompile struct {
 
 func (*hostPrecompile) Name() string { return "AERGO" }
 
-// RequiredGas makes the call to the host, since its cost is not known beforehand. If the cost exceeds the
-// available gas, the interpreter reverts the call.
+// RequiredGas does not only compute the price: it already has the host, the aergo process, perform the call,
+// since the cost is not known beforehand. If the cost exceeds the available gas, the interpreter reverts the
+// call.
 func (p *hostPrecompile) RequiredGas(input []byte) uint64 {
 	if !p.isFromBridge {
 		p.returned = ipc.CallResult{Failure: ipc.Reverted}
@@ -88,8 +91,9 @@ func (p *hostPrecompile) Run([]byte) ([]byte, error) {
 	return p.returned.Output, nil
 }
 
-// callHost sends the job's changes so far to the host, and has the host make a call. The call may change any
-// account, so the job then discards its cached accounts and slots.
+// callHost sends the state changes made so far to the host, the aergo process that runs this machine, and has
+// the host make the call c. The call may change any account, so callHost then discards the cached accounts
+// and storage slots.
 func (s *state) callHost(c *ipc.Outcall) ipc.CallResult {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {

@@ -12,8 +12,9 @@ const maxCodes = 1024
 // codeMap maps code hashes to contract code.
 type codeMap map[common.Hash][]byte
 
-// codeCache keeps contract code and its analysis between jobs. Both are found by the code's hash, so no
-// result depends on earlier jobs. It implements vm.JumpDestCache.
+// codeCache keeps contract code, and the analysis of its valid jump destinations, from one EVM execution to
+// the next. Both are found by the code's hash, so no result depends on earlier executions. It implements
+// vm.JumpDestCache.
 type codeCache struct {
 	codes      codeMap
 	analyses   map[common.Hash]vm.BitVec // which bytes are instructions, and so may be jumped to

@@ -24,7 +24,8 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// Serve reads jobs from in and writes their results to out, until in ends.
+// Serve reads requests to run Ethereum messages ([ipc.Job]) from the reader in, and writes their results to
+// out, until the input ends.
 func Serve(in io.Reader, out io.Writer) error {
 	cache, curve := newCodeCache(), secp256k1.NewCurve()
 	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
@@ -36,7 +37,8 @@ func Serve(in io.Reader, out io.Writer) error {
 // return errors.
 type hostError struct{ error }
 
-// must returns the host's answer, or aborts the job with a hostError panic if err is not nil.
+// must returns answer, a reply from the aergo process that started this program. If err is not nil, it aborts
+// the running Ethereum message with a hostError panic.
 func must[T any](answer T, err error) T {
 	if err != nil {
 		panic(hostError{err})

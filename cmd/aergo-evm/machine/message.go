@@ -23,8 +23,8 @@ type message struct {
 	feeCap, price  uint256.Int // maximum and effective price of a unit of gas
 }
 
-// decodeMessage returns the message of a job. It refuses a transaction that is invalid regardless of the
-// state of any account.
+// decodeMessage returns the Ethereum message that an [ipc.Job] asks to run. It refuses a transaction that is
+// invalid regardless of the state of any account.
 func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil

@@ -17,8 +17,8 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// state holds the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as a
-// nonexistent one.
+// state holds the Ethereum accounts as one run of the EVM sees them. It implements vm.StateDB. An empty
+// account is the same as a nonexistent one.
 type state struct {
 	host  ipc.Host
 	cache *codeCache
@@ -45,8 +45,8 @@ type storageSlot struct {
 	key     common.Hash
 }
 
-// layer holds the accounts and slots that were read from the host, with the job's changes to them, and the
-// job's logs.
+// layer holds the accounts and storage slots that were read from the host, together with the changes and the
+// logs that the running [ipc.Job] has made.
 type layer struct {
 	accounts cells[common.Address, ipc.Account]
 	slots    cells[storageSlot, common.Hash]
@@ -107,7 +107,7 @@ func (s *state) RevertToSnapshot(n int) {
 	s.undo = s.undo[:n]
 }
 
-// changes returns the differences from the host's state. If isEnd is set, the job is over, and
+// changes returns how s differs from the host's state. If isEnd is set, the [ipc.Job] has finished, and
 // self-destructed accounts are deleted.
 func (s *state) changes(isEnd bool) ipc.Changes {
 	c := ipc.Changes{Logs: s.logs}

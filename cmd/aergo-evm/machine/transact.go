@@ -25,8 +25,8 @@ type transition struct {
 	value *uint256.Int
 }
 
-// transact runs the message of a job as Ethereum runs a transaction, except that the host decides which
-// nonces are valid.
+// transact runs the Ethereum message in job as Ethereum runs a transaction, except that the ledger (the host)
+// decides which nonces are valid.
 func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc.Result, error) {
 	m, err := decodeMessage(evm, job, curve)
 	if err != nil {
@@ -46,8 +46,8 @@ func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc
 	result := t.execute(m.Gas - intrinsic)
 	t.refundAndPayTip(result, floor)
 
-	// The job that called this nested job continues with its own copy of transient storage, and could miss a
-	// change, such as a debt, that the nested job recorded there.
+	// If this EVM execution is nested in another, the outer execution continues with its own copy of
+	// transient storage. It would miss a change that the nested execution recorded there, such as a debt.
 	if job.IsInner && !maps.Equal(initialTransient, s.transient) {
 		result.Refusal = "a call back into the EVM must leave transient storage unchanged"
 	}

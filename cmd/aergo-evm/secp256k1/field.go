@@ -40,7 +40,7 @@ func (e *element) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// canonical returns the form that is below p.
+// canonical returns e reduced modulo the field's prime p, so that the result is less than p.
 func (e *element) canonical() element {
 	if low, carry := bits.Add64(e[0], wrap, 0); carry != 0 && e[1]&e[2]&e[3] == 1<<64-1 {
 		return element{low}
@@ -148,7 +148,8 @@ func (e *element) mul(x, y *element) {
 	e.reduce(t0, t1, t2, t3, t4)
 }
 
-// reduce sets e to a number of five words, of which the highest has at most 34 bits.
+// reduce sets e to the five-word number t0 to t4, reduced modulo p so that it fits in four words. The highest
+// word, t4, has at most 34 bits.
 func (e *element) reduce(t0, t1, t2, t3, t4 uint64) {
 	high, low := bits.Mul64(t4, wrap)
 	t0, c := bits.Add64(t0, low, 0)
@@ -156,7 +157,8 @@ func (e *element) reduce(t0, t1, t2, t3, t4 uint64) {
 	e[2], c = bits.Add64(t2, 0, c)
 	e[3], c = bits.Add64(t3, 0, c)
 
-	// After another carry the number has at most 67 bits.
+	// If the last addition has overflowed, the remaining number has at most 67 bits, so adding wrap cannot
+	// carry beyond e[1].
 	e[0], c = bits.Add64(t0, -c&wrap, 0)
 	e[1] = t1 + c
 }
@@ -224,8 +226,8 @@ func (e *element) invert(x *element) {
 // sqrt sets e to a square root of x, and reports whether there is one. Since p is 3 modulo 4, the root is x
 // to the power of (p+1)/4, whose bits are 223 ones, a zero, 22 ones, and 00001100.
 func (e *element) sqrt(x *element) bool {
-	// shift squares power n times and multiplies the result by other. Both are powers of x, so this appends
-	// the exponent of other, as n more bits, to the exponent of power.
+	// shift returns power^(2^n) * other. If power is x^a and other is x^b, the result is x^(a<<n + b): the n
+	// bits of b are appended to the bits of a.
 	shift := func(power element, n int, other element) element {
 		for range n {
 			power.square(&power)

@@ -145,8 +145,8 @@ func (c *Curve) split(k *big.Int) (k1, k2 *big.Int) {
 // signedDigits are the digits of a number of up to 129 bits in base 2, lowest first.
 type signedDigits [halfBits + 2]int8
 
-// digitsOf returns the non-adjacent form of k: each digit is zero, or odd and below 2^(window-1) in
-// magnitude, and at most one of any window consecutive digits is not zero.
+// digitsOf returns the windowed non-adjacent form of k, for the window width w given by window. Each digit is
+// zero, or is odd and below 2^(w-1) in magnitude. Among any w consecutive digits, at most one is not zero.
 func digitsOf(k *big.Int, window int) (digits signedDigits) {
 	words, carry := elementOf(k), 0
 	for pos := 0; pos < len(digits); {

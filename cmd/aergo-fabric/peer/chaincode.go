@@ -28,7 +28,8 @@ type chaincode struct {
 	session *session
 }
 
-// invoke runs a proposal, lets a simulation answer chaincode's requests, and returns the last message.
+// invoke runs the chaincode for prop, a Fabric transaction proposal. sim answers the requests that the
+// chaincode makes meanwhile. It returns the chaincode's final message.
 func (c *chaincode) invoke(ctx context.Context, prop *proposal, sim *simulation) (wire.Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
 	defer cancel()

@@ -83,8 +83,8 @@ func (p *Peer) openChannel(ctx context.Context, channel, name string) (*contract
 	return c, err
 }
 
-// call runs a function, and discards its changes. It calls with the all-zero key, which the contract's
-// function preview requires.
+// call runs a function of the contract, and discards its changes. The caller's public key is all zeros, as
+// the contract's function "preview" requires.
 func (c *contract) call(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
 	out, err := c.repository.Call(ctx, repo.CallRequest{
 		Call:   table.Call{Contract: c.name, Function: function, Args: args},

@@ -31,7 +31,7 @@ const (
 	maxEndorserWait = maxLag + maxRunTime
 )
 
-// execution is a successful run of a proposal.
+// execution is the result of successfully running the chaincode call that a Fabric client has proposed.
 type execution struct {
 	*simulation
 	proposal *proposal

@@ -20,7 +20,7 @@ import (
 // maxClockSkew bounds the difference between a proposal's time, which chaincode sees, and the peer's clock.
 const maxClockSkew = 15 * time.Minute
 
-// proposal is a proposal whose creator has been authenticated.
+// proposal is a Fabric client's signed request to run chaincode, after its creator has been authenticated.
 type proposal struct {
 	signed    wire.SignedMessage
 	header    wire.Header

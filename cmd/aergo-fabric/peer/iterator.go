@@ -38,7 +38,8 @@ func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte
 	read := &keyRange{start, start}
 	s.ranges = append(s.ranges, read)
 
-	// next returns the following rows of the range, and extends the precondition to cover them.
+	// next returns the following rows of the range, and extends read, the range of keys that the transaction
+	// depends on, to cover these rows.
 	next := func(ctx context.Context, limit int) ([]stateRow, error) {
 		rows, err := s.contract.scan(ctx, read.stop, stop, limit)
 		read.stop = stop

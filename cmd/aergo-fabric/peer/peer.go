@@ -33,7 +33,8 @@ import (
 const (
 	// pollInterval is how often a request that waits for a block checks the branch.
 	pollInterval = 20 * time.Millisecond
-	// maxSubmissions bounds the submitted transactions whose failure CommitStatus can report.
+	// maxSubmissions is the maximum number of submitted transactions that the peer remembers, so that
+	// CommitStatus can report their failure.
 	maxSubmissions = 100_000
 	// maxMessageBytes bounds a message from chaincode or an endorser, as Fabric does by default.
 	maxMessageBytes = 100 << 20
@@ -156,7 +157,8 @@ func dial(address string, security credentials.TransportCredentials) (*grpc.Clie
 	if security == nil {
 		security = insecure.NewCredentials()
 	}
-	// gRPC's pauses between attempts grow to two minutes, which would hide a service that has restarted.
+	// By default, gRPC's pauses between connection attempts grow to two minutes, so it would be slow to
+	// notice that a service has restarted.
 	retry := grpc.ConnectParams{MinConnectTimeout: 5 * time.Second}
 	retry.Backoff.BaseDelay = 50 * time.Millisecond
 	retry.Backoff.Multiplier = 2

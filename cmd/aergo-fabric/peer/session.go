@@ -32,8 +32,9 @@ type session struct {
 	report  func(event string)
 
 	sendMu sync.Mutex
-	// running has a *run for each transaction id, until chaincode has completed the transaction. An abandoned
-	// run keeps its id, or else its late writes would count for a new proposal with the same id.
+	// running maps the ID of each transaction that chaincode is executing to its *run, until chaincode has
+	// completed the transaction. The entry stays even if the peer has abandoned the transaction. Otherwise
+	// the transaction's late writes would count for a new proposal with the same ID.
 	running sync.Map
 }
 
@@ -91,7 +92,8 @@ func (s *session) register() (err error) {
 	return nil
 }
 
-// receive hands each message to its run, until the stream ends.
+// receive reads the chaincode's messages until the stream ends, and hands each message to the running
+// transaction ([run]) that it belongs to.
 func (s *session) receive() {
 	for {
 		var m wire.Message
@@ -144,7 +146,7 @@ func (s *session) send(m wire.Message) {
 	defer s.sendMu.Unlock()
 	defer time.AfterFunc(maxRunTime, func() { s.stop(errors.New("it does not read its messages")) }).Stop()
 
-	// io.EOF says only that the stream has ended, and receive learns why.
+	// io.EOF says only that the stream has ended. The method receive gets the error that says why.
 	if err := s.stream.SendMsg(m); err != nil && !errors.Is(err, io.EOF) {
 		s.stop(err)
 	}

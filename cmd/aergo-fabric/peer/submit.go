@@ -89,7 +89,8 @@ func submitFailure(ctx context.Context, err error) error {
 	return status.Error(code, err.Error())
 }
 
-// readTransaction returns the arguments of the contract's function commit.
+// readTransaction extracts from a Fabric transaction's payload the arguments with which to call the
+// contract's function named commit.
 func readTransaction(payload wire.Payload) (tx transaction, endorsements [][]string, err error) {
 	if len(payload.Transaction.Actions) != 1 {
 		return tx, nil, status.Error(codes.InvalidArgument, "a transaction must have exactly one action")

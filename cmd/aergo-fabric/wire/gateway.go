@@ -3,7 +3,7 @@ package wire
 // ValidationCode is the outcome of a transaction.
 type ValidationCode int32
 
-// The outcomes that occur in aergo.
+// Fabric's validation codes for the outcomes that a transaction can have in aergo.
 const (
 	Valid            ValidationCode = 0
 	DuplicateTxID    ValidationCode = 9
@@ -56,7 +56,8 @@ type EventsRequest struct {
 	AfterTx   string   `pb:"5"`
 }
 
-// Position is the block at which events begin. Without any field it is the next block.
+// Position is the block at which a stream of events begins. If no field is set, the stream begins at the next
+// block.
 type Position struct {
 	Newest    *Empty  `pb:"1"`
 	Oldest    *Empty  `pb:"2"`

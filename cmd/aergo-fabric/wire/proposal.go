@@ -1,6 +1,6 @@
 package wire
 
-// EndorserTransaction is the type of a ChannelHeader for chaincode.
+// EndorserTransaction is the value of a ChannelHeader's type that marks a message as a chaincode transaction.
 const EndorserTransaction = 3
 
 // The statuses of a Response. Any status of StatusRefused or above is a failure.
@@ -126,7 +126,8 @@ type Payload struct {
 	Transaction Transaction `pb:"2"`
 }
 
-// Transaction has the endorsed actions of a Payload.
+// Transaction is the content of a [Payload] that submits a Fabric transaction: the results of chaincode
+// calls, with their endorsers' signatures.
 type Transaction struct {
 	Actions []TransactionAction `pb:"1"`
 }
@@ -141,7 +142,7 @@ type ActionPayload struct {
 	Action EndorsedAction `pb:"2"`
 }
 
-// EndorsedAction is an action with its endorsements.
+// EndorsedAction is the result of running a chaincode, with the endorsers' signatures on that result.
 type EndorsedAction struct {
 	Payload      ResponsePayload `pb:"1"`
 	Endorsements []Endorsement   `pb:"2"`

@@ -3,7 +3,7 @@ package wire
 // MessageType is the type of a Message.
 type MessageType int32
 
-// The types that aergo-fabric knows.
+// The message types that aergo-fabric supports.
 const (
 	Register        MessageType = 1
 	Registered      MessageType = 2
@@ -77,7 +77,8 @@ type BatchRequest struct {
 	Writes []Write `pb:"1"`
 }
 
-// Write is a part of a BatchRequest. Its type is that of the message that it replaces.
+// Write is one write in a [BatchRequest]. Its field Type holds the type of the message that would carry this
+// write if it were sent by itself.
 type Write struct {
 	Key        string      `pb:"1"`
 	Value      []byte      `pb:"2"`

@@ -28,8 +28,8 @@ func (e *partialError) Unwrap() error { return e.error }
 
 // WithCompleted attaches to an error the changes that the command has already made in a repository.
 func WithCompleted(ctx context.Context, r repo.API, err error) error {
-	// The list matters most after an interrupt, so ignore the cancellation, but do not wait long for a
-	// daemon.
+	// The list of completed changes matters most after an interrupt, so ignore the cancellation of ctx, but
+	// do not wait long for a daemon.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 	entries, _ := r.CommandOperations(ctx) // the command's own error matters more

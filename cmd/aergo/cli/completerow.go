@@ -27,7 +27,7 @@ func (a *App) CompleteRow(fields int, suffix string) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		var words []string
 		directive := cobra.ShellCompDirectiveNoFileComp
-		// Completion cannot report errors.
+		// Ignore any error, since shell completion has no way to report it.
 		_ = a.WithRepository(c.Context(), func(r repo.API) error {
 			switch len(args) {
 			case 0:

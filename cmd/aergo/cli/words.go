@@ -20,7 +20,7 @@ func Count[N int | uint64](n N, one, many string) string {
 	return words.Count(int64(min(uint64(n), 1<<62)), one, many)
 }
 
-// Transactions is Count for transactions.
+// Transactions formats n with its noun, as in "3 transactions"; see [Count].
 func Transactions(n uint64) string { return Count(n, "transaction", "") }
 
 // Number returns a count with separators: "1,000".
@@ -42,7 +42,8 @@ func FirstLine(message string) string { return words.FirstLine(message) }
 // with the same name.
 func FormatIdentity(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
 
-// ExclusionRowsMax is how many transactions that a merge has excluded a command shows by default.
+// ExclusionRowsMax is the default limit on the number of excluded transactions that a command lists after a
+// merge.
 const ExclusionRowsMax = 20
 
 // PrintExclusions prints a table of excluded transactions. If limit is positive, it prints at most limit rows

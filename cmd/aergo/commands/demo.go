@@ -92,8 +92,8 @@ type demoScript struct {
 	files          map[string][]byte
 	play           func(ctx context.Context, p demoPlayer) error
 
-	// If the demo's folder is kept, the user can continue as this identity, in this subfolder, with the
-	// commands in next.
+	// These fields say how the user can continue if the demo's folder is kept: as which identity, in which
+	// subfolder, and with which commands.
 	identity, folder, next string
 }
 
@@ -172,7 +172,7 @@ func playNetwork(ctx context.Context, p demoPlayer) error {
 	})
 }
 
-// playStakes creates a public ledger, and plays the demo of its stakes.
+// playStakes creates a public ledger with a network, and runs the demo that shows staking on it.
 func playStakes(ctx context.Context, p demoPlayer) error {
 	preset, err := p.LoadFoundingFile(demo.StakesPreset)
 	if err != nil {

@@ -23,7 +23,8 @@ proposals reopen, proposals request-changes, propose, pull, push, put, quote, re
 resolve, restore, revert, share add, share remove, split, stash, stash drop, stash pop, store add, store check,
 store extend, store remove, store repair, store values, switch, sync, undo, upgrade, verify`
 
-// onlyReports reports whether the text that a command line prints is only a report of its own work.
+// onlyReports reports whether a command, with these arguments and options, prints only messages about the
+// work that it has done, and no requested data.
 func onlyReports(c *cobra.Command, args []string) bool {
 	has := func(flags ...string) bool { return slices.ContainsFunc(flags, c.Flags().Changed) }
 

@@ -109,8 +109,8 @@ func NewRoot(a *cli.App) *cobra.Command {
 	}
 	root.SetVersionTemplate("aergo {{.Version}}\n")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		// After an unknown command, the root parses the options and fails on them. Report the command
-		// instead.
+		// If the user types an unknown command, the root command parses the options that follow it, and fails
+		// on them. Report the unknown command instead of the options.
 		if word := firstWord(a.Args); c == root && word != "" {
 			return cli.UnknownCommand(root, word)
 		}

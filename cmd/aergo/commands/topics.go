@@ -18,8 +18,8 @@ func topics() []*cobra.Command {
 	}
 }
 
-// topicsFor returns the help topics. It omits a topic whose name args use as if it were a command, as in
-// "aergo environment set", because showing the topic's page would suggest that the command had succeeded.
+// topicsFor returns the help topics. If args use the name of a topic like a command, as in "aergo environment
+// set", that topic is omitted, because showing its page would suggest that the command had succeeded.
 func topicsFor(args []string) []*cobra.Command {
 	return slices.DeleteFunc(topics(), func(topic *cobra.Command) bool {
 		return len(args) > 1 && args[0] == topic.Name() && !strings.HasPrefix(args[1], "-")

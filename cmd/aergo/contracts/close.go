@@ -94,8 +94,9 @@ func closedNames(ctx context.Context, r repo.API) (names []string, err error) {
 	return names, err
 }
 
-// noteClosed prints a note for each contract that has just been closed, so that only an administrator can
-// change it, because the contract named caller calls it. before lists the contracts that were already closed.
+// noteClosed prints a note for each contract that has just been closed because the contract named caller
+// calls it. Only an administrator can change a closed contract. before lists the contracts that were already
+// closed.
 func (a Commands) noteClosed(ctx context.Context, r repo.API, caller string, before []string) error {
 	now, err := closedNames(ctx, r)
 	for _, name := range now {

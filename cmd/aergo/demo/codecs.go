@@ -1,6 +1,6 @@
 package demo
 
-// CodecsIntro is the text that is printed before the scenes of Codecs.
+// CodecsIntro is the introduction that is printed at the start of the demo [Codecs].
 const CodecsIntro = `Three people change one public table and merge their work: real data, three
 pull requests, one real conflict. Each command is run as shown.
 `

@@ -22,8 +22,8 @@ type Command struct {
 	Exit     int // the expected exit code
 	Lines    int // lines of output to show; 0 for all
 
-	// Meanwhile lists commands that are run repeatedly, without being shown, as long as this command prints
-	// 0.
+	// Meanwhile lists commands that are run repeatedly, without being shown, as long as the output of this
+	// command is "0".
 	Meanwhile []Command
 
 	// Action, if set, is run in the folder instead of aergo. Description is shown in place of the command

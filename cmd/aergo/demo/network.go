@@ -2,7 +2,7 @@ package demo
 
 import "context"
 
-// NetworkIntro is the text that is printed before the scenes of Network.
+// NetworkIntro is the introduction that is printed at the start of the demo [Network].
 const NetworkIntro = `Four delegates, d1 to d4, run one repository by delegated proof of stake. Each
 has its own daemon, and they talk over libp2p on this machine's loopback.
 `

@@ -162,7 +162,8 @@ readers; TO can then be FROM.`,
 	return c
 }
 
-// printChanged prints the result of storing, copying or removing files, after summary.
+// printChanged prints the result of storing, copying or removing files. The printed line begins with the text
+// summary.
 func (a Commands) printChanged(done filetable.ChangeResult, summary string) error {
 	out := ChangedJSON{shape.OfPendingSummary(done.Prepared), done.Files, done.SizeBytes, done.Removed, done.Private, done.Readers}
 	switch {

@@ -115,8 +115,9 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 // isMissing reports whether the content has to be fetched.
 func (t *target) isMissing() bool { return !t.Here && !t.Withheld }
 
-// listFetched fetches the contents that are missing locally, and returns the files. It lists them again after
-// fetching, since only the first object of a file shows that it is private.
+// listFetched lists the requested files, fetches the contents that are missing locally, and returns the list.
+// It lists the files again after fetching, since whether a file is private is known only once the first
+// object of its content is present.
 func listFetched(ctx context.Context, r repo.API, o getOptions) ([]target, error) {
 	all, err := listTargets(ctx, r, o.req)
 	req := remote.FilesRequest{Remote: o.from, Volumes: o.volumes}
@@ -163,7 +164,8 @@ func (a Commands) skipWithheld(all []target) ([]target, error) {
 	return readable, nil
 }
 
-// assignTargets returns the destination folder, and sets each target's name relative to it.
+// assignTargets returns the folder into which the files in all are to be written, and sets each file's name
+// to its path relative to that folder.
 func (a Commands) assignTargets(all []target, o getOptions) (string, error) {
 	folder, err := a.Path(cmp.Or(o.to, "."))
 	if err != nil {
@@ -250,7 +252,7 @@ func isUpToDate(root *os.Root, t *target) (bool, error) {
 	return hasContent(f, &t.File)
 }
 
-// writeFile writes a target to disk atomically.
+// writeFile writes the stored file that t describes to disk atomically.
 func writeFile(ctx context.Context, r repo.API, root *os.Root, t *target) (err error) {
 	if dir := filepath.Dir(t.name); dir != "." {
 		if err := root.MkdirAll(dir, 0o755); err != nil {

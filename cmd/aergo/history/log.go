@@ -23,7 +23,8 @@ type logOptions struct {
 	search repo.LogRequest
 	graph  bool
 	all    bool // start at every branch and tag
-	// excluded lists only the blocks that excluded transactions, with their exclusions.
+	// excluded restricts the log to the blocks in which a transaction was excluded, and lists these
+	// exclusions.
 	excluded             bool
 	patch, stat, oneline bool
 	reverse, noMerges    bool

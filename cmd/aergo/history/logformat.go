@@ -148,7 +148,8 @@ func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 	a.UI.PrintWrapped("", ui.Bold, message)
 }
 
-// summarize returns the author of a commit, and its message with the number of changes that it excluded.
+// summarize returns the author and the message of a commit. If the commit has excluded changes, their number
+// is appended to the message.
 func (o *logOptions) summarize(b repo.Block) (author, message string) {
 	author, message = display.Summarize(b, o.showsMerged())
 	if len(b.Excluded) > 0 {

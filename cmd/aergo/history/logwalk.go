@@ -125,7 +125,8 @@ func (o *logOptions) walk(ctx context.Context, r repo.API, fn func(repo.Block) e
 	return err
 }
 
-// otherHeads returns the commits at which --all starts besides the revision.
+// otherHeads returns the commits from which the option --all makes the log start, in addition to the
+// requested revision.
 func (o *logOptions) otherHeads(ctx context.Context, r repo.API) ([]object.Hash, error) {
 	if !o.all {
 		return nil, nil

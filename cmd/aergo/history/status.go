@@ -48,7 +48,8 @@ type StatusJSON struct {
 	Damaged []worktree.DamagedFile `json:"files_damaged,omitempty"`
 	// files that have the name of a working file, but that aergo did not write and does not use
 	InTheWay []worktree.UnwrittenFile `json:"files_in_the_way,omitempty"`
-	// new files, and the copies of working files that file sync clients create on a conflict
+	// Untracked lists new files, including the copies of working files that programs such as Dropbox create
+	// on a conflict.
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 	// where file contents are stored, if not in the repository's own folder alone
 	Volumes []string `json:"volumes,omitempty"`

@@ -172,7 +172,8 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions)
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
 
-// fillTrust sets the trust of a new link, from the options, a proof or the other ledger itself.
+// fillTrust sets the trust settings of a new link, such as the signers that it accepts. It takes them from
+// the options, from a proof, or from the other ledger itself.
 func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOptions) error {
 	if is, err := a.fillWitnessTrust(ctx, c, req); is || err != nil {
 		return err

@@ -107,7 +107,7 @@ func (m *MessageJSON) outcome() string {
 	return text
 }
 
-// Messages returns aergo messages.
+// Messages returns the command aergo messages.
 func (a Commands) Messages() *cobra.Command {
 	var isOpen bool
 	c := &cobra.Command{

@@ -38,7 +38,7 @@ func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest)
 	})
 }
 
-// supplier fetches the quotes that one call needs.
+// supplier quotes the rows of other ledgers that one contract call needs.
 type supplier struct {
 	Commands
 	client *links.Client
@@ -53,7 +53,8 @@ func (s *supplier) isNew(need any) bool {
 	return !wasDone
 }
 
-// supply quotes the rows that one dry run needed, and reports whether it quoted any.
+// supply quotes the rows of other ledgers that one dry run of a call needed, and reports whether it quoted
+// any.
 func (s *supplier) supply(ctx context.Context, done repo.CallResult) (hasQuoted bool, err error) {
 	reads, isExplained := map[string][]vm.GuardedRead{}, false
 	for _, read := range done.Reads {

@@ -68,8 +68,8 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// fillWitnessTrust reports whether a new link is to a database or another blockchain, and if so sets its
-// trust.
+// fillWitnessTrust reports whether a new link is to a database or another blockchain. If so, it records in
+// the link whom to trust about that source, such as its witnesses.
 func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *addOptions) (bool, error) {
 	var gateway wire.Address
 	t, err := req.witnesses.trust()

@@ -42,9 +42,9 @@ func addDamagedCopies(ctx context.Context, t *worktree.Tree, f *repo.FsckReport)
 	return err
 }
 
-// repairCopies repairs the saved copies of working files, and returns a report line for each file. The report
-// left lists the damage that remains in the repository. If it lists any, files cannot be rewritten from their
-// tables, so repairCopies only adds the damaged copies to that report.
+// repairCopies repairs the saved copies of working files, and returns a line of output for each repaired
+// file. The argument left lists the damage that remains in the repository. If damage remains, files cannot be
+// rewritten from their tables, so repairCopies only adds the damaged copies to left.
 func (a Commands) repairCopies(ctx context.Context, r repo.API, left *repo.FsckReport) (lines []string, err error) {
 	err = a.withWorkingFiles(r, func(t *worktree.Tree) error {
 		if len(left.Problems) > 0 {

@@ -107,7 +107,7 @@ func (a Commands) printFinding(f FindingJSON) error {
 	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
 }
 
-// checkNetwork returns the verdict on the network, if the repository is that of a node.
+// checkNetwork reports on the health of the network, if the repository belongs to a network's node.
 func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool) {
 	const name = "the network"
 
@@ -166,7 +166,7 @@ func (a Commands) checkKey(ctx context.Context) error {
 	return err
 }
 
-// checkFolder finds the repository's folder, and writes a file there.
+// checkFolder finds the repository's folder, and tests that a temporary file can be written there.
 func (a Commands) checkFolder(context.Context) error {
 	path, err := a.Find()
 	if err != nil {

@@ -190,7 +190,7 @@ type mergeReport struct {
 // actionWords holds the words with which a report describes a merge, push, pick, replay or drop.
 type actionWords struct{ past, base, into string }
 
-// The words for each kind of merge.
+// These functions return the words that messages use for each kind of merge.
 func mergeWords() actionWords  { return actionWords{"Merged", "merge", "into"} }
 func pushWords() actionWords   { return actionWords{"Pushed", "push", "to"} }
 func pickWords() actionWords   { return actionWords{"Cherry-picked", "cherry-pick", "onto"} }

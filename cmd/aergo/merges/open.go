@@ -180,7 +180,8 @@ type side struct {
 	style            ui.Style
 }
 
-// sideNameColumns is the width of the longest name of a side, with its indentation and the gap after it.
+// sideNameColumns is the width of the longest label that is printed before one of a conflict's values, such
+// as "waiting", including its indentation and the gap after it.
 const sideNameColumns = len("  waiting  ")
 
 func newSide(name string, style ui.Style, c repo.OpenCell, x repo.Claim) side {
@@ -188,8 +189,8 @@ func newSide(name string, style ui.Style, c repo.OpenCell, x repo.Claim) side {
 	return side{name: name, text: briefClaim(c, x), author: author, time: at, tx: tx, style: style}
 }
 
-// fitsTable reports whether each side fits on one line. A table would cut a longer value, perhaps before the
-// difference.
+// fitsTable reports whether each side of a conflict fits on one line of the terminal. If not, printing the
+// sides as a table would truncate a value, perhaps before the point at which the values differ.
 func fitsTable(s *ui.Streams, sides []side) bool {
 	var text, author, rest int
 	for _, x := range sides {
@@ -200,8 +201,9 @@ func fitsTable(s *ui.Streams, sides []side) bool {
 	return s.Columns() == 0 || sideNameColumns+text+author+rest <= s.Columns()
 }
 
-// briefClaim is like claimText, but limits the length. For an edited row or a whole row it truncates only the
-// individual values, since the conflict may be in any field.
+// briefClaim formats one of the competing values of a conflict like claimText, but limits the length. If that
+// value is an edited row or a whole row, it truncates only the values of the individual fields, since the
+// conflict may be in any field.
 func briefClaim(c repo.OpenCell, x repo.Claim) string {
 	if text, ok := contrastText(c, x, briefMax); ok {
 		return text
@@ -212,7 +214,7 @@ func briefClaim(c repo.OpenCell, x repo.Claim) string {
 	return truncate(claimText(x, c.Field))
 }
 
-// printClaims prints the transactions in list under a title.
+// printClaims prints a title, and below it the transactions that wrote the competing values in list.
 func (a Commands) printClaims(title string, list []repo.Claim) {
 	a.printLosingClaims(title, []repo.OpenCell{{Others: list}})
 }
@@ -249,7 +251,7 @@ func (a Commands) printLosingClaims(title string, cells []repo.OpenCell) {
 const givenUpMax = 100
 
 // printDecided prints the values that an operation discarded. It also prints the changes that the other side
-// of the merge had discarded, and says whether the operation reverted or had to keep them.
+// of the merge had discarded, and says for each change whether the operation reverted it or had to keep it.
 func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 	title := "Reverted"
 	if m.DryRun || about.refused {

@@ -87,8 +87,9 @@ func (a Commands) printReplayed(done repo.ReplayResult, about mergeReport) error
 	return nil
 }
 
-// printRenewal prints the result, events and changes of a call that was signed again. If the call was not
-// signed again, it prints that fact, or the name of the person who must sign it.
+// printRenewal reports on an excluded call that could not run as it was signed. If the call was signed again,
+// it prints the new call's result, events and changes. Otherwise it prints that the call was not signed
+// again, or the name of the person who must sign it.
 func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	call, who := formatCall(c), ui.Clean(c.Author.Name)
 	switch {

@@ -84,7 +84,8 @@ you stop it, and retries the steps that it skipped.`,
 	return c
 }
 
-// runOnce runs one round. It returns the round's last problem as its error, and prints the others.
+// runOnce syncs one time. It returns the last problem that occurred as its error, and prints the other
+// problems.
 func (s *syncer) runOnce(ctx context.Context) error {
 	if err := s.runRound(ctx); err != nil {
 		return err
@@ -109,7 +110,7 @@ func (s *syncer) runOnce(ctx context.Context) error {
 // saveTime is how long working files must stay unchanged before --watch treats them as fully saved.
 const saveTime = time.Second
 
-// watch runs rounds until ctx is canceled or printing fails.
+// watch syncs repeatedly, with the pause given in every, until ctx is canceled or printing fails.
 func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	if _, err := s.Find(); err != nil {
 		return err
@@ -135,8 +136,8 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	}
 }
 
-// filesAreStable reports whether the touched working files stay unchanged for d. A half-saved file would look
-// as if rows had been deleted.
+// filesAreStable reports whether the working files that were modified since aergo last read or wrote them
+// stay unchanged for the duration d. A half-saved file would look as if rows had been deleted.
 func (s *syncer) filesAreStable(ctx context.Context, d time.Duration) bool {
 	before, err := tables.New(s.App).TouchedFiles()
 	if err != nil || len(before) == 0 {
@@ -180,7 +181,8 @@ func (s *syncer) runRound(ctx context.Context) error {
 	})
 }
 
-// noteNoRemote says once that the repository has no remote, so that nobody takes their edits for shared.
+// noteNoRemote says once that the repository has no remote, so that users do not wrongly believe that their
+// edits have been shared.
 func (s *syncer) noteNoRemote(ctx context.Context, r repo.API) {
 	s.checkRemotes.Do(func() {
 		if remotes, err := r.Remotes(ctx); err == nil && len(remotes) == 0 {
@@ -254,8 +256,8 @@ func (s *syncer) Written(file *worktree.WriteResult) {
 	tables.New(s.App).NoteWritten(file)
 }
 
-// printRound prints the end of a round, if it is notable. openBefore is the number of unresolved changes
-// before the round.
+// printRound prints the outcome of one round of syncing, if notable is set. openBefore is the number of
+// unresolved changes before that round.
 func (s *syncer) printRound(notable bool, openBefore uint64) error {
 	switch {
 	case notable && s.UI.JSON:
@@ -267,7 +269,8 @@ func (s *syncer) printRound(notable bool, openBefore uint64) error {
 	return nil
 }
 
-// reportNewProblems prints the problems and untracked files that the previous round did not have.
+// reportNewProblems prints the problems and untracked files that were not reported in the previous round of a
+// repeating sync.
 func (s *syncer) reportNewProblems(ctx context.Context) {
 	var now []string
 	for _, err := range s.problems {

@@ -130,13 +130,15 @@ func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) e
 	}
 }
 
-// aheadMax is the maximum number of cells that the walk reads in one batch.
+// aheadMax is the maximum number of conflicting cells that the interactive aergo resolve reads ahead at a
+// time.
 const aheadMax = 100
 
 // errEnough ends a listing early.
 var errEnough = errors.New("enough cells")
 
-// readAhead refills w.ahead, if it is empty, with cells that have not been asked about.
+// readAhead refills w.ahead, if it is empty, with conflicting cells that the user has not been asked about
+// yet.
 func (w *conflictWalk) readAhead() error {
 	if len(w.ahead) > 0 {
 		return nil
@@ -226,7 +228,7 @@ func (w *conflictWalk) claimOption(key, label string, c repo.OpenCell, x repo.Cl
 	return prompt.Option{Key: key, Label: label, Text: walkText(c, x), Note: note, Choose: func(string) error { return w.decide(req) }}
 }
 
-// walkTextMax is the maximum width of a value that the walk shows.
+// walkTextMax is the maximum width of a value that is shown while the user goes through conflicts one by one.
 const walkTextMax = 400
 
 // walkText is like claimText, for the interactive menu, which has room for more of a long value.

@@ -266,7 +266,8 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 	return nil
 }
 
-// checkConsistency checks a checkpoint against an earlier one, whose size it returns.
+// checkConsistency checks that the checkpoint c extends the earlier checkpoint that against names. It returns
+// the number of blocks that the earlier checkpoint covers.
 func (a Commands) checkConsistency(
 	q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.KnownKeys,
 ) (*uint64, error) {

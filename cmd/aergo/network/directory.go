@@ -323,7 +323,8 @@ func (a Commands) exportDirectory(ctx context.Context) error {
 	})
 }
 
-// changeDirectory applies req to the selected Directory, and prints done with the resulting commit.
+// changeDirectory applies req to the selected Directory, and prints the message in done together with the
+// resulting commit.
 func (a Commands) changeDirectory(ctx context.Context, req repo.DirectoryChange, done string) error {
 	return a.withDirectory(ctx, func(r directoryAPI) error { return a.changeDirectoryOf(ctx, r, req, done) })
 }

@@ -59,7 +59,8 @@ Run aergo store add PLACE first, so that the contents are there.`,
 	return c
 }
 
-// completePlace returns an absolute path, or the address of an object store with its server.
+// completePlace returns the full form of a location that the user typed: an absolute path for a folder, or an
+// address that includes the server for an object store.
 func (a Commands) completePlace(typed string) (string, error) {
 	if !backend.IsStore(typed) {
 		return a.Path(typed)

@@ -130,7 +130,7 @@ func memberOf(d repo.DirectoryInfo, name string, k directory.Key) member {
 	return m
 }
 
-// printJoined prints the remaining steps until the new node's daemon runs.
+// printJoined prints the steps that the user still has to take to get the new node's daemon running.
 func (a Commands) printJoined(path string, self member) error {
 	for _, text := range self.addresses {
 		if at, err := peer.ParseAddress(text); err == nil && at.Peer != "" {

@@ -61,9 +61,9 @@ func (r reachFlags) parse() (all []peer.Address, err error) {
 	return all, nil
 }
 
-// nodeAddresses returns the addresses at which other nodes find a repository on the daemon that serves root.
-// A full address is unchanged. Any other address gets the daemon's peer ID, whose key is created if needed,
-// and the repository name, which may be empty.
+// nodeAddresses returns the addresses at which other nodes find a repository on the daemon that serves the
+// folder root. It completes the addresses given in r. An address without a peer ID gets the daemon's peer ID,
+// whose key is created if needed. An address without a repository gets name, which may be empty.
 func (a Commands) nodeAddresses(r reachFlags, root, name string) ([]string, error) {
 	all, err := r.parse()
 	if err != nil {

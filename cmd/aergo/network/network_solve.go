@@ -55,7 +55,8 @@ Solutions are uncommitted calls. Commit and push them before the next term ends.
 	return c
 }
 
-// solvePuzzle asks for the caller's next puzzle, solves it, and submits the solution as an uncommitted call.
+// solvePuzzle asks the contract puzzles for the caller's next puzzle, solves the puzzle, and submits the
+// solution as an uncommitted call.
 func solvePuzzle(ctx context.Context, r repo.API, candidate string) (repo.CallResult, error) {
 	asked, err := r.Call(ctx, repo.CallRequest{
 		Call: table.Call{Contract: puzzlesContract, Function: "puzzle"}, Words: []string{candidate}, DryRun: true,

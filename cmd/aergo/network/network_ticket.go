@@ -98,8 +98,9 @@ func (a Commands) daemonRoot(typed string) (string, error) {
 	return settings.Root, nil
 }
 
-// readTicket parses a new node's ticket. It fills in name as the repository of each address that has none,
-// since aergo network join will give the node's copy that name.
+// readTicket parses the [repo.Ticket] with which a new node asks to join a network. If an address in the
+// ticket names no repository, readTicket fills in name, since aergo network join will give that name to the
+// node's copy.
 func readTicket(typed, name string) (repo.Ticket, error) {
 	t, err := repo.ParseTicket(typed)
 	if err != nil {

@@ -146,7 +146,8 @@ func (a Commands) proveOnceCertified(ctx context.Context, r repo.API, req repo.P
 		return nil, err
 	}
 
-	// Keep to one block: the head of a busy branch is always ahead of the certificates.
+	// Resolve the revision once, and wait for that block. The head of a busy branch is always newer than the
+	// last block that has a certificate.
 	b, failed := r.Resolve(ctx, req.Rev)
 	if failed != nil {
 		return nil, failed
@@ -389,9 +390,9 @@ type RangeRowJSON struct {
 	Fields json.RawMessage `json:"fields"`
 }
 
-// boundShape decodes one end of a key range. If the bound lies just before all keys with some prefix, that
-// prefix is returned as before; if it lies just after them, the prefix is returned as after. Both results are
-// nil for an unbounded end.
+// boundShape decodes one end of a key range. If the bound lies just before all keys with some prefix, the
+// first result is that prefix. If the bound lies just after these keys, the second result is that prefix.
+// Both results are nil for an unbounded end.
 func boundShape(bound []byte, isEnd bool) (before, after json.RawMessage) {
 	if len(bound) == 0 || isEnd && string(bound) == "\xff" {
 		return nil, nil

@@ -104,7 +104,7 @@ func unreadableFileError(file string, err error) error {
 	return cli.WithHint("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
 }
 
-// ProvenJSON is the content of a valid proof.
+// ProvenJSON is the JSON form of the facts that a valid proof establishes.
 type ProvenJSON struct {
 	Trust      TrustJSON         `json:"trust"`
 	Lineage    object.Hash       `json:"lineage"`

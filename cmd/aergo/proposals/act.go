@@ -101,9 +101,9 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 	})
 }
 
-// onlyHead returns the head of a proposal. It fails if the proposal is open and its head has changed since it
-// was opened. In that case it is unknown which head the user reviewed: any fetch, even the fetch before the
-// user's own comment, may have brought a newer head.
+// onlyHead returns the commit that a proposal asks to merge. It fails if the proposal is open and that commit
+// has changed since the proposal was opened. In that case it is unknown which commit the user reviewed: any
+// fetch, even the fetch before the user's own comment, may have brought a newer commit.
 func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, error) {
 	d, err := r.Proposal(ctx, req.Remote, req.Number)
 	if err != nil {

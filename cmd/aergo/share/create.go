@@ -84,7 +84,8 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 	}
 
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
-		// Add the remote first, so that nothing is created on the host if its name is taken.
+		// Add the remote first, so that nothing is created on the host if the remote's name is already in
+		// use.
 		err := r.AddRemote(ctx, origin, address)
 		if errors.Is(err, repo.ErrRemoteExists) {
 			return cli.WithDefaultHint("give the new remote another name: aergo create --origin NAME "+address, err)

@@ -42,7 +42,7 @@ type Statement struct {
 	Open bool
 }
 
-// Table is a table for completion.
+// Table holds the names of a table and its columns, which the shell offers as completions.
 type Table struct {
 	Name    string
 	Columns []string

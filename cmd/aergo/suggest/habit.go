@@ -11,8 +11,8 @@ import (
 
 // A Habit is a command of another program, and its counterpart here.
 type Habit struct {
-	// Typed lists the spellings of the command, separated by ", ". Each is a sequence of words, or an aergo
-	// command and an option.
+	// Typed lists the ways in which a user may type the other program's command, separated by ", ". Each
+	// entry is a sequence of words, or an aergo command and an option.
 	Typed string
 	// Hint names the equivalent aergo command.
 	Hint string
@@ -27,8 +27,9 @@ func (h Habit) Ways() [][]string {
 	return ways
 }
 
-// OfWords returns the hint of the longest spelling that is a prefix of args, the arguments of a failed
-// command, or "" if none is.
+// OfWords returns a hint for a user who has typed another program's command; see [Habit]. args are the
+// arguments of the failed command. The hint belongs to the longest known command with which args begin, and
+// is "" if there is no such command.
 func OfWords(args []string) string {
 	hint, most := "", 0
 	for _, h := range Words() {
@@ -52,7 +53,7 @@ func OfOption(command, option string) string {
 	return ""
 }
 
-// Hints that several habits share.
+// Hints that more than one [Habit] uses.
 const (
 	// OldFile is the hint for git checkout REV -- FILE.
 	OldFile = "aergo export TABLE --at REV -o FILE writes an earlier version, and aergo add --as-is FILE adds it"

@@ -2,7 +2,8 @@ package suggest
 
 import "slices"
 
-// Options returns the options that other programs' commands have and aergo's commands of the same name lack.
+// Options returns a [Habit] for each option that a user may know from another program's command, but that
+// aergo's command of the same name lacks.
 func Options() []Habit {
 	return slices.Concat(inspectOptions(), editOptions(), branchOptions(), remoteOptions())
 }

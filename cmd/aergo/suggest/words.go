@@ -2,7 +2,8 @@ package suggest
 
 import "slices"
 
-// Words returns the commands of other programs that aergo does not have.
+// Words returns the commands of git, Dolt, Kart and Jujutsu that aergo does not have, each with its
+// counterpart in aergo.
 func Words() []Habit { return slices.Concat(gitHabits(), doltHabits(), kartHabits(), jujutsuHabits()) }
 
 func gitHabits() []Habit {

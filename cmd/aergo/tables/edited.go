@@ -38,7 +38,7 @@ func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name s
 	return cmp.Or(name, typed), err
 }
 
-// Edits is the result of StageToDrop.
+// Edits describes how StageToDrop has handled the edits in working files that are about to be discarded.
 type Edits struct {
 	Taken bool // some edits became pending transactions
 	Anew  bool // a file must be rewritten: it is missing, or edits were discarded unstaged

@@ -141,7 +141,8 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 	})
 }
 
-// noteStale warns of the stale results of formulas in a table that has been exported, and returns them.
+// noteStale warns of the cells in an exported table that hold outdated results of spreadsheet formulas, and
+// returns these cells.
 func (a Commands) noteStale(ctx context.Context, r repo.API, tableName, at string) []shape.Stale {
 	stale, err := r.StaleResults(ctx, tableName, at)
 	if err != nil { // an older daemon lacks this call; the export still stands

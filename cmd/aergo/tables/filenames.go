@@ -97,8 +97,8 @@ func (a Commands) tableFor(ctx context.Context, r repo.API, typed string) string
 	return cmp.Or(name, typed)
 }
 
-// RestoreName writes a working file that the user has renamed back under its former name, which the argument
-// typed gives. It reports whether the file had been renamed.
+// RestoreName undoes the user's rename of a working file, by writing the file again under its former name.
+// typed is that former name, as the user has typed it. RestoreName reports whether the file had been renamed.
 func (a Commands) RestoreName(ctx context.Context, r repo.API, typed string) (restored bool, err error) {
 	if !worktree.IsFileName(typed) {
 		return false, nil

@@ -14,7 +14,8 @@ type FileReport struct {
 	Edited  []worktree.FileStatus
 	Behind  []worktree.StaleFile
 	Damaged []worktree.DamagedFile
-	// InTheWay are files with the name of a working file that aergo neither reads nor updates.
+	// InTheWay lists files that aergo neither reads nor updates, although they have the path of a tracked
+	// working file, because aergo has not written them.
 	InTheWay []worktree.UnwrittenFile
 }
 

@@ -296,7 +296,7 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 	a.UI.PrintItems(ui.Red, items)
 }
 
-// describeEdits returns the entry of status for an edited file.
+// describeEdits returns the entry that aergo status prints for an edited file.
 func describeEdits(e *worktree.FileStatus) ui.Item {
 	item := ui.Item{Name: e.Path, Text: rowsChanged(e.Added, e.Changed, e.Removed)}
 	switch {

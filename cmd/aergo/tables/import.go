@@ -168,8 +168,8 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 }
 
 // convertDates converts columns to the type date if their order of day and month was unknown until --dates
-// gave it. The argument unchanged is the result of the import itself, nil or ErrUnchanged. It is returned if
-// the conversion changes nothing.
+// gave it. The parameter unchanged is the error from the import itself, either nil or ErrUnchanged. If the
+// conversion changes nothing, convertDates returns that error.
 func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.ImportResult, unchanged error) error {
 	before := done.Changed
 	err := importer.ConvertDates(ctx, r, o.ImportRequest, done)

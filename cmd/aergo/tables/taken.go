@@ -53,8 +53,9 @@ func detectedKeyLine(column, again string) string {
 	return "\n  its key is " + ui.Clean(column) + "; to choose another, run " + again + " --key COLUMN"
 }
 
-// undoCommand returns the command that undoes the addition of a new working file. Each new file in later is a
-// separate operation, and must be undone too.
+// undoCommand returns the command that undoes the addition of a new working file. The parameter later lists
+// the files that were added after that file. Each new file among them is a separate operation, and must be
+// undone too.
 func undoCommand(later []worktree.StageResult) string {
 	n := 1
 	for i := range later {

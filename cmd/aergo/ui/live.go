@@ -12,7 +12,7 @@ type Live struct {
 	shown   string
 }
 
-// Live returns a Live that writes to Out.
+// Live returns a [Live], which displays a text that keeps changing, on the stream s.Out.
 func (s *Streams) Live() *Live { return &Live{streams: s} }
 
 // Show displays text, unless it is unchanged. Each of its lines must fit the terminal's width and end with a

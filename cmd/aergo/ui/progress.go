@@ -58,7 +58,7 @@ func (s *Streams) Progress(label string, unit Unit, total int64) *Progress {
 	return p
 }
 
-// Add adds n to the count, and redraws the line if that is due.
+// Add adds n to the count of completed work, and redraws the progress line if enough time has passed.
 func (p *Progress) Add(n int64) {
 	if p.streams == nil {
 		return
@@ -96,7 +96,7 @@ func (p *Progress) hide() {
 	}
 }
 
-// Done removes the line. It may be called more than once.
+// Done erases the progress line from the terminal. It may be called more than once.
 func (p *Progress) Done() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -78,7 +78,8 @@ func isOutsideCall(s syntax.Statement) bool {
 	return c != nil && !c.IsOwn()
 }
 
-// checkLoops warns of loops whose length users control, and which they can make exceed the step limit.
+// checkLoops warns of loops whose number of iterations users control, so that users can make them exceed the
+// step limit.
 func (w *warner) checkLoops(f *syntax.Function) {
 	if f.Head.Upgrade {
 		return

@@ -55,7 +55,7 @@ func isNeverChosen(s syntax.Statement, body int) bool {
 		slices.ContainsFunc(choice.Conditions[:body], func(x syntax.Expr) bool { return isAlways(x, true) })
 }
 
-// isAlways reports whether condition is a literal, and its truth value equals the argument holds.
+// isAlways reports whether condition is a literal whose truth value is the given bool.
 func isAlways(condition syntax.Expr, holds bool) bool {
 	l, ok := condition.(*syntax.Literal)
 	return ok && l.Value.IsTrue() == holds

@@ -37,7 +37,7 @@ func (w *warner) checkComparisons(f *syntax.Function) {
 	})
 }
 
-// noteStatement records the kind of the variable that s assigns, if any.
+// noteStatement records the kind of value, such as number or text, of the variable that s assigns, if any.
 func (k *kindInferrer) noteStatement(s syntax.Statement) {
 	switch s := s.(type) {
 	case *syntax.Let:

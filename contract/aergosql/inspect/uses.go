@@ -46,7 +46,8 @@ func checkUses(source string, declaring *syntax.Function, byName map[string]*syn
 	return err
 }
 
-// permits reports whether a clause covers a use. WRITE includes READ, and CALL * every call.
+// permits reports whether the accesses that clause declares allow the access u. Declaring WRITE on a table
+// also allows READ on it, and declaring CALL * allows every call.
 func permits(clause []syntax.Use, u syntax.Use) bool {
 	return slices.ContainsFunc(clause, func(d syntax.Use) bool {
 		return d == u || u.Kind == "READ" && d == syntax.Use{Kind: "WRITE", Name: u.Name} ||
@@ -90,7 +91,8 @@ func writtenTable(s syntax.Statement) string {
 	return ""
 }
 
-// contextOf returns the kind of use that a built-in function needs, or "".
+// contextOf returns the kind of information about a call's context that x reads, if x is a call of a built-in
+// function: "TIME", "CALLER" or "MEMBERS". Otherwise it returns "".
 func contextOf(x syntax.Expr) string {
 	b, ok := x.(*syntax.Builtin)
 	if !ok {

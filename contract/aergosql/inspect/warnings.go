@@ -128,8 +128,8 @@ func (w *warner) checkWritesAfterCalls(body []syntax.Statement, hasCalled bool) 
 	return hasCalled
 }
 
-// mayExecute reports whether s satisfies the predicate is, or calls a function of the program that can reach
-// a statement that does.
+// mayExecute reports whether executing s can run a statement for which the predicate named is returns true.
+// That statement may be s itself, or may be in a function of the program that s calls directly or indirectly.
 func (w *warner) mayExecute(s syntax.Statement, is func(syntax.Statement) bool) bool {
 	found := is(s)
 	if c := syntax.CallOf(s); c != nil && c.IsOwn() {

@@ -24,7 +24,8 @@ var otherStatements = map[string]string{
 	"create":   "create tables outside of functions",
 }
 
-// newerStatements overrides otherStatements from the second edition on.
+// newerStatements holds advice for statements of other dialects, by their first word. From the second edition
+// on, it overrides the advice in otherStatements.
 var newerStatements = map[string]string{
 	"while":     "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
 	"loop":      "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
@@ -59,7 +60,8 @@ var otherFunctions = map[string]string{
 	"to_char": "write CAST(x AS TEXT)", "to_number": "write CAST(x AS DECIMAL)", "mod": "write a % b", "trunc": "write floor(x)",
 }
 
-// newerFunctions overrides otherFunctions from the second edition on.
+// newerFunctions maps the names of functions that AERGOSQL lacks to advice on replacing them. From the
+// language's second edition on, it overrides the advice in otherFunctions.
 var newerFunctions = map[string]string{
 	"now": blockTime, "date": blockTime, "current_timestamp": blockTime,
 	"array": "write [a, b], or [SELECT ...]", "list": "write [a, b], or [SELECT ...]", "array_agg": "write [SELECT ...]",

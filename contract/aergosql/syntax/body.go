@@ -15,8 +15,8 @@ type Position struct {
 // Begins implements Statement for the types that embed a Position.
 func (p *Position) Begins() *Position { return p }
 
-// The statement types. Where a type has a field Assigns, that field lists the slots of the variables that its
-// nested statements set.
+// The statement types. Where a type has a field Assigns, that field lists the variables that the statement's
+// nested statements set. Each variable is identified by its number, as in Let.Slot.
 type (
 	// Require refuses a call unless a condition holds.
 	Require struct {

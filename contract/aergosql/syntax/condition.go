@@ -6,7 +6,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// Condition is a condition that rows have to meet.
+// Condition is a parsed boolean expression over the columns of a row.
 type Condition struct {
 	X Expr
 

@@ -2,10 +2,11 @@ package syntax
 
 // Vocabulary defines the names and functions that a formula may use in addition to those of the language.
 type Vocabulary struct {
-	// Slot returns the slot of a named value, such as price or ours.price. For an unknown name, ok is false
-	// and help may suggest a replacement.
+	// Slot returns the index by which a formula refers to a named value, such as price or ours.price. For an
+	// unknown name, ok is false and help may suggest a replacement.
 	Slot func(of, name string) (slot int, help string, ok bool)
-	// Arguments returns the number of arguments of an additional function, and whether that function exists.
+	// Arguments returns the number of arguments of a function that the Vocabulary adds to the language, and
+	// whether that function exists.
 	Arguments func(function string) (int, bool)
 	// Instead maps the names of functions that do not exist to advice on replacing them.
 	Instead map[string]string
@@ -37,8 +38,8 @@ func (p *parser) parseFormulaValue(of, name string, t token) (Expr, error) {
 	return &Variable{Slot: slot, Name: name, At: t.from}, nil
 }
 
-// parseFormulaFunction resolves a call to a function of the formula's vocabulary. It returns nil if the
-// vocabulary has no such function.
+// parseFormulaFunction resolves a call to one of the extra functions that the formula may use, which its
+// [Vocabulary] defines. It returns nil if the Vocabulary has no such function.
 func (p *parser) parseFormulaFunction(name string, args []Expr, t token) (Expr, error) {
 	if help, ok := p.formula.Instead[name]; ok {
 		return nil, p.errorAt(t.from, help, "a rule may not use %s", t.text)

@@ -54,7 +54,8 @@ func (p *parser) parseNameAfterDot() (string, error) {
 	return p.parseName("a column")
 }
 
-// lookupVariable returns the slot of the named variable, or -1 if no such variable is in scope.
+// lookupVariable returns the index (slot) of the named variable among the variables in scope, or -1 if no
+// such variable is in scope.
 func (p *parser) lookupVariable(name string) int {
 	for i, v := range slices.Backward(p.inScope) {
 		if v == name {

@@ -130,8 +130,8 @@ func (p *parser) checkGroups(q *Query) error {
 	return nil
 }
 
-// ungroupedColumn returns the first column in the item that is neither inside an aggregate nor listed in
-// GROUP BY, or nil.
+// ungroupedColumn returns the first column in the expression it.X that is neither inside an aggregate nor
+// listed in GROUP BY, or nil.
 func (q *Query) ungroupedColumn(it Item) (found *Column) {
 	if slices.ContainsFunc(q.Group, func(g Item) bool { return g.Text == it.Text && it.Text != "" }) {
 		return nil

@@ -270,7 +270,7 @@ func (p *parser) parseTry() (Statement, error) {
 	return s, err
 }
 
-// assignedSlots returns the slots of the variables that statements set.
+// assignedSlots returns the indexes of the variables that the given statements assign to.
 func assignedSlots(bodies ...[]Statement) (slots []int) {
 	EachStatement(slices.Concat(bodies...), func(s Statement) {
 		if l, ok := s.(*Let); ok {

@@ -212,7 +212,8 @@ func (p *parser) parseCheck(t *lang.Table, name string) error {
 	}
 	text := p.joinTokens(first)
 	if p.edition < Third && !p.isTable {
-		// These editions are frozen with a fault: a comment hides the rest, and strings lose repeated spaces.
+		// The first two editions must keep a bug: they join the condition's source into one line, so that a
+		// line comment hides the rest of the condition, and string literals lose repeated spaces.
 		text = p.sourceSince(from)
 	}
 	if _, err := ParseCondition(text); err != nil {

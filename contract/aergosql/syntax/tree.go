@@ -111,10 +111,10 @@ type (
 		Query    *Query
 	}
 
-	// Element is List[Index].
+	// Element is an expression that indexes a list, as in list[index].
 	Element struct{ List, Index Expr }
 
-	// OwnFunction is a function of a formula's vocabulary.
+	// OwnFunction is a call of a function that a formula's [Vocabulary] adds to the language.
 	OwnFunction struct {
 		Name string
 		Args []Expr

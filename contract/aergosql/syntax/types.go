@@ -24,8 +24,9 @@ const maxSize = 100 // digits
 // Bound returns the smallest positive number that has too many digits before the point.
 func (s *Size) Bound() string { return "1" + strings.Repeat("0", s.Digits-s.Scale) }
 
-// rule returns the CHECK condition that enforces the size on a column. The check refuses excess digits and
-// does not round, so that the code that computes an amount must decide what happens to the remainder.
+// rule returns the CHECK condition that enforces the precision and scale s on a DECIMAL column. The check
+// refuses excess digits and does not round, so that the code that computes an amount must decide what happens
+// to the remainder.
 func (s *Size) rule(column string) string {
 	c := QuoteName(column)
 	return fmt.Sprintf("round(%s, %d) = %s AND abs(%s) < %s", c, s.Scale, c, c, s.Bound())

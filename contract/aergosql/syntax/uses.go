@@ -6,7 +6,7 @@ type Use struct {
 	Name string // the table or the contract; empty for CALL *
 }
 
-// String returns the entry as a source writes it.
+// String formats u as it is written in a function's USES clause.
 func (u Use) String() string {
 	switch {
 	case u.Name != "":

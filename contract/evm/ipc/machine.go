@@ -15,7 +15,7 @@ var (
 	ErrEnded = problem.New("evm.ended", "the program "+Program+" (the Ethereum virtual machine) failed")
 )
 
-// Machine is a process that runs jobs. One goroutine uses it at a time.
+// Machine is a child process that runs Ethereum messages ([Job]) in an EVM. One goroutine uses it at a time.
 type Machine struct {
 	conn
 	process
@@ -24,7 +24,8 @@ type Machine struct {
 	idleSince time.Time // when the machine last became idle
 }
 
-// Run runs a job. The host's Call may run a nested job. The error comes from the host, or wraps ErrEnded.
+// Run executes job, an Ethereum transaction or call. The method Call of h may execute another job while this
+// one is running. The error comes from h, or wraps ErrEnded.
 func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 	m.jobs++
 	result, err := m.exchange(job, h)

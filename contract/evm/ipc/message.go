@@ -11,8 +11,8 @@ package ipc
 // Program is the name of the executable that contains the virtual machine.
 const Program = "aergo-evm"
 
-// greeting is the first line that the machine writes. Its version number must change whenever the protocol or
-// the result of any job does.
+// greeting is the first line that the EVM process writes. Its version number must change whenever the
+// protocol changes, or the result of any execution changes.
 const greeting = Program + " 1\n"
 
 type (
@@ -22,10 +22,10 @@ type (
 	Word = [32]byte
 )
 
-// Host is the ledger as a running job sees it. An error from any method ends the job.
+// Host is the ledger as a running EVM execution ([Job]) sees it. An error from any method ends the execution.
 type Host interface {
-	// Admit is the first call of every job. If the message may run, it returns the accounts of the sender and
-	// the recipient.
+	// Admit is the first method that is called on the Host for every [Job], a request to run an Ethereum
+	// message. If the message may run, Admit returns the accounts of the sender and the recipient.
 	Admit(m *Admission) ([2]Account, error)
 	// Account returns an account, or the zero Account if it does not exist.
 	Account(a Address) (Account, error)
@@ -39,19 +39,19 @@ type Host interface {
 	Undo() error
 }
 
-// Job is a message to run.
+// Job asks the virtual machine to execute one Ethereum transaction or call.
 type Job struct {
 	Chain
-	// Signed is a signed transaction in Ethereum's encoding. If it is empty, the job runs Message and charges
-	// no fee.
+	// Signed is a signed transaction in Ethereum's encoding. If it is empty, the EVM runs the field Message
+	// instead, and charges no fee.
 	Signed []byte
 	Message
 	// IsCall is set if the message is not a transaction. It then uses no nonce, and the address of a new
 	// contract is derived from Salt, as with CREATE2.
 	IsCall bool
 	Salt   Word
-	// IsInner is set if an outer job is waiting for this job. Transient is then the outer job's transient
-	// storage, in any order.
+	// IsInner is set if this Job runs inside another Job, which is waiting for its result. Transient is then
+	// the outer Job's transient storage, in any order.
 	IsInner   bool
 	Transient []Slot
 }
@@ -82,7 +82,8 @@ type Message struct {
 	Data  []byte
 }
 
-// Admission describes a message to the host before it runs.
+// Admission describes an Ethereum message to the ledger ([Host]) before the EVM runs the message, so that the
+// ledger can decide whether it may run.
 type Admission struct {
 	Route
 	Gas   uint64
@@ -96,7 +97,8 @@ type Account struct {
 	CodeHash Word // zero if the account has no code
 }
 
-// Changes holds the changes that a job has made since it began, or since its last Outcall.
+// Changes holds the changes that a running Ethereum message ([Job]) has made since it began, or since its
+// last call of a contract in another language ([Outcall]).
 type Changes struct {
 	Accounts []AccountChange
 	Slots    []Slot
@@ -140,7 +142,7 @@ type CallResult struct {
 	Gas     uint64 // gas used, before refunds
 }
 
-// Result is the outcome of a job.
+// Result is the outcome of running an Ethereum message ([Job]).
 type Result struct {
 	Refusal string // why the message is invalid, in which case only Gas is meaningful
 	CallResult
@@ -149,14 +151,15 @@ type Result struct {
 	Changes
 }
 
-// Failures that a host distinguishes. All are stored in blocks.
+// The EVM failure messages that the host process tells apart. Each of these texts is stored in blocks.
 const (
 	Reverted  = "execution reverted"
 	OutOfGas  = "out of gas"
 	Collision = "contract address collision"
 )
 
-// The selectors of the bridge's functions. Both take (string signature, bytes arguments).
+// The selectors of the functions through which Solidity calls contracts in other languages. Both take (string
+// signature, bytes arguments).
 const (
 	RunSelector  = "\xb5\x3a\xd8\x0f"
 	ReadSelector = "\x84\x1d\x0e\xd7"

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// idleTime is how long an idle machine is kept before it is stopped.
+// idleTime is how long an idle EVM process is kept before it is stopped.
 const idleTime = 10 * time.Second
 
-// Pool starts machines on demand, and keeps idle ones for reuse. The machines exit with this process at the
-// latest, because that closes their input. A Pool is safe for concurrent use.
+// Pool starts EVM child processes ([Machine]) on demand, and keeps idle processes for reuse. They exit at the
+// latest when this process exits, because that closes their input. A Pool is safe for concurrent use.
 type Pool struct {
 	semaphore chan struct{} // one element for each machine in use
 
@@ -23,8 +23,8 @@ type Pool struct {
 // NewPool returns a pool of at most four machines for each processor. It starts none yet.
 func NewPool() *Pool { return &Pool{semaphore: make(chan struct{}, 4*runtime.GOMAXPROCS(0))} }
 
-// Open returns an idle machine, starts one, or waits for one. The error wraps ErrMissing, ErrVersion or
-// ErrEnded.
+// Open returns an idle EVM process, or else starts a new process or waits until a process is free. The error
+// wraps ErrMissing, ErrVersion or ErrEnded.
 func (p *Pool) Open() (*Machine, error) {
 	p.semaphore <- struct{}{}
 	if m := p.takeIdle(); m != nil {
@@ -53,7 +53,7 @@ func (p *Pool) takeIdle() *Machine {
 	return nil
 }
 
-// Close returns a machine to the pool. It stops the machine instead if that is broken or still in a job.
+// Close returns m to the pool. If m is broken or is still running a job, Close stops m instead.
 func (p *Pool) Close(m *Machine) {
 	defer func() { <-p.semaphore }()
 	if m.broken != nil || m.jobs > 0 {

@@ -5,7 +5,8 @@ import (
 	"io"
 )
 
-// errAborted ends a job whose host has failed, or has refused it.
+// errAborted ends the EVM's execution of a [Job] when the [Host], which answers the EVM's requests for state,
+// has failed or has refused the execution.
 var errAborted = errors.New("the host has ended the job")
 
 // Serve implements the machine's end of the protocol: it passes each job from in to run, until in is closed.
@@ -33,7 +34,8 @@ type remoteHost struct {
 	run func(*Job, Host) (*Result, error)
 }
 
-// await runs incoming jobs until a frame of another kind arrives, and returns that frame.
+// await runs each EVM execution ([Job]) that the host requests, until a frame of another kind arrives. It
+// returns that frame.
 func (h *remoteHost) await() (frame, error) {
 	for {
 		f, err := h.receive()

@@ -41,7 +41,7 @@ type process struct {
 	watchdog watchdog
 }
 
-// start starts a machine, and checks its version.
+// start starts a process that runs the EVM, and checks the version of its program.
 func start() (*Machine, error) {
 	path, err := Find()
 	if err != nil {

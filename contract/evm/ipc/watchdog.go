@@ -5,22 +5,23 @@ import (
 	"time"
 )
 
-// A machine may be silent for a minute, plus a second for each million gas that its job may use. Ordinary
-// code runs a hundred times as fast, so only a hung process reaches the limit. Like every failure of the
-// machine, a timeout is never a verdict, so blocks do not depend on a clock.
+// An EVM process may go without answering for a minute, plus a second for each million gas that its job may
+// use. Ordinary code runs a hundred times as fast, so only a hung process reaches the limit. Like every
+// failure of the process, a timeout never decides a transaction's verdict, so blocks do not depend on a
+// clock.
 const (
 	silentSeconds = 60
 	gasPerSecond  = 1_000_000
 )
 
-// watchdog counts down the seconds for which a machine may still be silent. It is a counter and not a timer,
-// because setting a timer for each message would wake a thread for each.
+// watchdog counts down the seconds that are left until an EVM process must send a message. It is a counter
+// and not a timer, because setting a timer for each message would wake a thread each time.
 type watchdog struct {
 	left    atomic.Int64 // zero or negative while the watchdog is disarmed
 	expired atomic.Bool
 }
 
-// arm starts the countdown to the machine's next message about job.
+// arm starts the countdown within which the EVM process must send its next message about job.
 func (w *watchdog) arm(job *Job) {
 	w.left.Store(silentSeconds + int64(max(job.Gas, job.GasLimit)/gasPerSecond))
 }

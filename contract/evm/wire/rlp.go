@@ -26,7 +26,8 @@ type codec struct {
 	failed  bool
 }
 
-// item reads the content of the next item, or writes one with this content.
+// item reads or writes one RLP item. If c is reading, it returns the content of the next item. Otherwise it
+// writes an item with the given content.
 func (c *codec) item(kind byte, content []byte) []byte {
 	if c.reading {
 		return c.next(kind)

@@ -14,13 +14,13 @@ import (
 	"aergo/contract/link/witness"
 )
 
-// The tables.
+// The tables in which links store Bitcoin's headers.
 const (
 	Headers   = "aergo.headers"   // headers of all forks, by link and hash
 	Confirmed = "aergo.confirmed" // confirmed hashes by link and height, up to the link's height
 )
 
-// Part returns the tables of the kind.
+// Part returns the built-in tables that links to Bitcoin use.
 func Part() builtin.Part {
 	return builtin.Part{Tables: []*lang.Table{
 		{Name: Headers, Key: []string{"link", "hash"}, Columns: link.Columns(
@@ -153,8 +153,8 @@ func (h *headerStore) start() error {
 	return h.setConfirmed(e)
 }
 
-// resume sets the link's block to the block of the heaviest chain at the link's height. It refuses unless
-// that block was already confirmed.
+// resume keeps the link's height, but moves the link to the block that has this height on the Bitcoin chain
+// with the most work. It refuses unless that block was already confirmed.
 func (h *headerStore) resume() error {
 	line, err := h.ancestors(h.chain.Tip, h.link.Height)
 	if err != nil {
@@ -251,8 +251,9 @@ func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
 	return ""
 }
 
-// confirm records the blocks of the heaviest chain that are deep and old enough, and returns the facts of the
-// last one. If that chain does not contain the link's block, the facts report a contradiction.
+// confirm marks as confirmed the blocks of the Bitcoin chain with the most work that have enough
+// confirmations and are old enough. It returns [link.Facts] that name the last of these blocks. If that chain
+// does not contain the block that the link has recorded, the result reports a contradiction.
 func (h *headerStore) confirm() (*link.Facts, error) {
 	l := h.link
 	line, err := h.ancestors(h.chain.Tip, l.Height)

@@ -20,7 +20,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Name is the kind's name.
+// Name is the name of this kind of link.
 const Name = "bitcoin"
 
 // Outputs is the table of the outputs of transactions.
@@ -33,7 +33,8 @@ type Kind struct {
 	TakesUnspent bool
 }
 
-// Chain is the state of a link's Bitcoin chain, which is stored in its witness.Trust.
+// Chain records where a link's copy of the Bitcoin header chain starts and ends. It is stored in the link's
+// [witness.Trust].
 type Chain struct {
 	Start  string `json:"start"`         // the trusted first header, in hexadecimal
 	Height uint64 `json:"height"`        // height of Start
@@ -123,7 +124,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 }
 
 // outputs verifies the transaction in p, which must be in a confirmed block, and returns its outputs as
-// facts.
+// proven rows ([link.Facts]).
 func (h *headerStore) outputs(p *Proof) (*link.Facts, error) {
 	e, err := h.entry(p.Block.String())
 	if err != nil {

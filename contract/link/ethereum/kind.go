@@ -1,8 +1,8 @@
-// Package ethereum implements links to Ethereum chains. The contract checks no headers: a fact counts when
-// the link's witnesses have certified it, for a block that enough blocks follow. The facts are logs, messages
-// for the ledger, and the outcomes of the ledger's messages to the chain's gateway.
+// Package ethereum implements links to Ethereum chains. The contract checks no headers. It accepts a fact
+// when the link's witnesses have certified it, and the fact's block has enough confirmations. The facts are
+// logs, messages for the ledger, and the outcomes of the ledger's messages to the chain's gateway.
 //
-// Gateway.sol is the link's other end, and FORMAT.md specifies both.
+// Gateway.sol is the link's other end, and FORMAT.md specifies both ends.
 package ethereum
 
 import (
@@ -26,7 +26,8 @@ const Name = "ethereum"
 // Logs is the table of a chain's logs.
 const Logs = "logs"
 
-// LogsTable returns the columns of Logs. n counts the logs of one transaction, from 0.
+// LogsTable returns the definition of the table [Logs]. Its column n numbers the logs of one Ethereum
+// transaction, from 0.
 func LogsTable() *lang.Table {
 	return &lang.Table{Name: Logs, Key: []string{"tx", "n"}, Columns: link.Columns(
 		"tx text", "n integer", "address text", "topic0 text", "topic1 text", "topic2 text", "topic3 text", "data bytes", "height integer",
@@ -50,7 +51,7 @@ func (c Chain) Lineage() object.Hash {
 	return object.Sum(fmt.Appendf(nil, "aergo/ethereum/%d/%s", c.ID, c.Gateway))
 }
 
-// ChainOf decodes l.Trust, and returns it with the [Chain] that is stored in it.
+// ChainOf decodes l.Trust, and returns the [witness.Trust] and the [Chain] that is stored in it.
 func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
 	const expected = "Ethereum chain"
 	t, chain, err := witness.ChainOf[Chain](l, expected)
@@ -60,10 +61,10 @@ func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
 	return t, chain, err
 }
 
-// Kind implements link.Kind. A proof is a statement of the link's witnesses, whose body is a
-// witness.Observation. If the observation has IsComplete set and no rows, it asserts that this ledger's inbox
-// has all messages up to the observed block. If it has IsComplete set and holds logs, these are all logs of
-// their transaction.
+// Kind implements link.Kind for Ethereum. A proof is a statement of the link's witnesses, whose body is a
+// witness.Observation. An observation with IsComplete set asserts one of two things. If it has no rows, it
+// asserts that this ledger's inbox has all messages up to the observed block. If it holds logs, it asserts
+// that the Ethereum transaction that emitted them has no further logs.
 type Kind struct{}
 
 // CheckTrust implements link.Kind. A link that resumes at a height scans the later blocks again.
@@ -109,9 +110,9 @@ func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, err
 		return &link.Facts{Block: o.Block}, nil
 	}
 
-	// The witnesses must state a message's timeout as a row. If they could state that the row is absent, the
-	// contract's function settle would judge the deadline by block heights, which the gateway contract on
-	// Ethereum ignores.
+	// The witnesses must report a message's timeout by vouching for a row that records it. If they could
+	// instead vouch that the row is absent, the contract's function settle would judge the deadline by block
+	// heights, which the gateway contract on Ethereum ignores.
 	name := o.Rows.Table.Name
 	lacksRow := slices.ContainsFunc(o.Rows.Rows, func(r link.Row) bool { return r.Values == nil })
 	if lacksRow || !slices.Contains([]string{Logs, message.Inbox, message.Outbox}, name) {

@@ -16,7 +16,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Table has a row for each handover, on both sides.
+// Table has a row for each handover, both in the ledger that gives the rows and in the ledger that receives
+// them.
 const Table = "aergo.handovers"
 
 // The states of a handover.
@@ -26,7 +27,7 @@ const (
 	Confirmed = "confirmed" // the old ledger has a proof of their receipt
 )
 
-// HaveChanged is part of the refusal of rows that do not match a digest.
+// HaveChanged is part of the error message that refuses rows because they do not match a digest.
 const HaveChanged = "do not match the digest"
 
 // Costs of reading and hashing a row, in addition to the cost of deleting it.
@@ -63,8 +64,8 @@ func (h *Handover) write(c *builtin.Call) error {
 	return c.Emit("rows_"+h.State, []lang.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
 }
 
-// Part returns the functions for handovers. The first call of any of them creates their table, so that
-// ledgers without handovers do not have it.
+// Part returns the built-in contract functions for handovers. The table of handovers is created by the first
+// call of any of these functions, so that ledgers without handovers do not have that table.
 func Part(kinds link.Kinds) builtin.Part {
 	p := handoverPart{kinds}
 	functions := []builtin.Function{
@@ -104,7 +105,7 @@ func openTable(c *builtin.Call) (*lang.Table, error) {
 	return c.Open(c.Args[0].Text())
 }
 
-// addToDigest adds a row to d, and charges for it.
+// addToDigest adds a row to the [Digest] d, and charges the call c steps for hashing the row.
 func addToDigest(c *builtin.Call, d *Digest, r lang.Row) error {
 	row := r.(*relation.Row)
 	d.Add(row.Tuple, row.Table.Schema.Show(row.Data))

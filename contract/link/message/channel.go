@@ -17,8 +17,8 @@ import (
 // link carries nothing until an administrator has approved it.
 func (c call) channel(name string) (*link.Link, Row, error) { return c.openChannel(name, false) }
 
-// openChannel is like channel. If approves is set, it also accepts a link that a non-administrator has added
-// and that is not approved yet.
+// openChannel returns the named link and its row in the table Channels, as the method channel does. If
+// approves is set, it also accepts a link that a non-administrator has added and that is not approved yet.
 func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	l, err := link.Get(c, name)
 	switch {

@@ -7,7 +7,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// stepsAfterFunction is the number of steps reserved for the work that follows a message's function.
+// stepsAfterFunction is the number of steps reserved for the rest of a delivery, after the function that the
+// message calls has returned.
 const stepsAfterFunction = 50_000
 
 // deliver accepts a message that is proven to be in the outbox of a linked ledger, and returns its state. A
@@ -48,8 +49,9 @@ func (c call) deliver(args Row) (string, error) {
 	return c.accept(&e, row)
 }
 
-// expire records that a message has missed its deadline, and returns its state. That needs no proof, and so
-// no link, because no later block could run the message.
+// expire records that a message has missed its deadline, and returns the message's state. It needs no proof
+// that the message was sent, and therefore no link to the sender, because no later block could run the
+// message anyway.
 func (c call) expire(args Row) (string, error) {
 	e, err := decode(args["envelope"])
 	if err != nil {
@@ -180,7 +182,8 @@ func truncateReason(words string) string {
 	return words
 }
 
-// storeOutcome stores a row of the inbox with its outcome, and returns the state.
+// storeOutcome stores a message's row in the inbox together with the fields of outcome, and returns the
+// outcome's field "state".
 func (c call) storeOutcome(row, outcome Row) (string, error) {
 	_, now := c.now()
 	return outcome.Text("state"), c.put(Inbox, row.with(outcome).with(Row{"ended_at": integer(now)}))

@@ -35,7 +35,7 @@ type Envelope struct {
 // envelopeMark is the first element of an encoded envelope.
 const envelopeMark = "aergo/message/1"
 
-// field is a column of an envelope.
+// field pairs a column's name with a pointer to the field of an [Envelope] that the column stores.
 type field struct {
 	name string
 	at   any // *string, *int, *bool, or *lang.Value for a list
@@ -89,7 +89,7 @@ func EnvelopeOf(r Row) Envelope {
 	return e
 }
 
-// Row returns the columns of the envelope.
+// Row returns the fields of e as a table row, by column name.
 func (e *Envelope) Row() Row {
 	r := Row{}
 	for _, f := range e.fields() {
@@ -141,7 +141,8 @@ func (e *Envelope) IsLate(height, timeMillis int) bool {
 	return e.LastHeight > 0 && height > e.LastHeight || timeMillis > e.LastTime
 }
 
-// IsOver reports whether every block of the target after b is past the message's deadline.
+// IsOver reports whether the message can no longer arrive in time: every block after b in the receiving
+// ledger is past the message's deadline.
 func (e *Envelope) IsOver(b link.Block) bool {
 	return e.IsLate(int(min(b.Height, math.MaxInt-1))+1, int(b.TimeMillis))
 }
@@ -157,7 +158,7 @@ func Path(first, rest string) string {
 	return first + "/" + rest
 }
 
-// cutPath splits a path after its first link.
+// cutPath splits a path of link names, separated by slashes, after the first name.
 func cutPath(path string) (first, rest string) {
 	first, rest, _ = strings.Cut(path, "/")
 	return first, rest

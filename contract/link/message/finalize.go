@@ -56,8 +56,8 @@ func outcomeOf(inboxRow Row, name string) Row {
 	return outcome
 }
 
-// abandon gives up a message that no proof can complete. The target may have run the message, so only an
-// administrator can decide that.
+// abandon gives up a message whose outcome can no longer be proven, because its link is frozen or gone. The
+// receiving ledger may have run the message, so only an administrator may give it up.
 func (c call) abandon(args Row) (string, error) {
 	if !c.Administers() {
 		return "", lang.Refuse("only an administrator can give up a message")
@@ -84,9 +84,10 @@ func (c call) abandon(args Row) (string, error) {
 	return c.complete(row, Row{"state": text(GivenUp), "words": text("an administrator gave it up"), "decider": decider})
 }
 
-// complete moves a message out of the outbox, passes the outcome to its sender, and returns the state. If the
-// handler refuses, so does the whole call: the message stays in the outbox, and the same proof can be used
-// again once the contract is fixed.
+// complete moves a message out of the outbox, and returns its final state. It passes the outcome to the
+// handler function that the sender has named or, for a forwarded message, to the hub contract. If the handler
+// refuses, so does the whole call: the message stays in the outbox, and the same proof can be used again once
+// the contract is fixed.
 func (c call) complete(row, outcome Row) (string, error) {
 	carrier, err := c.Caller()
 	if err != nil {

@@ -12,7 +12,7 @@ import "aergo/contract/lang"
 // The hub calls forward or reject, in arrived or at any later time before the deadline.
 const Hub = "hub"
 
-// enterHub stores a message in the inbox, and notifies the hub.
+// enterHub stores a message in the inbox, and tells this ledger's hub contract that the message has arrived.
 func (c call) enterHub(e *Envelope, row Row) error {
 	if err := c.put(Inbox, row.with(Row{"state": text(Received)})); err != nil {
 		return err
@@ -20,7 +20,8 @@ func (c call) enterHub(e *Envelope, row Row) error {
 	return c.callBack(Hub, "arrived", Steps, row["id"], text(e.Caller(row.Text("link"))), text(e.Route), integer(e.Fee), row["carrier"])
 }
 
-// leaveHub records the outcome of a message that the hub has taken, notifies the hub, and returns the state.
+// leaveHub records the outcome of a message that the hub has forwarded, or that has expired while it waited
+// for the hub's decision. It calls the hub contract's function "ended", and returns the message's new state.
 func (c call) leaveHub(row, outcome Row) (string, error) {
 	state, err := c.storeOutcome(row, outcome)
 	if err != nil {
@@ -67,8 +68,9 @@ func (c call) reject(args Row) (string, error) {
 	return c.storeOutcome(row, Row{"state": text(Refused), "words": text(truncateReason(args.Text("words")))})
 }
 
-// heldByHub returns the inbox row of a message that awaits the hub's decision, with the column decider copied
-// from args if it is set there. It refuses callers other than the hub.
+// heldByHub returns the inbox row of a message that waits for the hub contract to forward or reject it. If
+// args has a value for "decider", that value is copied into the row. It refuses callers other than the hub
+// contract.
 func (c call) heldByHub(args Row) (Row, error) {
 	caller, err := c.Caller()
 	if err != nil {

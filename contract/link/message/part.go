@@ -15,7 +15,8 @@ const (
 	MaxUnderWay = 1000     // pending messages per link
 	MaxBytes    = 32 << 10 // size of the arguments, of a result, and of each handler's arguments
 	MaxDays     = 30       // the longest deadline
-	// Steps is the step limit of a message's function, regardless of the limit that the relay has set.
+	// Steps is the step limit of the function that a message calls, regardless of the limit that the relay
+	// has set.
 	Steps = 250_000
 
 	maxNameBytes   = 256
@@ -30,7 +31,8 @@ const (
 	Relay   = "relay"
 )
 
-// Part returns the tables and functions of messages.
+// Part returns the tables and functions with which the built-in contract for links sends messages between
+// ledgers.
 func Part(kinds link.Kinds) builtin.Part {
 	all := []string{Channels, Inbox, Outbox, Sent}
 	function := func(name, parameters, comment string, byContracts bool, run func(call, Row) (string, error)) builtin.Function {
@@ -39,8 +41,9 @@ func Part(kinds link.Kinds) builtin.Part {
 			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
 		}
 		return builtin.Function{Function: f, Run: func(c *builtin.Call) (lang.Value, error) {
-			// If a contract could deliver a message, a relay could make its function fail: by having that
-			// function's contract already running, or by nesting calls too deeply.
+			// Only a transaction may deliver a message. If a contract could, a relay could make the message's
+			// function fail on purpose: by delivering the message while that function's contract is already
+			// running, or by nesting calls too deeply.
 			if !byContracts && c.Depth > 0 {
 				return lang.Value{}, lang.Refuse("only a transaction can call %s", name)
 			}

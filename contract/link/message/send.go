@@ -63,8 +63,8 @@ func checkSendArguments(args Row) error {
 	return nil
 }
 
-// parseDeadline converts a WITHIN clause to the number of blocks that a message is allowed, 0 for no limit,
-// and the latest time of its arrival.
+// parseDeadline converts a WITHIN clause to a message's two limits: the number of blocks within which it must
+// arrive (0 for no limit), and the latest time of its arrival.
 func parseDeadline(now int, within lang.Value, unit string) (blocks, lastTime int, err error) {
 	if unit == "blocks" {
 		blocks, ok := within.Int(1, math.MaxInt32)

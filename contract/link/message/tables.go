@@ -11,7 +11,7 @@ import (
 	"aergo/contract/link"
 )
 
-// The tables.
+// The names of the tables that record messages between ledgers.
 const (
 	Outbox   = "aergo.outbox"   // pending messages, by link and number
 	Sent     = "aergo.sent"     // completed messages, by link and number

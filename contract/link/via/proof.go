@@ -7,12 +7,13 @@ import (
 
 const proofMark = "aergo/via/v1"
 
-// Proof is a proof for a link of the kind via.
+// Proof proves data of a ledger that is linked indirectly, through a route of other ledgers.
 type Proof struct {
 	Route string // as Route.String writes it
-	// Hops has a proof for each link of the route. Each but the last proves the row of the next link. The
-	// first has the format of the first link's kind. The others are encoded link.Proofs, whose headers begin
-	// at the block that the previous hop's row names; their seals are ignored.
+	// Hops has one proof for each link of the route. Each proof except the last proves the row that describes
+	// the next link. The first proof is in the format that the first link's kind uses. The later proofs are
+	// encoded [link.Proof] values. Their headers begin at the block named in the row that the previous proof
+	// proves, and their signatures are ignored.
 	Hops [][]byte
 }
 

@@ -2,10 +2,14 @@
 // of its own links, holding the latest block that it has verified. A proof of that row therefore vouches for
 // a block of the next ledger, and so on along the route: only the first ledger needs a direct link.
 //
-// A frozen link on the route may stand at a block that its ledger has dropped. So from edition 3 on, a proof
-// of its row freezes this link too. An administrator can pin the route to that row's block, as is needed to
-// recover rows from a ledger that an index has dropped. The package fetches no proofs, and leaves trust in
-// the first ledger to that ledger's link.
+// A link on the route may be frozen, which means that it no longer follows the next ledger. That ledger may
+// have abandoned the block at which the link stopped. So from edition 3 on, a proof of a frozen link's row
+// also freezes the local link that uses the route. An administrator can pin the route to the block in that
+// row. That is needed to recover rows from a ledger that has been dropped by an index, the ledger that lists
+// where the rows of a split table are.
+//
+// The package fetches no proofs. Whether the route's first ledger can be trusted is decided by the direct
+// link to that ledger.
 package via
 
 import (
@@ -20,7 +24,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Name is the name of the kind.
+// Name is the name of the kind of link that this package implements.
 const Name = "via"
 
 // Limits for a link of the kind via.
@@ -29,17 +33,19 @@ const (
 	MaxRoutes = 4
 )
 
-// Route is one path of links to a ledger. A link's trust is a space-separated list of its routes, each
-// written as main/child/leaf@SINCE, or main/child/leaf@SINCE@PIN.
+// Route is one path of links to a ledger. A routed link stores its routes in [link.Link.Trust], separated by
+// spaces. Each is written as main/child/leaf@SINCE or main/child/leaf@SINCE@PIN, from the fields Links,
+// SinceMillis and Pin.
 type Route struct {
 	// Links are the names of the links along the route. The first is a link of this ledger, and each later
 	// one is a link of the ledger that the previous link leads to.
 	Links []string
-	// SinceMillis is the time of the oldest block of the first ledger that is accepted. That keeps out a fork
-	// which was abandoned before the link was added or resumed.
+	// SinceMillis is the time before which no block of the route's first ledger is accepted. That keeps out a
+	// fork which was abandoned before the link was added or resumed.
 	SinceMillis uint64
-	// Pin is the ID of the block at which the first frozen link of the route must have stopped. If Pin is
-	// zero, no link of the route may be frozen.
+	// Pin allows a route to pass through frozen links, which no longer follow their ledgers. It is the ID of
+	// the block at which the first such link must have stopped. If Pin is zero, no link of the route may be
+	// frozen.
 	Pin object.Hash
 }
 
@@ -63,7 +69,7 @@ func Stopped(ledger string, l *link.Link) string {
 
 func (r Route) String() string { return strings.Join(r.Links, "/") }
 
-// Routes parses the routes in a link's trust. The error is a refusal.
+// Routes parses the routes stored in [link.Link.Trust]. The error is a *lang.Refusal.
 func Routes(trust string) (all []Route, err error) {
 	for text := range strings.FieldsSeq(trust) {
 		names, since, _ := strings.Cut(text, "@")
@@ -224,7 +230,8 @@ func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
 	return nil, Route{}, lang.Refuse("this is not a proof for link %s", l.Name)
 }
 
-// linkIn returns the named link of the ledger that f is about.
+// linkIn returns the link with the given name from f, the proven rows of another ledger. The argument ledger
+// is that ledger's name, for the refusal if the link does not exist.
 func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 	row, err := f.Row(link.Table, lang.OfText(name))
 	if err == nil && (row == nil || !f.IsBuiltIn) {
@@ -233,7 +240,8 @@ func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 	return link.Of(row), err
 }
 
-// open verifies a proof of the block that l has accepted, or of an ancestor, and returns its facts.
+// open verifies a proof about a block of the other ledger, and returns the proven facts. The block must be
+// the block up to which l follows that ledger, or one of its ancestors.
 func (k Kind) open(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
 	p, err := k.Ledger.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {

@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// DatabaseKind is the name of the kind Database.
+// DatabaseKind names the kind of link whose source is a database. See [Database].
 const DatabaseKind = "database"
 
 // Database is the kind of a link to a source that has rows but no blocks. A proof is a statement whose body
@@ -82,8 +82,8 @@ func (k Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Fact
 		return nil, err
 	}
 
-	// Nothing keeps a database from accepting a message later, so an absent row proves nothing. A timeout
-	// must be stated as a row.
+	// Nothing keeps a database from accepting a message later, so a row's absence from its inbox proves
+	// nothing. To prove a timeout, the witnesses must show an inbox row that records the timeout.
 	if rows.Table.Name == inbox && slices.ContainsFunc(rows.Rows, func(r link.Row) bool { return r.Values == nil }) {
 		return nil, lang.Refuse("a database cannot prove that a message is missing from its inbox")
 	}
@@ -93,13 +93,14 @@ func (k Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Fact
 	}, nil
 }
 
-// Bounds of Rows.
+// Limits on the number of rows and columns in a [Rows] value.
 const (
 	MaxRows    = 500
 	maxColumns = 1000
 )
 
-// Rows is the body of a statement that lists the rows, or their absence, for some keys of a table.
+// Rows is the body of a witnesses' statement about some keys of a table. For each key it gives the row, or
+// says that there is no row.
 type Rows struct {
 	Table *lang.Table
 	Rows  []link.Row

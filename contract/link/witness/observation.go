@@ -61,7 +61,8 @@ func DecodeObservation(body []byte) (o *Observation, err error) {
 	return o, err
 }
 
-// ObservedTable returns the table of the observation in an encoded statement, or nil if there is none.
+// ObservedTable returns the table whose rows the witnesses report in an encoded statement, or nil if the
+// statement reports no rows.
 func ObservedTable(statement []byte) *lang.Table {
 	s, err := DecodeStatement(statement)
 	if err != nil {
@@ -74,8 +75,9 @@ func ObservedTable(statement []byte) *lang.Table {
 	return o.Rows.Table
 }
 
-// CertifiedObservation returns the observation in an encoded statement. It refuses unless the statement has
-// passed, and its block is at least as deep as the link's current policy demands.
+// CertifiedObservation returns the [Observation] in an encoded statement. It refuses unless the witnesses'
+// vote on the statement has passed, and the witnesses have waited for at least as many further blocks as the
+// link currently demands (l.Depth).
 func CertifiedObservation(c *builtin.Call, l *link.Link, t *Trust, statement []byte) (*Observation, error) {
 	s, err := Certified(c, l, t, statement)
 	if err != nil {

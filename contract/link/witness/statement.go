@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// The tables.
+// The names of the tables that hold witnesses' statements, their outcomes, and evidence against witnesses.
 const (
 	Statements   = "aergo.statements"   // statements open for voting, by link and ID
 	Certificates = "aergo.certificates" // passed and rejected statements, by link and ID
@@ -64,8 +64,8 @@ func DecodeStatement(data []byte) (*Statement, error) {
 // VoteKind is the position that a witness signs about a statement.
 type VoteKind string
 
-// The kinds of vote. Proposed does not count as a yes, because the proposer may have to read the other ledger
-// again later.
+// The kinds of vote on a statement. Proposing a statement does not count as voting yes, because the proposer
+// may have to read the other ledger again later.
 const (
 	Proposed VoteKind = "proposed"
 	Yes      VoteKind = "yes"
@@ -131,7 +131,8 @@ func BallotOf(r link.Record) (*Ballot, error) {
 	return b, nil
 }
 
-// write stores the ballot in Statements if it is open, and otherwise moves it to Certificates.
+// write stores b, a statement with the witnesses' votes on it, in the table Statements while the voting is
+// open. Once the voting has ended, write moves b to the table Certificates.
 func (b *Ballot) write(c *builtin.Call) error {
 	table, id := Statements, link.Hex(b.ID())
 	if b.State != Open {
@@ -165,8 +166,9 @@ func (b *Ballot) Certifies(lineage object.Hash) bool {
 // votingMillis is how long witnesses have to vote.
 const votingMillis = 24 * 60 * 60 * 1000
 
-// EffectiveMillis returns the time from which yes votes are accepted. A database has no blocks, so the link's
-// delay applies to the statement instead.
+// EffectiveMillis returns the time from which yes votes are accepted. A link's delay normally applies to
+// blocks. A database has no blocks, so for a link to a database the delay counts from the opening of the
+// ballot.
 func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 	if l.Kind == DatabaseKind {
 		return b.OpenedMillis + l.DelayMillis
@@ -177,8 +179,8 @@ func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 // ExpiresMillis returns the last time at which the ballot accepts votes.
 func (b *Ballot) ExpiresMillis(l *link.Link) uint64 { return b.EffectiveMillis(l) + votingMillis }
 
-// IsVoid reports whether an open ballot accepts no more votes: it has expired, the link was resumed, or the
-// link's witnesses have changed.
+// IsVoid reports whether the undecided vote on a statement accepts no more votes: it has expired, the link
+// was resumed, or the link's witnesses have changed.
 func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
 	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.ExpiresMillis(l)
 }

@@ -25,7 +25,7 @@ type Witness struct {
 	Weight *big.Int   `json:"weight"`
 }
 
-// Panel is the witnesses of a link.
+// Panel lists the witnesses of a link.
 type Panel []Witness
 
 // Has reports whether a key belongs to a witness.
@@ -83,7 +83,8 @@ func (t *Trust) IsActive(k key.Public) bool {
 // String returns the form in which t is stored in a link.
 func (t *Trust) String() string { return asJSON(t) }
 
-// WithChain stores chain in t.Kind, and returns t.String().
+// WithChain stores chain, the settings that are specific to the linked blockchain, as JSON in t.Kind. It
+// returns t.String().
 func (t *Trust) WithChain(chain any) string {
 	t.Kind = json.RawMessage(asJSON(chain))
 	return t.String()
@@ -110,7 +111,8 @@ func asJSON(v any) string {
 // witnesses' weights.
 const maxTrustBytes = 32 << 10
 
-// TrustOf parses the trust of a link. It refuses any text that Trust.String would not produce.
+// TrustOf parses l.Trust, the stored text that lists the link's witnesses. It refuses any text that
+// Trust.String would not produce.
 func TrustOf(l *link.Link) (*Trust, error) {
 	t := &Trust{}
 	if len(l.Trust) > maxTrustBytes || json.Unmarshal([]byte(l.Trust), t) != nil || t.String() != l.Trust {
@@ -119,8 +121,9 @@ func TrustOf(l *link.Link) (*Trust, error) {
 	return t, nil
 }
 
-// Begin returns the trust for a link that is being added or resumed, with the keys of its witnesses resolved.
-// The new trust voids all earlier statements. The caller stores it in the link.
+// Begin returns the [Trust], which says who the witnesses are, for a link that is being added or resumed. The
+// witnesses' keys are filled in. Under the new Trust, all earlier statements are void. The caller stores the
+// Trust in the link.
 func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	t, err := TrustOf(l)
 	if err != nil {
@@ -154,8 +157,8 @@ func (p Panel) assignKeys(c *builtin.Call) error {
 	return nil
 }
 
-// resolve looks up the missing keys of the witnesses, and refuses a panel, a name or a weight that exceeds
-// its limit.
+// resolve looks up the missing keys of the witnesses in p. It refuses the call if there are too many
+// witnesses, if a name is too long, or if a weight is out of range.
 func (p Panel) resolve(c *builtin.Call) error {
 	const maxNameBytes, maxWeightBits = 128, 256
 	if len(p) > MaxWitnesses {
@@ -227,7 +230,8 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 	return t.Witnesses.resolve(c)
 }
 
-// activeLink returns the named link and its trust with the current witnesses. It refuses a frozen link.
+// activeLink returns the named link, and its [Trust] updated to the current witnesses. It refuses a frozen
+// link.
 func activeLink(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 	l, err := link.Get(c, name)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 // MaxOpen is the maximum number of open statements that one witness may have proposed for a link.
 const MaxOpen = 16
 
-// A proposal's time may be at most earlyMillis after the time of its block, and at most lateMillis before it.
+// When a witness proposes a statement, the time that it states may be at most earlyMillis after the time of
+// the block that holds the call, and at most lateMillis before it.
 const (
 	earlyMillis = 10 * 1000
 	lateMillis  = 60 * 60 * 1000
@@ -21,7 +22,7 @@ const (
 
 const bytesPerStep = 64
 
-// Part returns the tables and functions of witnesses.
+// Part returns the tables and functions that the built-in links contract needs for witnesses and their votes.
 func Part() builtin.Part {
 	evidence := &lang.Table{Name: Evidence, Key: []string{"link", "witness"}, Columns: link.Columns(
 		"link text", "witness text", "statement text", "votes text",
@@ -157,8 +158,9 @@ func propose(c *builtin.Call) error {
 	return b.setState(c, Open)
 }
 
-// pruneStatements rejects the proposer's void statements, and refuses if too many remain open. It ignores the
-// statements of other witnesses, so that they cannot make this witness's proposals expensive.
+// pruneStatements rejects the proposer's statements that can get no more votes (see [Ballot.IsVoid]), and
+// refuses the call if too many of the proposer's statements remain open. It ignores the statements of other
+// witnesses, so that other witnesses cannot make the proposer's proposals expensive.
 func pruneStatements(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
 	table, err := c.Open(Statements)
 	if err != nil {

@@ -1,16 +1,17 @@
 // Package bytecode translates a metered WebAssembly module from stack code to register code. Package engine
-// interprets that code, and package native compiles it.
+// interprets the register code, and package native compiles it.
 //
 // The registers are the 64-bit slots of a function's frame:
 //
 //	parameters or results | link | other locals | operands
 //
-// A value of 32 bits always has zeros above it. A callee's frame begins at its arguments, among the caller's
-// operands, and it leaves its results there. The link has the return address in its lower half, and the
-// distance to the caller's frame in its upper half.
+// In a slot that holds a 32-bit value, the upper 32 bits are always zero. A callee's frame begins at its
+// arguments, among the caller's operands, and the callee leaves its results there. The link slot has the
+// return address in its lower half, and the distance to the caller's frame in its upper half.
 //
 // The translation takes time and memory in proportion to the module's size. It reads only the output of
-// package meter, which is valid and counts its own fuel, so bytecode is never stored and may change freely.
+// package meter, which is a valid module that counts its own fuel. So the register code is never stored, and
+// its format may change freely.
 package bytecode
 
 import "aergo/contract/wasm/meter"
@@ -20,11 +21,13 @@ const MaxFrame = 2048
 
 // Program is a translated module. It is immutable.
 type Program struct {
-	// Code has the instructions of all functions. The first is a Stop, so a link of 0 returns to the host.
+	// Code has the instructions of all functions. The first is a Stop, so a return address of 0 returns to
+	// the host.
 	Code    []Instruction
 	Exports map[string]Function
 	Table   []Element
-	// Globals has the initial values. The last two are meter.Fuel and meter.Stack.
+	// Globals holds the initial values of the module's global variables. The last two variables are
+	// meter.Fuel and meter.Stack.
 	Globals []uint64
 	Memory  meter.Limits // in pages
 	Data    []Segment
@@ -36,10 +39,12 @@ type Function struct {
 	meter.Signature
 }
 
-// Link returns the slot of the link in the frame of a function of type s.
+// Link returns an index into the stack frame of a function of type s. The frame's entry at that index holds
+// the return address and the distance to the caller's frame.
 func Link(s meter.Signature) int { return max(len(s.Parameters), len(s.Results)) }
 
-// Element is an entry of the table. Equal signatures have the same Type, which is 0 for no function.
+// Element is an entry of a module's table of functions for indirect calls. Functions with equal signatures
+// have the same Type. Type is 0 if the entry has no function.
 type Element struct{ Type, Entry uint32 }
 
 // Segment is a part of the initial memory.
@@ -57,10 +62,11 @@ type Instruction struct {
 	Value      uint64
 }
 
-// Op is an operation.
+// Op is the opcode of an instruction in the register-based bytecode into which this package translates
+// WebAssembly.
 type Op byte
 
-// The operations that differ from WebAssembly's.
+// The operations of this bytecode that differ from WebAssembly's.
 const (
 	Stop         Op = iota // Stop returns to the host.
 	Trap                   // Trap ends the call with a trap.

@@ -23,7 +23,8 @@ func (b *block) arity() int {
 
 func (t *translator) innermost() *block { return &t.blocks[len(t.blocks)-1] }
 
-// readTarget reads a label, and returns its block.
+// readTarget reads the label of a WebAssembly branch instruction, and returns the enclosing control block
+// that the label refers to.
 func (t *translator) readTarget() *block { return &t.blocks[len(t.blocks)-1-t.index()] }
 
 // label returns the offset of the next instruction, and marks it as a jump target.
@@ -35,8 +36,8 @@ func (t *translator) label() int {
 // patchJump points an earlier jump at the next instruction.
 func (t *translator) patchJump(jump int) { t.Code[jump].Value = uint64(t.label()) }
 
-// dropBlockOperands discards the innermost block's operands after an unconditional branch or a trap. An else
-// or an end comes next, since the meter writes no unreachable code.
+// dropBlockOperands discards the innermost block's operands after an unconditional branch or a trap. The next
+// instruction is an else or an end, since package meter has removed unreachable code.
 func (t *translator) dropBlockOperands() { t.operands = t.operands[:t.innermost().height] }
 
 func (t *translator) beginBlock(op byte) {
@@ -94,8 +95,8 @@ func (t *translator) emitJump(jump Instruction, to *block) {
 	t.emit(jump)
 }
 
-// isInPlace reports whether the values that a branch carries are already in the slots where its target
-// expects them.
+// isInPlace reports whether the values that a branch instruction passes to its target are already at the
+// stack positions where the target expects them.
 func (t *translator) isInPlace(to *block) bool {
 	return to.arity() == 0 || len(t.operands)-to.arity() == to.height
 }

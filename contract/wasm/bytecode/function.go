@@ -32,8 +32,9 @@ const (
 	prefixedMemoryFill = 11
 )
 
-// checkCode is the code with which package meter calls the host if the fuel or the stack is used up. It omits
-// the opcode of the initial i64.const, and so consists of the constant 0, i64.lt_s, if, call 0, end.
+// checkCode is the WebAssembly sequence that package meter inserts to call the host when the fuel or the
+// stack is used up: i64.const 0, i64.lt_s, if, call 0, end. The string omits the first opcode, i64.const, and
+// begins with its operand 0.
 const checkCode = "\x00\x53\x04\x40\x10\x00\x0b"
 
 // body is the function that is being translated.
@@ -44,8 +45,8 @@ type body struct {
 	operands     []operand
 	blocks       []block
 	// canRedirect is set if the last instruction computes a result and no jump targets the next instruction.
-	// The last instruction may then be changed to write directly to a local instead of to its result's home
-	// slot.
+	// The last instruction may then be changed to write its result directly to a local variable, instead of
+	// to the result's slot on the operand stack.
 	canRedirect bool
 }
 
@@ -136,8 +137,8 @@ func (t *translator) local() uint16 {
 }
 
 // translateGlobalGet translates a global.get. It fuses "global.get g, i64.const n, i64.sub, global.set g",
-// and the same with i64.add, into one instruction, since the meter puts that sequence before each run of
-// instructions.
+// and the same with i64.add, into one instruction, since package meter inserts that sequence before each run
+// of instructions to charge fuel.
 func (t *translator) translateGlobalGet() {
 	global, ahead := t.index(), t.reader
 	if ahead.byte() == wasmI64Const {
@@ -196,7 +197,7 @@ func (t *translator) translateOperation(op Op) {
 		t.byte()
 		t.emitResult(Instruction{Op: op, A: t.popSlot()})
 	case op == I64ExtendI32U, op >= I32ReinterpretF32 && op <= F64ReinterpretI64:
-		// These conversions change no bits of the operand's slot, so they need no instruction.
+		// These conversions change no bits of the operand as it is stored, so they need no instruction.
 	case op.IsBinary():
 		y := t.pop()
 		t.emitResult(Instruction{Op: op, A: t.popSlot(), B: y.slot, IsConstant: y.isConstant, Value: y.value})

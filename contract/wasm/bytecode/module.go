@@ -102,8 +102,9 @@ func (t *translator) readType() {
 	t.typeIDs = append(t.typeIDs, t.idsByText[text])
 }
 
-// readImport wraps an import in a function, so that calls and the table treat all functions alike. The first
-// import is the meter's host function, which only Check calls.
+// readImport translates an import into a wrapper function, so that direct calls and calls through the
+// function table treat all functions alike. The first import needs no wrapper: it is the host function that
+// package meter adds, and only the instruction Check calls it.
 func (t *translator) readImport() {
 	t.sized() // the module's name
 	t.sized() // the function's name
@@ -133,7 +134,7 @@ func (t *translator) resolveEntries() {
 	}
 }
 
-// reader is the unread rest of a valid module.
+// reader holds the bytes of a valid module that have not been read yet.
 type reader []byte
 
 func (r *reader) bytes(n int) []byte {

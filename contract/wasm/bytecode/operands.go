@@ -13,11 +13,13 @@ type operand struct {
 	value      uint64
 }
 
-// maxDeferred is how many operands on top of the stack may be deferred. It bounds the search for operands to
-// materialize, and so keeps the translation linear.
+// maxDeferred is how many operands on top of the stack may be deferred, that is, not yet copied into their
+// stack slots. It bounds the search for operands that must be copied, and so keeps the translation's time
+// linear.
 const maxDeferred = 8
 
-// home returns the slot of the operand at a height.
+// home returns the slot in the function's frame that is reserved for the given position of WebAssembly's
+// operand stack.
 func (t *translator) home(height int) uint16 { return toSlot(t.firstOperand + height) }
 
 // toSlot converts n to a slot number, and panics unless it is below MaxFrame, a bound that compiled code
@@ -61,7 +63,8 @@ func (t *translator) pop() operand {
 	return o
 }
 
-// popSlot pops an operand for an instruction that takes no constant.
+// popSlot pops an operand, and returns the register (slot) that holds it. A constant is first stored in a
+// register, for instructions that cannot take a constant.
 func (t *translator) popSlot() uint16 {
 	if top := len(t.operands) - 1; t.operands[top].isConstant {
 		t.materialize(top)
@@ -69,7 +72,8 @@ func (t *translator) popSlot() uint16 {
 	return t.pop().slot
 }
 
-// replaceOperands replaces the operands above height with n operands that are in their home slots.
+// replaceOperands replaces the operands above height on the stack with n new operands. Each new operand is
+// stored in the slot that belongs to its stack position.
 func (t *translator) replaceOperands(height, n int) {
 	t.operands = t.operands[:height]
 	for i := range n {
@@ -82,7 +86,8 @@ func (t *translator) materialize(height int) {
 	t.operands[height] = operand{slot: t.home(height)}
 }
 
-// materializeTop copies the top n operands, or all if there are fewer, to their home slots.
+// materializeTop copies the top n operands, or all if there are fewer, to the slots that belong to their
+// positions on the operand stack (see [translator.home]).
 func (t *translator) materializeTop(n int) {
 	for height := max(len(t.operands)-min(n, maxDeferred), 0); height < len(t.operands); height++ {
 		t.materialize(height)

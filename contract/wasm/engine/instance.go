@@ -18,8 +18,8 @@ var (
 	ErrTrap  = errors.New("trap")
 )
 
-// Stack sizes, in slots. The price of an instance includes the first portion. Each further portion is charged
-// once, when it is first needed.
+// Stack sizes, in slots. The stack is paid for in portions of portionSlots. The fuel for creating an instance
+// covers the first portion. Each further portion costs portionFuel, charged once, when it is first needed.
 const (
 	MaxSlots     = 1024 * meter.FrameSlots
 	portionSlots = MaxSlots / 8
@@ -31,7 +31,8 @@ const (
 	stackSlots = MaxSlots + 2*bytecode.MaxFrame
 )
 
-// The price of an instance, in fuel, in addition to the price of its memory pages.
+// The price in fuel of instantiating a WebAssembly module, in addition to the price of the instance's memory
+// pages.
 const (
 	instanceFuel = 8000
 	bytesPerFuel = 8 // bytes of the module per unit of fuel

@@ -2,12 +2,14 @@ package engine
 
 import "aergo/contract/wasm/bytecode"
 
-// frame holds the slots that a function can address. Indexing it modulo its length avoids bounds checks.
+// frame holds the stack slots that a function can address. Indices are taken modulo the array's length, so
+// that the compiler omits bounds checks.
 type frame [bytecode.MaxFrame]uint64
 
 func (f *frame) at(slot uint16) *uint64 { return &f[slot%bytecode.MaxFrame] }
 
-// run runs the function with the entry pc and the frame at base, until it returns.
+// run runs a function until it returns. pc is the index of the function's first instruction, and base is the
+// offset of its frame on the stack.
 func (in *Instance) run(pc, base int) (err error) {
 	code, compiled, state := in.code.Code, in.code.native, in.state
 	for err == nil {

@@ -18,13 +18,14 @@ import (
 // Mode says how modules run.
 type Mode uint8
 
-// The modes.
+// The ways to execute a module.
 const (
 	Compiled    Mode = iota // machine code where the system supports it, otherwise the interpreter
 	Interpreted             // always the interpreter
 )
 
-// cacheWeight limits the total weight of the modules in a Machine's cache.
+// cacheWeight limits the total loading cost of the modules in a Machine's cache, as weightOf estimates it in
+// instructions.
 const cacheWeight = 4 * meter.MaxInstructions
 
 // Machine caches the most recently used modules by hash. The zero Machine is ready to use, and is safe for

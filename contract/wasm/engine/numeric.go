@@ -45,8 +45,9 @@ func compareFloats(op bytecode.Op, x, y float64) bool {
 	return x >= y
 }
 
-// computeF32 computes in 64 bits and rounds again. That gives the correctly rounded result of these
-// operations, because the 53 digits of an f64 are at least two more than twice the 24 of an f32.
+// computeF32 performs an operation on 32-bit floats by computing it in 64 bits and rounding the result to 32
+// bits. For these operations, rounding twice still gives the correctly rounded result, because the 53 bits of
+// precision of an f64 are at least 2*24 + 2, where 24 is the precision of an f32.
 func computeF32(op bytecode.Op, x, y uint64) uint64 {
 	const sign = 1 << 31
 	switch op {

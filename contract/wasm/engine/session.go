@@ -6,11 +6,11 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// loadingFuel is the price of loading a module, per unit of its weight.
+// loadingFuel converts the result of weightOf, an estimate of the work of loading a module, to fuel.
 const loadingFuel = 8
 
-// sessionWeight limits the total weight of a Session's modules. If a new module would exceed it, the session
-// forgets all earlier modules.
+// sessionWeight limits the total loading cost of a Session's modules, as weightOf estimates it. If a new
+// module would exceed the limit, the session forgets all earlier modules.
 const sessionWeight = 2 * meter.MaxInstructions
 
 // weightOf estimates the time and memory that loading a module takes, as an equivalent number of

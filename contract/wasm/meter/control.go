@@ -46,7 +46,8 @@ func (w *rewriter) readBlockType() (Signature, int64) {
 	return Signature{}, n
 }
 
-// checkBlockResults checks that the innermost block leaves its results, and nothing else.
+// checkBlockResults checks that the innermost WebAssembly block leaves its results on the operand stack, and
+// nothing else.
 func (w *rewriter) checkBlockResults() {
 	b := &w.body
 	w.apply(b.top().Results)
@@ -71,7 +72,7 @@ func (w *rewriter) readElse() {
 	}
 }
 
-// readEnd reads an end.
+// readEnd handles the instruction "end", which closes the innermost block.
 func (w *rewriter) readEnd() {
 	b, top := &w.body, *w.body.top()
 	if top.op == opIf && !slices.Equal(top.Parameters, top.Results) {
@@ -104,7 +105,7 @@ func (b *body) target(depth int) *block {
 	return to
 }
 
-// readBranch reads a br, a br_if or a return, and returns its price.
+// readBranch reads a br, br_if or return instruction, and returns its cost in fuel.
 func (w *rewriter) readBranch(op byte) int {
 	b := &w.body
 	depth := len(b.blocks) - 1

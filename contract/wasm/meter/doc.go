@@ -19,7 +19,8 @@ const (
 	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load
 	// a module.
 	MaxInstructions = 1 << 20
-	// MaxEntries bounds Module.Entries, for the same reason.
+	// MaxEntries bounds Module.Entries, to limit the memory and the time that an engine takes to load a
+	// module.
 	MaxEntries = 1 << 17
 
 	maxParameters = 100    // per function; also the limit for its other locals
@@ -52,7 +53,7 @@ const (
 	sizePerSlot = 32
 )
 
-// Names in the metered module.
+// Names of the imports, globals and exports in the module that [Rewrite] produces.
 const (
 	// HostModule is the module name of all imports. Their field names are decimal numbers. Function 0 has no
 	// parameters or results, and is called when Fuel or Stack is negative. The original module's imports

@@ -43,7 +43,8 @@ func (b *block) labelTypes() []Type {
 	return b.Results
 }
 
-// readFunction reads the body of the next function, and writes it.
+// readFunction reads and validates the body of the module's next function, and writes the body to the output
+// with fuel metering added.
 func (w *rewriter) readFunction() {
 	index := len(w.Imports) + w.bodies
 	if index >= len(w.functions) {
@@ -86,7 +87,7 @@ func (w *rewriter) declareLocals(parameters int) {
 // scratchTypes lists the types of the scratch locals that metering adds to a function when it needs them.
 var scratchTypes = []Type{I32, F32, F64}
 
-// scratch returns the index of the scratch local of type t.
+// scratch returns the index of the temporary local variable of type t that metering adds to the function.
 func (b *body) scratch(t Type) int {
 	b.needsScratch = true
 	return len(b.locals) + slices.Index(scratchTypes, t)
@@ -131,7 +132,8 @@ func (w *rewriter) appendResultType(c code, typ int) code {
 	return appendSigned(c, int64(w.resultType[typ]))
 }
 
-// endRun writes the fuel charge for the current run, followed by the run itself, and begins a new run.
+// endRun ends the current run, a sequence of instructions whose fuel is charged all at once. It writes the
+// fuel charge, followed by the instructions, and begins a new run.
 func (w *rewriter) endRun() {
 	b := &w.body
 	if b.entryPrice < 0 {

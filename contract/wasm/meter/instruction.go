@@ -28,7 +28,8 @@ func (w *rewriter) readInstruction(op byte) {
 	}
 }
 
-// readPlain reads and writes an instruction that neither opens nor closes a block, and returns its price.
+// readPlain copies an instruction that neither opens nor closes a WebAssembly block to the rewritten code,
+// and returns its cost in fuel.
 func (w *rewriter) readPlain(op byte) int {
 	b := &w.body
 	switch {

@@ -20,7 +20,8 @@ type Module struct {
 	Types   []Signature
 	Imports []Import
 	Exports map[string]Signature // exported functions only
-	// Memory is in pages, and Table in elements. Each is nil if there is none.
+	// Memory holds the size limits of the module's memory, in pages. Table holds the size limits of its
+	// table, in elements. Each is nil if the module has no memory or no table.
 	Memory, Table *Limits
 	// Instructions measures the size of the module's code. It is the fuel needed to enter each function once
 	// and to execute each straight-line sequence of instructions once, plus 1 for each label of a br_table.

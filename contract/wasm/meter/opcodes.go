@@ -109,7 +109,8 @@ var numerics = [...]numericOp{
 	{0xc1, 1, I32, I32, false}, {opLastNumeric, 1, I64, I64, false}, // sign extensions
 }
 
-// numericOf returns the description of an opcode in (opF64Const, opLastNumeric].
+// numericOf returns the description of a numeric instruction. Its opcode must be greater than opF64Const, and
+// at most opLastNumeric.
 func numericOf(op byte) *numericOp {
 	i := 0
 	for numerics[i].last < op {

@@ -8,7 +8,7 @@ import (
 // functionType is the marker that precedes a signature.
 const functionType = 0x60
 
-// section is a list of encoded entries.
+// section collects the encoded entries of one section of a WebAssembly module.
 type section struct {
 	count   int
 	entries []byte

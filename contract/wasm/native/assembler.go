@@ -16,15 +16,17 @@ const (
 	rdx register = 2
 )
 
-// noSlot is the value of assembler.inRAX if rax is not a copy of a slot.
+// noSlot is the value of assembler.inRAX if the register rax does not hold a copy of any slot of the
+// function's stack frame.
 const noSlot = -1
 
 // assembler accumulates machine code.
 type assembler struct {
 	text []byte
 	pc   int // index of the instruction being compiled
-	// inRAX is the slot of which rax is a copy. It saves a load if an instruction uses the previous result,
-	// and is the only knowledge that passes from one template to the next.
+	// inRAX is the stack slot whose value the register rax currently holds. It saves a load if an instruction
+	// uses the previous result. It is the only state that passes from the code generated for one instruction
+	// to the code for the next.
 	inRAX int
 
 	jumps []reference // jumps to other instructions
@@ -55,7 +57,7 @@ func (a *assembler) emitSlot(code string, r register, slot uint16) {
 	}
 }
 
-// load copies a slot into a register.
+// load emits code that copies the value in a stack slot into a register.
 func (a *assembler) load(r register, slot uint16) {
 	switch {
 	case a.inRAX != int(slot):
@@ -79,7 +81,9 @@ func (a *assembler) loadConstant(r register, n uint64) {
 	}
 }
 
-// store copies rax into a slot. Each template that changes rax ends with store, or resets inRAX.
+// store emits code that copies the register rax into a slot of the function's stack frame, and records in
+// a.inRAX that rax holds that slot's value. Any emitted sequence that changes rax must end with store, or
+// reset inRAX.
 func (a *assembler) store(slot uint16) {
 	a.emitSlot(wide+"\x89", rax, slot) // mov [slot], rax
 	a.inRAX = int(slot)
@@ -95,8 +99,9 @@ func (a *assembler) jumpIf(c condition, pc uint64) {
 	a.jumps = append(a.jumps, a.emitBranch(c, int(pc)))
 }
 
-// exitIf emits a conditional exit, after which the interpreter runs the current instruction from its start.
-// Before the exit, the template must change nothing but rax, rcx and rdx.
+// exitIf emits a conditional exit from machine code, after which the interpreter runs the current instruction
+// from its start. So the code that is emitted for the instruction before this exit must change nothing but
+// rax, rcx and rdx.
 func (a *assembler) exitIf(c condition) { a.exits = append(a.exits, a.emitBranch(c, a.pc)) }
 
 func (a *assembler) emitBranch(c condition, pc int) reference {

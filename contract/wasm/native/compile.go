@@ -7,10 +7,12 @@ import (
 )
 
 // shortRun is how many instructions the interpreter runs in the time that it takes to enter and leave machine
-// code. The last shortRun instructions before an exit therefore get no entry points.
+// code. Entering machine code is therefore not worthwhile within the last shortRun instructions before it
+// returns to the interpreter, and these instructions get no entry points.
 const shortRun = 3
 
-// assemble returns the machine code of a program, and Code.entries.
+// assemble returns the machine code of a program. entries has, for each instruction, the offset at which
+// execution may enter the machine code, or 0 if it may not enter there.
 func assemble(p *bytecode.Program) (text []byte, entries []uint32) {
 	const typicalBytes = 16 // machine code per instruction
 	isTarget := make([]bool, len(p.Code))
@@ -20,8 +22,9 @@ func assemble(p *bytecode.Program) (text []byte, entries []uint32) {
 		}
 	}
 
-	// Functions begin after a Return, and returns land after a call. inRAX is already noSlot at both, so they
-	// need no mark in isTarget.
+	// Execution also arrives from elsewhere at the start of a function, which follows a Return instruction,
+	// and at the instruction after a call. Neither place needs a mark in isTarget, because the assembler
+	// already assumes there that rax holds no value (inRAX is noSlot).
 	a := &assembler{text: make([]byte, 0, typicalBytes*len(p.Code)), inRAX: noSlot}
 	offsets, entries := make([]uint32, len(p.Code)), make([]uint32, len(p.Code))
 	for a.pc = range p.Code {
@@ -96,7 +99,8 @@ func (a *assembler) compileControl(in *bytecode.Instruction, elements int) bool 
 	return true
 }
 
-// pushFrame writes the link of a call, and moves to the callee's frame. It keeps rax.
+// pushFrame emits code that stores a call's return address and frame offset (the link), and then switches to
+// the callee's frame. That code leaves rax unchanged.
 func (a *assembler) pushFrame(call *bytecode.Instruction) {
 	a.emitSlot(wide+"\x8d", rdx, call.To) // lea rdx, [slot]
 	a.emit("\x4c\x39\xd2")                // cmp rdx, r10
@@ -157,7 +161,8 @@ func (a *assembler) loadY(r register, in *bytecode.Instruction) {
 	}
 }
 
-// loadOperands loads x into rax, and y into rcx if the instruction has it.
+// loadOperands loads the instruction's first operand into rax, and its second operand, if it has one, into
+// rcx.
 func (a *assembler) loadOperands(in *bytecode.Instruction) {
 	if in.Op.IsBinary() || in.Op == bytecode.Select {
 		a.loadY(rcx, in)

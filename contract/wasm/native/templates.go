@@ -43,13 +43,14 @@ const (
 	greater        condition = 0xf
 )
 
-// comparisons holds the condition code of each comparison, indexed by its distance from I32Eqz or I64Eqz.
+// comparisons holds the condition code of each comparison instruction, indexed by the instruction's opcode
+// minus I32Eqz or I64Eqz.
 var comparisons = [...]condition{
 	equal, equal, notEqual, less, below, greater, above, lessOrEqual, belowOrEqual, greaterOrEqual, aboveOrEqual,
 }
 
-// arithmetic has the operations that cannot trap. Like WebAssembly, the processor takes the count of a shift
-// modulo the width.
+// arithmetic holds the machine code of the operations that cannot trap. Shifts need no extra code: like
+// WebAssembly, the processor takes the shift count modulo the operand's width.
 var arithmetic = [256]string{
 	bytecode.I32Add: "\x01\xc8", bytecode.I64Add: wide + "\x01\xc8", // add eax, ecx
 	bytecode.I32Sub: "\x29\xc8", bytecode.I64Sub: wide + "\x29\xc8", // sub eax, ecx
@@ -76,7 +77,8 @@ const (
 	divideSigned64   = wide + "\x99" + wide + "\xf7\xf9" // cqo; idiv rcx
 )
 
-// divisions holds the templates of the operations that fault for some divisors.
+// divisions holds the machine code for each division and remainder operation. These operations fault for some
+// divisors.
 var divisions = [256]string{
 	bytecode.I32DivU: divideUnsigned32, bytecode.I32RemU: divideUnsigned32 + remainder,
 	bytecode.I32DivS: divideSigned32, bytecode.I32RemS: divideSigned32 + remainder,

@@ -380,8 +380,9 @@ func (c Cluster) ignoresInvalidMessages(t *testing.T) {
 	}
 }
 
-// joins restarts each node from only another node's final state, in a slot in which it may already have made
-// a block, and checks that it finalizes more blocks.
+// joins tests that a node can join from a snapshot. For each node in turn, it replaces the node's disk with
+// only another node's final state, and restarts the node in a slot in which it may already have made a block.
+// The node must then finalize more blocks.
 func (c Cluster) joins(t *testing.T) {
 	for i := range c.Signers {
 		l := c.start(t)

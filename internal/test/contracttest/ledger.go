@@ -94,13 +94,13 @@ func (l *Ledger) Try(function string, args ...any) (lang.Value, error) {
 	return answer, err
 }
 
-// Run is Try without the answer.
+// Run calls a contract function as Try does, but returns only the error.
 func (l *Ledger) Run(function string, args ...any) error {
 	_, err := l.Try(function, args...)
 	return err
 }
 
-// Do is Try for a call that must succeed.
+// Do calls a function as [Ledger.Try] does, and fails the test if the call fails.
 func (l *Ledger) Do(function string, args ...any) lang.Value {
 	l.T.Helper()
 	answer, err := l.Try(function, args...)

@@ -10,9 +10,9 @@ import (
 	"aergo/contract/link"
 )
 
-// Refusals checks that act succeeds on a fixture from setUp, and returns a function for the other cases. Each
-// case changes one thing in a new fixture, and expects a refusal that contains want, or success if want is
-// empty.
+// Refusals checks that act succeeds on a fixture from setUp, and returns a function that tests variations.
+// Each call of that function makes a new fixture, changes one thing in it, and runs act. It expects a refusal
+// that contains want, or success if want is empty.
 func Refusals[F any](t *testing.T, setUp func(*testing.T) F, act func(F) error) func(name, want string, change func(F)) {
 	check := func(name, want string, change func(F)) {
 		t.Helper()
@@ -65,8 +65,8 @@ func (k *Kind) Check(*builtin.Call, *link.Link, []byte) (*link.Facts, error) {
 	return &facts, k.Failure
 }
 
-// Show sets the facts to a single row of a built-in table. If row is nil, the facts show that the key has no
-// row.
+// Show sets k.Facts, the data that a proof shows of the other ledger, to a single row of a built-in table. If
+// row is nil, the facts say that there is no row with this key.
 func (k *Kind) Show(table string, row link.Record, key ...any) {
 	k.Facts.IsBuiltIn = true
 	k.Facts.Table = &lang.Table{Name: table, Key: []string{"id"}, Columns: link.Columns("id text")}

@@ -115,7 +115,7 @@ func (st Statement) isSame(a, b Answer) bool {
 // Outcome is how aergo's answer to a statement compares with Postgres'.
 type Outcome int
 
-// The outcomes.
+// The possible results of comparing aergo's answer to a statement with the answer of Postgres.
 const (
 	SameRows  Outcome = iota // the same rows, and at least one
 	SameEmpty                // no rows were returned or changed

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// generator makes the statements of one round.
+// generator generates the random SQL statements for one round of the test.
 type generator struct {
 	*grammar
 	*rand.Rand
@@ -151,7 +151,8 @@ func (g *generator) literal(t *symbol, sc scope) string {
 	return "(" + g.quote(text) + "::" + t.sqlType + ")"
 }
 
-// expression returns a random expression of type t. Its evaluation cannot fail unless sc allows edge values.
+// expression returns a random expression of type t. Its evaluation cannot fail unless sc allows extreme or
+// invalid literals.
 func (g *generator) expression(t *symbol, sc scope) string {
 	if sc.depth <= 0 || g.chance(25) {
 		return g.leaf(t, sc)
@@ -224,7 +225,8 @@ func (g *generator) commonType() *symbol {
 	return pick(g, g.comparable)
 }
 
-// condition returns a condition, often one that a key, an index or a hash can serve.
+// condition returns a random SQL condition. Often the condition can be evaluated by a lookup in a key, an
+// index or a hash table.
 func (g *generator) condition(sc scope) string {
 	if len(sc.columns) == 0 || g.chance(45) {
 		return g.expression(g.symbols["bool"], sc)

@@ -15,7 +15,8 @@ import (
 //go:embed grammar.txt
 var grammarText string
 
-// symbol is a type or another part of an expression. grammar.txt explains its lists.
+// symbol is a symbol of the grammar from which expressions are generated: an SQL type, or another part of an
+// expression. grammar.txt explains the contents of symbol.lists.
 type symbol struct {
 	name    string
 	sqlType string // empty if the symbol is not a type

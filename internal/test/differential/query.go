@@ -205,7 +205,8 @@ func (g *generator) selection(types []*symbol, outer []column) string {
 		clauses, computed = clauses+grouping, sc.columns
 	}
 	if keys != nil && g.chance(25) {
-		// All window calls share one total order: any rows that tie in it are indistinguishable.
+		// All window functions use the same ordering. Rows that tie in that ordering are indistinguishable,
+		// so the result is deterministic.
 		window, over := g.window(sc, keys)
 		clauses, computed = clauses+" WINDOW w AS ("+window+")", nil
 		for range 1 + g.IntN(4) {

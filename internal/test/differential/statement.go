@@ -118,7 +118,8 @@ func (g *generator) values(columns []column) string {
 // invalid. It reads a row only if hasRows guarantees that the row exists: without rows, the plan decides
 // whether constants are evaluated.
 func (g *generator) call(hasRows bool) Statement {
-	// Symbols are picked by the number of their forms, so that each form is equally likely.
+	// The chance of picking an entry t is proportional to the number of its expression templates (forms), so
+	// that each template is equally likely.
 	var forms []string
 	t, kind := pick(g, g.types), g.oneOf("form", "risk", "risk", "risk", "rough")
 	for forms == nil || g.IntN(60) >= len(forms) {

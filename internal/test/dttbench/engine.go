@@ -16,13 +16,15 @@ var ErrState = errors.New("another state than that of the serial run")
 // Engine is a way to run a block.
 type Engine string
 
-// The engines.
+// The ways of executing a block that the benchmark compares.
 const (
-	// Serial runs one transaction after another on the slots.
+	// Serial runs the transactions one after another, directly on the values in memory.
 	Serial Engine = "serial"
-	// Tree builds a tree, checks it and runs it: the work of a proposer and of a validator.
+	// Tree builds a transaction tree, checks it and runs it. It thus does the work of both a block's proposer
+	// and its validator.
 	Tree Engine = "tree"
-	// Published checks and runs a tree with checkpoints: the work of a validator.
+	// Published checks and runs a ready-made transaction tree, including its checkpoints (see [dtt.Halves]),
+	// as the validator of a block does.
 	Published Engine = "published tree"
 	// Optimistic runs transactions speculatively, without their access lists.
 	Optimistic Engine = "optimistic"
@@ -133,7 +135,8 @@ func (w *engineCache) run(ctx context.Context, e Engine, b *fixture) error {
 	})
 }
 
-// initialState supplies the optimistic engine with a machine's initial values.
+// initialState supplies the engine of package optimistic with the values that a workload's data has before
+// the block runs.
 type initialState struct{}
 
 func (initialState) Load(u dtt.Unit) (uint64, error) { return workload.Opening(u), nil }

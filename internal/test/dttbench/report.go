@@ -13,8 +13,8 @@ import (
 type Result struct {
 	Load string
 	Best map[Engine]time.Duration
-	// Eight is the theoretical speedup of eight workers over one. It is computed from the shape of the
-	// published trees, and counts only the transactions' work along the schedule.
+	// Eight is the theoretical speedup of eight workers over one worker. It is computed from the shape of the
+	// trees that the engine [Published] runs, and counts only the transactions' work along the schedule.
 	Eight float64
 }
 

@@ -12,8 +12,9 @@ import (
 	"aergo/contract/lang"
 )
 
-// state holds the mock's one token and its last gateway. It models only what witnesses can observe: the
-// token needs no approval, and the guards of Gateway.sol have their own tests against anvil.
+// state holds the contracts of the mock Ethereum node: its one token contract, and the gateway contract that
+// was deployed last. It models only the behavior that witnesses can observe. The token needs no approval, and
+// the safety checks of Gateway.sol have their own tests against anvil, a local Ethereum node.
 type state struct {
 	nonces   map[wire.Address]wire.Uint
 	token    wire.Address

@@ -31,7 +31,8 @@ type block struct {
 	state *state
 }
 
-// transaction has the fields of a request, a transaction and a receipt.
+// transaction combines the JSON fields of an Ethereum call request, a transaction and a receipt, so that one
+// type serves for all three.
 type transaction struct {
 	From            wire.Address  `json:"from"`
 	To              *wire.Address `json:"to"`

@@ -46,7 +46,7 @@ const (
 // Fault describes the fault to inject into one operation. The zero value injects none.
 type Fault struct {
 	Err error // returned, if not nil
-	// Short is the number of bytes that a dropped write still writes.
+	// Short is the number of bytes that a write still writes when Drop is set.
 	Short int
 	// Drop makes the operation do nothing; without Err it pretends to have succeeded.
 	Drop bool
@@ -68,7 +68,7 @@ func CrashAt(n int) Plan {
 }
 
 // FailAt returns a plan that makes the n-th modifying operation fail with err. The operation has no effect,
-// except that a write still writes its first short bytes.
+// except that a write still writes as many leading bytes as the argument short says.
 func FailAt(n int, err error, short int) Plan {
 	return func(i int, _ Op, _ string) Fault {
 		if i != n {

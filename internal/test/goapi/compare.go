@@ -56,8 +56,9 @@ func (c *comparison) compareSection(oldSection, section string) {
 	}
 }
 
-// compareFacts pairs the types of two facts. It returns how the current fact fails programs that rely on the
-// old one, or "" if it does not.
+// compareFacts compares the old and the current description of one declaration, field or method, and records
+// which current type corresponds to each old type in them. It returns a text that says how the change breaks
+// existing programs, or "" if it breaks none.
 func (c *comparison) compareFacts(was, now string) string {
 	for weaker, stronger := range map[string]string{pointerMethod: valueMethod, promotedField: directField} {
 		if rest, ok := strings.CutPrefix(now, stronger); ok && strings.HasPrefix(was, weaker) {

@@ -64,7 +64,8 @@ func (d *describer) describePackage(section string, pkg *types.Package) {
 	}
 }
 
-// describeType adds the section of a type of the module, unless it has one.
+// describeType adds a section for one of the module's types to the API description, unless the description
+// already has that section.
 func (d *describer) describeType(name string, t *types.Named) {
 	section := "<" + name + ">"
 	if d.result[section] != nil {
@@ -133,7 +134,8 @@ func fieldNames(t types.Type, seen map[types.Type]bool) []string {
 	return names
 }
 
-// format writes a type without aliases and names of parameters, and describes the module's types in it.
+// format returns the text of a type, with aliases resolved and parameter names omitted. It also adds to the
+// description any types in t that this Go module defines.
 func (d *describer) format(t types.Type) string {
 	switch t := types.Unalias(t).(type) {
 	case *types.Named:

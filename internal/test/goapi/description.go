@@ -14,13 +14,14 @@ import (
 // mark the module's own types.
 type Description map[string]map[string]string
 
-// Names of the facts about a type as a whole. No field or method has such a name.
+// Names under which a description lists the properties of a type as a whole. They cannot clash with the name
+// of a field or method.
 const (
 	kindFact       = "(kind)"
 	comparableFact = "(comparable)"
 )
 
-// Prefixes of the facts about members.
+// Prefixes of the texts that describe a type's fields and methods.
 const (
 	directField   = "field "
 	promotedField = "promoted field "
@@ -40,7 +41,7 @@ func (d Description) String() string {
 	return text.String()
 }
 
-// Parse reads the text of a description.
+// Parse parses the text form of a [Description], a listing of the API of some packages.
 func Parse(text string) (Description, error) {
 	d := Description{}
 	var facts map[string]string

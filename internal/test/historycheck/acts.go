@@ -28,10 +28,10 @@ const (
 // First returns the value of a field at the start of a history.
 func First(field int) int { return 10 * (field + 1) }
 
-// Kind is the kind of an act on a cell.
+// Kind is the type of an [Act], one operation of a transaction on a cell.
 type Kind int
 
-// The kinds of act.
+// The kinds of edit that can be made to a row in a test history.
 const (
 	Put     Kind = iota // write a value
 	Add                 // add to the number
@@ -52,7 +52,7 @@ func (a Act) String() string {
 	return fmt.Sprintf("%s %d.%d=%d", [...]string{"put", "add", "choose", "delete", "keep", "replace"}[a.Kind], a.Row, a.Field, a.Value)
 }
 
-// entry is an act in the act log.
+// entry records one edit ([Act]) in the log of a history, with the circumstances in which it was made.
 type entry struct {
 	Act
 	tx         int
@@ -61,7 +61,8 @@ type entry struct {
 	isAtomic   bool     // the act belongs to an atomic transaction
 }
 
-// entrySet is a bit set of indexes into an actLog.
+// entrySet is a set of actions in a test history. Bit i stands for entry i of the [actLog], which lists all
+// actions.
 type entrySet uint64
 
 // capacity is the maximum number of entries in an actLog.
@@ -72,7 +73,7 @@ const initialWrite = -1
 
 func (s entrySet) has(n int) bool { return n == initialWrite || s>>n&1 == 1 }
 
-// actLog lists all acts of all people in a history.
+// actLog lists every action that any person has taken during a test history.
 type actLog []entry
 
 // find returns, in ascending order, the indexes of the log entries that belong to the given set and satisfy
@@ -126,21 +127,22 @@ func (b actLog) effectiveValue(write, row, field int, in entrySet) int {
 	return v
 }
 
-// expectation lists the values that a cell must have, and the values that it may have, on a branch with a
-// given set of entries.
+// expectation lists the values that a cell must have, and the values that it may have, on a branch that has
+// received a given set of the history's edits.
 type expectation struct {
 	must, may []int
 	isLoose   bool // values outside may are acceptable too
 }
 
-// judge returns the expectation for a cell on a branch that has the given set of entries.
+// judge returns the values that a cell may have, and the values that it must have, on a branch that contains
+// the given set of log entries.
 //
 // A written value may be present until an author who has seen the write replaces it. Until then the value
 // also must be present, unless an author has replaced an equal value from another write, because equal values
 // count as one.
 //
-// A value that was chosen in a conflict must be present only if no written value must be present, and only
-// until an author replaces the chosen value with a new write.
+// A value that was chosen to resolve a conflict is required only if no written value is required. It stops
+// being required when an author replaces it with a new write.
 func (b actLog) judge(in entrySet, row, field int) (v expectation) {
 	if field == Existence {
 		return b.judgeRow(in, row)
@@ -213,7 +215,9 @@ func (b actLog) judgeRow(in entrySet, row int) (v expectation) {
 	for _, w := range append([]int{initialWrite}, acts...) {
 		against := func(x int) bool { return deletes(x) != deletes(w) }
 		if slices.ContainsFunc(acts, func(x int) bool { return against(x) && b.saw(x, w) }) {
-			// The row may be in conflict if the deletion that saw this act may itself have been overruled.
+			// An author who had seen the act w has overruled it. The row may still be present, in conflict,
+			// if w has an effect and another deletion had not seen w: the deletion that saw w may itself have
+			// been overruled.
 			if w != initialWrite && b.hasEffect(w, in) && slices.ContainsFunc(acts, func(x int) bool { return deletes(x) && !b.saw(x, w) }) {
 				v.may = append(v.may, There)
 			}
@@ -240,8 +244,8 @@ func (b actLog) judgeRow(in entrySet, row int) (v expectation) {
 	return v
 }
 
-// hasEffect reports whether entry n still affects the value of its field, on a branch that has the given set
-// of entries.
+// hasEffect reports whether entry n of the log still affects the value of its field, on a branch that has
+// received the log entries in the set in.
 func (b actLog) hasEffect(n int, in entrySet) bool {
 	e := &b[n]
 	if slices.ContainsFunc(b.findOnCell(in, e.Row, e.Field, Put), func(x int) bool { return b.saw(x, n) }) {

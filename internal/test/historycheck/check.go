@@ -30,8 +30,9 @@ func hasAll(a, b []int) bool {
 
 func sameValues(a, b []int) bool { return hasAll(a, b) && hasAll(b, a) }
 
-// tolerateExtraValue returns nil and sets AsksTooMuch if the history is not strict and isOpen is set, which
-// means that f is only a superfluous value in a cell that is in conflict. Otherwise it returns f.
+// tolerateExtraValue returns the fault f, or nil if f can be tolerated. The caller sets isOpen if f is only a
+// superfluous value in a cell that is in conflict. Such a fault is tolerated unless the history is Strict,
+// and is then recorded in AsksTooMuch.
 func (h *history) tolerateExtraValue(isOpen bool, f *fault) *fault {
 	if !isOpen || h.Strict {
 		return f
@@ -40,14 +41,15 @@ func (h *history) tolerateExtraValue(isOpen bool, f *fault) *fault {
 	return nil
 }
 
-// cellHistory identifies a cell, together with the entries about it that a branch has. It is the key of a
-// cache.
+// cellHistory is a cache key. It identifies a cell, together with the set of logged actions on that cell that
+// a branch contains.
 type cellHistory struct {
 	has        entrySet
 	row, field int
 }
 
-// judge calls actLog.judge, and caches the result by cell and relevant entries.
+// judge returns the values that a cell is expected to have on a branch with the log entries in has. It calls
+// actLog.judge, and caches the result under the cell and the entries that affect the cell.
 func (h *history) judge(has entrySet, row, field int) expectation {
 	for n := range h.log {
 		if e := &h.log[n]; e.Row != row || field != Existence && e.Field != field && e.Kind != Delete {
@@ -137,8 +139,8 @@ func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 	return nil
 }
 
-// checkAtomicity returns a fault if b shows only a part of an atomic transaction. It ignores acts that a
-// later author has knowingly replaced, deleted or rejected.
+// checkAtomicity returns a fault if b shows only a part of an atomic transaction. It ignores edits that a
+// later author has seen and then replaced, deleted or rejected.
 func (h *history) checkAtomicity(b *branch) *fault {
 	shown, hidden := map[int]bool{}, map[int]bool{}
 	for _, n := range h.log.find(b.has, func(e *entry) bool { return e.isAtomic }) {
@@ -169,8 +171,8 @@ func (h *history) checkAtomicity(b *branch) *fault {
 	return nil
 }
 
-// checkSame checks that two branches that know the same acts have the same values, in all cells that no
-// waiting transaction touches.
+// checkSame checks that two branches which have seen the same edits have the same values. It ignores the
+// cells that a waiting transaction touches.
 func (h *history) checkSame(kind string, a, b *branch) *fault {
 	waits := a.knows&^a.has | b.knows&^b.has
 	for _, n := range h.log.find(waits, func(e *entry) bool { return slices.Contains(a.GivenUp, e.tx) && slices.Contains(b.GivenUp, e.tx) }) {
@@ -178,8 +180,8 @@ func (h *history) checkSame(kind string, a, b *branch) *fault {
 	}
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
-		// If a waiting transaction deletes a row for which isRecreationVoided holds, it counts as touching
-		// all of the row's fields.
+		// A waiting transaction that deletes a row counts as touching all of the row's fields, if
+		// isRecreationVoided is true for that row.
 		isTouched := h.log.touches(waits, row, field) || h.log.findOnCell(waits, row, Existence, Delete) != nil &&
 			h.log.isRecreationVoided(a.knows, row)
 		if y != nil && !sameValues(x, y) && !isTouched {

@@ -13,12 +13,12 @@ import (
 type Subject interface {
 	// Start returns a branch on which every row exists, and each field has its First value.
 	Start() *View
-	// Do commits a transaction, which is atomic if it has several operations. Acts that put all fields of a
-	// row form one operation, which creates the row or, if the last value is Absent, replaces it.
-	// Transactions are numbered from 1.
+	// Do commits the edits in acts as a transaction, which is atomic if it has several operations. Edits that
+	// together put all fields of a row form one operation. That operation creates the row or, if the value of
+	// the last field is Absent, replaces the row. Transactions are numbered from 1.
 	Do(on *View, tx int, acts []Act) *View
 	Merge(ours, theirs *View) *View
-	// Decide applies a waiting transaction if do is set, and otherwise drops it.
+	// Decide applies the waiting transaction tx if the argument do is true, and otherwise drops it.
 	Decide(on *View, tx int, do bool) *View
 }
 
@@ -29,14 +29,14 @@ type View struct {
 	// and then any conflicting values. A row whose only existence value is Gone has no fields.
 	Cells            [Rows][1 + Fields][]int
 	Waiting, GivenUp []int // transaction numbers, in ascending order
-	// Rivals are the whole rows that were created independently under the key of the first row, and are
-	// listed as conflicting with that row.
+	// Rivals lists the rows that compete with row 0 for its key: they were created independently under that
+	// key, and the branch lists them as conflicting with the row that it shows.
 	Rivals [][Fields]int
 	// Chosen lists the transactions that Decide has added, which take the next transaction numbers. They
 	// resolve the conflicts that blocked a waiting transaction, by choosing that transaction's values.
 	Chosen [][]Act
-	// Fault is an error that the subject itself has detected in a merge. The history is then minimized as for
-	// any other fault.
+	// Fault is an error that the [Subject], the merge implementation under test, has itself detected in a
+	// merge. The history is then minimized as for any other fault.
 	Fault error
 }
 
@@ -47,8 +47,8 @@ func (v *View) hasOpen() bool {
 	return slices.ContainsFunc(slices.Concat(v.Cells[0][:], v.Cells[1][:]), func(cell []int) bool { return len(cell) > 1 })
 }
 
-// String formats the cells of each row, with "|" before each conflicting value, followed by the rivals and by
-// the waiting and dropped transactions.
+// String formats the cells of each row, with "|" before each conflicting value. It then lists the rows that
+// compete for one key (rivals), and the waiting and dropped transactions.
 func (v *View) String() string {
 	var words []string
 	for _, row := range v.Cells {
@@ -76,15 +76,17 @@ type Options struct {
 	Groups   bool // use atomic transactions, and decide about the waiting ones
 	Mirrored bool // also merge in the opposite direction, and expect the same values
 	Strict   bool // a superfluous value in an open cell is a fault
-	// If MayDiffer is set and two branches with the same acts have different values, the difference counts
-	// only as a superfluous conflict, as long as the act log allows the values of each branch.
+	// MayDiffer tolerates different values on two branches that contain the same edits ([Act] values), as
+	// long as the log of edits allows the values of each branch. The difference then counts only as a
+	// superfluous conflict.
 	MayDiffer bool
-	// NoRivals lets a person recreate a row only after seeing all other recreations under its key. From
-	// edition 3 on, independently created rows do not merge cell by cell; PlayRivals checks them.
+	// NoRivals lets a person recreate a row only after they have seen every other recreation of a row with
+	// the same key. From edition 3 on, independently created rows do not merge cell by cell; the function
+	// PlayRivals tests such rows.
 	NoRivals bool
 }
 
-// Result is the outcome of a history.
+// Result is the outcome of checking one generated history of edits and merges.
 type Result struct {
 	Merges int // the number of merges that were checked
 	// AsksTooMuch is set if an open cell had a superfluous value. Such a value loses no data.
@@ -128,14 +130,15 @@ func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.message, strings.Join(lines, "\n"))
 }
 
-// branch is a View with the log entries that it contains.
+// branch is the test's model of a branch: its current [View], and the entries of the log of edits that the
+// branch contains.
 type branch struct {
 	*View
 	knows entrySet // all entries committed to the branch or merged into it
 	has   entrySet // knows, without waiting and dropped transactions
 }
 
-// history is the state of a history that is being played.
+// history is the state of a test while it plays a sequence of people's edits and merges.
 type history struct {
 	Options
 	Result
@@ -199,13 +202,14 @@ func (h *history) takeStep(s step) *fault {
 	return h.checkValues(h.heads[s.person])
 }
 
-// wholeRow returns the acts that write all fields of a row.
+// wholeRow returns the edits that write all fields of a row.
 func wholeRow(s step, last int) []Act {
 	return []Act{{Put, s.row, 0, s.value}, {Put, s.row, 1, s.value}, {Put, s.row, 2, last}}
 }
 
-// atomicActs returns the operations of a transaction on both rows: a move, a transfer, a payment with a note,
-// or two notes.
+// atomicActs returns the operations of a transaction that changes both rows of the test's table. Depending on
+// s, it deletes one row and writes the other, transfers an amount between the rows, writes one row and
+// subtracts from the other, or writes a field in each row.
 func atomicActs(s step) []Act {
 	here, other := s.row, 1-s.row
 	switch {
@@ -227,16 +231,17 @@ func (h *history) logAct(has entrySet, e entry) entrySet {
 	return has | 1<<(len(h.log)-1)
 }
 
-// commit commits acts as one transaction on the branch of person.
+// commit commits the edits listed in acts, as one transaction, on the branch of the given person.
 func (h *history) commit(person int, isAtomic bool, acts ...Act) {
 	b := h.heads[person]
 	h.txs++
 	h.move(person, h.subject.Do(b.View, h.txs, acts), b.knows|h.logTransaction(b, isAtomic, acts), "does %d: %v", h.txs, acts)
 }
 
-// logTransaction logs the acts of the newest transaction, and returns the entries of b with those acts added.
-// Deleting a row implicitly chooses the shown values of its open cells, and writing one of a cell's
-// conflicting values chooses that value.
+// logTransaction appends the edits ([Act]) of the newest transaction to the log. It returns the set of log
+// entries that the branch b has, including these edits. Some edits also resolve conflicts: deleting a row
+// chooses the values that its open cells show, and writing one of a cell's conflicting values chooses that
+// value.
 func (h *history) logTransaction(b *branch, isAtomic bool, acts []Act) entrySet {
 	has := b.has
 	for _, a := range acts {
@@ -256,7 +261,8 @@ func (h *history) logTransaction(b *branch, isAtomic bool, acts []Act) entrySet 
 	return has
 }
 
-// branchOf returns the branch for the view v, which knows the given entries.
+// branchOf returns the model of a branch whose visible state is v, and which has received the entries of the
+// history's log that are in knows.
 func (h *history) branchOf(v *View, knows entrySet) *branch {
 	b := &branch{View: v, knows: knows, has: knows}
 	for _, n := range h.log.find(knows, func(e *entry) bool { return slices.Contains(v.Waiting, e.tx) || slices.Contains(v.GivenUp, e.tx) }) {

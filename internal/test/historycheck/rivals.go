@@ -80,7 +80,8 @@ func playRivals(subject Subject, people int, plan []step, opts Options) (*rivalH
 	return h, nil
 }
 
-// takeStep performs s, if it makes sense on its person's branch, and checks the result.
+// takeStep performs the action s, if that is possible on the branch of the person who acts, and checks the
+// result.
 func (h *rivalHistory) takeStep(s step) *fault {
 	b, number := h.heads[s.person], len(h.txs)
 	bit, shown := 1<<number, h.shownRow(b)
@@ -124,8 +125,8 @@ func (h *rivalHistory) takeStep(s step) *fault {
 	return h.check(h.move(s.person, h.subject.Do(b.View, number, acts), b.knows|entrySet(bit), fmt.Sprint("does ", number, acts)))
 }
 
-// choose returns the acts that keep either the shown row or one of its rivals, and records their effect in
-// tx.
+// choose resolves a conflict between different rows that were created under one key. It returns the edits
+// that keep one of these rows, and records the effect of the edits in tx.
 func (h *rivalHistory) choose(b *branch, which int, tx *rivalTx) (acts []Act) {
 	versions := b.Rivals
 	if b.Cell(0, 0) != nil {
@@ -150,8 +151,9 @@ func (h *rivalHistory) choose(b *branch, which int, tx *rivalTx) (acts []Act) {
 	return acts
 }
 
-// rowOf returns the row to which all set bits of values belong, 0 if no bit is set, or -1 for a mixture of
-// rows.
+// rowOf returns the row to which the given cell values belong, as the number of the transaction that created
+// the row. Transaction n writes or adds 1<<n, so each set bit identifies a transaction. The result is 0 if no
+// bit is set, and -1 if the values mix several rows.
 func (h *rivalHistory) rowOf(values []int) (row int) {
 	for _, v := range values {
 		for n, tx := range h.txs {
@@ -167,7 +169,8 @@ func (h *rivalHistory) rowOf(values []int) (row int) {
 	return row
 }
 
-// shownRow returns the row that a branch shows, or 0.
+// shownRow returns the number of the row that b shows, among the rows that were created under the same key.
+// It returns 0 if b shows no row.
 func (h *rivalHistory) shownRow(b *branch) int {
 	if b.Cell(0, Existence)[0] != There {
 		return 0

@@ -267,7 +267,8 @@ func (m *machine) evalIn(x *syntax.In) (lang.Value, error) {
 		return v, err
 	}
 	out := lang.OfBool(false)
-	// look compares v with one candidate, and returns false once the result is decided.
+	// look compares v with one of the values on the right side of IN, and returns false once the result is
+	// decided.
 	look := func(other lang.Value) (bool, error) {
 		switch {
 		case v.Kind() == lang.Unknown || other.Kind() == lang.Unknown:

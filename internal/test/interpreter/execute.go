@@ -250,7 +250,7 @@ func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
 // yet.
 func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsPerStep }
 
-// setVariable sets the variable in slot. It does nothing if slot is -1.
+// setVariable sets the variable with the index slot. It does nothing if slot is -1.
 func (m *machine) setVariable(slot int, v lang.Value) {
 	if slot >= 0 {
 		m.variables[slot] = v

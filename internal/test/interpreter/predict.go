@@ -30,8 +30,9 @@ func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps 
 	return true, m.steps, err
 }
 
-// ignoresRefusal reports whether err is a refusal that cautious prediction ignores, and if so charges the
-// steps for it.
+// ignoresRefusal reports whether the prediction of a call's accesses continues after the refusal err, and if
+// so charges the steps for the refusal. It continues only if m.cautious is set, which means that it does not
+// assume that a search finds a row.
 func (m *machine) ignoresRefusal(err error) bool {
 	if err == nil || !m.cautious || m.endsPrediction(err) {
 		return false
@@ -60,8 +61,8 @@ func refusalOf(err error) *lang.Refusal {
 	return r
 }
 
-// evalSpeculative evaluates an expression that the real run may not reach. If uncertain is set, prediction
-// treats a refusal as an unknown value.
+// evalSpeculative evaluates an expression while a call's accesses are being predicted, although the real run
+// may not reach the expression. If uncertain is set, a refusal is treated as an unknown value.
 func (m *machine) evalSpeculative(x syntax.Expr, uncertain bool) (lang.Value, error) {
 	v, err := m.eval(x)
 	if uncertain && err != nil && !m.endsPrediction(err) {
@@ -86,7 +87,7 @@ func (m *machine) speculate(body []syntax.Statement, variables []lang.Value) err
 	return err
 }
 
-// markUnknown marks the variables in slots as unknown, and returns err unchanged.
+// markUnknown marks the variables with the given indexes as unknown, and returns err unchanged.
 func (m *machine) markUnknown(err error, slots []int) error {
 	for _, at := range slots {
 		m.variables[at] = lang.OfUnknown()
@@ -94,8 +95,8 @@ func (m *machine) markUnknown(err error, slots []int) error {
 	return err
 }
 
-// speculateAll predicts bodies that may each run any number of times. The variables in assigns become
-// unknown.
+// speculateAll predicts the accesses of blocks of statements that may each run any number of times. The
+// values of the variables listed in assigns are treated as unknown from then on.
 func (m *machine) speculateAll(assigns []int, bodies ...[]syntax.Statement) error {
 	_ = m.markUnknown(nil, assigns)
 	for _, body := range bodies {

@@ -20,7 +20,8 @@ type Program struct {
 // tree.
 func New(tree *syntax.Program, described *lang.Interface) *Program { return &Program{described, tree} }
 
-// callsOfContract is how many levels a call of another contract adds to the call depth in the first edition.
+// callsOfContract is how many levels of call depth a call to another contract uses up, under the first
+// edition of the contract language.
 const callsOfContract = 4
 
 func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {

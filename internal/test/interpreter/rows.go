@@ -37,7 +37,7 @@ func (m *machine) prepareScan(from []syntax.Source, i int, where []syntax.Expr) 
 }
 
 // scanRows calls fn for each row that the search finds, until fn returns false. During each call the row is
-// the last scope.
+// in the last element of m.scopes, where column names are looked up.
 func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) error {
 	at, isFound := len(m.scopes), false
 	m.scopes = append(m.scopes, scope{name: r.Alias, table: r.table, level: level})
@@ -92,7 +92,8 @@ func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error 
 	return err
 }
 
-// placeholderRow returns the row that represents, during prediction, every row that a search may find.
+// placeholderRow returns the row that stands for every row that a search may find, while the interpreter
+// predicts which rows a call will access.
 func (m *machine) placeholderRow(r *tableScan) lang.Row {
 	if m.cautious && r.Left { // the row may also be the all-NULL row of a LEFT JOIN
 		return lang.PredictedRow{Table: r.table}

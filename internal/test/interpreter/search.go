@@ -7,22 +7,24 @@ import (
 	"aergo/contract/lang"
 )
 
-// The second edition reads a table as if it had every index. It passes to the ledger the conditions that
-// compare a column with a known value, and any ordering by plain columns, and is charged only for the rows
-// found. docs/reference/aergosql.md has the rules.
+// In the second edition, a query reads a table as if the table had every possible index. The interpreter
+// passes to the ledger the conditions that compare a column with a known value, and any ordering by plain
+// columns. The call is charged only for the rows that are found. docs/reference/aergosql.md has the rules.
 
-// planner finds the search for one table of a statement.
+// planner decides which of a statement's conditions are used to search for the rows of one of its tables.
 type planner struct {
 	*machine
 	*tableScan
 	tables []scope // the tables of the statement
 	index  int     // the position of this table in tables
-	// unread are the tables whose rows are not known yet: this table and, for WHERE, the tables after it.
+	// unread are the tables whose rows are not known yet: the table being searched and, for conditions of the
+	// WHERE clause, the tables that follow it in the FROM clause.
 	unread []scope
 	parts  int // the number of expression nodes visited, for charging
 }
 
-// planSearch moves as many conditions on from[i] as possible into the search of r.
+// planSearch moves as many conditions on the table from[i] as possible into the search by which r finds that
+// table's rows.
 func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
 	p := &planner{machine: m, tableScan: r, index: i}
 	tables, err := p.scopesOf(from)
@@ -204,7 +206,8 @@ func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	return known
 }
 
-// isKnownQuery is isKnown for one SELECT.
+// isKnownQuery is like [planner.isKnown], for one SELECT: it reports whether all expressions of q can be
+// evaluated before the rows of the searched table are read.
 func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	own, err := p.scopesOf(q.From)
 	if err != nil {

@@ -55,7 +55,7 @@ type Ledger struct {
 	final *lightclient.Finality
 }
 
-// Ledger makes a ledger that its owner runs.
+// Ledger creates and serves a ledger whose blocks its owner makes, without a network of delegates.
 func (w *World) Ledger(name string) *Ledger { return w.Serve(name, "ada", w.Init(name, "ada")) }
 
 // Serve gives the open repository r an address, and a link client that acts as the identity who.
@@ -73,7 +73,8 @@ func (w *World) Network(name string, delegates int) *Ledger {
 	return l
 }
 
-// Found gives the ledger a new chain with the given delegates.
+// Found founds a network for the ledger: it replaces l.Chain with a new consensus chain that has the given
+// delegates.
 func (l *Ledger) Found(delegates ...key.Private) {
 	home, err := l.Home(l.t.Context())
 	must.Do(l.t, err)

@@ -27,7 +27,8 @@ func spentID(transaction []byte) string {
 	return hex.EncodeToString(id)
 }
 
-// unspent returns the coins after some blocks, by the ids of their transactions.
+// unspent returns the coins that are unspent at the end of chain, keyed by the ID of the transaction that
+// created each.
 func unspent(chain []Block) map[string]coin {
 	coins := map[string]coin{}
 	for height, b := range chain {

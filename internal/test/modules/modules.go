@@ -20,7 +20,7 @@ var Puppet string
 // Version returns a module that behaves like module, but has a different checksum for each name.
 func Version(module, name string) string { return module + Section(0, Sized(name)) }
 
-// Send returns the message that makes a Puppet send the given submessages.
+// Send returns the message that makes the test contract [Puppet] send the given CosmWasm submessages.
 func Send(submessages ...string) string {
 	return `say {"ok":{"messages":[` + strings.Join(submessages, ",") + `]}}`
 }
@@ -61,7 +61,7 @@ type Function struct {
 	Code                        string // without the final end instruction
 }
 
-// String returns the binary format.
+// String returns the module in WebAssembly's binary format.
 func (m Module) String() string {
 	var types, imports, declared, bodies []string
 	exports := slices.Clip(m.Exports)

@@ -43,7 +43,8 @@ type generator struct {
 	labels    []byte // the value type of each enclosing label, innermost last
 }
 
-// Label types other than value types: a block without a result, and a loop.
+// The types of branch targets that are not value types: emptyLabel stands for a block without a result, and
+// loopLabel for a loop.
 const emptyLabel, loopLabel = 0x40, 0
 
 // add generates the code of f and adds it to the module. The function has up to 48 locals that are set at the
@@ -132,8 +133,8 @@ func (g *generator) small(mask int32, depth int) string {
 	return g.values(I32, depth) + Const(mask) + "\x71"
 }
 
-// within calls code while a new label is in scope, and returns the generated code. The argument carries is
-// the label's type.
+// within calls the function code with a new WebAssembly branch label in scope, and returns the text that the
+// function generates. The label's type is given by the parameter carries.
 func (g *generator) within(carries byte, code func() string) string {
 	g.labels = append(g.labels, carries)
 	defer func() { g.labels = g.labels[:len(g.labels)-1] }()

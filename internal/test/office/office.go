@@ -112,7 +112,8 @@ func Print(path string) (string, error) {
 	return text, errors.Join(err, f.Close())
 }
 
-// Describe is Print for an open workbook.
+// Describe is like [Print], but takes a workbook that is already open. It returns a line of text for each
+// sheet and each named range.
 func Describe(f *excelize.File) (string, error) {
 	var out strings.Builder
 	for _, sheet := range f.GetSheetList() {

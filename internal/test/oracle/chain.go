@@ -26,7 +26,7 @@ type Entry struct {
 	before, after State // set if the transaction was applied
 }
 
-// Reason returns why the entry is excluded, or "" if it is not.
+// Reason returns why the entry's transaction is excluded, or "" if it is not.
 func (e *Entry) Reason() Reason {
 	switch {
 	case e.Failure == nil:
@@ -57,7 +57,7 @@ func (b *Block) Chain() []*Block {
 	return out
 }
 
-// Decided returns every entry on the chain, oldest first.
+// Decided returns the transactions, each with its verdict, of all blocks from the root to b, oldest first.
 func (b *Block) Decided() []*Entry {
 	var out []*Entry
 	for _, at := range b.Chain() {
@@ -66,7 +66,8 @@ func (b *Block) Decided() []*Entry {
 	return out
 }
 
-// Account returns the latest entry of every transaction on the chain. It scans the whole chain.
+// Account returns the latest verdict ([Entry]) on every transaction in the chain that ends at b. It scans the
+// whole chain.
 func (b *Block) Account() map[ID]*Entry {
 	out := map[ID]*Entry{}
 	for _, e := range b.Decided() {
@@ -100,7 +101,7 @@ func (b *Block) ancestors() map[*Block]bool {
 // Contains reports whether a is b, or is reachable from b through parents and merged source heads.
 func (b *Block) Contains(a *Block) bool { return b.ancestors()[a] }
 
-// run decides a transaction on top of the block and adds the entry.
+// run executes tx on the state of b, and appends to b an [Entry] with the transaction's verdict.
 func (b *Block) run(tx *Tx, merged bool, settled settlement) *Entry {
 	got := decide(b.State, tx, settled)
 	e := &Entry{Tx: tx, Merged: merged, Verdict: got.Verdict, Failure: got.Failure, ran: got.Ran}

@@ -60,16 +60,17 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	return d
 }
 
-// renumber converts the index of the failing operation to its index in the original transaction.
+// renumber converts the index of the operation that failed, if any, to that operation's index in the original
+// transaction. indexes gives the original index of each operation that was run.
 func (d *decision) renumber(indexes []int) {
 	if d.Failure != nil {
 		d.Failure.Op = indexes[d.Failure.Op]
 	}
 }
 
-// converge decides a transaction that consists of a single put. The row's existence and each field must match
-// either the author's view or the written value. If all match the written value, but not all match the
-// author's view, the transaction is a no-op.
+// converge returns the verdict on a transaction that consists of a single put. The row's existence and each
+// field must match either the value that the author saw or the value that the put writes. If all of them
+// match the written values, but not all match the values that the author saw, the transaction is a no-op.
 func converge(s State, op *Op) (Verdict, *Failure, State) {
 	row := s[op.Key]
 	if op.SawRow && row == nil {
@@ -92,8 +93,8 @@ func converge(s State, op *Op) (Verdict, *Failure, State) {
 }
 
 // canConverge reports whether a transaction that failed with f may still count as a no-op. That requires f to
-// be a conflict other than a missing row. It also requires that no operation is an addition, has Exact set,
-// or is a delta that may create its row.
+// be a conflict other than a missing row. It also requires that no operation adds to a number, has Exact set,
+// or is a change of a list that may create its row (Op.Create).
 func canConverge(ops []Op, f *Failure) bool {
 	if !f.Reason.isConflict() || f.Reason == RowMissing {
 		return false
@@ -120,8 +121,8 @@ func changesNothing(s State, ops []Op) bool {
 }
 
 // leavesEmptySet reports whether the last operation in ops removes an element from a set, after another
-// operation in ops has appended that element. It ignores a set that is assigned as a whole by an operation in
-// ops or in the list later.
+// operation in ops has appended that element. It ignores a set that is assigned as a whole by any operation
+// in either of its two arguments.
 func leavesEmptySet(ops, later []Op) bool {
 	last := &ops[len(ops)-1]
 	if last.Kind != Remove {

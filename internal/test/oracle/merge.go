@@ -5,7 +5,7 @@ import "slices"
 // Mode selects how a merge handles conflicts.
 type Mode string
 
-// The modes.
+// The ways in which a merge can handle conflicts.
 const (
 	Exclude Mode = "exclude"
 	Ours    Mode = "ours"
@@ -32,7 +32,7 @@ type Answer struct {
 // strict merge refuses that.
 func (a *Answer) LeavesOut() bool { return len(a.Excluded)+a.Inherited+len(a.Overruled) > 0 }
 
-// count adds e to the totals of a.
+// count adds the verdict on one transaction, e, to the totals in the result a.
 func (a *Answer) count(e *Entry) {
 	switch {
 	case e.Verdict == Dropped:
@@ -53,8 +53,8 @@ func (a *Answer) count(e *Entry) {
 type MergeOptions struct {
 	Mode     Mode
 	Producer string
-	// MayStand reports whether a block by the given producer may join the target's own chain. If it is nil,
-	// every block may.
+	// MayStand reports whether a block by the given producer may become part of the target branch's own chain
+	// of blocks. If MayStand is nil, every block is allowed.
 	MayStand func(producer string) bool
 }
 
@@ -137,8 +137,9 @@ func Disputed(a, b *Block) bool {
 	return disputed
 }
 
-// disputes returns the target's excluded entries that the source has applied, in the order of the target's
-// chain, and whether the two heads are Disputed.
+// disputes returns the entries of the transactions that the target has excluded and the source has applied,
+// in the order of the target's chain. It also reports whether the two heads disagree on any transaction; see
+// [Disputed].
 func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 	there := source.Account()
 	for _, e := range target.CurrentEntries() {
@@ -154,7 +155,9 @@ func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 	return overruled, disputed
 }
 
-// mayStand reports whether all blocks of the source's chain may join the target's chain.
+// mayStand reports whether the target may take over the source's blocks as they are. That requires
+// how.MayStand, if set, to accept the producer of each block in the source's chain that the target's chain
+// lacks.
 func (how *MergeOptions) mayStand(target, source *Block) bool {
 	ours := map[*Block]bool{}
 	for _, b := range target.Chain() {
@@ -195,7 +198,8 @@ func countAlreadyDecided(target, source *Block) int {
 	return len(made)
 }
 
-// inherit copies an exclusion or a drop from the source into b, and returns the new entry.
+// inherit adds to b an entry for a transaction that the merge's source has excluded or dropped, with the same
+// verdict as the source's entry e. It returns the new entry.
 func (b *Block) inherit(e *Entry, source *Block) *Entry {
 	got := &Entry{Tx: e.Tx, Merged: true, Verdict: e.Verdict}
 	if e.Verdict == Excluded {

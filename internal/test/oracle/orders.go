@@ -51,7 +51,7 @@ func Pick(head *Block, producer string, txs []*Tx) (Answer, error) {
 	return a, nil
 }
 
-// ExcludedHere returns the entries that are excluded on head, in the order shown to users: newest block
+// ExcludedHere returns the transactions that are excluded on head, in the order shown to users: newest block
 // first, and in block order within a block. For the order of a replay, see OpenHere.
 func ExcludedHere(head *Block) []*Entry {
 	var out []*Entry
@@ -68,8 +68,8 @@ func ExcludedHere(head *Block) []*Entry {
 	return out
 }
 
-// OpenHere returns the transactions that are excluded on head in chain order, which is the order in which a
-// replay of all of them runs.
+// OpenHere returns the transactions that are excluded on head. They are in the order of the chain, which is
+// the order in which a replay of all of them runs.
 func OpenHere(head *Block) (txs []*Tx) {
 	for _, e := range head.CurrentEntries() {
 		if e.Verdict == Excluded {
@@ -105,7 +105,7 @@ func Drop(head *Block, producer string, txs []*Tx) Answer {
 }
 
 // decideAgain calls decide, in a new block, for each of txs that is excluded on head. The other transactions
-// count as Already.
+// are counted in Answer.Already.
 func decideAgain(head *Block, producer string, txs []*Tx, decide func(*Block, *Tx) *Entry) (*Block, Answer) {
 	account := head.Account()
 	b := head.next(producer)

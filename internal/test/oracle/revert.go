@@ -45,7 +45,8 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	return d, nil
 }
 
-// inverse returns the operations that undo e on the state now, last row first.
+// inverse returns the operations that undo the transaction e on the given current state. They undo its rows
+// in the reverse of the order in which e first touched them.
 func inverse(now State, e *Entry) ([]Op, error) {
 	var keys []string // in the order in which the transaction first touched them
 	for i := range e.ran {

@@ -11,9 +11,10 @@ type settledRow struct {
 	fields map[string]bool
 }
 
-// removeSettled returns ops without the rows and fields that s lets the merge skip, and the original index of
-// each remaining operation. Only puts lose individual fields. A put that loses all its fields is removed if
-// its author saw the row; otherwise the put still creates the row.
+// removeSettled returns ops without the rows and fields that the merge may skip according to s, and the
+// original index of each remaining operation. Individual fields are removed only from Put operations. A Put
+// that is left without fields is removed if the row existed for its author; otherwise the Put stays, since it
+// creates the row.
 func (s settlement) removeSettled(ops []Op) (left []Op, indexes []int) {
 	for i, op := range ops {
 		row, known := s[op.Key]
@@ -88,9 +89,9 @@ func settleRow(target Row, ops []Op) settledRow {
 	return settleFields(target, ops, wasThere)
 }
 
-// settleFields returns the fields that a merge can skip, because the last value that puts write to them
-// equals either the value that the first writer saw or the target's value. If the row already existed and all
-// its written fields can be skipped, the whole row is skipped.
+// settleFields returns the fields that a merge can skip. A field can be skipped if the last value that the
+// operations in puts write to it equals either the value that its first writer saw or the target's value. If
+// the row already existed and all its written fields can be skipped, the whole row is skipped.
 func settleFields(target Row, puts []Op, wasThere bool) settledRow {
 	seen, last := map[string]Value{}, map[string]Value{}
 	for i := range puts {

@@ -10,8 +10,8 @@ import (
 // of any kind, $Y for bytes, $V for a variable to assign, $H for a huge number, and $F for a function. $a and
 // $b bring the columns of the table a or b into scope for the rest of the template.
 
-// forms holds the templates that are valid in the first edition, and the templates that the second edition
-// adds.
+// forms holds templates for generating random contract code: the templates that are valid in the first
+// edition, and the templates that the second edition adds.
 type forms struct{ first, second []string }
 
 var wildNumbers = forms{[]string{
@@ -61,10 +61,12 @@ var wildStatements = forms{[]string{
 	"SEND shop.c.f($E) WITHIN $N BLOCKS",
 }}
 
-// isWildNow randomly decides whether the next form is a wild form.
+// isWildNow randomly decides whether the next piece of program text comes from a wild template, which mixes
+// kinds of values and so is often refused at run time.
 func (w *Writer) isWildNow() bool { return w.IsWild && w.IntN(2) == 0 }
 
-// wildExpr returns a wild expression from the forms f, or occasionally an expression of any kind.
+// wildExpr generates an expression from one of the templates in f, which use the whole language and mix kinds
+// of values. Occasionally it generates an expression of any kind instead.
 func (w *Writer) wildExpr(depth int, f forms) string {
 	if w.IntN(25) == 0 {
 		return w.anyExpr(depth)
@@ -76,7 +78,8 @@ func (w *Writer) anyExpr(depth int) string {
 	return w.form(depth, []string{"$N", "$N", "$N", "$T", "($C)"}, "$L", "$Y")
 }
 
-// fillWild returns the text for a letter that only wild forms have.
+// fillWild returns the source text that replaces a placeholder letter in a program template. It handles the
+// letters that only the templates in this file use.
 func (w *Writer) fillWild(letter byte, depth int) string {
 	switch letter {
 	case 'E':

@@ -21,8 +21,8 @@ CREATE FUNCTION fill() AS
 END;
 `
 
-// Writer generates random programs, most of whose calls run a long way before any refusal. Each program has a
-// function fill that inserts some rows.
+// Writer generates random contracts. Most of their calls execute many statements before they are refused, if
+// they are refused at all. Each contract has a function named fill that inserts some rows.
 type Writer struct {
 	*rand.Rand
 	Edition int

@@ -50,8 +50,9 @@ func sameSet(a, b []object.Hash) bool {
 	return slices.Equal(slices.Compact(a), slices.Compact(b))
 }
 
-// undoMergeChanges returns the operations that restore the rows that the automatic merge changed, but that
-// the original commit i left as in its first parent. edits describes each operation in words.
+// undoMergeChanges finds the rows that aergo's automatic merge has changed although commit i of the replayed
+// history did not change them from its first parent. It returns the operations that restore these rows. edits
+// describes each operation in words.
 func (p *player) undoMergeChanges(ctx context.Context, i int, head object.Hash) (steps []table.Spec, edits []string, err error) {
 	c := &p.history.Commits[i]
 	named := map[string]bool{}

@@ -33,7 +33,7 @@ type Merge struct {
 	HandEdits  []string // a description of each manual change beyond the automatic merge
 }
 
-// Cells compares a merge with a three-way merge by cell.
+// Cells is the result of comparing aergo's merge with a reference three-way merge that works cell by cell.
 type Cells struct {
 	Conflicts int      // rows that the three-way merge cannot decide
 	Differ    []string // table and key of each row that both merged, but differently

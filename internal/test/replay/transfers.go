@@ -99,7 +99,7 @@ func readBalance(to *[]Balance) func(line []byte) error {
 	}
 }
 
-// isAmount reports whether s is a non-negative integer in plain form.
+// isAmount reports whether s is a non-negative integer in standard decimal notation.
 func isAmount(s string) bool { return !strings.HasPrefix(s, "-") && value.IsInteger([]byte(s)) }
 
 func (t *Transfers) readBlock(line []byte, transfers map[uint64][]Transfer) error {
@@ -241,8 +241,8 @@ func (p *transferPlayer) pay(ctx context.Context, b *TransferBlock, side, sides 
 	return err
 }
 
-// updateDigest advances the digest to the checked-out head, using the differences that the repository
-// reports.
+// updateDigest updates the checksum of the balances ([Digest]) to match the checked-out head, using the
+// differences that the repository reports.
 func (p *transferPlayer) updateDigest(ctx context.Context) error {
 	head, err := p.repo.Resolve(ctx, "HEAD")
 	if err != nil {
@@ -263,8 +263,8 @@ func (p *transferPlayer) updateDigest(ctx context.Context) error {
 	return err
 }
 
-// applyBalance calls change on the digest for a non-zero balance, and returns 1. For a zero or missing
-// balance it returns 0.
+// applyBalance calls change to add a non-zero balance to p.digest, or to remove it from there. It returns the
+// number of balances that it has passed to change: 1, or 0 for a zero or missing balance.
 func (p *transferPlayer) applyBalance(k Key, balance []byte, change func(*Digest, []byte)) uint64 {
 	n, ok := value.AsNumber(balance)
 	if !ok || n.Coefficient.Sign() == 0 || len(k) != 2 {

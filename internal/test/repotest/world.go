@@ -29,13 +29,14 @@ type World struct {
 	locks map[string]lock.Lock
 }
 
-// NewWorld returns a world in memory.
+// NewWorld returns a [World], a set of test repositories on one machine, that keeps its repositories in
+// memory.
 func NewWorld(t testing.TB) *World {
 	t.Helper()
 	return &World{T: t, Opts: Options(t, "bob", "carol", "mallory"), Paths: map[string]billy.Filesystem{}, locks: map[string]lock.Lock{}}
 }
 
-// NewWorldOnDisk returns a world on disk.
+// NewWorldOnDisk is like [NewWorld], but the test repositories are stored on disk.
 func NewWorldOnDisk(t testing.TB) *World {
 	t.Helper()
 	w := NewWorld(t)

@@ -12,7 +12,7 @@ import (
 // adjacent, so that line-based tools can merge the changes too.
 type Side int
 
-// The sides.
+// The two sides of a merge.
 const (
 	Left Side = iota
 	Right
@@ -40,8 +40,8 @@ func (c Changes) row(i int) int {
 	if c.Contiguous {
 		return c.Rows/8 + int(side)*(c.Rows/2) + i
 	}
-	// The table is divided into Count strata, and each stratum into one half per side. The last row of each
-	// half is never changed.
+	// The table is divided into Count ranges of rows, and each range into two halves, one for each side of
+	// the merge. The last row of each half is never changed.
 	from, to := c.Rows*i/c.Count, c.Rows*(i+1)/c.Count
 	half := (to - from) / 2
 	if half < 2 {

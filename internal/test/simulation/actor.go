@@ -9,7 +9,8 @@ import (
 	"aergo/repo"
 )
 
-// actor is one person acting at one site during one step. The operations of a history are its methods.
+// actor is a simulated person who works in one repository's folder (a [site]) during one step of a
+// simulation. The operations that a simulation can perform are its methods.
 type actor struct {
 	*world
 	*site
@@ -127,8 +128,10 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	return succeeded && a.violation == nil
 }
 
-// applySome applies the longest prefix of effects that agrees with the actual state after the command. If no
-// prefix agrees, it applies all effects, so that the invariants report the difference.
+// applySome updates the model after a command that may have done only some of its steps. Each element of
+// effects makes the model's change for one step. applySome applies the longest prefix of effects after which
+// the model agrees with the actual repositories. If no prefix agrees, it applies all effects, so that the
+// invariants report the difference.
 func (a *actor) applySome(effects []effect) {
 	var own, hub *repository
 	remember := func() {
@@ -149,8 +152,8 @@ func (a *actor) applySome(effects []effect) {
 // state returns a description of all state that a failed command must leave unchanged.
 func (a *actor) state() string { return a.view.state() + "and in the hub\n" + a.hub.view.state() }
 
-// versionAt returns the edits at a revision of the actor's repository. known is false if there is no such
-// revision, or if it was never the head of a branch after a command.
+// versionAt returns the set of edits that the model has recorded for a revision of the actor's repository.
+// known is false if there is no such revision, or if no command ever left a branch at that revision.
 func (a *actor) versionAt(revision string) (edits set, known bool) {
 	_ = a.inspect(a.site, func(r *repo.Repo) error { // on an error, known stays false
 		block, err := r.Resolve(a.ctx, revision)

@@ -38,8 +38,8 @@ func (all branchEdits) fateOf(e *edit) fate {
 	return result
 }
 
-// isRevived reports whether a decision or a revert may have made e visible again, and was not overwritten
-// since.
+// isRevived reports whether a decision on a conflict, or a revert, may have made the edit e visible again,
+// and e's cell has not been overwritten since.
 func (all branchEdits) isRevived(e *edit) bool {
 	return all.any(func(reviver *edit) bool {
 		return reviver.revives.has(e) && !all.any(func(later *edit) bool {
@@ -48,8 +48,8 @@ func (all branchEdits) isRevived(e *edit) bool {
 	})
 }
 
-// isRemoved reports whether a person who saw e has deleted its row, column or table. It is always false for
-// an addition, because a row that survives its deletion keeps all additions.
+// isRemoved reports whether a person who saw the edit e has deleted its row, column or table. It is always
+// false if e adds to a counter, because a row that survives its deletion keeps all such additions.
 func (all branchEdits) isRemoved(e *edit) bool {
 	return e.kind != addition && all.any(func(other *edit) bool {
 		return other.kind == removal && other.contains(e.cell) && other.seen.has(e)
@@ -79,9 +79,10 @@ func (all branchEdits) fateByReversals(e *edit) fate {
 	return optional
 }
 
-// fateByDecisions returns the fate of e as far as conflict resolutions determine it: [void] for a value that
-// lost a conflict. A rejected amount is [optional], because it may remain on a branch that has already
-// counted it. A rejected value of a deleted row is optional too, because it reappears if the row does.
+// fateByDecisions returns the [fate] of the edit e as far as conflict resolutions determine it. A value that
+// lost a conflict is [void]. A rejected addition or transfer is [optional], because it may remain on a branch
+// that has already counted it. A losing value in a deleted row is optional too, because it reappears if the
+// row does.
 func (all branchEdits) fateByDecisions(e *edit) fate {
 	switch {
 	case !all.any(func(other *edit) bool { return other.givesUp.has(e) }):
@@ -92,8 +93,9 @@ func (all branchEdits) fateByDecisions(e *edit) fate {
 	return void
 }
 
-// fateByWrites returns the fate of e as far as later writes determine it. An overwritten value is [void],
-// unless the newer value was reverted or rejected, or may belong to another row with the same key.
+// fateByWrites returns whether a branch must, may or must not show the edit e (see [fate]), judging only by
+// later writes to the same cell. An overwritten value is [void], unless the newer value was reverted or
+// rejected, or may belong to another row with the same key.
 func (all branchEdits) fateByWrites(e *edit) fate {
 	if e.kind != write && e.kind != insertion {
 		return due
@@ -111,10 +113,10 @@ func (all branchEdits) fateByWrites(e *edit) fate {
 	return result
 }
 
-// isContested reports whether a merge could legitimately report a conflict about e. That is the case if e
-// depends on other rows, if its row was created twice, if its column was dropped by an author who had not
-// seen it, or if its cell has a concurrent edit. A concurrent decision to leave its row deleted counts as
-// such an edit.
+// isContested reports whether a merge could legitimately report a conflict about the edit e. That is the case
+// if e depends on other rows, if its row was created twice, if its column was dropped by an author who had
+// not seen e, or if its cell has a concurrent edit. A concurrent decision to leave the row of e deleted
+// counts as such an edit.
 func (all branchEdits) isContested(e *edit) bool {
 	return e.dependent || all.wasMadeTwice(e.wholeRow()) || all.any(func(other *edit) bool {
 		isConcurrent := other != e && !other.seen.has(e) && !e.seen.has(other)
@@ -151,8 +153,8 @@ func (all branchEdits) hasRivals(row cell) bool {
 	})
 }
 
-// wasMadeTwice reports whether row was created or restored more than once, so that an addition may belong to
-// an earlier row with the same key.
+// wasMadeTwice reports whether row was created or restored more than once. If so, an increment or other
+// relative change may belong to an earlier row with the same key.
 func (all branchEdits) wasMadeTwice(row cell) bool {
 	insertions := all.filter(func(e *edit) bool { return e.kind == insertion && e.wholeRow() == row })
 	return len(insertions) > 1 || all.any(func(e *edit) bool {

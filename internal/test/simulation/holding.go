@@ -20,7 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// holding is the content of a ledger's master at one head, as far as the invariants need it. It is immutable.
+// holding is a copy of the data on a ledger's branch master at one head, such as balances and messages. It
+// has only the data that the simulation needs to check its invariants. It is immutable.
 type holding struct {
 	head   object.Hash
 	frozen string // the reasons why links are frozen; empty if none is
@@ -82,7 +83,7 @@ func envelopeOf(row link.Record) envelope {
 	return e
 }
 
-// itemsOf returns the items of a person, in order.
+// itemsOf returns the sorted keys of h.items that belong to a person.
 func (h *holding) itemsOf(person string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(h.items)), func(item string) bool { return h.items[item] != person })
 }
@@ -143,7 +144,8 @@ func (w *world) readerAt(r *repo.Repo, revision string) tableReader {
 	}
 }
 
-// updateHolding rereads a ledger's master if its head has moved.
+// updateHolding refreshes w.holdings[at], the simulation's copy of the contents of a ledger's branch master,
+// if the head of that branch has moved.
 func (w *world) updateHolding(at *site, r *repo.Repo) error {
 	head, err := r.Resolve(w.ctx, master)
 	if was := w.holdings[at]; err != nil || was != nil && was.head == head.ID {
@@ -193,7 +195,8 @@ func (w *world) readLeaving(h *holding, r *repo.Repo, rows handover.Handover) er
 	return err
 }
 
-// readAssets reads the tokens, the items, and the messages that carry them.
+// readAssets reads the token balances, the assets of the contract items, and the messages that carry both
+// between ledgers.
 func (h *holding) readAssets(read tableReader) error {
 	sum := func(total *int64, column string) func(link.Record) {
 		return func(row link.Record) { *total += int64(row.Number(column)) }
@@ -228,7 +231,8 @@ func (h *holding) readAssets(read tableReader) error {
 	})
 }
 
-// readPermits reads a ledger's own permits, and its quotes of the other ledgers' permits.
+// readPermits reads the rows of a ledger's own test table "permits", and the rows that the ledger has quoted
+// from that table of the other ledgers.
 func (h *holding) readPermits(read tableReader, ledger string) (err error) {
 	for _, source := range otherLedgers(ledger) {
 		if h.quotes[source], err = readQuotes(read, source); err != nil {

@@ -34,7 +34,8 @@ func invariants() []func(audit) *violation {
 	}
 }
 
-// checkInvariants returns the first invariant that a site's view violates.
+// checkInvariants checks a snapshot of the simulated repository s against the model, and returns the first
+// violation of an invariant, or nil.
 func checkInvariants(m *model, s *site) *violation {
 	a := audit{view: s.view, site: s, model: m, edits: m.list(s.repo.checkedOut().all())}
 	for _, check := range invariants() {
@@ -46,8 +47,8 @@ func checkInvariants(m *model, s *site) *violation {
 	return nil
 }
 
-// checkBranches checks that a block corresponds to the same edits wherever it is a head. It also checks the
-// checked-out branch, its merge logic, and whether it has pending edits.
+// checkBranches checks that all branches whose head is the same block have the same edits in the model. It
+// also checks which branch is checked out, that branch's merge logic, and whether it has pending edits.
 func checkBranches(a audit) *violation {
 	r := a.site.repo
 	for _, name := range slices.Sorted(maps.Keys(r.branches)) {
@@ -165,8 +166,8 @@ func checkCounters(a audit) *violation {
 	return nil
 }
 
-// expectedCount returns the sum of a counter's additions. An optional addition is included if the actual
-// value got includes it.
+// expectedCount returns the sum of the additions that a counter should show. An addition that the model
+// allows to be either applied or not is included if the counter's actual value, got, includes it.
 func (a audit) expectedCount(counter cell, got int64) int64 {
 	var sum int64
 	for _, e := range a.edits {
@@ -237,8 +238,8 @@ func explains(transfers branchEdits, differences map[string]int64) bool {
 	return explains(transfers[1:], differences) || explains(transfers[1:], rest)
 }
 
-// checkReferences checks that every order refers to an existing supplier, if the table has a rule that
-// requires it.
+// checkReferences checks that every row of the table orders refers to an existing supplier, if that table has
+// a rule that requires it.
 func checkReferences(a audit) *violation {
 	t := a.table(orders)
 	for _, key := range t.keys() {

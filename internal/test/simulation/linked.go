@@ -23,7 +23,7 @@ import (
 // There is no model of edits. No command is forced, so whether a command succeeds or is refused, the supply
 // must stay the same and all quotes must be correct. See supply.go and quotes.go.
 
-// linkedSite is a folder of a linked history.
+// linkedSite describes one repository folder in a simulation of linked ledgers.
 type linkedSite struct{ name, identity, origin string }
 
 // linkedSites returns the three ledgers, and then their clones.
@@ -66,7 +66,7 @@ type ledgerBlock struct {
 	id     object.Hash
 }
 
-// linkedState is the part of a world that only linked histories use.
+// linkedState is the part of a simulation's state ([world]) that only simulations of linked ledgers use.
 type linkedState struct {
 	holdings  map[*site]*holding // each ledger's contents after the last command
 	permitsAt map[ledgerBlock]permitTable
@@ -82,7 +82,7 @@ type linkedState struct {
 	waited      time.Duration // extra time added to the clock
 }
 
-// playLinked plays a linked history.
+// playLinked runs a simulation with three ledgers that link to each other, following the steps of plan.
 func playLinked(ctx context.Context, plan Plan, opts Options) (_ Result, err error) {
 	stage := opts.Stage
 	if stage == nil {
@@ -107,9 +107,9 @@ func playLinked(ctx context.Context, plan Plan, opts Options) (_ Result, err err
 	return result, stage.clear()
 }
 
-// settleLinked ends a linked history: everybody merges their work into master and pushes it, interrupted
-// splits are run again, and relays deliver all remaining messages. Afterwards no message may be in transit,
-// and one of the ledgers must pass verify.
+// settleLinked ends a simulation of linked ledgers: everybody merges their work into master and pushes it,
+// interrupted splits are run again, and relays deliver all remaining messages. Afterwards no message may be
+// in transit, and one of the ledgers must pass "aergo verify".
 func (w *world) settleLinked() {
 	for _, at := range slices.DeleteFunc(w.sites(), w.awaitsRows) {
 		if !w.hasWorked[at] {
@@ -185,7 +185,8 @@ func (w *world) countMessages() map[string]int {
 	return counts
 }
 
-// try runs a command of a linked history, which may be refused, and checks the ledgers afterwards.
+// try runs a command in a simulation of linked ledgers, and checks the ledgers afterwards. A refusal of the
+// command is not a failure of the test.
 func (a *actor) try(line string) bool {
 	if a.violation != nil {
 		return false
@@ -207,7 +208,8 @@ func (a *actor) try(line string) bool {
 	return a.last.exit == problem.ExitDone && a.violation == nil
 }
 
-// adoptNewLedger adds a site for the repository that the last split created, even if the split then failed.
+// adoptNewLedger adds the repository that the last split created to the simulation's repositories, even if
+// the split then failed.
 func (w *world) adoptNewLedger() {
 	if len(w.splits) == 0 {
 		return
@@ -221,7 +223,7 @@ func (w *world) adoptNewLedger() {
 	}
 }
 
-// ledgers returns the sites that are not clones.
+// ledgers returns the simulation's repositories that are not clones.
 func (w *world) ledgers() []*site {
 	return slices.DeleteFunc(w.sites(), func(s *site) bool { return s.remote != "" })
 }
@@ -250,8 +252,9 @@ func (w *world) openPath(ctx context.Context, path string, by local.User) (*repo
 	return by.Options(path).OpenPath(ctx, path)
 }
 
-// managedSiteAt returns the site at path if the simulation must open its repository itself, because
-// repositories stay open or may be on the faulty disk. Otherwise it returns nil.
+// managedSiteAt returns the simulated person's folder ([site]) at path, if the simulation itself must open
+// the repository there. That is the case if repositories stay open between commands, or may be on the disk
+// that injects faults. Otherwise it returns nil.
 func (w *world) managedSiteAt(path string) *site {
 	if !w.plan.StaysOpen && w.disk == nil {
 		return nil

@@ -126,7 +126,8 @@ func (r *repository) committed() set {
 	return all
 }
 
-// model records every edit of a history, and the edits that each head has had.
+// model records every edit made in a simulated history and, for each block that has been a branch's head, the
+// set of edits that the block includes.
 type model struct {
 	edits    []*edit
 	versions map[string]set // by block ID, which is opaque to the model
@@ -148,8 +149,9 @@ func (m *model) list(s set) []*edit {
 	return edits
 }
 
-// differOnlyInDecisions reports whether two sets have the same edits apart from decisions. A merge that was
-// allowed to resolve conflicts may have found none, and then its decision is in no block.
+// differOnlyInDecisions reports whether two sets have the same edits, apart from conflict resolutions. The
+// model records a resolution for each merge that was allowed to resolve conflicts. If that merge found no
+// conflict, no block holds the resolution.
 func (m *model) differOnlyInDecisions(a, b set) bool {
 	differences := m.list(a.minus(b).union(b.minus(a)))
 	return !slices.ContainsFunc(differences, func(e *edit) bool { return e.kind != decision })
@@ -163,8 +165,8 @@ func (m *model) stage(b *branch, edits set) {
 	}
 }
 
-// commit commits the pending edits of the checked out branch. An author has seen all that was committed
-// before, even if it arrived while the edit was pending.
+// commit commits the pending edits of the checked out branch. Each edit counts as having seen all edits
+// committed on the branch so far, including edits that arrived while it was pending.
 func (m *model) commit(r *repository) {
 	b := r.checkedOut()
 	for _, e := range m.list(b.pending) {

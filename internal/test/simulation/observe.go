@@ -43,7 +43,7 @@ func (w *world) observe(s *site) {
 	}
 }
 
-// committedView returns a site's view without the pending transactions.
+// committedView returns a snapshot of the simulated clone s without its pending transactions.
 func (w *world) committedView(s *site) *view {
 	v := s.view
 	if v.pending > 0 {
@@ -58,7 +58,8 @@ func (w *world) committedView(s *site) *view {
 	return v
 }
 
-// verify executes the blocks of a site's branch again.
+// verify executes the blocks of the checked-out branch again, in the simulated repository s, and reports any
+// failure as a violation.
 func (w *world) verify(s *site) {
 	err := w.inspect(s, func(r *repo.Repo) error {
 		if _, err := r.Verify(w.ctx, repo.VerifyRequest{}); err != nil {
@@ -74,7 +75,8 @@ func (w *world) verify(s *site) {
 	}
 }
 
-// checkAndRecord checks the invariants at a site, and records the edits that correspond to each of its heads.
+// checkAndRecord checks the invariants in the simulated repository s, and records in the model which edits
+// the head of each of its branches contains.
 func (w *world) checkAndRecord(s *site) {
 	if w.violation != nil {
 		return
@@ -85,8 +87,9 @@ func (w *world) checkAndRecord(s *site) {
 	}
 }
 
-// checkPublished checks that the last command has not removed an edit from the branch where it was committed
-// while another repository has it. If that edit were committed again, it would count twice.
+// checkPublished checks that the last command has not taken back an edit that another repository already has.
+// Taking back means removing the edit from the branch on which it was committed. If that edit were committed
+// again, it would count twice.
 func (a *actor) checkPublished(before *repository) *violation {
 	if a.violation != nil {
 		return nil

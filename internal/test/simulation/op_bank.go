@@ -21,7 +21,8 @@ const bankSource = "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER 
 	"UPDATE accounts SET balance = balance - amount WHERE id = payer; " +
 	"UPDATE accounts SET balance = balance + amount WHERE id = payee; END;"
 
-// bankFamily moves money by calls of a contract, and by transactions of two operations.
+// bankFamily returns the group of operations that move money, by calls of a contract and by transactions that
+// change two rows.
 func bankFamily() family {
 	return family{setup: (*actor).createBank, operations: []operation{
 		{"call", 6, (*actor).payByCall},
@@ -38,8 +39,8 @@ func (a *actor) createBank() {
 	a.prepare(fmt.Sprintf(`sql "INSERT INTO %s VALUES ('a', %[2]d), ('b', %[2]d), ('c', %[2]d)"`, accounts, openingBalance))
 }
 
-// newTransfer returns a transfer that is large enough for two of them to overdraw an account. Its amount is
-// even, so no addition has the same.
+// newTransfer returns a transfer that is so large that two such transfers overdraw an account. Its amount is
+// even, so that it differs from the amount of every addition.
 func (a *actor) newTransfer() edit {
 	order := a.random.Perm(3)
 	count := len(branchEdits(a.model.edits).filter(func(e *edit) bool { return e.kind == transfer }))

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// branchFamily works with local branches and tags.
+// branchFamily returns the simulated operations on local branches and tags.
 func branchFamily() family {
 	return family{operations: []operation{
 		{"checkout-new", 3, (*actor).checkOutNew},

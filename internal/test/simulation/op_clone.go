@@ -1,6 +1,7 @@
 package simulation
 
-// cloneFamily replaces clones by partial ones.
+// cloneFamily returns the operations that replace a clone by a shallow clone or a clone without file
+// contents, and that fetch more history into a clone.
 func cloneFamily() family {
 	return family{operations: []operation{
 		{"clone-shallow", 3, func(a *actor) bool {
@@ -11,7 +12,7 @@ func cloneFamily() family {
 	}}
 }
 
-// cloneAgain discards the actor's clone, including all unpushed work, and clones the hub again.
+// cloneAgain discards the actor's clone, including all unpushed work, and clones the shared repository again.
 func (a *actor) cloneAgain(options string) bool {
 	a.emptyFolder()
 	a.prepare("clone ../" + hubFolder + " . " + options)

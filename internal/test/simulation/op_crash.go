@@ -16,8 +16,8 @@ import (
 	"aergo/repo"
 )
 
-// crashFamily schedules a power failure after a random number of writes, during whichever later command makes
-// them.
+// crashFamily returns the operation that schedules a power failure. The failure comes after a random number
+// of further writes, in whichever command makes the last of these writes.
 func crashFamily() family {
 	return family{operations: []operation{
 		{"crash", 8, func(a *actor) bool {
@@ -86,7 +86,8 @@ type faultyDisk struct {
 	outside folderCopy // the actor's other files at the crash
 }
 
-// isOutside reports whether a file of a site's folder is reached through the operating system.
+// isOutside reports whether aergo accesses a file in a site's folder directly through the operating system,
+// so that the file is not on the faulty disk.
 func isOutside(name string) bool {
 	rest, isInRepository := strings.CutPrefix(name, rpc.RepositoryFolder+"/")
 	first, _, _ := strings.Cut(rest, "/")
@@ -134,7 +135,8 @@ func (d *faultyDisk) unmount() error {
 	return nil
 }
 
-// open opens the repository of a mounted site.
+// open opens the repository in the folder of the [site] s. The folder's files must have been copied to d, the
+// disk that injects faults.
 func (d *faultyDisk) open(s *site, opts repo.Options) (*repo.Repo, error) {
 	folder, err := d.fs.Chroot(s.folder + "/" + rpc.RepositoryFolder)
 	if err != nil {
@@ -146,7 +148,7 @@ func (d *faultyDisk) open(s *site, opts repo.Options) (*repo.Repo, error) {
 // folderCopy holds the contents of files, by path relative to a folder.
 type folderCopy map[string][]byte
 
-// copyFolder reads the regular files below a folder that match.
+// copyFolder reads into memory each regular file below folder for whose name match returns true.
 func copyFolder(folder string, match func(name string) bool) (folderCopy, error) {
 	files, root := folderCopy{}, os.DirFS(folder)
 	return files, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {

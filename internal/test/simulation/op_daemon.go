@@ -12,7 +12,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// daemonFamily lets some people reach the hub through a daemon, while others keep using its folder.
+// daemonFamily returns the simulated operations by which some people reach the central repository (the hub)
+// through a daemon, while others keep using that repository's folder.
 func daemonFamily() family {
 	return family{operations: []operation{
 		{"use-daemon", 6, (*actor).useDaemon},

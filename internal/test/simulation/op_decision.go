@@ -64,7 +64,8 @@ func (a *actor) replayFirst() bool {
 	return a.call("excluded replay $tx", replay, a.decide(everywhere))
 }
 
-// replayChanged replays the only excluded write of the table stock, with a new value.
+// replayChanged replays an excluded write to the table "stock", with a new value. It does nothing unless
+// exactly one transaction is excluded.
 func (a *actor) replayChanged() bool {
 	if len(a.view.excluded) != 1 {
 		return false
@@ -88,8 +89,8 @@ func (a *actor) nameFirstConflict() string {
 	return id
 }
 
-// commitAlone commits edits in the model while other pending edits stay pending, as commands that make their
-// own commit do.
+// commitAlone records in the simulation's model that edits are committed by themselves, and that all other
+// uncommitted edits stay uncommitted. It models the commands that make their own commit.
 func (a *actor) commitAlone(edits ...edit) {
 	b := a.branch()
 	pending := b.pending
@@ -101,17 +102,19 @@ func (a *actor) commitAlone(edits ...edit) {
 
 func everywhere(*edit) bool { return true }
 
-// decide returns the effect of a command that resolves the conflicts among the edits that inScope selects.
+// decide returns a function that updates the model after a command has resolved the conflicts among the edits
+// that inScope selects.
 func (a *actor) decide(inScope func(*edit) bool) effect {
 	return func() {
 		a.recordDecision(a.site, func(e *edit) bool { return inScope(e) && a.before.isOpen(e.cell) })
 	}
 }
 
-// recordDecision commits a conflict resolution to the model of the branch that a site has checked out.
+// recordDecision commits a conflict resolution to the model of the branch that is checked out in the
+// simulated clone s.
 //
 // The model does not predict which side wins, since that would require the merge rules. It reads the winner
-// from the site's actual tables, and allows only edits that could legitimately conflict to lose. Any other
+// from the clone's actual tables, and allows only edits that could legitimately conflict to lose. Any other
 // value that has vanished is still expected to be shown.
 func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	if _, isOld := w.model.versions[s.view.head()]; isOld {

@@ -40,7 +40,8 @@ func (a *actor) createTickets() {
 	a.prepare(portLine("CREATE TABLE replies (id text PRIMARY KEY, ticket varchar(9) NOT NULL REFERENCES tickets%s)", options))
 }
 
-// newRowIn returns the insertion of a row whose key is a new word. A reference may cause its exclusion.
+// newRowIn returns the insertion of a row whose key is a new word. A reference rule of the table may cause
+// the insertion to be excluded.
 func (a *actor) newRowIn(table string) edit {
 	key := a.newWord(table[:1])
 	return edit{kind: insertion, cell: cell{table: table, row: key}, word: key, dependent: true}
@@ -112,7 +113,8 @@ func (a *actor) addState() bool {
 	return a.view.table(tickets).columns["state"] != "" && a.change(line, edit{kind: remark, cell: cell{table: pgschema.ObjectTable}})
 }
 
-// advanceTicket gives a ticket the last label, which other branches may lack.
+// advanceTicket sets a ticket's state to the last label of its enum type. Other branches may not have that
+// label.
 func (a *actor) advanceTicket() bool {
 	t := a.view.table(tickets)
 	state := cell{table: tickets, row: a.pickKey(t), column: "state"}
@@ -120,7 +122,7 @@ func (a *actor) advanceTicket() bool {
 	return state.row != "" && t.columns["state"] != "" && a.change(line, edit{kind: remark, cell: state})
 }
 
-// checkReplies checks that every reply has its ticket.
+// checkReplies checks that every row of the table "replies" refers to an existing row of the table "tickets".
 func checkReplies(a audit) *violation {
 	t := a.table(replies)
 	for _, key := range t.keys() {

@@ -13,7 +13,7 @@ const (
 	sold      = "sold"
 )
 
-// editFamily writes cells, adds to counters and commits.
+// editFamily returns the group of operations that write cells, add to counters and commit.
 func editFamily() family {
 	return family{isCommon: true, setup: (*actor).createStock, operations: []operation{
 		{"put", 10, (*actor).put},
@@ -80,7 +80,8 @@ func (a *actor) increment() bool {
 	return a.change(line, e)
 }
 
-// stageWrite makes a write pending, if the actor has its cell.
+// stageWrite writes a new value to the cell c without committing it. It does nothing and returns false if the
+// actor does not see that row or column.
 func (a *actor) stageWrite(c cell) bool {
 	e, t := a.newWrite(c), a.view.table(c.table)
 	if !a.view.exists(c) || t.columns[c.column] == "" {
@@ -104,8 +105,9 @@ func (a *actor) change(line string, edits ...edit) bool {
 	return true
 }
 
-// stage returns the effect of a command that makes edits pending. An edit of the kind remark, whose content
-// the model does not check, is recorded only if the command added a pending transaction.
+// stage returns a function that updates the model after a command has made the given edits as pending
+// transactions. An edit of the kind remark, whose content the model does not check, is recorded only if the
+// command added a pending transaction.
 func (a *actor) stage(edits ...edit) effect {
 	return func() {
 		for _, e := range edits {
@@ -141,8 +143,9 @@ func (a *actor) pickTextCell() (c cell, found bool) {
 
 func (w *world) newWrite(c cell) edit { return edit{kind: write, cell: c, word: w.newWord("v")} }
 
-// newAddition returns an addition to the counter of a random row. Its amount is the next power of three.
-// found is false if the table is empty, or if the next amount could overflow an int64.
+// newAddition returns an edit that increments the counter of a random row. The amount is the next power of
+// three that the simulation has not used. found is false if the table is empty, or if the amount could
+// overflow an int64.
 func (a *actor) newAddition(table string) (e edit, found bool) {
 	key := a.pickKey(a.view.table(table))
 	if key == "" || a.lastAmount > 1<<60 {

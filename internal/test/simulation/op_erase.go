@@ -9,8 +9,9 @@ func eraseFamily() family {
 	}}
 }
 
-// erase erases the earlier values of a cell in the hub. An erasure spreads with any fetch and cannot be
-// undone, so from then on the values are optional on every branch.
+// erase erases the earlier values of a cell in the central repository (a.hub). An erasure spreads with any
+// fetch and cannot be undone, so from then on the model allows these values to be either present or missing
+// on every branch.
 func (a *actor) erase() bool {
 	a = a.actor(a.hub, a.random.Uint64())
 	c, found := a.pickTextCell()

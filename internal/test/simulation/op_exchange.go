@@ -1,6 +1,7 @@
 package simulation
 
-// exchangeFamily exchanges commits with the hub.
+// exchangeFamily returns the simulated operations that exchange commits with the central repository (the
+// hub): sync, pull, push and fetch.
 func exchangeFamily() family {
 	return family{isCommon: true, operations: []operation{
 		{"sync", 4, (*actor).sync},
@@ -44,7 +45,8 @@ func (a *actor) pickMergeOption() (option string, decides bool) {
 
 func (w *world) hubMaster() set { return w.hub.repo.branches[master].committed }
 
-// mergeFrom returns the effect of a merge into the checked-out branch.
+// mergeFrom returns a function that updates the simulation's model for a merge into the checked-out branch.
+// The function calls source, and adds the edits that source returns to the branch's committed edits.
 func (a *actor) mergeFrom(source func() set, decides bool) effect {
 	return func() {
 		b := a.branch()
@@ -55,8 +57,8 @@ func (a *actor) mergeFrom(source func() set, decides bool) effect {
 	}
 }
 
-// pushTo returns the effect of a push to a branch of the hub. The actor's branch may fast-forward to the
-// hub's merge.
+// pushTo returns a function that updates the model after a push to the named branch of the central repository
+// (a.hub). The actor's branch may fast-forward to the merge that the central repository has made.
 func (a *actor) pushTo(name string, decides bool) effect {
 	return func() {
 		target := a.hub.repo.branches[name]

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/editions"
 )
 
-// layoutFamily changes the order of the rows in the working file.
+// layoutFamily returns the operation that changes the order of the rows in the working file.
 func layoutFamily() family {
 	return family{operations: []operation{
 		{"move-rows", 6, (*actor).moveRows},

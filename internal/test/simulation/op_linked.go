@@ -13,26 +13,26 @@ import (
 	"aergo/repo/editions"
 )
 
-// The number of steps in a linked history. Most steps run several commands.
+// The number of steps in a simulation with linked ledgers. Most steps run several commands.
 const (
 	usualLinkedLength = 12
 	longLinkedLength  = 40
 )
 
-// isSettled reports whether the history of a seed continues until all messages have ended. That is costly,
-// and the invariants are checked after every command anyway, so only a quarter of the histories do, including
-// all long ones.
+// isSettled reports whether the simulation with the given seed continues until every message between its
+// ledgers has an outcome. That is costly, and the invariants are checked after every command anyway. So only
+// a quarter of the simulations continue that far, including all long simulations.
 func isSettled(seed uint64) bool { return seed%4 == 1 }
 
 func isLong(seed uint64) bool { return seed%16 == 1 }
 
-// linkedFamilies returns the operations of linked histories.
+// linkedFamilies returns the groups of operations for simulations with linked ledgers.
 func linkedFamilies() []family {
 	return []family{paymentFamily(), hubFamily(), itemFamily(), quoteFamily(), linkedCrashFamily()}
 }
 
-// NewLinkedPlan returns the plan of a seed in which three ledgers link each other. As in [NewPlan], it uses
-// only some families.
+// NewLinkedPlan derives from seed the plan of a history in which three ledgers link each other. As in
+// [NewPlan], the plan uses the operations of only some features; see [family].
 func NewLinkedPlan(seed uint64) Plan {
 	random := rand.New(rand.NewPCG(seed, 1))
 	var names []string
@@ -59,7 +59,8 @@ func NewLinkedPlan(seed uint64) Plan {
 	return plan
 }
 
-// paymentFamily pays between ledgers, splits their accounts, and exchanges and rewrites their commits.
+// paymentFamily returns the group of operations that send payments between ledgers, move accounts to other
+// ledgers with a split, and exchange and rewrite the ledgers' commits.
 func paymentFamily() family {
 	anywhere := func(lines ...string) func(*actor) bool {
 		return func(a *actor) bool { return a.maybeInSplitLedger().try(a.oneOf(lines...)) }
@@ -92,7 +93,7 @@ func paymentFamily() family {
 	}}
 }
 
-// hubFamily pays through a third ledger, which charges a fee.
+// hubFamily returns the group of operations that send payments through a third ledger, which charges a fee.
 func hubFamily() family {
 	return family{operations: []operation{
 		{"move-through-hub", 8, func(a *actor) bool { return a.send("coin", a.hubRoute(), a.newAmount()) }},
@@ -136,10 +137,11 @@ func (s *site) ledger() string {
 	return s.name
 }
 
-// owner returns the actor at the ledger itself: a, or the origin's owner if a is in a clone.
+// owner returns an actor who works in the ledger's original repository. That is a itself or, if a works in a
+// clone, the owner of the clone's origin.
 func (a *actor) owner() *actor { return a.actor(a.world.site(a.ledger()), a.random.Uint64()) }
 
-// inClone returns the same person at their clone.
+// inClone returns an actor for the same person as a, who acts in that person's own clone.
 func (a *actor) inClone() *actor { return a.actor(a.world.site(a.identity), a.random.Uint64()) }
 
 // otherLedger returns one of the two ledgers that the actor's ledger links.
@@ -149,7 +151,8 @@ func (a *actor) hubRoute() string { return a.oneOf(hubRoutes(a.ledger())...) }
 
 func (a *actor) newAmount() string { return fmt.Sprint(10 + a.random.IntN(60)) }
 
-// maybeInSplitLedger usually returns a, and sometimes the owner of a ledger that a split has created.
+// maybeInSplitLedger randomly chooses who performs an operation: usually the actor a, and sometimes the owner
+// of a ledger that a split has created.
 func (a *actor) maybeInSplitLedger() *actor {
 	parts := slices.DeleteFunc(a.ledgers()[len(ledgerNames):], a.awaitsRows)
 	if len(parts) == 0 || !a.chance(4) {
@@ -164,8 +167,9 @@ func (a *actor) usuallyCommit() bool { return a.chance(5) || a.try("commit -m wo
 // moveTokens pays a person in another ledger. Two payments by one person may overdraw their account.
 func (a *actor) moveTokens() bool { return a.send("coin", a.otherLedger(), a.newAmount()) }
 
-// spendTwice makes an owner give away the same item, or most of their tokens, both in a ledger and in its
-// clone. The sync must exclude the second payment, and the owner then drops or retries it.
+// spendTwice makes a ledger's owner give away the same assets twice, once in the ledger and once in its
+// clone. The assets are either one unique item or more than half of the owner's tokens. The sync must exclude
+// the second payment, and the owner then drops or retries it.
 func (a *actor) spendTwice() bool {
 	owner := a.owner()
 	clone := owner.inClone()
@@ -196,14 +200,15 @@ func (a *actor) payThroughHub() bool {
 		hub.try("call hub.withdraw coin") && hub.usuallyCommit()
 }
 
-// moveItem gives away an item that the actor holds in the ledger. The actor's clone may not know of the item
-// yet, or may already have given it away.
+// moveItem sends to another ledger an asset of the contract items that the actor owns. The actor's clone may
+// not know of the asset yet, or may already have given it away.
 func (a *actor) moveItem() bool {
 	item := a.oneOf(a.holdings[a.world.site(a.ledger())].itemsOf(a.identity)...)
 	return item != "" && a.send("items", a.oneOf(a.otherLedger(), a.hubRoute()), item)
 }
 
-// send moves an amount or an item to a person at the end of a route.
+// send moves asset, an amount of tokens or the name of a unique item, to a random person in the ledger at the
+// end of route.
 func (a *actor) send(contract, route, asset string) bool {
 	target := route[strings.LastIndex(route, "/")+1:]
 	payee := pick(a.random, slices.DeleteFunc(linkedSites(), func(s linkedSite) bool { return s.origin != target })...)
@@ -217,8 +222,9 @@ func (a *actor) relay() bool {
 	return a.try("relay")
 }
 
-// workBeforeRewrite usually makes a commit for an undo, amend or reset to remove, since the older commits are
-// published. A transfer may be removed unless it was pushed; a message may never be removed.
+// workBeforeRewrite usually makes a new commit, so that a following undo, amend or reset has something to
+// remove; the older commits are published and cannot be removed. A commit with a transfer between accounts
+// may be removed unless it was pushed. A commit with a message between ledgers may never be removed.
 func (a *actor) workBeforeRewrite() {
 	work := a.transferBetweenAccounts
 	if a.chance(3) {
@@ -348,7 +354,8 @@ func (a *actor) crashInSplit() bool {
 }
 
 // crashDuring calls work on a disk that loses power after at most the given number of writes, and reports
-// whether it did. The disk holds the actor's repository, its origin, and the sites in others.
+// whether the power was lost. The disk holds the actor's repository, that repository's remote, and the
+// repositories in others.
 func (a *actor) crashDuring(writes int, work func(), others ...*site) bool {
 	a.onDisk = append(others, a.site)
 	if a.remote != "" {

@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// keyList is the cell that holds a list.
+// keyList is the cell on which the simulation tests list operations: the field keys of the row vault in the
+// table doors.
 var keyList = cell{"doors", "vault", "keys"}
 
-// listFamily changes the elements of a list, and their order.
+// listFamily returns the simulated operations that change the elements of a list, and their order.
 func listFamily() family {
 	return family{setup: (*actor).createList, operations: []operation{
 		{"append", 4, (*actor).appendElement},

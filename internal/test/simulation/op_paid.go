@@ -8,8 +8,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// paidFamily has the operations of a paid history. Each starts on a new branch at the network's master, so
-// that no step pushes, and pays for, a commit of an earlier step.
+// paidFamily has the operations for simulating a network that charges fees. Each operation starts on a new
+// branch at the network's master, so that no step pushes, and pays for, a commit of an earlier step.
 func paidFamily() family {
 	return family{operations: []operation{
 		{"pay-push", 3, (*actor).pushPaidRow},
@@ -23,7 +23,7 @@ func paidFamily() family {
 	}}
 }
 
-// NewPaidPlan returns the plan of a seed for a network with fees.
+// NewPaidPlan derives from seed the plan of a random history in a network with fees.
 func NewPaidPlan(seed uint64) Plan {
 	random, names := rand.New(rand.NewPCG(seed, 1)), weightedNames(paidFamily().operations)
 	plan := Plan{Seed: seed, Edition: editions.Latest, IsPaid: true}
@@ -81,7 +81,8 @@ func (a *actor) transferTokens() bool {
 	return a.pay("push origin:master")
 }
 
-// pushPaidBranch pushes a new branch, with or without merge logic and a commit.
+// pushPaidBranch creates a branch and pushes it to a network that charges fees. It randomly decides whether
+// the branch gets merge logic, and whether it gets a commit.
 func (a *actor) pushPaidBranch() bool {
 	name := a.startFrom(master, a.oneOf("", " --merge-logic=sum"))
 	if a.chance(2) {

@@ -1,6 +1,7 @@
 package simulation
 
-// peerFamily exchanges commits without the hub, so that a commit can reach a branch along several paths.
+// peerFamily returns the group of operations in which clones exchange commits directly instead of through
+// their shared remote, so that a commit can reach a branch along several paths.
 func peerFamily() family {
 	return family{operations: []operation{
 		{"pull-from-peer", 10, (*actor).pullFromPeer},

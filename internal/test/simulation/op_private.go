@@ -13,8 +13,9 @@ import (
 
 const privateFiles = "papers"
 
-// privateFileFamily stores files for two people, who fetch them from each other since the hub is a shared
-// folder. The name of each file ends with its author and its other reader.
+// privateFileFamily returns the operations that store and get private files with two readers. The readers
+// fetch the files from each other, since the central repository is a shared folder. The name of each file
+// ends with the names of its author and its other reader.
 func privateFileFamily() family {
 	return family{operations: []operation{
 		{"private-put", 3, (*actor).putPrivateFile},

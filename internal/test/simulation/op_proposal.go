@@ -8,12 +8,13 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// proposal is an open proposal in the hub.
+// proposal is an open proposal in the repository that all simulated people share.
 type proposal struct {
 	number, branch string
 }
 
-// proposalFamily reviews changes before they reach the hub's master, which may be protected.
+// proposalFamily returns the simulated operations that review changes through proposals before the changes
+// reach the central repository's master branch, which may be protected.
 func proposalFamily() family {
 	return family{operations: []operation{
 		{"propose", 5, (*actor).propose},
@@ -73,7 +74,8 @@ func (a *actor) mergeProposal() bool {
 	})
 }
 
-// toggleProtection makes the hub's master accept only approved proposals, or removes that rule.
+// toggleProtection makes the branch master of the simulation's central repository accept only approved
+// proposals, or removes that rule.
 func (a *actor) toggleProtection() bool {
 	approvals := "1"
 	if a.isProtected {
@@ -82,7 +84,8 @@ func (a *actor) toggleProtection() bool {
 	return a.run("proposals rule") && a.must("proposals rule master --approvals "+approvals, func() { a.isProtected = !a.isProtected })
 }
 
-// grant changes a Directory, so that later blocks cite another version of it than earlier ones.
+// grant changes a Directory by granting a permission, so that later blocks cite a different version of the
+// Directory than earlier blocks.
 func (a *actor) grant(where string) bool {
 	return a.run("directory grant role:" + a.newWord("b") + " read" + where)
 }

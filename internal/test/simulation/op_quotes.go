@@ -10,7 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// quoteFamily changes each ledger's permits, and has the other ledgers quote and search them.
+// quoteFamily returns the operations that change each ledger's table of permits, and that make the other
+// ledgers quote and search these rows.
 func quoteFamily() family {
 	return family{operations: []operation{
 		{"change-permit", 8, (*actor).changePermit},
@@ -21,8 +22,9 @@ func quoteFamily() family {
 	}}
 }
 
-// auditSource returns a contract that reads the permits of some ledgers: by key, by a range of keys, and by a
-// condition that needs the whole table. It stores each answer, so that merges run the call again.
+// auditSource returns the source of a contract that reads the table permits of each of the given linked
+// ledgers: by key, by a range of keys, and by a condition that needs the whole table. The contract stores
+// each answer, so that merges run the call again.
 func auditSource(ledgers []string) []string {
 	lines := []string{"CREATE TABLE findings (name TEXT PRIMARY KEY, total INTEGER) CLOSED;"}
 	for _, name := range ledgers {
@@ -36,7 +38,7 @@ func auditSource(ledgers []string) []string {
 	return lines
 }
 
-// selection is a range of keys in another ledger's table permits.
+// selection is a range of keys in the table named "permits" of another ledger.
 type selection struct {
 	source    string
 	kind      string // row, range or table
@@ -79,7 +81,8 @@ func (a *actor) changePermit() bool {
 	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants))) && a.usuallyCommit()
 }
 
-// quotePermits quotes a selection, or renews all quotes. Afterwards they must be current.
+// quotePermits quotes some rows of another ledger's table permits, or renews all quotes from that ledger. It
+// then checks that the quotes match that ledger's current rows.
 func (a *actor) quotePermits() bool {
 	s := a.selectPermits(a.otherLedger())
 	if !a.chance(4) {
@@ -155,7 +158,8 @@ func (a *actor) searchQuotes() bool {
 	return a.checkAnswer(want) && a.usuallyCommit()
 }
 
-// searchAndRenew calls a function with --quote, which must answer as the other ledger would now.
+// searchAndRenew calls, with --quote, a contract function that searches rows quoted from another ledger. It
+// checks that the answer matches that ledger's current rows.
 func (a *actor) searchAndRenew() bool {
 	s := a.selectPermits(a.otherLedger())
 	if !a.search("--quote ", s) {

@@ -7,7 +7,7 @@ const (
 	suppliers = "suppliers"
 )
 
-// referenceFamily exercises a rule that spans two tables.
+// referenceFamily returns the simulated operations that test a foreign key between two tables.
 func referenceFamily() family {
 	return family{setup: (*actor).createOrders, operations: []operation{
 		{"add-reference", 3, (*actor).addReference},

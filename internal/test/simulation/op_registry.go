@@ -13,8 +13,8 @@ const (
 	registryFile = "staff.yaml"
 )
 
-// registryFamily edits a YAML file. The model treats its rows as insertions, and all clones must end with
-// identical files.
+// registryFamily returns the simulated operations that edit a YAML file. The model treats the file's rows as
+// insertions, and all clones must end with identical files.
 func registryFamily() family {
 	return family{setup: (*actor).addRegistry, operations: []operation{
 		{"registry-insert", 3, (*actor).insertIntoRegistry},
@@ -42,7 +42,8 @@ func (a *actor) insertIntoRegistry() bool {
 	return true
 }
 
-// checkSameRegistry compares the actor's registry with the owner's.
+// checkSameRegistry checks that the working file registryFile has the same content in the actor's folder as
+// in the owner's.
 func (a *actor) checkSameRegistry(owner *actor) *violation {
 	if a.violation != nil || !a.plan.uses(registryFamily()) || !editions.Of(a.plan.Edition).LongValues {
 		return nil

@@ -6,7 +6,8 @@ import (
 	"aergo/repo"
 )
 
-// revertFamily reverses commits, and copies them from one branch to another.
+// revertFamily returns the simulated operations that revert commits, and cherry-pick them from one branch to
+// another.
 func revertFamily() family {
 	return family{operations: []operation{
 		{"revert", 6, func(a *actor) bool { return a.revert(1, false) }},
@@ -96,8 +97,8 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	return e
 }
 
-// cherryPick copies a commit from the hub or from another branch. It stays the same edit, which must not
-// count again when the branches are merged.
+// cherryPick copies a commit from the simulation's central repository or from another branch. In the model
+// the copy is the same edit as the original, and must not count again when the branches are merged.
 func (a *actor) cherryPick() bool {
 	source := a.pickOtherBranch()
 	if source == "" {
@@ -116,7 +117,7 @@ func (a *actor) cherryPick() bool {
 	return a.run(fmt.Sprintf("cherry-pick %s~%d", source, skip), func() {
 		b := a.branch()
 		b.committed = b.committed.union(setOf(edits...))
-		// Like any write, the pick resolves a conflict in its cell.
+		// Like any write, a cherry-picked edit resolves a conflict in the cell that it writes.
 		a.decide(func(e *edit) bool {
 			return !e.dependent && edits.any(func(picked *edit) bool { return picked.overlaps(e.cell) })
 		})()

@@ -28,8 +28,9 @@ func (a *actor) addGuest(key string, names map[string]string) bool {
 		a.run(fmt.Sprintf("put %s %s guest=%s", visits, id, key), a.stage(visit))
 }
 
-// keepBoth resolves two rival guests by keeping both, and checks that each visit still refers to the guest
-// that its author meant.
+// keepBoth has two people insert different rows under the same key of the table guests, and resolves the
+// conflict by keeping both rows. It checks that each row of the table visits still refers to the guest that
+// its author meant.
 func (a *actor) keepBoth() bool {
 	other, key, names := a.colleague(), a.newWord("g"), map[string]string{}
 	if a.avoids(mixedRows) {

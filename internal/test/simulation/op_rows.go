@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// rowFamily makes and deletes rows.
+// rowFamily returns the group of operations that insert and delete rows.
 func rowFamily() family {
 	return family{operations: []operation{
 		{"insert", 5, (*actor).insertRow},

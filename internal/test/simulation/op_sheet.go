@@ -10,8 +10,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// sheetFamily commits from sheets and by submissions, both of which bypass the command line's pending
-// changes.
+// sheetFamily returns the simulated operations that commit from the table editor in the browser or by a
+// submission. Both ways bypass the command line's pending changes.
 func sheetFamily() family {
 	return family{operations: []operation{
 		{"sheet", 5, (*actor).editSheet},
@@ -20,8 +20,9 @@ func sheetFamily() family {
 	}}
 }
 
-// editSheet types into a cell as the pages of aergo web do, and commits the draft. The script submits the
-// same write instead, which is equivalent to committing a draft.
+// editSheet types into a cell as the pages of aergo web do, and commits the draft. The shell script that
+// reproduces the run has a command that submits the same write instead, which is equivalent to committing a
+// draft.
 func (a *actor) editSheet() bool {
 	c, found := a.pickTextCell()
 	if !found || a.view.pending > 0 {
@@ -78,7 +79,8 @@ func (a *actor) submitHere() bool {
 	return a.must("submit --status $batch")
 }
 
-// submitToHub adds to a counter of the hub, without a commit in the clone.
+// submitToHub submits an increment of a counter straight to the simulation's central repository (a.hub),
+// without a commit in the clone.
 func (a *actor) submitToHub() bool {
 	e, found := a.newAddition(stock)
 	if !found || !a.hub.view.exists(e.cell) || a.hub.view.isOpen(e.cell) || !a.fetch() {

@@ -1,6 +1,6 @@
 package simulation
 
-// stashFamily puts pending edits aside, or drops them.
+// stashFamily returns the simulated operations that stash pending edits, bring them back, or drop them.
 func stashFamily() family {
 	return family{operations: []operation{
 		{"stash", 4, (*actor).stash},
@@ -45,7 +45,8 @@ func (a *actor) restore() bool {
 
 func (a *actor) dropPending() { a.branch().pending = set{} }
 
-// dropPendingIn returns the effect of dropping the pending edits of a table.
+// dropPendingIn returns a function that removes a table's pending edits from the simulation's model of the
+// current branch.
 func (a *actor) dropPendingIn(table cell) effect {
 	return func() {
 		b := a.branch()

@@ -47,8 +47,9 @@ func (a *actor) move(from, to string) {
 	}
 }
 
-// dropStrayFiles leaves a conflicted copy with a value that no table may ever show, and other programs' files
-// in the repository's folder.
+// dropStrayFiles writes the files that other programs leave behind. It adds a file sync client's "conflicted
+// copy" of a working file, with a value that must never appear in a table, and puts desktop.ini files into
+// the repository's folder.
 func (a *actor) dropStrayFiles() bool {
 	file := parseCSV(a.readFile(stockFile))
 	file.rows = append(file.rows, slices.Repeat([]string{"stray"}, len(file.header)))

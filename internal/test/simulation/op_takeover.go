@@ -18,8 +18,9 @@ func (a *actor) createTill() {
 	a.prepare("schema till --counter " + sold)
 }
 
-// handOverTill syncs a sale from the file, saves a second sale, and lets a colleague take the file over. The
-// second sale must count once, although both clones can read it.
+// handOverTill tests handing a working file with a counter of sales (tillFile) to another clone. It saves a
+// sale in the file and syncs it, saves a second sale, and lets a colleague run aergo add --take-over on the
+// file. The second sale must count once, although both clones can read it.
 func (a *actor) handOverTill() bool {
 	heir := a.colleague()
 	first, _ := a.newAddition(till)

@@ -8,7 +8,8 @@ func upgradeFamily() family {
 	}}
 }
 
-// upgrade upgrades the hub first, as the manual says, and then the actor's clone.
+// upgrade upgrades the central repository (a.hub) to a newer edition first, as the manual prescribes, and
+// then the actor's clone.
 func (a *actor) upgrade() bool {
 	return a.actor(a.hub, 0).run("upgrade") && a.run("upgrade")
 }

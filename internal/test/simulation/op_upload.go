@@ -17,8 +17,8 @@ import (
 	"aergo/internal/problem"
 )
 
-// uploadFamily downloads the table stock from the pages of aergo web, and uploads it with edits. The script
-// uses export and import instead.
+// uploadFamily returns the operations that download the table named stock from the pages of aergo web, and
+// upload it with edits. The shell script that records the history uses export and import instead.
 func uploadFamily() family {
 	return family{operations: []operation{
 		{"upload", 8, (*actor).uploadDownload},
@@ -116,9 +116,9 @@ func (a *actor) uploadWorkingFile() bool {
 	return true
 }
 
-// upload previews an upload to the table stock, and then commits it. In place of the upload, the script that
-// reproduces the history records the command in line, which makes the same changes pending, followed by a
-// commit.
+// upload previews an upload to the table stock, and then commits it. The argument line is a command that
+// makes the same changes without committing them. The script that reproduces the history records that command
+// and a commit in place of the upload.
 func (a *actor) upload(line, name string, lines []string, effects ...effect) bool {
 	query := url.Values{"name": {name}, "table": {a.view.table(stock).name}, "message": {"work"}}
 	body := strings.Join(lines, "\n") + "\n"

@@ -18,7 +18,7 @@ const (
 	totalLabel = "total"
 )
 
-// workbookFamily edits a worksheet that is not a table.
+// workbookFamily returns the group of operations that edit a worksheet which holds no table.
 func workbookFamily() family {
 	return family{setup: (*actor).createPlan, operations: []operation{
 		{"edit-other-sheet", 2, (*actor).editOtherSheet},

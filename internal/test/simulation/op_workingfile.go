@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// workingFileFamily edits the table stock through its working file.
+// workingFileFamily returns the simulated operations that edit the table named "stock" through its working
+// file.
 func workingFileFamily() family {
 	return family{operations: []operation{
 		{"edit-file", 12, (*actor).editFile},
@@ -48,7 +49,8 @@ func (f csvFile) find(c cell) *string {
 	return nil
 }
 
-// apply makes a write or an addition in the file, and reports whether the file has its cell.
+// apply sets or increments a cell of the file, as e describes. It returns false if the file lacks that cell,
+// or if a cell to increment holds no integer.
 func (f csvFile) apply(e edit) bool {
 	text := f.find(e.cell)
 	if text == nil {
@@ -111,14 +113,16 @@ func (a *actor) addSavedEdits(edits []edit) bool {
 	case 1:
 		saved.runAdding("sync "+a.upstream(), a.syncEffects()...)
 	}
-	// After a crash, add runs again, and must detect any edits that were already added.
+	// After a crash, aergo add runs again, and must detect any edits that it has already turned into
+	// transactions.
 	if (saved.staged.isEmpty() || a.last.hasCrashed) && !saved.add() && !saved.add() {
 		a.must("restore "+stockFile, a.dropPendingIn(cell{table: stock}))
 	}
 	return !saved.staged.isEmpty()
 }
 
-// savedEdits are the edits in a working file. The first one is a write.
+// savedEdits are the edits that a simulated user has saved in a working file. The first edit always writes a
+// value to a cell.
 type savedEdits struct {
 	*actor
 	edits  []edit
@@ -127,7 +131,8 @@ type savedEdits struct {
 	wasRefused bool // the last command skipped the edits
 }
 
-// runAdding runs a command that adds the saved edits before its other effects, unless it skips the file.
+// runAdding runs a command that first adds the edits saved in the working file, and then has the effects
+// listed in then. The command may also skip the file.
 func (s *savedEdits) runAdding(line string, then ...effect) bool {
 	word, wasStaged := s.edits[0].word, !s.staged.isEmpty()
 	stage := func() {
@@ -164,7 +169,8 @@ func (s *savedEdits) add() bool {
 func (s *savedEdits) stageEdits() {
 	pending := s.branch().pending
 	for _, e := range s.edits {
-		// A row or column that was removed from the table is restored from the file.
+		// If the edit is in a row or column that has been removed from the table, adding the file restores
+		// that row or column.
 		for _, gone := range []cell{e.wholeRow(), {table: e.table, column: e.column}} {
 			if !s.before.exists(gone) {
 				revives := s.actor.edits().filter(func(old *edit) bool { return gone.contains(old.cell) })

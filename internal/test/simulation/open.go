@@ -15,7 +15,7 @@ import (
 
 func (w *world) repositoryPath(s *site) string { return w.path(s.folder, rpc.RepositoryFolder) }
 
-// open opens a site's repository for a command.
+// open opens the repository in the simulated folder s for a command.
 func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local.User) (repo.API, error) {
 	path := w.repositoryPath(s)
 	switch {
@@ -29,8 +29,8 @@ func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local
 	return w.openWithHub(s, by.Options(path), by)
 }
 
-// openWithHub opens a site's repository with openFolder, and makes that repository use openFolder too when it
-// opens the hub.
+// openWithHub opens one simulated person's repository with openFolder. It makes that repository use
+// openFolder too when it opens the repository that all people share (the hub).
 func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API, error) {
 	openOther := opts.OpenPath
 	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {

@@ -12,27 +12,31 @@ import (
 	"aergo/internal/problem"
 )
 
-// In a paid history, people work in clones of a network that was founded from the preset consortium. Its only
-// delegate runs in the hub's daemon. The last person may write like the others, but has no tokens.
+// A paid history is a simulation of a network that charges fees. People work in clones of the network, which
+// was founded from the preset "consortium". Its only delegate runs in the hub's daemon. The last person may
+// write like the others, but has no tokens.
 //
-// There is no model of the tables. Whether a command succeeds or is refused, each change of the network must
-// be paid for by its author and by nobody else, and the supply must stay the same.
+// The simulation keeps no model of the tables' contents. Whether a command succeeds or is refused, each
+// change of the network must be paid for by its author and by nobody else, and the total supply of tokens
+// must stay the same.
 
 const (
 	paidPlanLength = 12
 	pauper         = "eve"
 )
 
-// payers returns the people of a paid history. The delegate is not among them, because she earns their fees.
+// payers returns the people who act in a simulated history with fees. The delegate is not among them, because
+// the delegate earns their fees.
 func payers() []string { return []string{"ben", "cyd", pauper} }
 
-// paidState is the part of a world that only paid histories use.
+// paidState holds the fields of a [world] that are used only when it simulates a network that charges fees.
 type paidState struct {
 	network      networkView // after the last command
 	sideBranches []string    // the network's branches that master has not merged
 }
 
-// networkView is the state of a network that the invariants of a paid history compare.
+// networkView is a snapshot of a network. In a simulation with fees, the invariants are checked by comparing
+// such snapshots.
 type networkView struct {
 	master string // the branch master, as JSON
 	others string // the other branches, and the tags
@@ -40,7 +44,7 @@ type networkView struct {
 	tokens map[string]int
 }
 
-// playPaid plays a paid history.
+// playPaid runs the steps of plan on a simulated network that charges fees.
 func playPaid(ctx context.Context, plan Plan, opts Options) (Result, error) {
 	root, err := os.MkdirTemp(memoryFolder(), "aergo-simulation-")
 	if err != nil {
@@ -89,7 +93,7 @@ func (w *world) foundNetwork() {
 	w.network = w.readNetwork()
 }
 
-// readNetwork returns the network's state, and checks its supply.
+// readNetwork returns the network's state, and checks that its supply of tokens adds up.
 func (w *world) readNetwork() networkView {
 	b := networkView{tokens: map[string]int{}}
 	if w.violation != nil {
@@ -119,7 +123,8 @@ func (a *actor) pay(line string, refusals ...string) bool {
 	return a.changeNetwork(line, false, refusals)
 }
 
-// changeNetwork is like pay. If isFree is set, nobody may pay for the command.
+// changeNetwork runs a command that may change the network, and checks who has paid, as the method pay does.
+// If isFree is set, it checks that nobody has paid.
 func (a *actor) changeNetwork(line string, isFree bool, refusals []string) bool {
 	if a.violation != nil {
 		return false

@@ -9,9 +9,9 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// comparePaths validates a site's head with and without the executor's fast path for plain rows, which
-// commands use whenever they can. If a partial clone cannot execute the head, both paths must fail with the
-// same error.
+// comparePaths validates the head of the simulated repository s with and without the executor's fast path for
+// single operations on tables without rules. Commands use that path whenever they can. If a partial clone
+// cannot execute the head, both paths must fail with the same error.
 func (w *world) comparePaths(s *site) (err error) {
 	opts := plumbing.Options{Keys: w.keys(), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
 	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), opts)

@@ -7,13 +7,13 @@ import (
 	"aergo/repo/editions"
 )
 
-// planLength is the number of steps in a history.
+// planLength is the number of steps in a simulation run.
 const planLength = 40
 
-// people lists the names of all possible participants. The first owns the hub.
+// people lists the names of all possible participants. The first owns the central repository (the hub).
 var people = []string{"ann", "ben", "cyd", "dan", "eve"}
 
-// Plan is a history before it is played.
+// Plan describes a simulation before it is run: its setup, and the steps to perform.
 type Plan struct {
 	Seed    uint64
 	Edition uint64 // the hub's initial edition
@@ -39,11 +39,12 @@ type Step struct {
 	Seed      uint64
 }
 
-// NewPlan returns the plan of a seed.
+// NewPlan returns the plan of a simulation, drawn at random from a seed.
 //
-// Besides the common operations, each plan uses only a few families. Two features then meet often in the
-// histories that have both, whereas an even choice among all operations would hardly ever put an undo right
-// after a push. This is known as swarm testing.
+// Operations are grouped into families by the feature that they test. Besides the common operations, each
+// plan uses only a few families. Two features then interact often in the plans that have both, whereas an
+// even choice among all operations would hardly ever put an undo right after a push. This is known as swarm
+// testing.
 func NewPlan(seed uint64) Plan {
 	random := rand.New(rand.NewPCG(seed, 0))
 	var operations []operation
@@ -62,7 +63,8 @@ func NewPlan(seed uint64) Plan {
 	return plan
 }
 
-// drawPlan returns a plan in which three to five people draw operations by their weights.
+// drawPlan returns a simulation plan in which three to five people perform random operations, chosen in
+// proportion to the operations' weights.
 func drawPlan(seed uint64, operations []operation) Plan {
 	names := weightedNames(operations)
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -82,14 +84,16 @@ func drawPlan(seed uint64, operations []operation) Plan {
 	return plan
 }
 
-// uses reports whether a plan has a step of a family.
+// uses reports whether any step of the plan runs one of the operations in f, the group of operations that
+// test one feature.
 func (p Plan) uses(f family) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return slices.ContainsFunc(f.operations, func(op operation) bool { return op.name == s.Operation })
 	})
 }
 
-// team returns the actors of a plan: the owner and everyone with a step, or the sites of linked ledgers.
+// team returns the names of the actors in a plan: the owner and every person who performs a step. A plan for
+// linked ledgers has the names of linkedSites instead, and a plan with fees has the names of the payers.
 func (p Plan) team() (names []string) {
 	if p.IsPaid {
 		return payers()

@@ -46,9 +46,10 @@ func portLine(format string, args ...any) string {
 	return portCommand + `"` + fmt.Sprintf(format, args...) + `"`
 }
 
-// executeOverPort runs line as a client of aergo sql --serve, and reports whether it did. The server needs
-// direct access to the repository. If a test has wrapped the API, a statement is left to aergo sql where
-// possible, and otherwise runs on a separately opened repository.
+// executeOverPort runs line as a client of aergo sql --serve, and reports whether it did. That server needs
+// direct access to the repository, which it lacks if a test has wrapped the repository's API. In that case
+// executeOverPort returns false if plain aergo sql can run the statement, and otherwise serves the statement
+// from a separately opened repository.
 func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
 	sql, needsPort := strings.CutPrefix(line, portCommand+`"`)
 	sql, isMarked := strings.CutPrefix(sql, `sql "`+portMark)

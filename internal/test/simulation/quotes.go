@@ -8,26 +8,29 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// The model of quotes records the permits of each ledger at each block that has been the head of its master.
-// A quote names its block, so its correctness does not depend on the merges and undos that it has passed
-// through.
+// To check quotes, the simulation records the rows of each ledger's test table of permits, at each block that
+// has been the head of that ledger's master branch. A quote names its block, so its correctness does not
+// depend on the merges and undos that it has passed through.
 
 const permitKeys = 8
 
-// permitTable holds the worth of each permit by key, or 0 if there is no such permit.
+// permitTable models a ledger's table of permits, the sample rows that other ledgers quote. It holds the
+// worth of each permit by key, or 0 if there is no such permit.
 type permitTable [permitKeys]int64
 
-// quotedPermit is one key of another ledger's permits, as a repository has quoted it.
+// quotedPermit describes a repository's quote of one row, or of the row's absence, in the test table permits
+// of another ledger.
 type quotedPermit struct {
 	worth    int64      // 0 if there is no row
 	isProven bool       // a quote of the key, or of a range, covers it
 	block    link.Block // the block of the newest such quote
 }
 
-// quotedTable holds the quotes of one ledger's permits, by key.
+// quotedTable holds the rows quoted from the table "permits" of one ledger, indexed by key.
 type quotedTable [permitKeys]quotedPermit
 
-// readQuotes returns the quotes of a source's permits.
+// readQuotes returns the rows that have been quoted from the table "permits" of the linked ledger named
+// source.
 func readQuotes(read tableReader, source string) (table quotedTable, err error) {
 	prove := func(q link.Quote, key int) {
 		if p := &table[key]; q.Link == source && q.Table == "permits" && (!p.isProven || q.Height > p.block.Height) {
@@ -50,8 +53,9 @@ func readQuotes(read tableReader, source string) (table quotedTable, err error) 
 	return table, err
 }
 
-// checkTruth checks that each quoted key matches the source at the block of its newest proof. This shows that
-// no range lacks a row, and that no old proof has replaced a newer one.
+// checkTruth checks that each quoted row has the value that it had in the source ledger at the block of the
+// row's newest proof. This shows that no quoted key range lacks a row, and that no old proof has replaced a
+// newer proof.
 func (w *world) checkTruth(at *site, source string, quotes quotedTable) *violation {
 	for key, q := range quotes {
 		var want int64
@@ -70,7 +74,8 @@ func (w *world) checkTruth(at *site, source string, quotes quotedTable) *violati
 	return nil
 }
 
-// quotesOf returns the actor's quotes of a source, including uncommitted ones, and checks that they are true.
+// quotesOf returns the rows that the actor's repository has quoted from the ledger named source, including
+// uncommitted quotes. It checks that the quotes are true.
 func (a *actor) quotesOf(source string) (quotes quotedTable) {
 	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
 		quotes, err = readQuotes(a.readerAt(r, ""), source)

@@ -36,8 +36,8 @@ func Shrink(ctx context.Context, failed Result, opts Options) (Result, error) {
 		}
 	}
 
-	// A script can begin only with the newest edition, has no workers, and opens the repository anew for each
-	// command.
+	// Try to bring the plan closer to a shell script that reproduces it. Such a script can begin only with
+	// the newest edition, has no workers, and opens the repository anew for each command.
 	plan := failed.Plan
 	plan.HasWorkers = false
 	try(plan)

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/editions"
 )
 
-// The opening state of a linked history.
+// The amounts with which a simulation of linked ledgers begins.
 const (
 	minted        = 100 // the tokens of each of the four people, in their own ledger
 	credit        = 80  // the limit on tokens that arrive by one route; larger payments are returned
@@ -24,23 +24,25 @@ const (
 	openingSupply = 4*minted + 2*sponsored + 3*accountsEach*openingBalance
 )
 
-// itemsOf returns the items with which a person begins.
+// itemsOf returns the names of the unique assets (items), as opposed to tokens, that a simulated person owns
+// at the start of a simulation.
 func itemsOf(person string) []string { return []string{person + "-elk", person + "-owl"} }
 
-// openingItems returns all items, in order.
+// openingItems returns the sorted names of the unique assets (items) that the simulated people own at the
+// start of a run.
 func openingItems() []string {
 	return slices.Concat(itemsOf("ann"), itemsOf("ben"), itemsOf("cyd"), itemsOf("dan"))
 }
 
-// Stage caches the folders with which every linked history starts, because creating them takes longer than
-// playing a history. Links and remotes have absolute paths, so all histories must be played in the same
-// folder, one after the other. The zero Stage is ready for use.
+// Stage caches the repository folders with which every simulation of linked ledgers starts, because creating
+// them takes longer than running the simulation. Links and remotes have absolute paths, so all these
+// simulations must run in the same folder, one after the other. The zero Stage is ready for use.
 type Stage struct {
 	root  string
 	start *world // the world after the setup
 }
 
-// Close removes the stage's folder.
+// Close removes the folder in which s caches the simulations' initial repositories.
 func (s *Stage) Close() error { return os.RemoveAll(s.root) }
 
 // newLinkedWorld returns a world with the three ledgers and their clones, at the start of a history.
@@ -66,7 +68,8 @@ func (s *Stage) newLinkedWorld(ctx context.Context, plan Plan, opts Options) (*w
 	return w, nil
 }
 
-// build sets up the ledgers, and moves their folders aside.
+// build sets up the linked ledgers with which simulations begin, and moves their folders into the subfolder
+// "start".
 func (s *Stage) build(ctx context.Context) (err error) {
 	if s.root, err = os.MkdirTemp(memoryFolder(), "aergo-simulation-"); err != nil {
 		return err
@@ -85,7 +88,7 @@ func (s *Stage) build(ctx context.Context) (err error) {
 	return err
 }
 
-// clear removes the files of the last history.
+// clear removes the files that the previous simulation run has left.
 func (s *Stage) clear() error {
 	entries, err := os.ReadDir(s.root)
 	for _, e := range entries {
@@ -179,7 +182,7 @@ func (a *actor) foundLedger(people ...string) {
 	a.prepare("commit -m start")
 }
 
-// openHub makes the actor's ledger a hub, and pays in advance for the messages of the other two.
+// openHub makes the actor's ledger a hub, and pays in advance for the messages of the other two ledgers.
 func (a *actor) openHub() {
 	a.setTemplate("hub")
 	a.prepare(fmt.Sprint("call hub.charge coin ", hubPrice))

@@ -8,8 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// checkLedgers checks the masters of all ledgers together. Nobody has dropped a block by force, so no link
-// may be frozen.
+// checkLedgers checks the master branches of all ledgers together. The simulation never removes a block by
+// force, so no link may be frozen, that is, have stopped following the other ledger.
 func (w *world) checkLedgers() *violation {
 	hasMoved := false
 	for _, at := range w.ledgers() {
@@ -111,7 +111,8 @@ func (w *world) inTransit() (all []envelope) {
 	return all
 }
 
-// checkItems checks that each item is either held in exactly one ledger, or in exactly one message.
+// checkItems checks that each item, a unique asset that simulated people can give away, is in exactly one
+// place: held in a ledger, or in a message between ledgers.
 func (w *world) checkItems() *violation {
 	var found []string
 	for _, h := range w.holdings {
@@ -130,8 +131,8 @@ func (w *world) checkItems() *violation {
 	return nil
 }
 
-// checkAccounting checks the totals that the templates record. A hub must hold exactly the tokens that it
-// owes, and must have charged once for each answered message.
+// checkAccounting checks the token totals that each ledger's contracts record. A hub must hold exactly the
+// tokens that it owes, and must have charged once for each answered message.
 func (w *world) checkAccounting() *violation {
 	for _, name := range ledgerNames {
 		h := w.holdings[w.site(name)]

@@ -223,7 +223,8 @@ func (v *view) addExclusion(x repo.Exclusion) error {
 // calledTables maps each contract to the table that stands for its calls in the model.
 var calledTables = map[string]string{"bank": accounts, "gym": rounds, chaincode: chaincodeTransactions}
 
-// addOperation records the words and amounts of a waiting operation, and returns its row.
+// addOperation records in v the values used by an operation of a transaction that waits, unapplied, and
+// returns the row that the operation affects.
 func (v *view) addOperation(op exchange.Operation) cell {
 	if op.Call != nil {
 		for _, argument := range op.Call.Args {
@@ -259,7 +260,8 @@ func (v *view) addWaiting(encoded []byte) {
 	}
 }
 
-// rowOf returns the cell of a whole row. Every table of the simulation has one key column, of text.
+// rowOf returns the [cell] value that stands for a whole row rather than for one field. Every table of the
+// simulation has one key column, of type text.
 func rowOf(tableName string, key []rowkey.Component) cell {
 	row := cell{table: originalName(tableName)}
 	if len(key) > 0 {

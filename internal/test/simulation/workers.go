@@ -10,14 +10,16 @@ import (
 	"aergo/repo"
 )
 
-// In a history with workers, every open repository hands all its calls and aggregates to two workers, as a
-// daemon can. The workers die at random moments. The model knows nothing of them, so the usual invariants
-// show that they change no result, and comparePaths validates each new head without them.
+// In a simulation with workers, every open repository hands all its calls and aggregates to two workers, as a
+// daemon can. The workers die at random moments. The simulation's model of the expected results ignores the
+// workers, so the usual invariants show that the workers change no result. In addition, comparePaths
+// validates each new head without workers.
 
-// workerWrites bounds the life of a worker. A call takes a few writes, so most histories see several deaths.
+// workerWrites is the most writes that a worker makes before the test kills it. A call takes a few writes, so
+// in most simulated histories several workers die.
 const workerWrites = 300
 
-// drawsWorkers reports whether the plan of a seed has workers, as a quarter of them do.
+// drawsWorkers reports whether the simulation generated from seed uses workers. A quarter of all seeds do.
 func drawsWorkers(seed uint64) bool { return rand.New(rand.NewPCG(seed, 3)).IntN(4) == 0 }
 
 // startWorkers starts the workers, if the plan has any.
@@ -41,7 +43,8 @@ func (w *world) stopWorkers() map[string]int {
 	return w.workers.Jobs()
 }
 
-// findWorkers makes the successors of dead workers available, as a daemon does every few seconds.
+// findWorkers lets the pool find the workers that have been started in place of dead workers, as a daemon
+// does every few seconds.
 func (w *world) findWorkers() {
 	if w.workers != nil {
 		w.workers.Pool.Refresh(w.ctx)
@@ -67,7 +70,8 @@ func (w *world) workerArguments() (args []string) {
 	return append(args, "--worker-secret", w.workers.SecretFile, "--worker-steps", "0", "--worker-rows", "0")
 }
 
-// checkAggregate has the workers add up the counter of the stock, and compares the sum with a view's rows.
+// checkAggregate has the workers sum the counter column of the test table named stock, and compares the
+// result with the sum over the rows observed in v.
 func (w *world) checkAggregate(r *repo.Repo, v *view) error {
 	t := v.table(stock)
 	if w.workers == nil || len(t.rows) == 0 {

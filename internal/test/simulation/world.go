@@ -19,7 +19,7 @@ const (
 	hubFolder = "host/hub" // a daemon serves the folder host
 )
 
-// Options configure how a plan is played.
+// Options configure how a simulation runs the steps of a [Plan].
 type Options struct {
 	// Called, if not nil, receives the name of each method of the API that a command calls.
 	Called func(method string)
@@ -27,25 +27,25 @@ type Options struct {
 	Wrap func(repo.API) repo.API
 	// TryKnownFaults also generates the combinations that are known to fail.
 	TryKnownFaults bool
-	// Stage, if not nil, caches the setup of linked histories.
+	// Stage, if not nil, caches the initial setup for simulations that involve linked ledgers.
 	Stage *Stage
 }
 
-// Result is the outcome of playing a history.
+// Result is the outcome of one simulation run.
 type Result struct {
 	Plan Plan
 	// Promise names the violated invariant, and Violation gives the details. Both are empty if all invariants
 	// held.
 	Promise, Violation string
-	// Script is a shell script that plays the history again, up to the violation.
+	// Script is a shell script that repeats the simulation's commands, up to the violation of an invariant.
 	Script   string
 	Commands int            // the number of commands that ran
 	Played   map[string]int // how often each operation was performed
-	// Messages counts the messages of a linked history, by their contract, route and outcome.
+	// Messages counts the messages in a simulation of linked ledgers, by their contract, route and outcome.
 	Messages map[string]int
-	// Jobs counts the jobs of a history with workers, by kind and outcome.
+	// Jobs counts, by kind and outcome, the jobs that the workers were given, if the simulation uses workers.
 	Jobs map[string]int
-	// Head is the last block of the hub.
+	// Head is the last block of the repository that all simulated people share.
 	Head string
 }
 
@@ -68,7 +68,7 @@ type site struct {
 	archives   []string    // backups of the full history, made before pruning
 }
 
-// world is the state of one history.
+// world is the state of one run of the simulation.
 type world struct {
 	Options
 	ctx        context.Context
@@ -154,10 +154,10 @@ func (w *world) takeStep(step Step) bool {
 	return true
 }
 
-// close ends the history, and removes its folder.
+// close ends the simulation run, and removes its folder.
 func (w *world) close() (Result, error) { return w.finish(), os.RemoveAll(w.root) }
 
-// finish ends the history.
+// finish ends the simulation run, and returns its result.
 func (w *world) finish() Result {
 	w.stopDaemon()
 	w.closeFolders()
@@ -183,8 +183,8 @@ func memoryFolder() string {
 	return ""
 }
 
-// setUp makes the owner create and share the tables that the plan needs, and makes the other people clone the
-// hub.
+// setUp makes the owner create and share the tables that the simulation's plan needs, and makes the other
+// people clone the shared repository.
 func (w *world) setUp() {
 	for _, name := range w.plan.team() {
 		w.team = append(w.team, &site{name: name, identity: name, folder: name, remote: "origin"})
@@ -246,7 +246,8 @@ func (w *world) nextSerial() int {
 // newWord returns a word that the history does not contain yet.
 func (w *world) newWord(prefix string) string { return fmt.Sprint(prefix, w.nextSerial()) }
 
-// report ends the history with a violation, unless v is nil or the history has ended already.
+// report records v, a broken invariant, which ends the simulation. It does nothing if v is nil or a violation
+// is already recorded.
 func (w *world) report(v *violation) {
 	if w.violation == nil {
 		w.violation = v

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/key"
 )
 
-// checkSupply counts the tokens in the tables, and compares the sum with the initial tokens plus the block
-// rewards that the reports call for. It does not rely on the treasury's own count of minted tokens.
+// checkSupply counts the tokens in the tables, and compares the sum with the initial tokens, plus a reward
+// for each rewarded block, minus the burned tokens. It does not rely on the treasury's own count of minted
+// tokens.
 func (e *economy) checkSupply(w *world, b *contractState) {
 	held := sumColumns(w, b, "treasury_balances", "balance") + sumColumns(w, b, "treasury_accounts", "held", "sponsored") +
 		sumColumns(w, b, "treasury_about", "fees")

@@ -48,8 +48,8 @@ func (e *economy) execute(w *world, before *contractState, timeMillis uint64, du
 	}
 }
 
-// tryBlock runs a system block with the batches of items. It returns the batches that must be left out, if
-// there are any.
+// tryBlock simulates a block in which the network charges fees for the batches listed in items. It returns
+// the batches that must be left out of the block, if there are any, each with the reason.
 func (e *economy) tryBlock(w *world, b *contractState, due term.Calls, batches []batch, items []fees.Item) map[object.Hash]error {
 	opened := fees.MakeBill(items)
 	opening := callBill(w, b, opened.Opening())
@@ -118,7 +118,8 @@ func (e *economy) findUnpaid(w *world, b *contractState, groups []fees.Group, it
 	return refusals
 }
 
-// askAmount calls the governor's function question, and returns its result, or otherwise if the call fails.
+// askAmount calls the governor's function that the parameter question names, and returns the resulting
+// amount. If the call fails, it returns the default value given in the parameter otherwise.
 func askAmount(b *contractState, otherwise uint64, question string, args ...any) uint64 {
 	answer, err := b.ledger.Clone().Call(network, "governor."+question, args...)
 	if n, ok := answer.Value.Int(0, math.MaxInt); ok && err == nil {
@@ -127,13 +128,15 @@ func askAmount(b *contractState, otherwise uint64, question string, args ...any)
 	return otherwise
 }
 
-// sumPaid returns the fees of the current term, plus all fees that allowances have paid.
+// sumPaid returns the fees that the treasury contract has collected in the current term, plus all fees that
+// were paid out of the accounts' allowances.
 func sumPaid(w *world, b *contractState) int {
 	return sumColumns(w, b, "treasury_about", "fees") + sumColumns(w, b, "treasury_accounts", "allowance_used")
 }
 
-// checkBill checks that a governor with working hooks has charged exactly the fees of a bill, and has
-// released all reserved tokens.
+// checkBill checks that the governor has charged exactly the fees in bill, and has released all reserved
+// tokens. It checks nothing if the simulation makes the governor's function for reserving or for charging
+// fail.
 func (e *economy) checkBill(w *world, b *contractState, bill fees.Bill, paid int) {
 	if e.flaw.failing == governance.HookReserve || e.flaw.failing == governance.HookCharge {
 		return

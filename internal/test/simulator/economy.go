@@ -22,7 +22,7 @@ const (
 // absentees are candidates whose nodes never run.
 var absentees = []string{"gone0", "gone1", "gone2", "gone3"}
 
-// backers hold tokens and run no node.
+// backers are the simulated identities that hold tokens but run no node.
 var backers = []string{"ada", "ben", "cy"}
 
 // economy holds the contracts of a governed cluster, and simulates their users.
@@ -45,7 +45,8 @@ type contractState struct {
 	unseated []string // the result of governor.unseat after that block
 }
 
-// foundEconomy draws a governor and its settings, and returns the contract state at genesis.
+// foundEconomy installs a randomly chosen governor contract with random settings, and returns the contract
+// state at genesis.
 func foundEconomy(p *plan, governors *Governors) (*economy, *contractState, error) {
 	rng, seats := p.rng, p.genesis.Params.Seats
 	e := &economy{flaw: drawFlaw(rng), names: map[key.Public]string{}}
@@ -96,8 +97,8 @@ func (e *economy) addCandidate(name string, k key.Public) {
 	e.directory.Candidates[name], e.names[k] = k, name
 }
 
-// askGovernor returns the election with the governor's answers. An answer that fails or has the wrong type is
-// ignored.
+// askGovernor calls the governor contract for the ranking of candidates and the number of seats, and returns
+// an election with these values. If a call fails or returns the wrong type, its result is ignored.
 func (e *economy) askGovernor(b *contractState) *term.Election {
 	l, election := b.ledger.Clone(), e.directory
 	election.Ranking = election.Rank(askNames(l, "governor.delegates"))
@@ -138,8 +139,9 @@ func (e *economy) callTermHooks(w *world, b *contractState, due term.Calls) {
 	}
 }
 
-// callHook calls a hook of the governor as the network, and reports whether it succeeded. A failure is a
-// violation unless the governor's flaw explains it.
+// callHook calls a function of the governor, with the network as the caller, and reports whether the call
+// succeeded. A failed call fails the simulation, unless the simulated governor's deliberate flaw is that this
+// function fails.
 func (e *economy) callHook(w *world, b *contractState, hook string, args ...any) bool {
 	result, err := b.ledger.Call(network, "governor."+hook, args...)
 	if err != nil && hook != e.flaw.failing {
@@ -179,8 +181,8 @@ type batch struct {
 	offer    object.Offer
 }
 
-// drawBatches returns random batches for a block. They are chosen to change the ranking, including that of
-// candidates without a node.
+// drawBatches returns random batches for a block. They are chosen to change the governor's ranking of the
+// candidates, including the candidates that run no node.
 func (e *economy) drawBatches(w *world, b *contractState) []batch {
 	rng := w.rng
 	pick := func(names []string) string { return names[rng.IntN(len(names))] }

@@ -77,8 +77,8 @@ func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.Buil
 	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
 }
 
-// drawWork randomly decides whether a host has content for a block. After the network has healed, every host
-// has content at least once.
+// drawWork randomly decides whether a host has content for a block. Once the simulated network faults have
+// ended, every host has content at least once.
 func (c *cluster) drawWork(w *world, host int) bool {
 	if w.rng.Float64() < c.work || w.now >= w.healAt && !c.hadWork[host] {
 		c.hadWork[host] = w.now >= w.healAt

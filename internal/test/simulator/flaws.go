@@ -56,8 +56,8 @@ func drawFlaw(rng *rand.Rand) flaw {
 	return flaws[rng.IntN(len(flaws))]
 }
 
-// Governors caches a ledger for each flaw, since compiling the contracts takes as long as running a seed. The
-// zero value is ready for use.
+// Governors caches, for each flaw that a simulation can give the governor, a ledger in which that governor is
+// installed. Compiling the contracts takes as long as a whole simulated run. The zero value is ready for use.
 type Governors struct{ installed sync.Map }
 
 // install returns a new ledger with all contracts.

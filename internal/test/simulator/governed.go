@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// governed implements protocol for a cluster whose delegates a contract elects. It drives package term as a
-// node does, on top of an engine's protocol, which still decides when blocks are made and how faulty
-// delegates behave.
+// governed implements the interface [protocol] for a simulated cluster whose delegates are elected by a
+// contract. It uses package term to count terms and hold elections, as a real node does. It wraps the
+// protocol of a consensus engine, which still decides when blocks are made and how faulty delegates behave.
 //
 // Every host checks every block with its own engine, but contracts run only once per block, because they are
 // most of the cost. Other tests check that contracts are deterministic.

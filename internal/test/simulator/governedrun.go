@@ -15,8 +15,9 @@ import (
 // the network healed.
 const calmTerms = 2
 
-// RunGoverned runs the cluster of a seed under a governor, which is flawed for half of the seeds. engine is
-// "dpos" or "instant". After the storm, terms must keep ending, and the seats must settle.
+// RunGoverned simulates the network that seed generates, under a governor contract, which is flawed for half
+// of the seeds. engine is "dpos" or "instant". After the period of network faults, terms must keep ending,
+// and the set of delegates must stop changing.
 func RunGoverned(seed uint64, engine string, governors *Governors) (Report, Tally) {
 	// A governor may reduce the delegates to four, which tolerate only one faulty member.
 	c := newCluster(newPlan(seed, Options{Engine: engine, Delegates: 4 + int(seed/2%3), Faults: 1}))
@@ -116,7 +117,8 @@ func (g *governed) awaitTerms(w *world) {
 		}
 	}
 
-	// The bound allows for a handover in each term, which takes dpos four rounds.
+	// The time limit allows for a change of delegates in each term. In the dpos engine, such a change takes
+	// four rounds.
 	round := uint64(c.genesis.Params.Seats + 1)
 	slots := 12 * round
 	if isPrompt {

@@ -124,7 +124,8 @@ func (h *host) handleOutput(out consensus.Output) {
 	}
 }
 
-// write adds a record to the cache and schedules its sync, unless the host crashes at this write.
+// write adds a record to the host's unsynced records (h.cache), and schedules their sync to disk, unless the
+// host crashes at this write.
 func (h *host) write(out consensus.Write) {
 	w := h.w
 	h.written++
@@ -145,7 +146,8 @@ func (h *host) write(out consensus.Write) {
 	w.schedule(1+w.rng.Uint64N(w.slotMillis/20), h.index, h.incarnation, syncEvent{upTo: out.Number})
 }
 
-// condense atomically and durably replaces the host's records with a compacted list.
+// condense atomically and durably replaces the consensus records on the simulated host's disk with a
+// compacted list.
 func (h *host) condense() {
 	if h.engine == nil {
 		return

@@ -10,15 +10,16 @@ import (
 	"aergo/repo/object"
 )
 
-// The kinds of binding statement, numbered as in consensus/instant/PROTOCOL.md.
+// The kinds of signed statement that commit a delegate to a block, numbered as in
+// consensus/instant/PROTOCOL.md.
 const (
 	proposal  = 3
 	prevote   = 4
 	precommit = 5
 )
 
-// vote is a statement of consensus/instant. This file encodes and decodes it from the specification,
-// independently of the engine.
+// vote is a signed consensus message of package consensus/instant. This file encodes and decodes it according
+// to the specification, without using the engine's code.
 type vote struct {
 	kind          byte
 	height, round uint64
@@ -99,8 +100,8 @@ func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.
 	return r.dropSomeVotes(w, s, v)
 }
 
-// isAdversarial reports whether the storm currently targets the protocol's weak spots, as it does for half of
-// the seeds.
+// isAdversarial reports whether the simulated faults currently target the protocol's weak spots. They do so
+// in runs with an even seed, until the network heals.
 func (r *instantRules) isAdversarial(w *world) bool { return r.seed%2 == 0 && w.now < w.healAt }
 
 // crashAfterVote occasionally crashes a host briefly, just after it has voted for a block.
@@ -125,7 +126,7 @@ func (r *instantRules) dropSomeVotes(w *world, s consensus.Send, v vote) []conse
 	return sends
 }
 
-// record records that the key by has signed v, and reports whether that was not yet known.
+// record records that the given key has signed the vote v, and reports whether that was not yet known.
 func (r *instantRules) record(v vote, by key.Public) bool {
 	if slices.Contains(r.signers[v], by) {
 		return false

@@ -38,7 +38,7 @@ type oracle struct {
 	deciders  map[uint64][]key.Public // the deciding delegates, by height
 }
 
-// seat is the state of a seated delegate.
+// seat is the state of a delegate that is currently elected to make blocks.
 type seat struct {
 	in        object.Hash
 	signature *big.Int // the signature of the previous round
@@ -89,7 +89,8 @@ func (o *oracle) fault(format string, args ...any) {
 	o.faults = append(o.faults, fmt.Sprintf(format, args...))
 }
 
-// follow checks a chain, lowest block first.
+// follow checks the blocks of a chain, in ascending order of height, against the oracle's own model of the
+// proposer schedule.
 func (o *oracle) follow(chain []*consensus.Block) {
 	slot := uint64(0)
 	for _, b := range chain {
@@ -249,8 +250,8 @@ func (o *oracle) beginRound(slot uint64) {
 	o.arrange(o.producers(round, active), before)
 }
 
-// reseat seats the delegates whose votes now decide. It returns the delegates that keep their seats, in their
-// previous order.
+// reseat gives the seats to o.votes.deciding, the delegates whose votes now make blocks final. It returns the
+// delegates that keep their seats, in their previous order.
 func (o *oracle) reseat() (before []key.Public) {
 	seats := map[key.Public]*seat{}
 	sum := new(big.Int)

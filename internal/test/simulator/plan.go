@@ -67,7 +67,7 @@ type delegate struct {
 	skew   int64
 }
 
-// newPlan draws a plan.
+// newPlan chooses the network and the faults of a simulated run, at random from seed.
 func newPlan(seed uint64, o Options) *plan {
 	rng := rand.New(rand.NewPCG(seed, 0x914a))
 	n := 4 + rng.IntN(4)
@@ -163,7 +163,7 @@ func (p *plan) drawFaults(n int, o Options) {
 	}
 }
 
-// partitions draws the times and sides of network partitions.
+// partitions randomly chooses when the network is partitioned, and which hosts are on each side.
 func (p *plan) partitions() []partition {
 	var list []partition
 	for range p.rng.IntN(4) {

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// rules is the engine-specific part of a promptCluster.
+// rules is the part of a simulated cluster ([promptCluster]) that differs between consensus engines.
 type rules interface {
 	// start creates a host's engine from the records on its disk.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
@@ -17,12 +17,14 @@ type rules interface {
 	filter(w *world, host int, s consensus.Send) []consensus.Send
 	// final checks a block that an honest host has finalized.
 	final(w *world, host int, b *consensus.Block)
-	// allowance returns the number of slots within which the chain must make progress after the storm.
+	// allowance returns the number of slots within which the chain must make progress after the simulated
+	// faults have ended.
 	allowance(w *world) uint64
 }
 
-// promptCluster implements protocol for engines that are notified of work (consensus.Genesis.Prompt). It acts
-// as their driver, and checks that they finalize every job.
+// promptCluster implements the interface [protocol] for consensus engines that are notified when work is
+// waiting (consensus.Genesis.Prompt). It drives the engines, and checks that every simulated piece of work
+// ([job]) ends up in a final block.
 type promptCluster struct {
 	*cluster
 	rules    rules
@@ -49,7 +51,7 @@ func (c *promptCluster) filter(w *world, host int, s consensus.Send) []consensus
 	return c.rules.filter(w, host, s)
 }
 
-// waiting returns the jobs that a running host could put into a block.
+// waiting returns the simulated work ([job]) that a running host could put into a block.
 func (c *promptCluster) waiting(h *host) (jobs []*job, own bool) {
 	height := h.engine.Status().FinalHeight
 	for _, j := range c.jobs {
@@ -60,7 +62,8 @@ func (c *promptCluster) waiting(h *host) (jobs []*job, own bool) {
 	return jobs, own
 }
 
-// notifyEngine notifies a host's engine of its waiting jobs.
+// notifyEngine tells the consensus engine of a simulated host whether any work is waiting for a block at that
+// host.
 func (c *promptCluster) notifyEngine(h *host) {
 	if h.engine != nil {
 		jobs, own := c.waiting(h)
@@ -68,7 +71,8 @@ func (c *promptCluster) notifyEngine(h *host) {
 	}
 }
 
-// arrive gives a host a new job. Unless own is set, most other hosts learn of the job too.
+// arrive gives a host a new piece of work that needs a block. Unless own is set, most other hosts learn of
+// that work too.
 func (c *promptCluster) arrive(h *host, own bool) {
 	j := &job{host: h.index}
 	if !own {
@@ -80,8 +84,8 @@ func (c *promptCluster) arrive(h *host, own bool) {
 	c.notifyEngine(h)
 }
 
-// sweep notifies a host of its work, and reschedules itself every half slot. During the storm it also creates
-// new jobs.
+// sweep notifies a host's consensus engine of work that waits for a block, and reschedules itself every half
+// slot. During the run's initial period of network faults and crashes, it also creates new work at random.
 func (c *promptCluster) sweep(h *host) {
 	w := h.w
 	if w.now < w.healAt && w.rng.Float64()*float64(len(c.hosts)) < c.work {
@@ -92,8 +96,8 @@ func (c *promptCluster) sweep(h *host) {
 	w.schedule(slotMillis/2, h.index, 0, c.sweep)
 }
 
-// build makes a block of the waiting jobs, occasionally with an election. A withholding host often makes no
-// block.
+// build makes a block of the simulated work ([job]) that is waiting, occasionally with an election. A host
+// whose fault is of the kind named withholding makes no block in about half of its turns.
 func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	if c.of(host).fault == withholding && w.rng.IntN(2) == 0 {
 		return nil
@@ -153,8 +157,9 @@ func (c *promptCluster) observe(w *world, host int, out consensus.Output) {
 	w.schedule(1, host, 0, c.notifyEngine)
 }
 
-// runPrompt runs a storm followed by calm, in which the chain must make progress, finalize all jobs, certify
-// them, and become idle.
+// runPrompt simulates a period of network faults and crashes, followed by a period without them. In the
+// second period the chain must make progress, all work that the delegates were given ([job]) must become
+// final and certified, and the chain must then become idle.
 func (c *cluster) runPrompt(r rules) Report {
 	p := &promptCluster{cluster: c, rules: r, contents: map[object.Hash][]*job{}}
 	w := c.world(p)
@@ -195,7 +200,8 @@ func (w *world) await(what string, slots uint64, done func() bool) {
 	}
 }
 
-// areJobsDone reports whether all jobs that arrived at fault-free delegates with a seat are in final blocks.
+// areJobsDone reports whether all simulated work ([job]) that arrived at fault-free, currently elected
+// delegates is in final blocks.
 func (c *promptCluster) areJobsDone(w *world) bool {
 	return !slices.ContainsFunc(c.jobs, func(j *job) bool {
 		if d := c.of(j.host); j.final == 0 && d.fault == sound {

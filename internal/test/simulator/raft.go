@@ -62,8 +62,9 @@ func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engin
 	return r.protocol.NewEngine(r.of(host).signer, records)
 }
 
-// allowance returns the number of slots within which the chain must make progress after the network heals. It
-// allows the longest timeout and a wasted term once for each faulty delegate, and three more times.
+// allowance returns the number of slots within which the chain must make progress after the network faults
+// end. It allows for one failed attempt to elect a leader per faulty delegate, plus three more. Each attempt
+// may take the longest timeout and waste a term.
 func (r *raftRules) allowance(*world) uint64 {
 	n := r.genesis.Params.Seats
 	return catchUpSlots + uint64((n-consensus.Majority(n)+3)*(6+n/4))
@@ -106,7 +107,8 @@ func matchesFirst[K, V comparable](first map[K]V, k K, v V) bool {
 	return first[k] == v
 }
 
-// final checks that a block names the elected delegates, and would survive if all of them lost power now.
+// final checks that a block names the elected delegates, and that the block would survive if all of them lost
+// power now.
 func (r *raftRules) final(w *world, host int, b *consensus.Block) {
 	if b.Height <= r.checked {
 		return

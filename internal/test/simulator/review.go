@@ -9,7 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// maxReviews roughly limits the number of finality points that the oracle recomputes in a run.
+// maxReviews is roughly the maximum number of times in a run that the reference implementation (the oracle)
+// recomputes which block was final at some moment.
 const maxReviews = 4
 
 // finalityPoint records that a host finalized a height, and its head at that time.
@@ -29,8 +30,9 @@ func (w *world) chainTo(id object.Hash) []*consensus.Block {
 	return chain
 }
 
-// review recomputes the run's chain with the oracle, at some of the finality points and at the end, and
-// records any differences as violations.
+// review checks the run's chain of blocks against the reference model ([oracle]), and records any differences
+// as violations. It does so for some of the moments at which a host took a block for final, and for the end
+// of the run.
 func (c *cluster) review(w *world) {
 	step := max(len(w.finalityPoints)/maxReviews, 1)
 	for i := len(w.finalityPoints) - 1; i >= 0; i -= step {

@@ -33,7 +33,8 @@ type Report struct {
 	Late         bool // resuming took more than two whole rounds
 }
 
-// catchUpSlots is the time for fetching the blocks made during a storm, and executing them in sequence.
+// catchUpSlots is the number of slots allowed for fetching the blocks that were made during the period of
+// faults (the storm), and for executing them in sequence.
 const catchUpSlots = 2
 
 // Run runs the cluster that a seed determines: first with network faults and crashes, and then with a healed
@@ -140,7 +141,8 @@ func (c *cluster) drawCrashes(w *world) {
 	}
 }
 
-// drawCondensations draws when hosts compact their records, during and after the storm.
+// drawCondensations schedules random times at which hosts compact their records, both during the storm (the
+// period of faults and crashes) and after it.
 func (c *cluster) drawCondensations(w *world) {
 	for range c.rng.IntN(2 * len(w.hosts)) {
 		w.sequence++
@@ -181,8 +183,8 @@ func (c *cluster) awaitProgress(w *world, last uint64) (resumed float64, late bo
 
 // extraRounds returns how many rounds beyond two it may take until a new block is final. A faulty delegate
 // that makes blocks may reveal a block late, with a vote that no other host has seen, and so cause a
-// reorganization that loses a round of honest blocks. A handover takes two rounds for the old delegates to
-// finish, and two for the new delegates.
+// reorganization that loses a round of honest blocks. A change of delegates takes two rounds for the old
+// delegates to finish, and two for the new delegates.
 func (c *cluster) extraRounds(w *world) int {
 	rounds := 0
 	for _, d := range c.delegates {

@@ -2,8 +2,9 @@ package simulator
 
 import "math/rand/v2"
 
-// weather holds the parameters of the network's faults during a storm. After the storm the network only
-// delays messages, by less than a quarter of a slot.
+// weather holds the parameters of the network's faults during the storm, the phase of a simulation in which
+// messages are lost, duplicated or late. After the storm the network only delays messages, by less than a
+// quarter of a slot.
 type weather struct {
 	loss      float64 // probability that a message never arrives
 	double    float64 // probability that a message arrives twice

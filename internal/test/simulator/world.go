@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// protocol is the engine-specific part of a world.
+// protocol is the part of a simulated network ([world]) that is specific to one consensus engine.
 type protocol interface {
 	// start creates a host's engine from the records on its disk.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
@@ -26,12 +26,14 @@ type protocol interface {
 	validate(w *world, host int, b *consensus.Block) bool
 	// honest reports whether a host follows the protocol.
 	honest(host int) bool
-	// observe receives new heads, and the outputs that the world does not handle itself.
+	// observe is called when a host's consensus engine reports a new head, and for each other
+	// [consensus.Output] that the simulator does not handle itself.
 	observe(w *world, host int, out consensus.Output)
 	// condense returns compacted records that can replace all records on a running host's disk, or nil if
 	// there are none.
 	condense(w *world, host int) []consensus.Record
-	// join returns the records with which a starting host replaces its disk, or nil to keep the disk.
+	// join returns the consensus records that replace the contents of a simulated host's disk when the host
+	// starts, or nil to keep these contents.
 	join(w *world, host int, disk []consensus.Record) []consensus.Record
 }
 
@@ -69,7 +71,7 @@ func newWorld(seed uint64, p protocol) *world {
 	}
 }
 
-// event is a scheduled occurrence at a host.
+// event is something that is scheduled to happen to a simulated node, such as an input to its engine.
 type event struct {
 	at          uint64
 	sequence    uint64 // orders simultaneous events by when they were scheduled

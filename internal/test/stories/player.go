@@ -85,7 +85,7 @@ func (p *Player) ensureBranch(branch string) {
 	}
 }
 
-// transaction converts the operations of a step to the JSON that the API reads.
+// transaction converts the operations in one step of a test story to the JSON that the API reads.
 func (p *Player) transaction(what string) string {
 	var all []string
 	for part := range strings.SplitSeq(what, " + ") {
@@ -180,7 +180,8 @@ func cellsOf(list []repo.Exclusion) string {
 	return strings.Join(slices.Sorted(maps.Keys(cells)), " ")
 }
 
-// Rows returns the fields of a branch by key and name, written as in a step.
+// Rows returns the values of the table "t" on a branch, by row key and then by field name. Each value is
+// written as it would be in the text of a test story.
 func (p *Player) Rows(branch string) map[string]map[string]string {
 	rows := map[string]map[string]string{}
 	err := p.Repo.Rows(p.t.Context(), "t", branch, func(r repo.Row) error {
@@ -205,7 +206,8 @@ func (p *Player) Rows(branch string) map[string]map[string]string {
 	return rows
 }
 
-// Result returns the state after the last step, as the result lines of a story.
+// Result describes the rows and the conflicts after the last step, in the lines of text with which a test
+// scenario (a story) states its result.
 func (p *Player) Result() (lines []string) {
 	rows := p.Rows("")
 	for _, key := range slices.Sorted(maps.Keys(rows)) {

@@ -125,7 +125,8 @@ func (m *Terminal) Refuses(says map[string]string) {
 	}
 }
 
-// stub completes a test's implementation of the API with the method that every failing command calls.
+// stub wraps a test's partial implementation of [repo.API], and adds the one method that every command calls
+// when it fails.
 type stub struct{ repo.API }
 
 func (stub) CommandOperations(context.Context) ([]oplog.Entry, error) { return nil, nil }

@@ -35,20 +35,21 @@ func Stride(t testing.TB) int {
 	}
 }
 
-// Rounds returns how many of its rounds a test plays: all of them in the long tier, and otherwise a
-// fraction that is rounded up.
+// Rounds returns how many rounds a test runs, given its full number of rounds in all. It returns the full
+// number if the long tests are selected, and otherwise a fraction of it, rounded up.
 func Rounds(t testing.TB, all int) int {
 	stride := Stride(t)
 	return (all + stride - 1) / stride
 }
 
-// Count is a number of rounds that a flag can override.
+// Count is the number of rounds that a test runs, which a command-line flag can override.
 type Count struct {
 	rounds int
 	given  bool
 }
 
-// Flag defines a flag for a number of rounds, with the number for the long tier as its default.
+// Flag defines a command-line flag for a test's number of rounds. Its default is the argument all, the number
+// of rounds in the long tier of tests.
 func Flag(name string, all int, usage string) *Count {
 	c := &Count{rounds: all}
 	flag.Func(name, usage, func(text string) (err error) {
@@ -59,7 +60,8 @@ func Flag(name string, all int, usage string) *Count {
 	return c
 }
 
-// For returns the number on the command line if there is one, and otherwise [Rounds] of the default.
+// For returns how many rounds the test t plays: the number given by the command-line flag or, without the
+// flag, the default number as scaled by [Rounds].
 func (c *Count) For(t testing.TB) int {
 	if c.given {
 		return c.rounds
@@ -67,8 +69,8 @@ func (c *Count) For(t testing.TB) int {
 	return Rounds(t, c.rounds)
 }
 
-// AtLeast raises the number of rounds that the long tier plays to at least the given number, unless the
-// command line has set the number of rounds.
+// AtLeast raises to at least the given number the rounds that a test plays in a long run (make long). It does
+// nothing if the command line has set the number of rounds.
 func (c *Count) AtLeast(all int) {
 	if !c.given {
 		c.rounds = max(c.rounds, all)

@@ -1,5 +1,5 @@
-// Package trees generates schedules of arbitrary shape, with arbitrary row names, for tests of the code that
-// draws and prints them.
+// Package trees generates transaction trees ([repo.Schedule]) of arbitrary shape, with arbitrary row names,
+// for tests of the code that draws and prints them.
 package trees
 
 import (
@@ -13,7 +13,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Random generates random schedules, with awkward row names.
+// Random generates random transaction trees ([repo.Schedule]) for tests, with deliberately awkward row names.
 type Random struct {
 	Rand  *rand.Rand // also for the test's other random choices
 	rows  []*repo.ScheduleRow

@@ -16,7 +16,8 @@ import (
 // ErrBadCase is wrapped by the errors for malformed access sets.
 var ErrBadCase = errors.New("bad access sets")
 
-// EthereumFile is the name of the file that Ethereum reads from its folder.
+// EthereumFile is the name of the data file that the function [Ethereum] reads from the folder that it is
+// given.
 const EthereumFile = "access.jsonl.zst"
 
 const (

@@ -30,7 +30,7 @@ func (m *Machine) Reset() {
 	}
 }
 
-// Opening returns the value of a unit in the initial state.
+// Opening returns the initial value of u, a piece of state such as a field of a row.
 func Opening(u dtt.Unit) uint64 { return mix(1, uint64(u)) }
 
 // Run runs the transaction with index tx on the machine's slots.
@@ -48,20 +48,22 @@ func (m *Machine) Run(tx int) {
 		case dtt.Write:
 			m.slots[a.Unit()] = mix(sum, uint64(a.Unit()))
 		case dtt.Delta:
-			// Deltas of the same unit may run concurrently.
+			// Increments of the same [dtt.Unit] may run concurrently.
 			atomic.AddUint64(&m.slots[a.Unit()], delta(tx, a.Unit()))
 		}
 	}
 }
 
-// State is a store for the values of units, as an alternative to a machine's slots.
+// State holds the value of each [dtt.Unit] that transactions access. It can be used instead of the machine's
+// own storage for these values.
 type State interface {
 	Read(u dtt.Unit) (uint64, error)
 	Write(u dtt.Unit, value uint64)
 	Delta(u dtt.Unit, delta uint64)
 }
 
-// RunOn is like Run, but uses s instead of the machine's slots. It returns any error from s.Read.
+// RunOn is like Run, but reads and writes the values in s instead of the machine's own values. It returns any
+// error from s.Read.
 func (m *Machine) RunOn(tx int, s State) error {
 	run := m.lists.At(tx)
 	sum := uint64(tx)
@@ -86,13 +88,13 @@ func (m *Machine) RunOn(tx int, s State) error {
 	return nil
 }
 
-// Value returns the value of a unit of the block.
+// Value returns the current value of u, one of the storage locations that the block's transactions access.
 func (m *Machine) Value(u dtt.Unit) uint64 { return m.slots[u] }
 
-// SetValue sets the value of a unit of the block.
+// SetValue sets the value that the machine holds for u.
 func (m *Machine) SetValue(u dtt.Unit, value uint64) { m.slots[u] = value }
 
-// Digest returns a hash of the values of all units.
+// Digest returns a hash of all values in the machine's state.
 func (m *Machine) Digest() uint64 {
 	sum := uint64(len(m.slots))
 	for _, v := range m.slots {

@@ -10,9 +10,10 @@ import (
 	"aergo/dtt"
 )
 
-// Spaces runs a machine's transactions according to a tree with cuts. The second half of a cut starts early,
-// from claimed values of some units, which it keeps in its own [dtt.Space]. Spaces implements
-// [dtt.Checkpointer], and encodes each claimed value as eight bytes, big-endian.
+// Spaces runs a [Machine]'s transactions according to a transaction tree with cuts (see [dtt.Halves]). The
+// second half of a cut starts before the first half has finished, from values that are stated in advance, and
+// keeps these values in its own [dtt.Space]. Spaces implements [dtt.Checkpointer], and encodes each stated
+// value as eight bytes, big-endian.
 type Spaces struct {
 	machine *Machine
 	order   []uint32
@@ -20,22 +21,25 @@ type Spaces struct {
 	spaces  []space  // by number; space 0 is the machine's slots
 }
 
-// space holds the private copies of the units that a cut claims, for one [dtt.Space].
+// space implements one [dtt.Space]. It holds private copies of the units of state whose values a cut has
+// stated in advance (see [dtt.Claim]).
 type space struct {
 	outer  dtt.Space
 	units  []dtt.Unit // ascending
 	values []uint64
 }
 
-// NewSpaces returns the spaces for running tree. The tree's transaction i is the machine's transaction
-// order[i], or i if order is nil.
+// NewSpaces returns the copies of m's values that are needed to run tree: one [dtt.Space] for each cut,
+// besides the real values. The tree's transaction i is the machine's transaction order[i], or i if order is
+// nil.
 func NewSpaces(m *Machine, order []uint32, tree dtt.Tree) *Spaces {
 	s := &Spaces{machine: m, order: order, claimed: make([]uint64, len(m.slots)/64+1), spaces: make([]space, tree.Cuts()+1)}
 	s.markClaimed(tree.Root())
 	return s
 }
 
-// markClaimed marks the units that n and its descendants claim.
+// markClaimed records in s.claimed every unit of state for which n or one of its descendants has a
+// [dtt.Claim].
 func (s *Spaces) markClaimed(n dtt.Node) {
 	for _, c := range n.Claims() {
 		if int(c.Unit) < len(s.machine.slots) {
@@ -47,7 +51,7 @@ func (s *Spaces) markClaimed(n dtt.Node) {
 	}
 }
 
-// at returns the location of a unit's value, as seen by transactions in the given space.
+// at returns a pointer to the value of u that transactions see if they run in the given [dtt.Space].
 func (s *Spaces) at(in dtt.Space, u dtt.Unit) *uint64 {
 	if s.claimed[u/64]>>(u%64)&1 == 0 {
 		return &s.machine.slots[u]
@@ -62,7 +66,8 @@ func (s *Spaces) at(in dtt.Space, u dtt.Unit) *uint64 {
 	return &s.machine.slots[u]
 }
 
-// RunLeaf runs transactions in a space.
+// RunLeaf runs count transactions, beginning with first, on the version of the values that the [dtt.Space]
+// identifies.
 func (s *Spaces) RunLeaf(_ context.Context, _ int, in dtt.Space, first, count int) error {
 	for tx := first; tx < first+count; tx++ {
 		at := tx
@@ -76,7 +81,8 @@ func (s *Spaces) RunLeaf(_ context.Context, _ int, in dtt.Space, first, count in
 	return nil
 }
 
-// spaceState is the State that transactions in a space see.
+// spaceState is the State that transactions see when they run in a [dtt.Space], a separate version of the
+// state's values.
 type spaceState struct {
 	spaces *Spaces
 	space  dtt.Space
@@ -86,10 +92,12 @@ func (i spaceState) Read(u dtt.Unit) (uint64, error) { return *i.spaces.at(i.spa
 func (i spaceState) Write(u dtt.Unit, value uint64)  { *i.spaces.at(i.space, u) = value }
 func (i spaceState) Delta(u dtt.Unit, delta uint64)  { atomic.AddUint64(i.spaces.at(i.space, u), delta) }
 
-// cacheLinePadding is the number of spare values that keep different spaces out of each other's cache lines.
+// cacheLinePadding is the number of spare values that keep different versions of the state ([dtt.Space]) out
+// of each other's cache lines.
 const cacheLinePadding = 8
 
-// Install initializes a space with the claimed values.
+// Install initializes a [dtt.Space], a separate version of the state, with the values that are given in
+// claims.
 func (s *Spaces) Install(in, outer dtt.Space, claims []dtt.Claim) error {
 	x := &s.spaces[in]
 	x.outer = outer
@@ -105,7 +113,7 @@ func (s *Spaces) Install(in, outer dtt.Space, claims []dtt.Claim) error {
 	return nil
 }
 
-// Snapshot appends the value of a unit in a space.
+// Snapshot appends to b the value that u has in the given [dtt.Space].
 func (s *Spaces) Snapshot(b []byte, in dtt.Space, u dtt.Unit) ([]byte, error) {
 	if int(u) >= len(s.machine.slots) {
 		return b, fmt.Errorf("unit %d of %d", u, len(s.machine.slots))
@@ -113,7 +121,8 @@ func (s *Spaces) Snapshot(b []byte, in dtt.Space, u dtt.Unit) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(b, *s.at(in, u)), nil
 }
 
-// Adopt copies the values of the claimed units from a space to its outer space.
+// Adopt copies the value of each [dtt.Unit] in claims from the given [dtt.Space] to outer, the space that
+// encloses it.
 func (s *Spaces) Adopt(in, outer dtt.Space, claims []dtt.Claim) error {
 	for _, c := range claims {
 		*s.at(outer, c.Unit) = *s.at(in, c.Unit)

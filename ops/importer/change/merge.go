@@ -31,8 +31,9 @@ func CountersOf(schema *table.Schema) Counters {
 	return all
 }
 
-// sum returns the value of a counter after both edits. It returns nil if the column is not a counter, a value
-// is not a number, or both are the same edit by one user.
+// sum returns the value of a counter after the two edits mine and theirs. It returns nil if the column is not
+// a counter, if a value is not a number, or if the two edits are really one edit that the same user made
+// twice.
 func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 	if !all.Columns[mine.Name] || all.Own && normalize.SamePlain(mine.After, theirs.After) {
 		return nil
@@ -59,7 +60,8 @@ type MergeResult struct {
 	Disputed Cells // cells changed on both sides; ForTable has the file's values
 }
 
-// Merge merges a file's edits, mine, with its table's changes, theirs. Both begin at the same version.
+// Merge merges the edits made in a file (the argument mine) with the changes made in its table (the argument
+// theirs). Both lists of changes start from the same version of the rows.
 func Merge(mine, theirs List, add Counters) (m MergeResult) {
 	edited := mine.ByKey()
 	for _, c := range theirs {
@@ -110,18 +112,20 @@ type Cell struct {
 	// Deleted is the side that lacks the whole row, "file" or "table".
 	Deleted string `json:"deleted,omitempty"`
 	// From is the earlier value of a counter. It is set only if the file and the table now have the same
-	// value, and both may have changed it.
+	// value, and each of them may have changed the counter independently.
 	From string `json:"from,omitempty"`
 }
 
 func (c Cell) location() [2]string { return [2]string{c.Key, c.Field} }
 
-// CellOf returns a cell with two encoded values.
+// CellOf returns the [Cell] for a field that has the encoded value inFile in the file, and inTable in the
+// table.
 func CellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
 	return Cell{Key: KeyText(tuple), Field: field, File: PlainText(inFile), Table: PlainText(inTable)}
 }
 
-// RowOf returns the Cell for a row that only one side has. other describes the row on that side.
+// RowOf returns the [Cell] that reports a conflict about a row that only the file or only the table has.
+// other describes the row on the side that has it.
 func RowOf(tuple []byte, fileLacks bool, other string) Cell {
 	if fileLacks {
 		return Cell{Key: KeyText(tuple), File: "deleted", Table: other, Deleted: "file"}
@@ -175,7 +179,8 @@ func (all Cells) With(later Cells) Cells {
 	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.location()] != nil }), later...)
 }
 
-// Covers reports whether all contains each of the others, with the same value in the table.
+// Covers reports whether every cell in others is also in the list all, with the same value of [Cell.Table] in
+// both lists.
 func (all Cells) Covers(others Cells) bool {
 	at := all.byLocation()
 	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.location()] == nil || at[c.location()].Table != c.Table })

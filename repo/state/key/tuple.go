@@ -60,7 +60,8 @@ type Component struct {
 	str string // the string, or a magnitude of more than eight bytes
 }
 
-// Text returns a text component. Encode and Row reject it unless s is valid UTF-8.
+// Text returns a component of a row's key that holds the text s. Encode and Row reject it unless s is valid
+// UTF-8.
 func Text(s string) Component { return Component{typ: TypeText, str: s} }
 
 // Bytes returns a bytes component with a copy of b.

@@ -77,7 +77,8 @@ func (c *cache) has(name string) bool {
 	return err == nil
 }
 
-// saveAll writes the bytes of an object from block n on to the disk.
+// saveAll writes data to the cache on disk, in blocks of blockBytes. data is the content of the named object,
+// starting at its block n.
 func (c *cache) saveAll(object string, n int64, data []byte) {
 	for ; len(data) > 0; n++ {
 		size := min(len(data), blockBytes)
@@ -86,7 +87,8 @@ func (c *cache) saveAll(object string, n int64, data []byte) {
 	}
 }
 
-// save writes a block to the disk. Errors are ignored, since the block can be fetched again.
+// save writes a downloaded piece of an object to the cache on disk. Errors are ignored, since the piece can
+// be fetched again.
 func (c *cache) save(name string, data []byte) {
 	if c.folder == "" {
 		return
@@ -143,7 +145,8 @@ func (c *cache) retain(objects map[string]bool) {
 	}
 }
 
-// evict removes the least recently used blocks until a tenth of the limit is free.
+// evict removes the least recently used blocks of cached file data until a tenth of the cache's size limit is
+// free.
 func (c *cache) evict() {
 	entries, err := os.ReadDir(c.folder)
 	if err != nil {

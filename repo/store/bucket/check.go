@@ -63,7 +63,7 @@ func conditionError(err error, what string) error {
 
 func numbered(n int, by string) []byte { return []byte(strconv.Itoa(n) + " " + by) }
 
-// forEachWriter runs fn concurrently for all writers.
+// forEachWriter runs fn in checkWriters goroutines at once, and passes each its number.
 func forEachWriter(fn func(writer int) error) error {
 	errs := make([]error, checkWriters)
 	var writing sync.WaitGroup
@@ -105,8 +105,8 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 	return now, nil
 }
 
-// loadConsistent reads an object until its tag matches its content. A tag that is not an MD5 sum of the
-// content is accepted after two identical responses.
+// loadConsistent reads an object repeatedly until its ETag matches its content. An ETag that is not an MD5
+// sum of the content is accepted after two identical responses.
 func loadConsistent(ctx context.Context, objects Objects, name string) (data []byte, tag string, err error) {
 	for range maxRootReads {
 		before, beforeTag := data, tag

@@ -63,8 +63,8 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	}
 	n, err := h.fill(b, offset)
 	if errors.Is(err, ErrNotExist) {
-		// Sweep has deleted the object that held this data, so the file was rewritten long ago. Retry with
-		// the current root object.
+		// Sweep has deleted the object that held this data, which it does only long after the file was
+		// rewritten. Reload the root object, which says where the data is now, and retry.
 		if err = h.folder.Refresh(h.folder.ctx); err == nil {
 			n, err = h.fill(b, offset)
 		}

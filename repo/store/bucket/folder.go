@@ -38,14 +38,14 @@ type Options struct {
 	Patience time.Duration
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
-	// Location is the address of the folder, and Open opens the other locations that hold its parts. Without
-	// them the folder has a single location.
+	// Location is the address of the folder. Open opens another location, for a folder whose data is spread
+	// over several locations. If these two fields are unset, the folder has a single location.
 	Location string
 	Open     func(place string) (Objects, error)
 }
 
-// freshness is how long a reader may use its copy of the root object, which lists the files, before that is
-// read again. Refresh reads it at once.
+// freshness is how long a reader may use its cached copy of the root object, which lists the files, before it
+// reads the root again. Refresh reads the root immediately.
 const freshness = time.Second
 
 // Folder is a folder in an object store; see the package's comment. It is safe for concurrent use.
@@ -89,7 +89,7 @@ type view struct {
 	tag    string // empty if there is no root yet
 }
 
-// file returns a file of the view, nil if there is none.
+// file returns the file at path in this version of the folder's content, or nil if there is none.
 func (v *view) file(path string) *file {
 	if f, ok := v.root.Files[path]; ok {
 		return f
@@ -97,7 +97,7 @@ func (v *view) file(path string) *file {
 	return v.table[path]
 }
 
-// isSameFile reports whether a file has not been changed between two views.
+// isSameFile reports whether a and b describe the same revision of the same file, or are both nil.
 func isSameFile(a, b *file) bool {
 	return a == b || a != nil && b != nil && a.ID == b.ID && a.Rev == b.Rev
 }
@@ -156,16 +156,18 @@ func (f *Folder) Passing(path string) {
 	}
 }
 
-// ReadOn declares that a long file below the path given to [Folder.Passing] is about to be read to its end,
-// so that requests are large from the start.
+// ReadOn declares that a long file is about to be read to its end, so that requests to the object store are
+// large from the start. It applies to the files in the subfolder that was given to the method
+// [Folder.Passing].
 func (f *Folder) ReadOn() { f.reader.readOn() }
 
-// isStreaming reports whether a file is below the path given to Passing. The caller holds mu.
+// isStreaming reports whether a file is in the subfolder that [Folder.Passing] has declared to hold large
+// files that are rarely read twice. The caller holds mu.
 func (f *Folder) isStreaming(path string) bool {
 	return f.streaming != "" && strings.HasPrefix("/"+path, f.streaming)
 }
 
-// ensureFresh reads the root if it has not been read recently.
+// ensureFresh reads the root object, which lists the folder's files, if it has not been read recently.
 func (f *Folder) ensureFresh() error {
 	f.mu.Lock()
 	first := f.view == nil
@@ -184,8 +186,8 @@ func (f *Folder) ensureFresh() error {
 	return nil
 }
 
-// Refresh reads the root if it has changed, so that readers see everything that other processes have
-// published so far.
+// Refresh rereads the object that lists the folder's content ([root]) if that object has changed, so that
+// readers see everything that other processes have published so far.
 func (f *Folder) Refresh(ctx context.Context) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
@@ -218,7 +220,8 @@ func (f *Folder) currentView() *view {
 	return f.view
 }
 
-// maxRootReads limits the attempts to read a root whose tag does not match its content.
+// maxRootReads limits how often a folder's root object is read while the ETag that the server reports does
+// not match the object's content.
 const maxRootReads = 20
 
 // load reads the root object, unless its entity tag still equals tag. If the store has no root object, the
@@ -249,8 +252,9 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 		if err != nil {
 			return nil, err
 		}
-		// During a concurrent write, a server may send the tag of one version with the bytes of another. Some
-		// tags only look like MD5 sums, so a mismatch is accepted if a second read gives the same response.
+		// During a concurrent write, a server may send the ETag of one version with the bytes of another
+		// version. But some ETags only look like MD5 sums, so an ETag that does not match the bytes is
+		// accepted if a second read gives the same response.
 		if !tagMatches(now, data) && (now != beforeTag || string(data) != before) {
 			before, beforeTag, tag = string(data), now, ""
 			continue
@@ -269,8 +273,9 @@ func tagMatches(tag string, data []byte) bool {
 	return md5.Sum(data) == [md5.Size]byte(sum)
 }
 
-// decode builds a view from an encoded root. It also reads the separately stored list of files that the root
-// refers to, unless the current view has the same list.
+// decode builds a [view] of the folder's files from data, the encoded root object that describes the folder.
+// It also reads the separately stored list of files that the root refers to, unless the current view has the
+// same list.
 func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, error) {
 	r, err := readRoot(data)
 	if err != nil {
@@ -298,7 +303,8 @@ func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, er
 	return out, checkFiles(partsPrefix+r.Table.Object, out.table, len(r.Stores))
 }
 
-// setView makes readers see another view. Unpublished local writes stay.
+// setView makes next the version of the folder's content that readers see. Local writes that are not
+// published yet are kept.
 func (f *Folder) setView(next *view) error {
 	f.mu.Lock()
 	old := f.view
@@ -321,7 +327,8 @@ func (f *Folder) setView(next *view) error {
 	return nil
 }
 
-// applyView updates the files that differ between two views. The caller holds mu.
+// applyView updates f's files in memory from one published version of the folder (old) to another (next). It
+// leaves files with unpublished changes alone. The caller holds mu.
 func (f *Folder) applyView(old, next *view) {
 	sources := []map[string]*file{old.root.Files, next.root.Files}
 	if (old.root.Table == nil) != (next.root.Table == nil) || old.root.Table != nil && *old.root.Table != *next.root.Table {
@@ -336,8 +343,9 @@ func (f *Folder) applyView(old, next *view) {
 	}
 }
 
-// set gives a path the content that it has in a view. An open handle sees writes to its file, but not a
-// different file that replaces it. The caller holds mu.
+// set makes path refer to the given file content, or removes path if the content is nil. An open handle sees
+// the new content if it is a later version of the same file, but not if a different file has replaced it. The
+// caller holds mu.
 func (f *Folder) set(path string, now *file) {
 	n := f.files[path]
 	switch {
@@ -351,7 +359,8 @@ func (f *Folder) set(path string, now *file) {
 	}
 }
 
-// cachedRoot returns the root that the last process with this cache saw, or nil.
+// cachedRoot returns the folder's root object as it was last seen by a process that used the same local
+// cache, or nil.
 func (f *Folder) cachedRoot(ctx context.Context) *view {
 	if f.opts.Cache == "" {
 		return nil

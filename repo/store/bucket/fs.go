@@ -306,8 +306,8 @@ func (i *info) Mode() fs.FileMode {
 func (i *info) ModTime() time.Time { return time.Now() }
 func (i *info) IsDir() bool        { return i.folder }
 
-// Sys returns the name of the file's last part, which together with the size identifies the end of the file.
-// It returns nil if the file does not end in a part.
+// Sys returns the name of the stored object that holds the end of the file. This name and the file's size
+// together identify the end of the file. Sys returns nil if the end of the file is not in such an object.
 func (i *info) Sys() any {
 	if i.lastPart == "" {
 		return nil

@@ -15,7 +15,8 @@ import (
 )
 
 // Lock returns a lock between all processes that use the folder, on any machine. local is a lock between the
-// processes that share the cache. It is taken first, which proves that any earlier holder on this machine is
+// processes on this machine that share the folder's cache. The returned lock acquires local first. Holding
+// local proves that any process of this machine that is still recorded as the holder of the folder's lock is
 // dead.
 func (f *Folder) Lock(name string, local lock.Lock) lock.Lock {
 	if limited, ok := local.(interface {

@@ -18,18 +18,20 @@ const (
 	// tailsMaxBytes bounds the total size of the tails, the ends of files that are stored in the root object
 	// itself.
 	tailsMaxBytes = 48 << 10
-	// tailMaxBytes bounds the size of one file's tail when the file is published.
+	// tailMaxBytes bounds the size of one file's tail, the bytes at its end that are stored in the root
+	// object, when the file is published.
 	tailMaxBytes = 24 << 10
-	// partMaxBytes bounds the size of a part, and the data that a file being written holds in memory.
+	// partMaxBytes bounds the size of a [part], a piece of a file that is uploaded as one object. It also
+	// bounds the data that a file being written holds in memory.
 	partMaxBytes = 16<<20 - saltBytes
-	// joinMaxBytes bounds the size of the part that results from joining the small parts at the end of a
-	// file.
+	// joinMaxBytes bounds the size of the stored object that results from joining the small objects at the
+	// end of a file.
 	joinMaxBytes = 4 << 20
-	// filesMax is the number of files that the root object may list itself. Beyond that, the list moves to a
-	// separate object, the table.
+	// filesMax is the number of files that the folder's root object may list itself. Beyond that, the list of
+	// files moves to a separate object, which this package calls the table.
 	filesMax = 256
-	// saltBytes is the number of random bytes at the start of each part. They make every part unique, so a
-	// part that Sweep is about to delete cannot come back into use.
+	// saltBytes is the number of random bytes at the start of each part, an object that holds file data. They
+	// make every part unique, so a part that Sweep is about to delete cannot come back into use.
 	saltBytes = 16
 	// attempts is the maximum number of attempts at a request that the store does not answer.
 	attempts = 5
@@ -42,8 +44,8 @@ func randomName() string {
 	return hex.EncodeToString(b[:])
 }
 
-// Whole runs fn and publishes its changes atomically when it returns, or discards them if it fails. If
-// releases names a lock, the same request releases that lock.
+// Whole runs fn, and then publishes all of fn's changes atomically, or discards them if fn fails. If the
+// argument releases is the name of a lock, the request that publishes the changes also releases that lock.
 func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) error {
 	if err := f.ensureFresh(); err != nil {
 		return err
@@ -69,16 +71,18 @@ func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) er
 	return err
 }
 
-// isShared reports whether a file is published together with the rest of the folder, that is, whether it lies
-// outside the path given to Apart.
+// isShared reports whether changes to a file are published together with the rest of the folder. That is so
+// unless the file lies below the path given to [Folder.Apart].
 func (f *Folder) isShared(path string) bool {
 	return f.apart == "" || !strings.HasPrefix(path, f.apart)
 }
 
-// isSeparate reports whether a file is published by itself; see Apart.
+// isSeparate reports whether changes to a file are published independently of the rest of the folder, because
+// the file lies below the path given to [Folder.Apart].
 func (f *Folder) isSeparate(path string) bool { return !f.isShared(path) }
 
-// revert discards the unpublished writes, except to the files below the path given to Apart.
+// revert discards the writes that have not been published to the object store. It keeps the writes to files
+// below the path that was passed to [Folder.Apart].
 func (f *Folder) revert() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -90,7 +94,8 @@ func (f *Folder) revert() {
 	}
 }
 
-// sync publishes the pending writes, unless a running call of Whole will publish the file n when it ends.
+// sync publishes the pending writes to the object store. It does nothing if a call of [Folder.Whole] is
+// running and will publish the file n when it ends.
 func (f *Folder) sync(n *inode) error {
 	f.mu.Lock()
 	path, within := n.path, f.wholeDepth > 0
@@ -109,8 +114,9 @@ func (f *Folder) sync(n *inode) error {
 	return err
 }
 
-// abandon resets the dirty files in scope to their published content. Their open handles are detached, since
-// further writes would undo the writes of other processes.
+// abandon discards the unpublished writes to the files for which scope returns true, so that these files have
+// their published content again. Their open handles are detached, since further writes would undo the writes
+// of other processes.
 func (f *Folder) abandon(scope func(path string) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -126,8 +132,9 @@ func (f *Folder) abandon(scope func(path string) bool) {
 	}
 }
 
-// publish makes the changed files for which scope returns true visible to all processes. If edit is not nil,
-// it is applied to the root in the same request, and its error is returned unwrapped.
+// publish makes changed files visible to all processes, limited to the paths for which scope returns true. If
+// the function edit is not nil, publish also applies it to the folder's [root] object in the same request,
+// and returns any error from edit unwrapped.
 func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit func(*root) error) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
@@ -191,7 +198,8 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 	}
 }
 
-// awaitUploads waits until the store has all parts of the files. A nil file has been removed.
+// awaitUploads waits until every [part] of the files is in the object store. A nil entry in files stands for
+// a removed file.
 func (f *Folder) awaitUploads(ctx context.Context, files map[string]*file) error {
 	for _, changed := range files {
 		if changed == nil {
@@ -204,9 +212,9 @@ func (f *Folder) awaitUploads(ctx context.Context, files map[string]*file) error
 	return nil
 }
 
-// prepare returns the next view, which includes the locally changed files for which scope returns true, and
-// also returns these files. It fails with ErrConflict if another process has changed any of them since this
-// process began to write to it.
+// prepare returns the next version of the folder's content, which includes the locally changed files for
+// which scope returns true. It also returns these files. It fails with ErrConflict if another process has
+// changed one of these files since this process began to write to that file.
 func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[string]*file, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -242,7 +250,8 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 	return next, changed, nil
 }
 
-// write replaces the stored root with the root of next, and records the new tag in next.
+// write replaces the folder's root object in the object store with next.root, and records the object's new
+// version tag in next.tag.
 func (f *Folder) write(ctx context.Context, next *view) error {
 	var err error
 	if next.packed, err = next.root.pack(); err != nil {
@@ -256,7 +265,8 @@ func (f *Folder) write(ctx context.Context, next *view) error {
 	return err
 }
 
-// adopt switches to the view next, in which the files in changed have been published.
+// adopt makes next the current version of the folder's content. The map changed holds the locally written
+// files that have just been published in that version.
 func (f *Folder) adopt(next *view, changed map[string]*file) error {
 	f.mu.Lock()
 	for path, published := range changed {
@@ -274,7 +284,8 @@ func (f *Folder) adopt(next *view, changed map[string]*file) error {
 	return f.setView(next)
 }
 
-// checkLeases reports whether, in the view now, this process still holds all the locks that it has taken.
+// checkLeases reports whether this process still holds all the locks that it has taken, according to the
+// version of the folder in the argument now.
 func (f *Folder) checkLeases(now *view) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -286,8 +297,8 @@ func (f *Folder) checkLeases(now *view) bool {
 	return true
 }
 
-// sealTails uploads the long tails of changed files as separate objects (parts), so that they are not stored
-// in the root object.
+// sealTails uploads the long tails of changed files as separate objects. A file's tail is the bytes at its
+// end, which are otherwise stored inside the root object, the object that lists the folder's content.
 func (f *Folder) sealTails(ctx context.Context, scope func(string) bool) error {
 	f.mu.Lock()
 	var changed []*inode
@@ -305,8 +316,9 @@ func (f *Folder) sealTails(ctx context.Context, scope func(string) bool) error {
 	return nil
 }
 
-// sealLarge uploads the tail of a file as parts if it is longer than limitBytes. While a file is being
-// written, the limit is partMaxBytes, and a remainder that does not fill a part stays in the tail.
+// sealLarge uploads a file's tail, the bytes after its last uploaded part, as further parts if the tail is
+// longer than limitBytes. While a file is being written, the limit is partMaxBytes, and a remainder that does
+// not fill a part stays in the tail.
 func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error {
 	n.sealing.Lock()
 	defer n.sealing.Unlock()
@@ -345,8 +357,9 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 	}
 }
 
-// join prepares to combine the small parts at the end of a file. It returns the parts that stay as they are,
-// and all the file's bytes after them: the data of the small parts, followed by the tail.
+// join prepares to combine the small uploaded parts at the end of a file into one part. It returns the parts
+// that stay as they are, and the rest of the file: the data of the small parts, followed by the bytes that
+// are in no part yet (Tail).
 func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	parts, rest := slices.Clone(now.Parts), now.Tail
 	for len(parts) > 0 {
@@ -363,8 +376,9 @@ func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	return parts, rest, nil
 }
 
-// shrinkRoot keeps a root object small. It moves the file data that is stored in the root (the tails) into
-// one part. If there are many files, it also moves their list into a separate object, the table.
+// shrinkRoot keeps the root object, which lists the folder's content, small. It moves the ends of files that
+// are stored inside the root (the tails) into one separate object. If there are many files, it also moves the
+// list of files into a separate object, called the table.
 func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	tails := 0
 	for _, now := range next.root.Files {
@@ -404,7 +418,8 @@ func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	return nil
 }
 
-// bundle moves the tails of all files into one part.
+// bundle takes the end of each file that is not in an uploaded object yet (its Tail), and uploads all these
+// ends together as one object.
 func (f *Folder) bundle(ctx context.Context, r *root) error {
 	var all []byte
 	var moved []string

@@ -10,23 +10,24 @@ import (
 )
 
 const (
-	// aheadBlocks is the maximum number of blocks in one request of a sequential reader. aheadRuns is the
-	// number of such requests that are issued ahead of the reader.
+	// aheadBlocks is the maximum number of fixed-size pieces (of blockBytes each) that a sequential reader
+	// fetches in one request. aheadRuns is the number of such requests that are issued ahead of the reader.
 	aheadBlocks = partMaxBytes/blockBytes + 1
 	aheadRuns   = 2
-	// nearRuns replaces aheadRuns for a file that is read only once (see Folder.Passing), to avoid the page
-	// faults of fresh memory. If a read waits longer than nearTime, the store counts as distant, and
-	// aheadRuns applies again.
+	// nearRuns is the number of requests that are issued ahead of the reader for a file that is read only
+	// once (see Folder.Passing). It is lower than aheadRuns to avoid the page faults of fresh memory. If a
+	// read waits longer than nearTime, the object store counts as distant, and aheadRuns applies again.
 	nearRuns = 1
-	// slowBlocks is the maximum number of blocks in a request when it is not yet known whether the reader
-	// will continue sequentially. For a file that is read only once (see Folder.Passing), only the blocks of
-	// such requests are cached on disk.
+	// slowBlocks is the maximum number of fixed-size blocks of file data in a request when it is not yet
+	// known whether the reader will continue sequentially. For a file that is read only once (see
+	// Folder.Passing), only the blocks of such requests are cached on disk.
 	slowBlocks = 4
-	// memoryBlocks is how many blocks stay in memory.
+	// memoryBlocks is how many downloaded blocks of file data, of blockBytes each, stay in memory.
 	memoryBlocks = (aheadRuns + 2) * aheadBlocks
 )
 
-// reader reads parts in blocks, through a memory cache and a disk cache.
+// reader reads byte ranges of the objects in an object store. It fetches them in fixed-size blocks, through a
+// memory cache and a disk cache.
 type reader struct {
 	stores   *stores
 	uploader *uploader
@@ -54,7 +55,8 @@ func newReader(from *stores, s *uploader, c *cache) *reader {
 	return &reader{stores: from, uploader: s, cache: c, memory: map[string]*blockRun{}, patterns: map[string]accessPattern{}, runs: nearRuns}
 }
 
-// readAt fills b with bytes of a part. following lists the next parts of the file, for read-ahead.
+// readAt fills b from p, one stored byte range of a file, starting at offset. The argument following lists
+// the next ranges of the file, for read-ahead.
 func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, streaming bool, following ...part) error {
 	if r.uploader.read(p.Object, b, p.At+offset) {
 		return nil
@@ -144,7 +146,8 @@ func (r *reader) find(p part, n int64, streaming bool) (got *blockRun, mine bool
 	return got, true
 }
 
-// paceAt returns the number of blocks to request, starting at block n. The caller holds mu.
+// paceAt returns how many blocks of a stored object to request at once, starting at block n. It requests more
+// blocks if the object is being read sequentially. The caller holds mu.
 func (r *reader) paceAt(object string, n int64) int64 {
 	before, known := r.patterns[object]
 	switch {
@@ -156,7 +159,8 @@ func (r *reader) paceAt(object string, n int64) int64 {
 	return 1
 }
 
-// startRun registers a run of blocks that is about to be requested. The caller holds mu, and must call fetch.
+// startRun registers a range of consecutive byte blocks of an object, which is about to be downloaded. The
+// caller holds mu, and must call fetch.
 func (r *reader) startRun(p part, n, blocks int64, streaming bool) *blockRun {
 	end := (p.ObjectBytes + blockBytes - 1) / blockBytes
 	if n == 1 && blocks == aheadBlocks {
@@ -180,7 +184,8 @@ type filler interface {
 	Fill(ctx context.Context, name string, at int64, to []byte) error
 }
 
-// fetch requests the data of a run that startRun has registered.
+// fetch downloads the data of got, a range of consecutive blocks of a stored object that startRun has
+// registered.
 func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	defer r.release(got, false)
 	size := min(got.blocks*blockBytes, p.ObjectBytes-got.first*blockBytes)
@@ -208,7 +213,7 @@ func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	}
 }
 
-// readAhead prefetches the blocks after a run, for a sequential reader.
+// readAhead prefetches, for a sequential reader, the blocks of data that follow the blocks in got.
 func (r *reader) readAhead(ctx context.Context, p part, got *blockRun, following []part) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

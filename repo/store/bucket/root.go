@@ -15,7 +15,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Names of objects.
+// Names of the objects that a folder keeps in the object store.
 const (
 	rootName    = "root"
 	unnamedName = "unnamed"
@@ -26,18 +26,19 @@ const (
 	// rootVersion is the newest version of the root. Version 1 supports only a single location.
 	rootVersion = 2
 
-	// rootMaxBytes bounds the uncompressed size of a root, a table or the list of unreferenced parts.
+	// rootMaxBytes bounds the uncompressed size of each of the folder's metadata objects: the root, the
+	// separate list of files, and the list of unreferenced parts.
 	rootMaxBytes = 256 << 20
-	// rootChanges is the number of recent change IDs that a root lists. A few suffice, since a writer looks
-	// for its own change only moments after making it.
+	// rootChanges is the number of recent change IDs that are kept in the root object, which lists the
+	// folder's content. A few suffice, since a writer looks for its own change only moments after making it.
 	rootChanges = 32
 )
 
 // ErrDamaged means that an object's content differs from any that this package would write.
 var ErrDamaged = problem.New("bucket.damaged", "damaged object in the store")
 
-// root is the object that lists the content of the folder. A root value is immutable once it has been
-// written.
+// root is the object in the object store that lists the files of a folder. A root value is immutable once it
+// has been written.
 type root struct {
 	Version int               `json:"version"`
 	Number  uint64            `json:"number"`  // incremented by each change
@@ -57,19 +58,21 @@ type holder struct {
 	Beat  uint64 `json:"beat"`  // incremented by each renewal of the lease
 }
 
-// file is the content of a file: its parts, followed by a tail. It is immutable: a write creates a new value.
+// file is the content of a file. It consists of byte ranges of uploaded objects (Parts), followed by the
+// file's last bytes (Tail), which are stored inline. It is immutable: a write creates a new value.
 type file struct {
 	ID    uint64 `json:"id"`  // unchanged by writes; differs when the file is replaced
 	Rev   uint64 `json:"rev"` // the number of the root in which the file last changed
 	Parts []part `json:"parts,omitempty"`
 	Tail  []byte `json:"tail,omitempty"`
 
-	// buf is the recycled upload buffer that holds Tail if that is long, or nil. Tail begins after the space
-	// for a part's salt. A reader of such a tail must hold the folder's mu.
+	// buf is the recycled upload buffer into which Tail points if Tail is long, and otherwise nil. Within
+	// buf, Tail begins after the space reserved for the random salt of an uploaded part. While buf is set,
+	// code that reads Tail must hold the folder's mu.
 	buf []byte
 }
 
-// snapshot returns a copy whose tail does not point into a recycled buffer.
+// snapshot returns a copy of f whose Tail field does not point into a buffer that may be reused.
 func (f *file) snapshot() *file {
 	out := *f
 	if out.buf != nil {
@@ -87,7 +90,7 @@ type part struct {
 	In          int    `json:"in,omitempty"` // position of the location in root.Stores, from 1; 0 for the root's own
 }
 
-// sealedBytes returns how many bytes of the file are in parts.
+// sealedBytes returns how many bytes of the file are stored in separate objects (f.Parts), and not in f.Tail.
 func (f *file) sealedBytes() int64 {
 	n := int64(0)
 	for i := range f.Parts {
@@ -98,7 +101,8 @@ func (f *file) sealedBytes() int64 {
 
 func (f *file) size() int64 { return f.sealedBytes() + int64(len(f.Tail)) }
 
-// cut returns the parts that hold the first n bytes of the file. n must not reach into the tail.
+// cut returns the byte ranges of stored objects ([part]) that hold the first n bytes of the file. These n
+// bytes must all lie in f.Parts, and none in f.Tail.
 func (f *file) cut(n int64) []part {
 	var out []part
 	for _, p := range f.Parts {
@@ -112,7 +116,8 @@ func (f *file) cut(n int64) []part {
 	return out
 }
 
-// next returns the next version of r, with the argument change added to its list of recent change IDs.
+// next returns the next version of r. The parameter change is the ID of the change that makes this version,
+// and is appended to the list of recent change IDs.
 func (r *root) next(change string) *root {
 	out := &root{Number: r.Number + 1, Locks: maps.Clone(r.Locks), Table: r.Table, Files: maps.Clone(r.Files), Stores: r.Stores}
 	out.Changes = append(slices.Clone(r.Changes[max(0, len(r.Changes)-rootChanges+1):]), change)
@@ -125,7 +130,7 @@ func (r *root) next(change string) *root {
 	return out
 }
 
-// pack encodes the root, using the lowest version that can represent it.
+// pack encodes r, using the lowest format version that can represent it.
 func (r *root) pack() ([]byte, error) {
 	r.Version = 1
 	if len(r.Stores) > 0 || r.Home != "" {
@@ -134,7 +139,8 @@ func (r *root) pack() ([]byte, error) {
 	return pack(r)
 }
 
-// pack encodes a root, a table or a list: JSON, compressed, with a checksum.
+// pack encodes v as compressed JSON with a checksum. That is the format of the folder's metadata in the
+// object store, such as its [root].
 func pack(v any) ([]byte, error) {
 	var out bytes.Buffer
 	w, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
@@ -163,7 +169,8 @@ func unpack(name string, data []byte, v any) error {
 	return nil
 }
 
-// readRoot decodes a root, and refuses one of a later version.
+// readRoot decodes a [root], the object that lists the folder's content. It refuses a root whose format
+// version is newer than this program supports.
 func readRoot(data []byte) (*root, error) {
 	r := &root{}
 	if err := unpack(rootName, data, r); err != nil {
@@ -182,8 +189,8 @@ func readRoot(data []byte) (*root, error) {
 	return r, checkFiles(rootName, r.Files, len(r.Stores))
 }
 
-// checkFiles rejects parts that extend outside their objects, and file sizes that overflow. All other code
-// relies on these checks.
+// checkFiles rejects a file if one of its byte ranges ([part]) extends outside the stored object that holds
+// the range, or if the file's size overflows. All other code relies on these checks.
 func checkFiles(name string, files map[string]*file, places int) error {
 	for at, f := range files {
 		if f == nil {

@@ -17,7 +17,8 @@ type blockRun struct {
 	reusable bool // data may be recycled once the run is unused
 }
 
-// add puts a run into the memory cache, evicting the oldest runs if necessary. The caller holds mu.
+// add puts a run of an object's consecutive blocks into the memory cache, evicting the oldest runs if
+// necessary. The caller holds mu.
 func (r *reader) add(got *blockRun) {
 	for n := got.first; n < got.first+got.blocks; n++ {
 		r.memory[blockName(got.object, n)] = got
@@ -31,7 +32,8 @@ func (r *reader) add(got *blockRun) {
 	}
 }
 
-// drop removes a run from the memory cache. The caller holds mu.
+// drop removes old, a range of an object's blocks that one request has fetched, from the memory cache. The
+// caller holds mu.
 func (r *reader) drop(old *blockRun) {
 	for n := old.first; n < old.first+old.blocks; n++ {
 		if name := blockName(old.object, n); r.memory[name] == old {
@@ -42,7 +44,8 @@ func (r *reader) drop(old *blockRun) {
 	r.reuse(old)
 }
 
-// hold returns the run that contains the named block, or nil. The caller holds mu, and must release the run.
+// hold returns the [blockRun] that contains the named block of file data, or nil. A blockRun is a range of an
+// object's blocks that one request fetches. The caller must hold mu, and must release the result.
 func (r *reader) hold(name string) *blockRun {
 	got := r.memory[name]
 	if got != nil {
@@ -51,8 +54,9 @@ func (r *reader) hold(name string) *blockRun {
 	return got
 }
 
-// release drops the caller's reference to a run. readToEnd is set if the caller has read the data to its end,
-// so that a reusable run can be evicted immediately.
+// release drops the caller's reference to got, a sequence of cached data blocks. readToEnd is set if the
+// caller has read the data to its end. In that case got is evicted immediately, provided that its memory may
+// be recycled (got.reusable).
 func (r *reader) release(got *blockRun, readToEnd bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -64,8 +68,8 @@ func (r *reader) release(got *blockRun, readToEnd bool) {
 	}
 }
 
-// reuse recycles the buffer of an evicted, unused run, because faulting in fresh memory takes as long as a
-// transfer. The caller holds mu.
+// reuse recycles the buffer of a [blockRun] that has been evicted from the cache and is no longer in use. The
+// page faults for a fresh buffer would take as long as downloading its data. The caller holds mu.
 func (r *reader) reuse(old *blockRun) {
 	if !old.evicted || old.users > 0 || !old.reusable {
 		return
@@ -76,7 +80,8 @@ func (r *reader) reuse(old *blockRun) {
 	old.data, old.reusable = nil, false
 }
 
-// buffer returns a buffer for a run.
+// buffer returns a buffer of sizeBytes for reading a run of consecutive blocks of an object. It reuses a free
+// buffer if there is one.
 func (r *reader) buffer(sizeBytes int64) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()

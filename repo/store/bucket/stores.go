@@ -14,7 +14,8 @@ import (
 // folder's data.
 var ErrOccupied = problem.New("bucket.occupied", "the location is already in use")
 
-// stores holds the locations of a folder's objects. One location has the root, which lists the others.
+// stores holds the locations in object stores where a folder's objects are kept. One location has the
+// folder's [root] object, which lists the other locations.
 type stores struct {
 	open func(place string) (Objects, error) // nil if the folder cannot have other locations
 
@@ -25,7 +26,7 @@ type stores struct {
 	opened map[string]Objects
 }
 
-// withRoot returns the location that has the root.
+// withRoot returns the object store location that holds the folder's root object.
 func (s *stores) withRoot() Objects {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,7 +64,8 @@ func (s *stores) connect(place string) (Objects, error) {
 	return objects, err
 }
 
-// learnLocations adopts the list of other locations from a root.
+// learnLocations takes over the list of the folder's other storage locations from r, the object that lists
+// the folder's content.
 func (s *stores) learnLocations(r *root) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,7 +74,8 @@ func (s *stores) learnLocations(r *root) {
 	}
 }
 
-// followRedirect switches to the location of the real root, to which another location has pointed.
+// followRedirect switches to the given location in an object store. It is called when the current location
+// holds only a pointer to that location, instead of the folder's root object.
 func (s *stores) followRedirect(place string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,7 +86,8 @@ func (s *stores) followRedirect(place string) error {
 	return err
 }
 
-// newest returns the location for new parts, and its number.
+// newest returns the most recently added storage location, to which new file contents are uploaded, and the
+// number of that location.
 func (s *stores) newest() (int, Objects, error) {
 	s.mu.Lock()
 	n := len(s.others)
@@ -92,9 +96,10 @@ func (s *stores) newest() (int, Objects, error) {
 	return n, objects, err
 }
 
-// Extend stores new parts in another location from now on, and returns all locations. Existing parts stay
-// where they are. The new location points to the root, so the folder can be opened at any of them. Versions
-// of aergo that know only one location reject the folder afterwards.
+// Extend stores newly written file data in another location from now on, and returns all locations. Existing
+// data stays where it is. The new location gets a redirect to the first location, which lists the folder's
+// files, so the folder can be opened at any of them. Versions of aergo that know only one location reject the
+// folder afterwards.
 func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return nil, err
@@ -126,7 +131,8 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	return append([]string{home}, f.currentView().root.Stores...), err
 }
 
-// writeRedirect writes a root that points to another location, unless it exists.
+// writeRedirect creates a [root] object that redirects readers to the location home. It does nothing if the
+// same redirect exists already.
 func writeRedirect(ctx context.Context, objects Objects, home string) error {
 	r := &root{Number: 1, Home: home}
 	packed, err := r.pack()

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Grace is how long a part is kept after a sweep has found it unreferenced. A reader may still use an older
-// root, and a writer may be about to refer to the part.
+// Grace is how long a stored piece of a file (a part) is kept after Sweep has found it unreferenced. A reader
+// may still use an older list of the folder's files, and a writer may be about to refer to the part.
 const Grace = 24 * time.Hour
 
-// Sweep deletes the parts that have been unreferenced for Grace, and returns their number. It also removes
-// all unreferenced parts from the local cache. It needs permission to list and to delete, and fails with
-// fs.ErrPermission otherwise. The caller holds the lock under which files change, and passes the current
-// time.
+// Sweep deletes the uploaded pieces of files (parts) that no file has referred to for the duration Grace, and
+// returns their number. It also removes all unreferenced parts from the local cache. It needs permission to
+// list and to delete, and fails with fs.ErrPermission otherwise. The caller holds the lock under which files
+// change, and passes the current time.
 func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
@@ -84,7 +84,8 @@ func asPermissionError(err error) error {
 	return err
 }
 
-// referencedObjects returns the objects that the root refers to.
+// referencedObjects returns the names of the stored objects that the folder's current list of files refers
+// to. If that list is an object of its own, it is included.
 func (f *Folder) referencedObjects() map[string]bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,16 +14,17 @@ import (
 // uploadsMax is the maximum number of concurrent uploads. Each holds its part in memory.
 const uploadsMax = 4
 
-// An interrupted upload must resend the whole part, so a part is as large as the connection can carry in
-// partTime. Until an upload has measured the speed, parts have firstPartBytes.
+// File data is uploaded in parts. An interrupted upload must resend the whole part, so a part is only as
+// large as the connection can carry in partTime. Until an upload has measured the speed, parts have the size
+// firstPartBytes.
 const (
 	partTime       = 10 * time.Second
 	firstPartBytes = 2 << 20
 	partMinBytes   = 512 << 10
 )
 
-// uploader uploads new parts while their files are still being written. Publishing a file waits for its
-// parts.
+// uploader uploads the data of files to the object store in pieces (parts), while the files are still being
+// written. A file is made visible to other processes only after its parts are stored.
 type uploader struct {
 	inFlight chan struct{} // semaphore with a token for each running upload
 
@@ -36,14 +37,15 @@ type uploader struct {
 }
 
 const (
-	// nearBuffers is the number of parts that are kept in memory if transfers to the store are fast; see
-	// nearTime.
+	// nearBuffers is the number of [part] buffers that the uploader keeps in memory if transfers to the
+	// object store are fast; see nearTime.
 	nearBuffers = 3
-	// nearTime is the longest that the transfer of one part may take for the store to count as near.
+	// nearTime is the threshold for a fast connection: the object store counts as near if transferring one
+	// part of a file takes no longer than this.
 	nearTime = 100 * time.Millisecond
 )
 
-// upload is a part whose upload is running or has failed.
+// upload holds a piece of a file's content whose transfer to the object store is running or has failed.
 type upload struct {
 	to     Objects
 	data   []byte
@@ -52,7 +54,7 @@ type upload struct {
 	buf    []byte        // recycled once the part is stored; nil if still in use elsewhere
 }
 
-// bufferBytes is the size of the buffer of a part that is being written.
+// bufferBytes is the size of the buffer that collects a piece of a file ([part]) for uploading.
 const bufferBytes = saltBytes + partMaxBytes + 2<<20
 
 func newUploader() *uploader {
@@ -61,15 +63,15 @@ func newUploader() *uploader {
 	}
 }
 
-// partBytes returns how large the next part is to be.
+// partBytes returns the size for the next piece of file data that is uploaded.
 func (s *uploader) partBytes() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.size
 }
 
-// recordDuration adapts the size of later parts to the time that an upload took. It ignores small parts,
-// which measure latency rather than bandwidth.
+// recordDuration uses the time that an upload took to adapt the size of the pieces in which later data is
+// uploaded. It ignores small uploads, which measure latency rather than bandwidth.
 func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 	if sizeBytes < partMinBytes {
 		return
@@ -81,7 +83,8 @@ func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 	s.size = int(max(partMinBytes, min(carried, partMaxBytes)))
 }
 
-// read fills b from a part that is not yet stored, and reports whether name is such a part.
+// read fills b from the in-memory data of the named object if its upload is running or has failed, and
+// reports whether that is the case.
 func (s *uploader) read(name string, b []byte, at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +95,8 @@ func (s *uploader) read(name string, b []byte, at int64) bool {
 	return u != nil
 }
 
-// newBuffer returns a buffer for a new part, starting with its random salt.
+// newBuffer returns a buffer for a new piece of a file that will be uploaded as one object. The buffer starts
+// with that piece's random salt.
 func (s *uploader) newBuffer(sizeBytes int) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,8 +110,8 @@ func (s *uploader) newBuffer(sizeBytes int) []byte {
 	return newBuffer(max(sizeBytes, bufferBytes))
 }
 
-// awaitBuffer waits briefly for a recycled buffer. Faulting in a fresh one takes as long as uploading a part
-// to a nearby store.
+// awaitBuffer waits briefly for a recycled buffer. The page faults of a newly allocated buffer would take as
+// long as uploading its content to a nearby object store.
 func (s *uploader) awaitBuffer(ctx context.Context) {
 	end := time.NewTimer(nearTime)
 	defer end.Stop()
@@ -128,8 +132,8 @@ func (s *uploader) awaitBuffer(ctx context.Context) {
 	}
 }
 
-// reuse recycles the buffer of a part once its upload has finished. Only the uploader may still be using the
-// buffer.
+// reuse recycles buf, the buffer of the named piece of file data, once the upload of that piece has finished.
+// No code other than the uploader may still be using buf.
 func (s *uploader) reuse(name string, buf []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +155,8 @@ func (s *uploader) addSpare(buf []byte) {
 	}
 }
 
-// send starts the upload of a part. It first retries earlier failed uploads, and fails if they fail again.
+// send starts to upload a piece of file data as the named object. It first retries earlier failed uploads,
+// and fails if they fail again.
 func (s *uploader) send(ctx context.Context, to Objects, name string, data []byte) error {
 	select {
 	case s.inFlight <- struct{}{}:
@@ -188,7 +193,8 @@ func (s *uploader) forget(name string) {
 	}
 }
 
-// create uploads a part, retrying unless the store refuses it.
+// create uploads one piece of a file as a new object with the given name, retrying unless the object store
+// refuses it.
 func (u *upload) create(ctx context.Context, name string) error {
 	var err error
 	for range attempts {
@@ -226,7 +232,8 @@ func (s *uploader) retryFailed(ctx context.Context) error {
 	return nil
 }
 
-// await returns when the given parts are in the store.
+// await waits until the given parts are in the object store. It retries failed uploads, and returns an error
+// if they fail again.
 func (s *uploader) await(ctx context.Context, parts ...part) error {
 	for i := range parts {
 		s.mu.Lock()
@@ -239,7 +246,8 @@ func (s *uploader) await(ctx context.Context, parts ...part) error {
 	return s.retryFailed(ctx)
 }
 
-// put uploads data as a new part, waits until it is stored, and returns its position.
+// put uploads data to the object store, waits until it is stored, and returns the object and byte range that
+// hold it.
 func (f *Folder) put(ctx context.Context, data []byte) (part, error) {
 	p, err := f.send(ctx, withSalt(data), false)
 	if err == nil {
@@ -248,20 +256,21 @@ func (f *Folder) put(ctx context.Context, data []byte) (part, error) {
 	return p, err
 }
 
-// withSalt returns the bytes of a new part: a random salt, followed by data.
+// withSalt returns the bytes to upload for a new [part] of a file: a random salt, followed by data.
 func withSalt(data []byte) []byte {
 	return append(newBuffer(saltBytes+len(data)), data...)
 }
 
-// newBuffer returns a buffer for a new part, starting with its random salt.
+// newBuffer returns a buffer for a new piece of a file ([part]). The buffer starts with random bytes, the
+// salt that makes each piece unique.
 func newBuffer(sizeBytes int) []byte {
 	buf := make([]byte, saltBytes, sizeBytes)
 	_, _ = rand.Read(buf) // never fails
 	return buf
 }
 
-// send starts the upload of a new part, and returns the position of the file's data within the uploaded
-// object. If streaming is set, only the beginning of the part is cached locally.
+// send starts to upload a new piece of a file as one object, and returns the position of the file's data
+// within that object. If streaming is set, only the beginning of the object is cached locally.
 func (f *Folder) send(ctx context.Context, whole []byte, streaming bool) (part, error) {
 	name := object.Sum(whole).String()
 	in, to, err := f.stores.newest()

@@ -20,14 +20,17 @@ const (
 	Raw  = 0
 	Zstd = 1
 	S2   = 2
-	// Columns is the result of columns.Split, stored as columnsMark followed by a sequence of zstd frames.
+	// Columns means that the payload was transposed with columns.Split. It is stored as the byte columnsMark,
+	// followed by a sequence of zstd frames.
 	Columns = 3
 )
 
-// columnsMark distinguishes a payload in columns from a zstd frame, which begins with another byte.
+// columnsMark is the first byte of a payload that is compressed column by column. A zstd frame begins with a
+// different byte.
 const columnsMark = 'C'
 
-// HowPacked returns the encoding of a stored payload that is known to be either Zstd or Columns.
+// HowPacked reports whether a stored payload is compressed as Zstd or as Columns. The payload must be in one
+// of these two encodings.
 func HowPacked(stored []byte) byte {
 	if len(stored) > 0 && stored[0] == columnsMark {
 		return Columns
@@ -47,9 +50,9 @@ type Codec struct {
 	incompressible *atomic.Bool // S2 did not shrink the last payload
 }
 
-// ThoroughBytes is the plain size from which a frame is compressed at a higher level. Such a frame is a
-// single large object, like the chunks of an import: it is written once, seldom read, and half of an import's
-// size.
+// ThoroughBytes is the uncompressed size from which a frame is compressed at a higher level. Such a frame is
+// a single large object, such as a chunk of an import's transactions. These objects are written once and
+// seldom read, and they account for half of the space that an import takes.
 const ThoroughBytes = 64 << 10
 
 // Concurrency is the number of payloads that can be compressed at the same time.

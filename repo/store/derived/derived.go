@@ -30,14 +30,15 @@ import (
 // Errors that callers branch on.
 var (
 	// ErrLost says that the index was damaged and has been wiped. The code that maintains the index must
-	// rebuild it: it is now empty and has no watermark.
+	// rebuild it: the index is now empty, and has lost the watermark that records how far it was built.
 	ErrLost = hint.With(errors.New("a local index was damaged and must be rebuilt"),
 		"run the command again, which rebuilds it; no data was lost")
 	// ErrInUse says that another process has the index open.
 	ErrInUse = hint.With(errors.New("a local index is in use by another process"), "try again once that process has finished")
 )
 
-// The first byte of a key in the database distinguishes the watermark from the keys that callers store.
+// The first byte of a key in the database distinguishes the keys that callers store from the watermark, the
+// record of how far the index is up to date.
 const (
 	prefixWatermark = 'w'
 	prefixEntry     = 'e'
@@ -205,8 +206,8 @@ func (b *Batch) Delete(key []byte) { b.batch.Delete(entryKey(key)) }
 // SizeBytes returns the approximate memory that the batch takes.
 func (b *Batch) SizeBytes() int { return len(b.batch.Dump()) }
 
-// Write atomically applies the batch and sets the watermark, which must not be empty. The batch is empty
-// afterwards.
+// Write atomically applies the writes in b and stores watermark, the caller's record of how far the index is
+// built. watermark must not be empty. b is empty afterwards.
 func (x *Index) Write(b *Batch, watermark []byte) error {
 	if len(watermark) == 0 {
 		return errors.New("derived index: write without a watermark")
@@ -245,7 +246,7 @@ func (x *Index) Range(ctx context.Context, prefix, from []byte, fn func(key, val
 	return err
 }
 
-// Reset empties the index, watermark and all.
+// Reset empties the index. It also removes the record of how far the index is built (see [Index.Watermark]).
 func (x *Index) Reset() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

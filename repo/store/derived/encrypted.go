@@ -9,7 +9,7 @@ import (
 	"aergo/repo/crypt"
 )
 
-// encryptedStorage encrypts the tables, journals and manifests of a database.
+// encryptedStorage encrypts the files of a LevelDB database: its tables, journals and manifests.
 type encryptedStorage struct {
 	storage.Storage
 	cipher *crypt.Cipher

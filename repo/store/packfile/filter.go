@@ -49,7 +49,8 @@ func (t *Table) filterWords() *[]uint64 {
 	return &words
 }
 
-// filterBits returns the word of a hash in the filter, and its bits there.
+// filterBits returns the index of the 64-bit word that represents the hash h in the Bloom filter, and a mask
+// of h's bits in that word.
 func filterBits(h []byte, words int) (word int, mask uint64) {
 	bits := binary.LittleEndian.Uint64(h[16:])
 	word = int(binary.LittleEndian.Uint32(h[24:]) % uint32(words))

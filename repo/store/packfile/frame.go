@@ -35,7 +35,8 @@ const (
 	CommitMagic = "AgCm"
 )
 
-// Versions of packs. Only packs of version 2 may have frames of CodecColumns.
+// Versions of the pack file format. Only packs of version 2 may have objects that are compressed column by
+// column (CodecColumns).
 const (
 	PackVersion        = 1
 	PackVersionColumns = 2
@@ -108,7 +109,7 @@ type FrameHeader struct {
 	Sum         uint32
 }
 
-// HeadBytes returns the size of the frame's header and directory.
+// HeadBytes returns the size of the frame's header plus the size of the list of the frame's objects.
 func (f FrameHeader) HeadBytes() int { return FrameHeaderBytes + f.Count*DirEntryBytes }
 
 // FrameBytes returns the size of the whole frame in its pack.
@@ -151,8 +152,8 @@ func HeadChecksum(head []byte) uint32 {
 	return crc32.Update(sum, Castagnoli(), head[FrameHeaderBytes:])
 }
 
-// DecodeFrameHeader reads the fixed part and checks its bounds, but cannot check its
-// checksum yet: DecodeDirectory does.
+// DecodeFrameHeader decodes the fixed-size header of a frame in a pack, and checks that its fields are within
+// their limits. It cannot check the header's checksum yet: DecodeDirectory does.
 func DecodeFrameHeader(b []byte) (FrameHeader, error) {
 	if len(b) < FrameHeaderBytes {
 		return FrameHeader{}, errors.New("file ends inside the header of a frame")
@@ -194,7 +195,8 @@ func DecodeDirectory(f FrameHeader, head []byte) ([]DirEntry, error) {
 	return entries, nil
 }
 
-// DirectoryOf is like DecodeDirectory, but returns the encoded directory as a slice of head.
+// DirectoryOf is like DecodeDirectory, but returns the list of the frame's objects still encoded, as a slice
+// of head.
 func DirectoryOf(f FrameHeader, head []byte) (Directory, error) {
 	if len(head) != f.HeadBytes() {
 		return nil, errors.New("file ends inside the directory of a frame")
@@ -231,7 +233,8 @@ type frameObject struct {
 	verified   atomic.Bool // the hash has been checked
 }
 
-// NewFrame returns the frame with the given directory and uncompressed payload.
+// NewFrame returns a frame of a pack file. entries lists the frame's objects, and plain is its uncompressed
+// payload.
 func NewFrame(entries []DirEntry, plain []byte) *Frame {
 	f := &Frame{Plain: plain, Objects: make([]frameObject, len(entries))}
 	at := uint32(0)

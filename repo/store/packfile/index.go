@@ -223,14 +223,15 @@ func (t *Table) checkExtents() error {
 	return nil
 }
 
-// Fits reports whether x is a possible extent of a frame in the pack.
+// Fits reports whether a frame of the pack could have the offset and size in x.
 func (t *Table) Fits(x Extent) bool {
 	return x.Offset >= PackHeaderBytes && int64(x.Offset)+int64(x.Bytes) <= t.PackSize &&
 		x.Bytes > FrameHeaderBytes+DirEntryBytes+ChecksumBytes &&
 		x.Bytes <= FrameHeaderBytes+MaxFrameObjects*DirEntryBytes+MaxFramePlainBytes+ChecksumBytes
 }
 
-// checkHashes checks that hashes ascend strictly and agree with the fan-out.
+// checkHashes checks that the hashes ascend strictly, and agree with the fan-out table, which records where
+// the hashes with each first byte end.
 func (t *Table) checkHashes() error {
 	i := 0
 	for first := range 256 {
@@ -254,13 +255,14 @@ func (t *Table) checkHashes() error {
 // Count returns the number of objects.
 func (t *Table) Count() int { return t.N }
 
-// Frames returns the number of frames.
+// Frames returns the number of frames, or groups of objects, in the pack that t indexes.
 func (t *Table) Frames() int { return t.nFrames }
 
 // Extent returns the position of frame i in the pack.
 func (t *Table) Extent(i int) Extent { return ExtentAt(t.Extents, i) }
 
-// ExtentsOf returns n encoded extents, starting at frame from.
+// ExtentsOf returns the encoded positions and sizes ([Extent]) of n of the pack's frames, starting with the
+// frame numbered from.
 func (t *Table) ExtentsOf(from, n int) []byte {
 	return t.Extents[from*ExtentBytes : (from+n)*ExtentBytes]
 }
@@ -285,7 +287,7 @@ func DecodeEntry(b []byte) Entry {
 // lowerBound returns the position of the first hash that is not below h.
 func (t *Table) lowerBound(h object.Hash) int {
 	low, high := t.Bounds(h[0])
-	// Eight bytes decide nearly every comparison.
+	// The first eight bytes of the hashes decide nearly every comparison.
 	prefix := binary.BigEndian.Uint64(h[:])
 	isBelow := func(i int) bool {
 		at := t.hashBytes(i)

@@ -22,8 +22,8 @@ type LazyIndex struct {
 // scannedFinds is how many lookups search the frames' directories before a LazyIndex builds its map.
 const scannedFinds = 64
 
-// Add adds the frame with the given number, and retains its directory. It must not run concurrently with
-// readers.
+// Add indexes the objects of the pack's frame with the given number. It retains d, the frame's list of
+// objects. Add must not run concurrently with readers.
 func (s *LazyIndex) Add(number int, d Directory) {
 	if all := s.all.Load(); all != nil {
 		all.add(number, d)
@@ -86,7 +86,7 @@ func (s *LazyIndex) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool
 // Count implements Index.
 func (s *LazyIndex) Count() int { return s.Whole().Count() }
 
-// Directory is the directory of a frame, as stored.
+// Directory is the encoded list of the objects in a frame, exactly as the pack file stores it.
 type Directory []byte
 
 // Len returns the number of objects.

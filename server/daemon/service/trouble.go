@@ -5,7 +5,7 @@ import "aergo/repo/ref"
 // TroubleKind classifies a Trouble.
 type TroubleKind int
 
-// The kinds of trouble.
+// The kinds of [Trouble], a problem with a repository that its ledger does not record.
 const (
 	Refused        TroubleKind = iota // a rule of a table, contract or branch has refused a change
 	ScheduleFailed                    // a schedule has failed for the first time since it last worked

@@ -46,8 +46,8 @@ func Errorf(code int, format string, args ...any) error {
 // Params are the parameters of a request.
 type Params []json.RawMessage
 
-// Read decodes the parameters into the destinations in into. The first required parameters must be present. A
-// destination is left unchanged if its parameter is missing or null.
+// Read decodes each parameter into the corresponding element of into. The argument required is the number of
+// leading parameters that must be present. An element is left unchanged if its parameter is missing or null.
 func (p Params) Read(required int, into ...any) error {
 	if len(p) > len(into) {
 		return Errorf(CodeParams, "too many arguments: it takes at most %d", len(into))

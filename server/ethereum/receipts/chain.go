@@ -33,12 +33,13 @@ type skipLink struct {
 	Height uint64
 	Parent object.Hash
 	Jump   blockRef
-	// Lacking is one more than the height of the newest block, up to and including this block, that has no
-	// receipts because the repository has pruned it. It is 0 if there is no such block.
+	// Lacking is 0 if this block and all earlier blocks have receipts. Otherwise it is one more than the
+	// height of the newest of these blocks whose receipts are missing because the repository has pruned it.
 	Lacking uint64
 }
 
-// readLink returns a block's link. The error is derived.ErrLost if the index has none.
+// readLink returns the [skipLink] that the index stores for a block. The error is derived.ErrLost if the
+// index has none.
 func (c *Chain) readLink(id object.Hash) (l skipLink, err error) {
 	record, has, err := c.db.Get(keyOf(keyLink, id[:]))
 	if err != nil {
@@ -51,7 +52,8 @@ func (c *Chain) readLink(id object.Hash) (l skipLink, err error) {
 	return l, err
 }
 
-// linkFor returns the link of a block whose parent is indexed.
+// linkFor computes the [skipLink] of b, which points to b's parent and to an earlier ancestor. The parent
+// must already be indexed.
 func (c *Chain) linkFor(b branch.Block) (skipLink, error) {
 	own := skipLink{Height: b.Height, Parent: b.Parent, Jump: blockRef{b.ID, b.Height}}
 	if b.Parent.IsZero() {

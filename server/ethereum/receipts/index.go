@@ -75,7 +75,8 @@ const (
 // is rebuilt.
 const format = "2"
 
-// Index is the index of any number of repositories. It is safe for concurrent use.
+// Index looks up Ethereum's blocks, transactions and logs in any number of repositories. It is safe for
+// concurrent use.
 type Index struct {
 	db       *derived.Index
 	addLocks sync.Map // a semaphore for each lineage, held while adding blocks

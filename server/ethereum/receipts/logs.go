@@ -18,7 +18,8 @@ const MaxLogs = 10_000
 // ErrTooMany is returned when more than MaxLogs logs match.
 var ErrTooMany = errors.New("query returned more than 10000 results")
 
-// Filter selects logs. An empty list matches anything; any other list matches its elements.
+// Filter selects Ethereum logs by address and topics. An empty list of addresses or topics matches any value;
+// otherwise the log's value must be in the list.
 type Filter struct {
 	Addresses []wire.Address
 	Topics    [][]wire.Hash // choices for each position; a log needs at least this many topics
@@ -37,8 +38,9 @@ func (f Filter) Matches(l *Log) bool {
 	return true
 }
 
-// Logs are indexed by terms. A term begins with one of these bytes, or with the position of a topic, followed
-// by the value.
+// Ethereum logs are indexed by search terms. A term is one byte that gives its kind, followed by a value such
+// as an address or a topic. The byte is one of these constants or, for a topic, the topic's position in the
+// log.
 const (
 	termAny     = '*'
 	termAddress = 'a'
@@ -52,7 +54,8 @@ func termsOf(l *Log) [][]byte {
 	return all
 }
 
-// conditions returns lists of terms, such that a matching log has at least one term from each list.
+// conditions converts f to lists of search terms for the index of logs. A log that matches f has at least one
+// term from each list.
 func (f Filter) conditions() (all [][][]byte) {
 	var addresses [][]byte
 	for _, a := range f.Addresses {
@@ -75,7 +78,8 @@ func (f Filter) conditions() (all [][][]byte) {
 	return all
 }
 
-// candidate is a transaction that may have a log for a filter, on any chain.
+// candidate is a transaction that may have emitted a log that matches a filter. It may be in a block of any
+// branch.
 type candidate struct {
 	block blockRef
 	index uint64
@@ -95,7 +99,8 @@ func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 		return cmp.Or(cmp.Compare(b.block.Height, a.block.Height), slices.Compare(a.block.ID[:], b.block.ID[:]), cmp.Compare(b.index, a.index))
 	})
 
-	// Walk down from the head, so that each search covers only the gap between two candidates.
+	// Check that each candidate's block is an ancestor of the head. Going from the highest candidate to the
+	// lowest means that each search covers only the blocks between two candidates.
 	logs, at := []Log{}, blockRef{c.head.ID, c.head.Height}
 	for _, each := range slices.Compact(all) {
 		if at, err = c.ancestorAt(at, each.block.Height); err != nil {
@@ -127,9 +132,9 @@ var (
 	errTooManyCandidates = errors.New("more candidates than were asked for")
 )
 
-// rarest finds the condition that matches roughly the fewest transactions, and returns these transactions. It
-// reads the matches of each condition up to a limit, and raises the limit until all matches of some condition
-// fit.
+// rarest finds the filter condition that matches roughly the fewest transactions, and returns these
+// transactions. It reads the matches of each condition up to a limit, and raises the limit until some
+// condition has no more matches than the limit.
 func (c *Chain) rarest(conditions [][][]byte, first, last uint64) ([]candidate, error) {
 	for limit := 64; ; limit *= 4 {
 		for _, terms := range conditions {

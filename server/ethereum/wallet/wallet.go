@@ -33,7 +33,8 @@ func Accounts(count int) []wire.Account {
 	return all
 }
 
-// hardened marks the steps of a path that need the private key.
+// hardened is the bit that marks a hardened step in a BIP 32 key derivation path. Such a step needs the
+// parent's private key.
 const hardened = 1 << 31
 
 // extendedKey is a BIP-32 key, from which child keys are derived.

@@ -46,7 +46,8 @@ type Event struct {
 	Names []string // one per value; empty if the contract's current source does not name it
 }
 
-// NewestEvents returns a page of events. A page can be empty and still have a next one.
+// NewestEvents returns one page of a list of contract events. An empty page can still be followed by another
+// page.
 func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 	var page Page
 	at := req.From
@@ -74,8 +75,9 @@ func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 	return page, nil
 }
 
-// lastEvents considers the first prefixLen events of the contract in block b, or all of them if prefixLen is
-// 0. It returns the last limit of these events, newest first, and the number of events that precede them.
+// lastEvents returns the last events of the contract in block b, at most limit of them and newest first, and
+// the number of events that precede them. If prefixLen is not 0, it ignores all events after the first
+// prefixLen.
 func lastEvents(
 	ctx context.Context, h History, b branch.Block, c shape.Interface, prefixLen, limit int,
 ) (events []Event, before int, err error) {

@@ -25,7 +25,7 @@ type TableDiff struct {
 	Notes []Note
 }
 
-// RowDiff is a row that differs.
+// RowDiff describes, for display, how a row differs between two versions of its table.
 type RowDiff struct {
 	Key      string // formatted for display
 	Name     string // see display.RowName

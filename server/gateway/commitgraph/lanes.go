@@ -52,8 +52,8 @@ type Label struct {
 	Tag  bool
 }
 
-// graph assigns blocks to lanes. Each lane holds the ID of the block that it leads down to, or the zero hash
-// if it is free.
+// graph assigns blocks to lanes, the vertical lines of a commit graph. Each lane holds the ID of the block at
+// which its line will end further down, or the zero hash if the lane is free.
 type graph struct{ lanes []object.Hash }
 
 // drawStep draws the row of a block: the lines from above that end at the block or pass it, and the lines to
@@ -121,7 +121,8 @@ func (s *Step) addLine(lane, x1, y1, x2, y2 int) {
 	s.right = max(s.right, x1, x2)
 }
 
-// equalizeWidths gives all steps the width of the widest.
+// equalizeWidths gives every [Step], the drawing of one block in the commit graph, the width of the widest
+// step.
 func equalizeWidths(steps []Step) []Step {
 	width := 0
 	for i := range steps {
@@ -140,7 +141,8 @@ type History struct {
 	Left         int // number of lanes and heads that Cut has dropped
 }
 
-// Cut limits the total number of lanes and heads. It drops heads before lanes.
+// Cut returns h with at most limit entries in Lanes (the columns of the commit graph) and Heads together. It
+// drops entries from Heads first.
 func (h History) Cut(limit int) History {
 	lanes := min(len(h.Lanes), limit)
 	heads := min(len(h.Heads), limit-lanes)
@@ -176,9 +178,10 @@ func Parse(text string) (h History, ok bool) {
 	return History{Lanes: all[:lanes], Heads: all[lanes:]}, true
 }
 
-// Draw lays out at most limit blocks of a history, and returns the rest of the history as below; ok is false
-// if no blocks remain. The load function reads a block, and a block that it does not find ends its lane. The
-// isFolded function selects the blocks of which only the lines are drawn.
+// Draw lays out at most limit blocks of a history as a commit graph. The result below holds the rest of the
+// history, and ok is false if no blocks remain. The function load reads a block; if it does not find the
+// block, the graph's vertical line (lane) for that block ends. The function isFolded selects the blocks that
+// are not shown, except for their connecting lines.
 func Draw(
 	h History, limit int, load func(object.Hash) (b repo.Block, found bool, err error), isFolded func(repo.Block) bool,
 ) (steps []Step, below History, ok bool, err error) {

@@ -63,10 +63,10 @@ type bar struct {
 	Amount       string
 }
 
-// series maps terms to amounts.
+// series maps the numbers of election terms to amounts.
 type series map[int64]*big.Int
 
-// record is a row of a template's table.
+// record is a row of a table that belongs to one of the contract templates.
 type record struct {
 	key  []rowkey.Component
 	data []byte
@@ -114,7 +114,7 @@ func (r record) isTrue(field string) bool {
 	return yes
 }
 
-// percent formats a field in millionths, and returns "" for NULL.
+// percent formats a field whose value is a number of millionths as a percentage. It returns "" for NULL.
 func (r record) percent(field string) string {
 	enc, _ := table.Lookup(r.data, field)
 	if !value.IsNumber(enc) {
@@ -129,8 +129,8 @@ func (r record) term() int64 {
 	return term
 }
 
-// readEconomy reads the network's economy from the default branch. It returns nil if the network has no
-// stakes, or the caller may not read them.
+// readEconomy reads the network's token supply, payments to delegates, fees and candidates from the default
+// branch. It returns nil if the network has no stakes, or the caller may not read them.
 func readEconomy(v gateway.Visit, n repo.NetworkInfo) (*economy, error) {
 	home, may := v.Branch("")
 	if n.Settings.Governor != governorName || !may {
@@ -220,7 +220,8 @@ func (e *economy) readReputation(tables *tableReader) {
 	}
 }
 
-// newChart draws a series, scaled so that the amount top has the full height.
+// newChart makes a bar chart of s, the amounts by election term. It is scaled so that an amount equal to top
+// has the full height.
 func (e *economy) newChart(s series, top *big.Int) chart {
 	const leastWidth = 20 // keeps the bars narrow while there are few terms
 	c := chart{Width: max(e.Last-e.First+1, leastWidth)}

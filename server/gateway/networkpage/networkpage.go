@@ -21,7 +21,8 @@ var files embed.FS
 // InfoFunc returns the status of the visited repository's network.
 type InfoFunc func(v gateway.Visit) (repo.NetworkInfo, error)
 
-// Part returns the page, its tab and the route.
+// Part returns the gateway's extension for showing a network: the network page, its navigation tab and its
+// API route.
 func Part(ask InfoFunc) gateway.Part {
 	return gateway.Part{
 		Routes: []gateway.Route{{Name: "network", Handle: ask.route}, {Name: "network", Page: true, Handle: ask.page}},

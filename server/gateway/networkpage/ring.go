@@ -10,7 +10,8 @@ import (
 	"aergo/repo/words"
 )
 
-// Sizes of the ring, in the units of its picture, whose centre is at 0, 0.
+// Sizes in the picture that shows the seated delegates as a [ring]. Lengths are in the picture's units, and
+// its centre is at 0, 0.
 const (
 	ringRadius    = 110
 	maxSeatRadius = 16
@@ -65,7 +66,8 @@ func newRing(n repo.NetworkInfo, nodes []health.Node) *ring {
 	return r
 }
 
-// place puts a seat on the ring, and its name outside.
+// place positions a delegate's marker at the given angle on the circle of delegates in the picture, and the
+// delegate's name outside that circle.
 func (s *seat) place(angle, radius float64) {
 	sin, cos := math.Sincos(angle)
 	s.X, s.Y = math.Round(ringRadius*sin), math.Round(-ringRadius*cos)

@@ -16,7 +16,8 @@ import (
 	"aergo/server/notify/webhook"
 )
 
-// errorPause is how long a courier waits after it fails to read or write its outbox.
+// errorPause is how long the goroutine that delivers notifications waits after it fails to read or write its
+// outbox.
 const errorPause = 30 * time.Second
 
 // route identifies the queue of one courier, a goroutine that delivers either one webhook of a repository or
@@ -26,7 +27,7 @@ type route struct {
 	hook       int // 0 for mail
 }
 
-// dispatch wakes or starts a courier for each non-empty queue in state.
+// dispatch wakes or starts a goroutine that delivers the notifications of each non-empty queue in state.
 func (s *Service) dispatch(state *outbox.State) {
 	for _, h := range state.Hooks {
 		if len(h.Waiting) > 0 && h.Disabled == "" {
@@ -151,7 +152,7 @@ func (s *Service) attempt(
 	return a
 }
 
-// report counts and logs an attempt.
+// report adds an attempt to deliver a notification to the metrics, and logs it.
 func (s *Service) report(channel string, a outbox.Attempt, about ...any) {
 	s.metrics.countAttempts(channel, a.Outcome, 1)
 

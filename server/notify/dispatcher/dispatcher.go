@@ -163,7 +163,8 @@ func (s *Service) catchUp(ctx context.Context) {
 	}
 }
 
-// pollSignals resumes the deliveries that commands have queued, until ctx is done.
+// pollSignals periodically looks for repositories in which an aergo command has queued notifications, and
+// starts to deliver them. It runs until ctx is done.
 func (s *Service) pollSignals(ctx context.Context) {
 	defer s.poster.Close()
 	jobs.Every(ctx, signalPollInterval, func() {

@@ -21,17 +21,18 @@ import (
 )
 
 const (
-	// maxTroubles is the capacity of the channel for failures that are not yet in an outbox.
+	// maxTroubles is the capacity of the channel that holds failures to be reported, until they are queued in
+	// an outbox.
 	maxTroubles = 256
 	// refusalInterval is the minimum time between two reported refusals of one person in one repository.
 	refusalInterval = time.Minute
 )
 
-// errHeadsChanged means that the heads in an outbox state were changed concurrently, so the scan must be
-// repeated.
+// errHeadsChanged means that the branch heads which the outbox of notifications has recorded were changed
+// concurrently, so the scan for new commits must be repeated.
 var errHeadsChanged = errors.New("the heads have changed")
 
-// opener is Host.Use or Host.Peek.
+// opener opens a repository and calls fn with it. It is either Host.Use or Host.Peek.
 type opener func(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 
 // scan queues the events of a repository since the last scan. If that fails, the next scan finds them again.

@@ -19,8 +19,8 @@ import (
 	"aergo/server/notify/outbox"
 )
 
-// maxRound limits the messages that are sent before their attempts are recorded, and thus the messages that a
-// crash can duplicate.
+// maxRound limits how many mails are sent before their delivery attempts are recorded, and thus how many
+// mails can be sent twice after a crash.
 const maxRound = 50
 
 // mail tries to send the first queued message of each mail recipient (outbox.Reader) whose message is due. It
@@ -58,8 +58,8 @@ func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, more 
 	})
 }
 
-// dueReaders returns up to maxRound readers whose first message is due. If there are none, waits reports
-// whether any message is queued, and pause is the time until the first is due.
+// dueReaders returns up to maxRound mail recipients whose first queued message is due. If there are none,
+// waits reports whether any message is queued, and pause is the time until the earliest message is due.
 func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause time.Duration, waits bool) {
 	for _, reader := range state.Readers {
 		switch in, has := reader.Due(now); {
@@ -77,8 +77,8 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 var errNoRecipient = hint.With(errors.New("the person has no mail address, or no read access to the repository"),
 	"add a mail address to the account, or give the person read access")
 
-// sendRound sends each reader's first message, and returns the attempts by reader name. The entry is nil for
-// a reader who cannot be sent mail, and missing if ctx ended first.
+// sendRound sends the first queued mail of each recipient in due, and returns the attempts by recipient name.
+// The entry is nil for a recipient who cannot be sent mail, and missing if ctx ended first.
 func (s *Service) sendRound(ctx context.Context, repository string, due []outbox.Reader) map[string]*outbox.Attempt {
 	conn := mailConn{server: &s.SMTP}
 	defer conn.close()

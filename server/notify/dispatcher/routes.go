@@ -39,8 +39,8 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// syncToHeads reads the current heads of the visited repository, and returns a function that passes them to
-// State.Follow.
+// syncToHeads reads the current branch heads of the repository that the request v is for, and returns a
+// function that passes them to State.Follow.
 func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err error) {
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
 		genesis, heads, err := readHeads(v.Context(), r)
@@ -63,7 +63,7 @@ func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
 	return state, err
 }
 
-// edit applies fn to the outbox state of the visited repository.
+// edit applies fn to the stored notification state of the repository that the request v is about.
 func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 	follow, err := s.syncToHeads(v)
 	if err != nil {

@@ -165,9 +165,9 @@ func (s *Session) Send(msg *Message) error {
 	return markPermanent(s.transmit(message))
 }
 
-// markPermanent wraps ErrRejected around a reply of class 5, unless it is one of the exceptions or asks for a
-// login, which the operator can correct while the message waits. Class 4 and broken connections are
-// temporary.
+// markPermanent wraps ErrRejected around an SMTP reply with a 5xx code. It does not wrap a reply whose code
+// is in exceptions, or that asks for a login, since the operator can correct the login while the message
+// waits. Replies with 4xx codes and broken connections are temporary failures.
 func markPermanent(err error, exceptions ...int) error {
 	reply := new(textproto.Error)
 	if errors.As(err, &reply) && reply.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), reply.Code) {

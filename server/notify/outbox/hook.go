@@ -106,7 +106,7 @@ func (h *Hook) JSON() HookJSON {
 // HookAction is a kind of change to a repository's webhooks.
 type HookAction string
 
-// The actions.
+// The actions that can be performed on a webhook.
 const (
 	Add       HookAction = "add"
 	Remove    HookAction = "remove"

@@ -43,7 +43,8 @@ type Box struct {
 	cipher *crypt.Cipher // may be nil
 }
 
-// Open returns the box in a folder, which need not exist.
+// Open returns the [Box] that stores the repositories' outboxes in the given folder. The folder need not
+// exist.
 func Open(folder string) *Box { return &Box{folder: folder} }
 
 // OpenOn is like Open for a host that may be encrypted, in which case it needs keys.

@@ -20,7 +20,7 @@ const (
 // Outcome is the result of a delivery attempt.
 type Outcome string
 
-// The outcomes.
+// The outcomes of an attempt to deliver an event.
 const (
 	Delivered Outcome = "delivered"
 	Failed    Outcome = "failed" // the delivery will be retried

@@ -50,11 +50,12 @@ func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }
 
-// DropCounts counts the events that were dropped to make space for a new event.
+// DropCounts counts the queued events, for webhooks and for mail recipients, that were dropped to make space
+// for a new event.
 type DropCounts struct{ Hooks, Readers int }
 
-// Add assigns an ID to an event, and queues it for the webhooks that subscribe to it and for the named
-// readers.
+// Add assigns an ID to an event, and queues it for the webhooks that subscribe to it and for the mail
+// recipients named in readers.
 func (s *State) Add(e notify.Event, readers []string) (dropped DropCounts) {
 	number := s.store(e)
 	for i := range s.Hooks {
@@ -103,7 +104,7 @@ func (s *State) referencedEvents() map[uint64]bool {
 // Level says which events a person gets mail about.
 type Level string
 
-// The levels.
+// The levels, which select the events about which a person gets mail.
 const (
 	All       Level = "all"
 	Important Level = "important" // all events except branch events
@@ -111,7 +112,8 @@ const (
 	None      Level = "none"
 )
 
-// Watches reports whether the level includes events that do not concern the person.
+// Watches reports whether a person with this notification level also gets events that do not concern them
+// personally.
 func (l Level) Watches() bool { return l == All || l == Important }
 
 // Has reports whether the level includes an event of type t. isConcerned says whether the event concerns the
@@ -131,7 +133,8 @@ type Reader struct {
 // RecordAttempt records an attempt to deliver the first queued event, and returns its final outcome.
 func (r *Reader) RecordAttempt(a Attempt) Outcome { return r.recordAttempt(a, 1) }
 
-// Reader returns the reader with the given name, or nil. The pointer is valid until a reader is added.
+// Reader returns the mail recipient with the given name, or nil. The pointer is valid until a recipient is
+// added.
 func (s *State) Reader(name string) *Reader {
 	if at := slices.IndexFunc(s.Readers, func(r Reader) bool { return r.Name == name }); at >= 0 {
 		return &s.Readers[at]
@@ -139,7 +142,8 @@ func (s *State) Reader(name string) *Reader {
 	return nil
 }
 
-// reader is like Reader, but adds the reader if there is none.
+// reader returns the mail recipient with the given name, as the method Reader does, but adds the recipient if
+// there is none.
 func (s *State) reader(name string) *Reader {
 	if s.Reader(name) == nil {
 		s.Readers = append(s.Readers, Reader{Name: name, Level: Own})
@@ -147,7 +151,7 @@ func (s *State) reader(name string) *Reader {
 	return s.Reader(name)
 }
 
-// LevelOf returns the level of a person.
+// LevelOf returns the [Level] that says which events the named person gets mail about.
 func (s *State) LevelOf(name string) Level {
 	if r := s.Reader(name); r != nil {
 		return r.Level
@@ -155,7 +159,8 @@ func (s *State) LevelOf(name string) Level {
 	return Own
 }
 
-// Watch sets the level of a person. None also discards the person's queued mail.
+// Watch sets the notification level of the named person, which selects the events that they are told about.
+// The level None also discards the person's queued mail.
 func (s *State) Watch(name string, level Level) error {
 	if !slices.Contains([]Level{All, Important, Own, None}, level) {
 		return problem.Usagef("the levels are all, important, own and none", "unknown notification level %.40q", level)

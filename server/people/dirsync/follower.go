@@ -25,7 +25,8 @@ const (
 	// maxBlockChanges limits the changes in one block. It is below a Directory's limit on the transactions of
 	// a block.
 	maxBlockChanges = 1000
-	// maxRounds exceeds the number of steps that one person can need: one for each key, and a few more.
+	// maxRounds exceeds the number of successive changes to the Directory that one person can need: one for
+	// each key, and a few more.
 	maxRounds = 2*people.MaxMachines + 8
 	// syncTimeout limits the time spent on one repository, whose lock may be held, or whose delegates may be
 	// offline.
@@ -91,10 +92,10 @@ func (f *Follower) newPlanner(ctx context.Context, r *repo.Repo) (*planner, erro
 	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.registry.IsTeam}, nil
 }
 
-// Admit must be called before a repository's Directory authorizes a key. It returns an error that wraps
-// repo.ErrNotPermitted if the registry refuses the key. A reader waits only if the Directory is out of date
-// about that reader. A writer may bring work signed by others, and so waits until the Directory is fully up
-// to date.
+// Admit must be called before a repository's Directory is used to authorize the key k. It returns an error
+// that wraps repo.ErrNotPermitted if the host's registry of people refuses the key. For a reader, Admit waits
+// only if the Directory is out of date about that reader. A writer may bring work signed by others, so for a
+// writer Admit waits until the Directory is fully up to date with the registry.
 func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.Public, writes bool) error {
 	p, err := f.registry.ByKey(k)
 	if err != nil || p == nil && (!writes || f.registry.IsEmpty()) {
@@ -205,8 +206,8 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 // isDue reports whether a failed synchronization should be retried now.
 func (o syncResult) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
 
-// catchUp adds blocks to the Directory until no step is left. It fails only if the Directory cannot be read,
-// or ctx ends.
+// catchUp adds blocks to the Directory until it matches snapshot, the host's list of people, as far as it can
+// be changed. It fails only if the Directory cannot be read, or ctx ends.
 func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, snapshot people.Snapshot) (*planner, syncResult, error) {
 	limited, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
@@ -256,8 +257,9 @@ func (d *planner) plan(snapshot people.Snapshot, refused map[string]error) (step
 	return steps, troubles
 }
 
-// applySteps applies steps in as few blocks as possible. It bisects to find the steps that the Directory
-// refuses, so that they do not block the others, and records them in refused.
+// applySteps applies steps, each the Directory changes for one person, in as few blocks as possible. It
+// bisects the list to find the steps that the Directory refuses, so that they do not block the others, and
+// records their errors in refused.
 func (f *Follower) applySteps(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
 	if refused[""] != nil {
 		return

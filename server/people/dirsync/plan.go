@@ -95,8 +95,9 @@ func rolesOf(p *people.Person, localRoles []string) []string {
 // preserves a start time that an administrator has set.
 const suspensionMillis = 1 << 47
 
-// sinceOf returns sinceMillis, the time from which an identity is valid, with suspensionMillis added if the
-// person is not active and removed if the person is active.
+// sinceOf returns the time from which a person's identity is to be valid. That is sinceMillis with the bit
+// suspensionMillis cleared if the person is active. For an inactive person the bit is set, which suspends the
+// identity.
 func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
 	if p.IsActive() {
 		return sinceMillis &^ suspensionMillis
@@ -104,8 +105,8 @@ func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
 	return sinceMillis | suspensionMillis
 }
 
-// addIfAllowed adds a change to a step. If the Directory does not allow the change, it records the reason in
-// the step instead.
+// addIfAllowed adds c to s, the changes planned for one person. If the Directory does not allow c, it records
+// the reason in s instead.
 func (d *planner) addIfAllowed(s step, c directory.Change) step {
 	if err := d.Allows(d.edition, c); err != nil {
 		s.trouble = fmt.Sprintf("%s: %v", s.person, err)
@@ -123,9 +124,9 @@ func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 		if !known || record.Identity == d.Owner.Name {
 			continue
 		}
-		// Skip keys that are no longer current in the Directory, with one exception. If the person has left,
-		// and a repository administrator has replaced a key that the host kept for them, the identity is
-		// still this person's.
+		// Skip keys that are no longer current in the Directory. The exception is a key that the host kept
+		// for a person who has left, and that a repository administrator has replaced: the key's identity
+		// still belongs to this person.
 		if record.State != directory.Current && !(p.Left && record.Kept && record.State == directory.Rotated) {
 			continue
 		}

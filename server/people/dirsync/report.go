@@ -39,7 +39,8 @@ func runningLock(registry *people.Registry) *lock.File {
 	return lock.NewFile(filepath.Join(registry.Folder(), runningFile), "aergo daemon")
 }
 
-// announce takes the lock that shows other processes that a daemon follows the registry.
+// announce takes a lock by which other processes can tell that a running daemon keeps the Directories in step
+// with the registry of people.
 func (s *sweeper) announce(ctx context.Context) (err error) {
 	if s.release == nil {
 		s.release, err = runningLock(s.registry).Acquire(ctx, nil)

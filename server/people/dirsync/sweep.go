@@ -109,9 +109,10 @@ func (s *sweeper) due() (names []string) {
 	return names
 }
 
-// affected returns the repositories to synchronize. First come the repositories that are not known yet, or
-// that grant a right to a team of a changed person. If a key has ended, all other repositories follow, since
-// they may list the key without a team.
+// affected returns the repositories to synchronize. First come the repositories that the sweeper does not
+// know yet, or that grant a right to a team of a person whose entry has changed. If a person's key has
+// stopped being valid, all other repositories follow, since their Directories may list that key independently
+// of any team.
 func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
@@ -142,8 +143,9 @@ func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 }
 
 // changedTeams returns the old and new teams of all people whose teams or keys have changed. ended reports
-// whether a key was revoked or removed, or a person's holders or suspensions have changed. These changes also
-// affect repositories that grant rights to the person directly, without a team.
+// whether a key was revoked or removed, or whether a person's Holders (the others who could sign as the
+// person) or Suspensions have changed. These changes also affect repositories that grant rights to the person
+// directly, without a team.
 func changedTeams(before, after people.Snapshot) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {

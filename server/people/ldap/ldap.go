@@ -127,7 +127,8 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 }
 
 func (s Server) accountOf(person *client.Entry) people.Account {
-	// A DN can be reused for a later person of the same name, so it is the last choice.
+	// Use the DN as the account's ID only if there is no UUID or GUID, because a DN can be reused for a later
+	// person of the same name.
 	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"),
 		hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
 	return people.Account{

@@ -78,7 +78,8 @@ func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return g.next.RoundTrip(r)
 }
 
-// Attempt links the end of a sign-in to its beginning. Only the browser that began the sign-in may hold it.
+// Attempt holds the values that tie the identity provider's response to the sign-in request that caused it.
+// Only the browser that began the sign-in may have these values.
 type Attempt struct {
 	State, Nonce, Verifier string
 	Callback               string // where the provider sends the browser back to

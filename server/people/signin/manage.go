@@ -163,7 +163,8 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Resul
 	return s.registry.Do(v.Context(), caller.Name, req)
 }
 
-// isProgram reports whether p can authenticate only with the tokens that administrators create.
+// isProgram reports whether p is an account for a program: it cannot sign in, and can authenticate only with
+// the tokens that administrators create.
 func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invited && p.Kept }
 
 func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {

@@ -106,7 +106,8 @@ func (s *Service) tabs() []gateway.Tab {
 // Registry returns the people of the host.
 func (s *Service) Registry() *people.Registry { return s.registry }
 
-// Follower returns the follower that keeps the repositories' Directories in step with the registry.
+// Follower returns the component that updates the repositories' Directories to match the host's registry of
+// people.
 func (s *Service) Follower() *dirsync.Follower { return s.follower }
 
 // Creator returns the name of the person who has or had the key k, and whether k may create repositories. Any

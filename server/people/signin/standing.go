@@ -26,8 +26,8 @@ func (c *Config) isRequired(group string) bool {
 	return c.Require != "" && (group == c.Require || group == "/"+c.Require)
 }
 
-// checkRequired reports whether an account is in the required group, and whether the provider's answer is
-// conclusive.
+// checkRequired reports whether an account is in the group that c.Require names, and whether the identity
+// provider has said enough about the account's groups to be sure.
 func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
 	if c.Require == "" || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.MemberOf, c.Require) {
 		return true, true
@@ -35,8 +35,9 @@ func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
 	return false, !a.GroupsUnknown && !slices.ContainsFunc(a.Ambiguous, c.isRequired)
 }
 
-// applyAccount updates the registry from an account outside a successful sign-in. It suspends the holder if
-// the account has left the required group.
+// applyAccount updates the registry of people with an identity provider's data about an account, on occasions
+// other than a successful sign-in. It suspends the account's holder if the account has left the required
+// group.
 func (s *Service) applyAccount(ctx context.Context, a people.Account) error {
 	isIn, isKnown := s.checkRequired(a)
 	refusal := ""
@@ -73,7 +74,8 @@ func (s *Service) watchDirectory(ctx context.Context) {
 	})
 }
 
-// CheckDirectory updates the people whose last sign-in was by LDAP from the LDAP server.
+// CheckDirectory asks the LDAP server about the people who last signed in through LDAP, and updates their
+// records.
 func (s *Service) CheckDirectory(ctx context.Context) error {
 	snapshot, err := s.registry.Snapshot()
 	var ids []string

@@ -27,8 +27,8 @@ func (s spellings) add(name string, ignoresCase bool) {
 	s[lower] = name
 }
 
-// spellingsOf returns the spellings of a table's columns, or for a view, of all the tables and columns behind
-// it.
+// spellingsOf returns the names of a table's columns, with their exact capitalization. For a view it returns
+// the names of all tables and columns on which the view is based.
 func (d *Database) spellingsOf(first *relation) spellings {
 	s, pending := spellings{}, []*relation{first}
 	for i := 0; i < len(pending); i++ {

@@ -8,7 +8,7 @@ import (
 	"aergo/sql/pgschema"
 )
 
-// namespace is a schema.
+// namespace is a schema in the sense of Postgres, such as public.
 type namespace struct {
 	oid  int64
 	name string

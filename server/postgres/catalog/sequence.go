@@ -118,9 +118,9 @@ func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
 	return to.Last
 }
 
-// moveSequence sets a sequence's position. The exception is a position at an existing row whose key another
-// clone has probably generated, as in setval(max(id)). The sequence may then continue elsewhere, since both
-// clones would otherwise generate the same values.
+// moveSequence sets a sequence's position. One case is special: the position is the key of an existing row
+// that another clone has probably generated, as after setval(max(id)). The sequence may then continue from a
+// different number, since both clones would otherwise generate the same values.
 func (d *Database) moveSequence(s pgschema.OwnedSequence, to sequence.Position) error {
 	last := to.Last
 	if !to.IsCalled {

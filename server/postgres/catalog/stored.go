@@ -79,7 +79,8 @@ func (d *Database) contractFunctions() []function {
 	return d.contractFuncs
 }
 
-// functionProperty returns a function of the catalog that returns a property of the function with an OID.
+// functionProperty builds an SQL function that takes the OID of a contract function, and returns the given
+// property of that contract function.
 func (d *Database) functionProperty(property func(f function) any) *pgtype.Function {
 	return newFunction(pgtype.Text, func(v []any) any {
 		all := d.contractFunctions()

@@ -90,8 +90,8 @@ type Writer interface {
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	// Write calls fn with a script on the current state of the branch, and applies fn's changes atomically.
 	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (CommitResult, error)
-	// Operate runs an operation that is signed by the user, if the user may write the branch or tag that it
-	// changes. name is empty if the operation checks the rights itself. fn may run several times.
+	// Operate calls fn with a repository that signs as the user, if the user may write the named branch or
+	// tag, which fn changes. name is empty if fn checks the rights itself. fn may run several times.
 	Operate(ctx context.Context, r *repo.Repo, name ref.Name, fn func(r *repo.Repo) (any, error)) (any, error)
 }
 
@@ -136,8 +136,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	return t, nil
 }
 
-// resolveBase sets the transaction's branch and the block that HEAD means in its revisions. It returns the
-// state that the transaction starts from.
+// resolveBase sets the transaction's branch, and the block to which HEAD refers when a statement of the
+// transaction names a revision. It returns the state that the transaction starts from.
 func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error) {
 	in, at := t.repo.Inside(), t.revisions
 	at.head, at.blocks = "", map[string]string{}
@@ -297,8 +297,8 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 // it.
 const maxAttempts = 16
 
-// redo restarts the transaction on the script's state, calls run to repeat its statements, and writes the
-// result.
+// redo restarts the transaction on the state on which the script s is based, calls run to repeat the
+// transaction's statements, and writes the resulting changes to s.
 func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledit.WriteOptions, run func() error) (split bool, err error) {
 	if err := t.Rebase(s.Base(), sqledit.Savepoint{}); err != nil {
 		return false, err
@@ -309,7 +309,8 @@ func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledi
 	return t.WriteTo(ctx, s, writeOpts)
 }
 
-// Retain keeps the transaction's state readable until one more call of Close.
+// Retain increments the transaction's reference count: its state stays readable until Close has been called
+// one additional time.
 func (t *Transaction) Retain() *Transaction {
 	t.retained++
 	return t

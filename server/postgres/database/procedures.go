@@ -27,9 +27,9 @@ func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[stri
 	return c.Run(ctx, operator{t, committed}, params)
 }
 
-// operator is a repository as the procedures of one connection see it. Its current branch is the database's
-// branch, revisions resolve as in a query, and each change requires write access to the branch or tag that it
-// moves.
+// operator gives the SQL procedures of one connection access to the repository. Its current branch is the
+// database's branch, and it resolves revisions as a query does. Each change requires write access to the
+// branch or tag that it moves.
 type operator struct {
 	t         *Transaction
 	committed CommitResult
@@ -121,7 +121,7 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 }
 
 // Commit commits the pending changes if the user owns the repository. For any other user it signs nothing,
-// and reports the connection's preceding commit.
+// and returns the result of the SQL commit that the connection made just before this call.
 func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
 	if o.t.db.IsOwn {
 		return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Commit(ctx, req) })
@@ -145,8 +145,9 @@ func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.Me
 }
 
 func (o operator) Revert(ctx context.Context, name, message string) (repo.CommitResult, error) {
-	// The name may identify a transaction rather than a revision, so it is passed on unresolved. Only
-	// revisions that contain "/" or "{" can be hidden from the user, so only such revisions are checked.
+	// The name may identify a transaction rather than a revision, so it is passed on unresolved. But if it
+	// does name a revision, the user must be allowed to see that revision. Only a revision that contains "/"
+	// or "{" can be forbidden to the user, so only such revisions are checked.
 	for end := range strings.SplitSeq(name, "..") {
 		if !strings.ContainsAny(end, "/{") {
 			continue

@@ -69,8 +69,8 @@ func Sign(
 	return s, out, err
 }
 
-// baseOf returns the head of base, with the state that results from the accepted batches. That state exists
-// only in memory.
+// baseOf returns the head block of base, with a state that also includes the batches that are accepted but in
+// no block yet. That state exists only in memory.
 func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState) (edit.Base, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

@@ -24,7 +24,8 @@ type WriteLog struct {
 // writeLogRows is the minimum number of rows that a WriteLog remembers.
 const writeLogRows = 1 << 16
 
-// loggedCommit is a commit in a WriteLog. Its end is 0 until new transactions are sure to see its changes.
+// loggedCommit is a commit in a WriteLog. The field end is 0 until new transactions are sure to see the
+// commit's changes.
 type loggedCommit struct{ end uint64 }
 
 // now returns the log's logical clock. A transaction must call it before it reads its state.

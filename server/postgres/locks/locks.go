@@ -57,7 +57,7 @@ type waiter struct {
 	granted chan struct{}
 }
 
-// blockers returns the other owners whose holds conflict with h.
+// blockers returns the other owners that hold the lock l in a mode that conflicts with the mode of h.
 func (l *lock) blockers(h hold) (owners []Owner) {
 	for other := range l.holds {
 		if other.owner != h.owner && (other.mode != h.mode || h.mode == Exclusive) {

@@ -130,7 +130,7 @@ func (v Interval) Span() (days, micros int64) {
 	return days + int64(v.Months)*daysPerMonth + int64(v.Days), micros
 }
 
-// Cmp orders intervals by their spans.
+// Cmp compares two intervals by their total lengths, as Span returns them.
 func (v Interval) Cmp(w Interval) int {
 	daysV, microsV := v.Span()
 	daysW, microsW := w.Span()
@@ -150,7 +150,8 @@ func (v Interval) Add(w Interval) Interval {
 	return makeInterval(int64(v.Months)+int64(w.Months), int64(v.Days)+int64(w.Days), addMicros(v.Micros, w.Micros, "interval"))
 }
 
-// Scale multiplies or divides each part. Fractions of months become days, and fractions of days become time.
+// Scale applies scale, a multiplication or division, to the interval's months, days and time. Fractions of
+// months become days, and fractions of days become time.
 func (v Interval) Scale(scale func(float64) float64) Interval {
 	roundMicro := func(f float64) float64 { return math.RoundToEven(f*1e6) / 1e6 }
 	months, monthFraction := math.Modf(scale(float64(v.Months)))

@@ -71,7 +71,7 @@ func cutKeyword(text string) (it item, rest string) {
 	return it, text
 }
 
-// parts are the values that a template can show.
+// parts holds the components of a date, time or interval that a formatting template, as in to_char, can show.
 type parts struct {
 	date             Date
 	year, month, day int

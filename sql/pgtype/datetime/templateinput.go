@@ -57,13 +57,15 @@ func readByTemplate(text, template string) *templateReader {
 	return r
 }
 
-// isDigit reports whether an item reads digits, so that a preceding number must have a fixed width.
+// isDigit reports whether this element of a date template matches digits in the input. If so, a number
+// directly before the element must have a fixed width.
 func (it item) isDigit() bool {
 	_, width := fieldOf(it.keyword)
 	return width > 0 || it.keyword == "" && isDigit(it.text[0])
 }
 
-// fieldOf returns the field that a keyword for a number sets, and its width.
+// fieldOf returns the date or time field that a numeric keyword of a format template, such as YYYY or HH24,
+// sets. It also returns the keyword's width in digits.
 func fieldOf(keyword string) (field string, width int) {
 	switch keyword {
 	case "YYYY", "YYY", "YY", "Y":

@@ -46,7 +46,7 @@ func NaN() Number { return Number{form: notANumber} }
 // Inf returns the infinity with the given sign.
 func Inf(sign int) Number { return Number{form: form(cmp.Compare(sign, 0))} }
 
-// Int returns an integer.
+// Int returns n as a Number.
 func Int(n int64) Number { return Number{digits: decimal.Int(n)} }
 
 // New returns coefficient / 10^scale.
@@ -185,7 +185,8 @@ func (a Number) Float() float64 {
 	return f
 }
 
-// wholeDigits returns the place of the first digit that is not zero: 3 for 123.4, and -1 for 0.05.
+// wholeDigits returns the position of the first non-zero digit relative to the decimal point: 3 for 123.4, 0
+// for 0.5, and -1 for 0.05.
 func (a Number) wholeDigits() int { return len(a.magnitude()) - a.Scale() }
 
 // magnitude returns the digits of the coefficient.

@@ -96,8 +96,9 @@ func (t *template) cells(rounded Number) []byte {
 	return cells
 }
 
-// Format implements to_char. If a came from a float, exactDigits is the number of digits that the float holds
-// exactly, and the template must not ask for more. Otherwise exactDigits is 0.
+// Format implements to_char, with text as the template. If the number was converted from a float, exactDigits
+// is the number of digits that the float holds exactly, and the template must not ask for more digits.
+// Otherwise exactDigits is 0.
 func (a Number) Format(text string, exactDigits int) string {
 	t := parseTemplate(text)
 	scale := len(t.digits) - t.whole

@@ -47,8 +47,9 @@ func (re *Regexp) analyzeGroups() {
 	}
 }
 
-// reverseChoices reverses the alternatives that vary in length, and the preference of the quantifiers that
-// are themselves repeated. It reports whether there are any.
+// reverseChoices reverses the order of the alternatives in each alternation that varies in length. It also
+// switches each quantifier inside a repetition between greedy and non-greedy. It reports whether it found
+// such an alternation or quantifier.
 func reverseChoices(node *syntax.Regexp, isRepeated bool) (found bool) {
 	switch {
 	case node.Op == syntax.OpAlternate:

@@ -41,7 +41,7 @@ func Check(text string) { parse(text, checking) }
 // ParseVerbatim returns a tree that keeps the order of keys, repeated keys and the text of each value.
 func ParseVerbatim(text string) *Node { return parse(text, verbatim) }
 
-// Parse returns a normalized tree.
+// Parse parses JSON text into a tree, normalized as for the type jsonb.
 func Parse(text string) *Node { return parse(text, normalizing) }
 
 func parse(text string, m mode) *Node {

@@ -120,7 +120,8 @@ func (m *menu) choose() {
 	m.advance()
 }
 
-// hintOf returns the hint that the command would print for err. A failed answer is no reason to report a bug.
+// hintOf returns the hint that the command would print for err. It never returns the advice to report a bug,
+// which does not suit a failure to apply the user's answer.
 func hintOf(err error) string {
 	if kind := problem.Of(context.Background(), err); kind.Exit != problem.ExitBug {
 		return kind.Hint

@@ -18,7 +18,8 @@ import (
 // ErrInterrupted says that the user has pressed Ctrl-C, which sends no signal while a menu is shown.
 var ErrInterrupted = problem.New("prompt.interrupted", "interrupted")
 
-// Question is one screen. Its texts may be untrusted: control characters are shown as escapes.
+// Question is a choice among options that is shown to the user on one screen. Its texts may be untrusted:
+// control characters are shown as escapes.
 type Question struct {
 	Progress string // such as "Conflict 2 of 5"
 	Title    string

@@ -87,7 +87,7 @@ func target(bits uint32) *big.Int {
 	return t.Rsh(t.Lsh(t, 8*uint(bits>>24)), 24)
 }
 
-// compactBits returns the compact form of a target.
+// compactBits encodes the proof-of-work target t in Bitcoin's compact 32-bit form.
 func compactBits(t *big.Int) uint32 {
 	size := uint(t.BitLen()/8 + 1) // with room for the sign
 	first := new(big.Int).Lsh(t, 24)
@@ -131,8 +131,8 @@ func (r Rules) CheckWork(h Header) error {
 	return nil
 }
 
-// NextBits returns the compact target that the block at height must have. began is the time of the first
-// block of its parent's period, in seconds.
+// NextBits returns the proof-of-work target, in Bitcoin's compact encoding, that the block at height must
+// have. began is the time, in seconds, of the first block in the difficulty period that contains parent.
 func (r Rules) NextBits(height int64, parent Header, began int64) uint32 {
 	if !r.Adjusts || height%Period != 0 {
 		return parent.Bits()

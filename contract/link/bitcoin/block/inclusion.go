@@ -80,8 +80,8 @@ func (b Branch) check(root Hash, position int) (Transaction, error) {
 	return t, nil
 }
 
-// computeRoot returns the root that the branch yields for the leaf h at position, and false if the position
-// is invalid.
+// computeRoot returns the Merkle root that the inclusion proof b yields for the leaf h at position, and false
+// if the position is invalid.
 func (b Branch) computeRoot(h Hash, position int) (Hash, bool) {
 	if len(b.Beside) > maxDepth || position>>len(b.Beside) != 0 {
 		return h, false

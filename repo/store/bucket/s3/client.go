@@ -121,7 +121,7 @@ const (
 	crcHeader  = "X-Amz-Checksum-Crc32c"
 )
 
-// put writes an object on a condition.
+// put writes an object, provided that the HTTP preconditions hold. The argument condition has their headers.
 func (c *Client) put(ctx context.Context, name string, data []byte, condition http.Header) (tag string, err error) {
 	r := request{method: http.MethodPut, key: c.key(name), headers: condition.Clone(), body: data}
 	crc := ""

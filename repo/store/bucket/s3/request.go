@@ -33,8 +33,8 @@ const (
 	// patience is how long a request may make no progress before it is abandoned. There is no limit on a
 	// request's total time.
 	patience = 30 * time.Second
-	// Progress is invisible while data sits in network buffers. So a request gets an extra byteTime for each
-	// byte of its body, up to bufferedBytes.
+	// An upload's progress cannot be observed while its data sits in network buffers. So a request's timeout
+	// is extended by byteTime for each byte of its body, counting at most bufferedBytes bytes.
 	bufferedBytes = 4 << 20
 	byteTime      = 20 * time.Microsecond
 )

@@ -77,8 +77,8 @@ func isNearlySequential(values []byte) bool {
 	return count >= fewValues && 2*near > count
 }
 
-// digits returns the number of bytes that follow the first byte of a number. A number is an integer, or a
-// byte string of at most 8 bytes. ok is false for other items.
+// digits returns the number of bytes that follow the first byte of a CBOR item that counts as a number: an
+// integer, or a byte string of at most 8 bytes. ok is false for other CBOR items.
 func digits(first byte) (n int, ok bool) {
 	arg := first & 31
 	switch first >> 5 {

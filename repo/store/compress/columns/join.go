@@ -9,7 +9,8 @@ import (
 
 var errDamaged = errors.New("columns do not fit together")
 
-// joiner puts the items of a payload back in their order.
+// joiner reassembles a payload that was split into columns, by putting its CBOR items back in their original
+// order.
 type joiner struct {
 	tree
 	columns  [maxColumns]columnReader
@@ -18,7 +19,8 @@ type joiner struct {
 	expanded []byte
 }
 
-// columnReader holds the unread values of a column.
+// columnReader holds the unread values of one column of a payload that was split into columns for
+// compression.
 type columnReader struct {
 	values []byte
 	same   []byte // set if all values are equal; left then counts them
@@ -150,8 +152,8 @@ func (j *joiner) array(c column, v []byte, row bool, depth int) bool {
 	return len(j.out) <= j.end
 }
 
-// row appends a byte string that holds an array. The size of the string's head is known only after the array
-// has been appended.
+// row appends a CBOR byte string whose content is an encoded array. The size of the byte string's CBOR head
+// is known only after the array has been appended.
 func (j *joiner) row(c column, depth int) bool {
 	at := len(j.out)
 	j.out = append(j.out, 0x58, 0) // assume the usual two-byte head

@@ -17,7 +17,7 @@ const MinSeparateBytes = 2 << 10
 // worthwhile. A piece of a file, for example, has only a few large items.
 const usualBytes = 128
 
-// splitter moves the items of a payload to their columns.
+// splitter distributes the CBOR items of the data being compressed among columns.
 type splitter struct {
 	tree
 	values  [maxColumns][]byte
@@ -89,8 +89,8 @@ func arrayHead(b []byte) (count, n int) {
 	return int(arg), n
 }
 
-// element moves the element at the start of b to column e. It returns the mark that represents the element in
-// its array's column, and the element's size.
+// element moves the array element at the start of b to column e. It returns the element's size, and the
+// marker byte that takes the element's place in the column of the enclosing array.
 func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, size int) {
 	kind, n := b[0]>>5, shortSize(b[0])
 	if kind == kindArray {
@@ -110,8 +110,8 @@ func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, 
 	return elsewhere, n
 }
 
-// itemSize returns the size of the item at the start of b, or 0 if the item cannot be split. b must not be
-// empty.
+// itemSize returns the size of the CBOR item at the start of b, or 0 if the item cannot be split into
+// columns. b must not be empty.
 func itemSize(b []byte, depth int) int {
 	kind, arg, n := b[0]>>5, uint64(b[0]&31), 1
 	if arg >= 24 || kind > kindArray {

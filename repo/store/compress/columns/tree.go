@@ -34,8 +34,9 @@ const (
 	fewElements = 8
 )
 
-// tree maps each column and slot to a child column. Columns are numbered in order of first use, so splitting
-// and joining agree on the numbers.
+// tree assigns columns to nested values. Given the column of a container and a position within the container,
+// it gives the column that stores the values at that position. Columns are numbered in order of first use, so
+// splitting data into columns and joining it again use the same numbers.
 type tree struct {
 	count    int
 	children [maxColumns][slots]column
@@ -46,10 +47,11 @@ func (t *tree) reset() {
 	t.count = 1
 }
 
-// childColumn returns the column for element i of an array of n elements in column c. mark is the mark of the
-// previous element. In a row or a short array, each position has its own meaning, and so its own column. In
-// other arrays the previous element determines the column: a key follows a value, for example. When there are
-// too many columns, the last column takes the rest.
+// childColumn returns the column for element i of an array of n elements in column c. mark is the byte that
+// stands for the previous element in the array's own column. If the argument row is set or the array is
+// short, each position has its own meaning, and so its own column. In other arrays, mark determines the
+// column, because elements of different kinds may alternate, as keys and values do. Once maxColumns columns
+// exist, all elements that would need a new column go to the last column.
 func (t *tree) childColumn(c column, i, n int, row bool, mark byte) column {
 	slot := min(slotElement+i, slots-1)
 	if !row && n > fewElements {
@@ -73,8 +75,8 @@ func (t *tree) childColumn(c column, i, n int, row bool, mark byte) column {
 	return b
 }
 
-// head reads the head of an item, and returns its size as n. n is 0 if the head is not in its shortest form,
-// or the item is of a kind that is not split.
+// head reads the head of a CBOR item, and returns the head's size as n. n is 0 if the head is not in its
+// shortest form, or if the item is of a kind that this package does not split into columns.
 func head(b []byte) (kind byte, arg uint64, n int) {
 	if len(b) == 0 || b[0]>>5 > kindArray {
 		return 0, 0, 0
