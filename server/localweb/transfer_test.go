@@ -74,7 +74,7 @@ func TestEncryptionCoversTheListOfDownloads(t *testing.T) {
 	ann.signIn(ann.server.URL()).mustUpload("name=stock.csv", stockFile)
 	ann.download("table=stock")
 
-	leaks, err := repotest.Leaks(durable.Disk(filepath.Join(ann.folder, ".aergo")), "Ink")
+	leaks, err := repotest.Leaks(durable.Disk(filepath.Join(ann.folder, ".aergo")), stockFile)
 	if err != nil || len(leaks) > 0 {
 		t.Errorf("the repository leaks %q: %v", leaks, err)
 	}
