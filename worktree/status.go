@@ -197,6 +197,9 @@ func (t *Tree) Unwritten(ctx context.Context) (out []UnwrittenFile, err error) {
 			continue
 		}
 		schema, err := t.api.Schema(ctx, tracked[name], "")
+		if errors.Is(err, repo.ErrOtherTable) { // a filtered clone has no file for a table that it omits
+			continue
+		}
 		if err != nil && !errors.Is(err, repo.ErrNoTable) {
 			return nil, err
 		}
