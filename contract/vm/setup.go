@@ -19,13 +19,13 @@ import (
 // This file lets tests of contracts set up a state without transactions, and read it as a program does.
 
 // Install returns the rows, by state key, that store a contract and create its tables. The error is a
-// *lang.Error if the source does not compile.
+// *lang.Error if the source would not compile as a stored contract.
 func (rt *Runtime) Install(name, source string, language uint64, closed bool) (map[string][]byte, error) {
 	in, ok := rt.languages.ByNumber(language)
 	if !ok {
 		return nil, fmt.Errorf("there is no language %d", language)
 	}
-	p, err := in.CompileAs(name, source)
+	p, err := in.CompileStored(name, source)
 	if err != nil {
 		return nil, err
 	}
