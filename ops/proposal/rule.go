@@ -56,7 +56,11 @@ func (v Service) openRemoteDirectory(ctx context.Context, name string) (*remote.
 	if err != nil {
 		return nil, err
 	}
-	return remote.OpenDirectory(ctx, memfs.New(), v.in.Opts, config.Remotes[ref.Name(name)])
+	address, ok := config.Remotes[ref.Name(name)]
+	if !ok {
+		return nil, fmt.Errorf("%q: %w", name, remote.ErrNoRemote)
+	}
+	return remote.OpenDirectory(ctx, memfs.New(), v.in.Opts, address)
 }
 
 // SetRule protects a branch from its current head on, or removes its protection, and returns the resulting

@@ -21,6 +21,16 @@ import (
 
 func errorOf[T any](_ T, err error) error { return err }
 
+// An unknown remote has an empty address, which as a path would name the caller's folder.
+func TestRulesOfAnUnknownRemote(t *testing.T) {
+	o := newOffice(t)
+	o.Paths[""] = o.Paths["home"]
+	rules, err := proposal.Of(o.Init("other", "ada").Inside()).Rules(t.Context(), "orign")
+	if err != nil || len(rules) > 0 {
+		t.Errorf("got the protections %v, %v", rules, err)
+	}
+}
+
 func TestNoVerbMovesAProtectedBranch(t *testing.T) {
 	o := newOffice(t)
 	ctx, r := t.Context(), o.home
