@@ -57,7 +57,8 @@ contract call, as it last ran up to the revision. aergo events shows the IDs of
 such transactions.
 
 The proof rests on the owner's signature or, in a network, on the delegates'
-certificate once they have issued it.
+certificate. At a running node, prove waits for the certificate for 30 seconds,
+or as long as --wait says.
 
 A proof contains parts of the stored data, so anyone who has it can also read
 some neighbouring rows, which the command names. A --statement has none: the
