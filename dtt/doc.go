@@ -3,6 +3,8 @@
 //
 //	T ::= n transactions in order | S(T, T, ...) | P(T, T, ...) | C(T, T)
 //
+// A unit is a piece of state, such as a row, on which transactions can conflict.
+//
 // The children of an S run in sequence, and the children of a P in parallel. A C, or cut, is a sequence with
 // a checkpoint: its second half starts at once from claimed values of the units on which the halves conflict,
 // and the claims are verified when the first half is done. So even a block in which every transaction uses

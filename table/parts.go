@@ -287,8 +287,8 @@ func HasParts(row []byte) bool {
 	return false
 }
 
-// effectiveFields returns the fields of a schema row that are in force. Each column's definition has its
-// later changes, which are stored as separate fields (see [Part]), applied to it. suspended holds the IDs of
+// effectiveFields returns the fields of a schema row that are in force. Later changes to a column are stored
+// as separate fields (see [Part]), and it applies them to the column's definition. suspended holds the IDs of
 // the columns that such a change has dropped. Invalid fields are kept.
 func effectiveFields(row []byte) (fields []value.Field, suspended []string) {
 	fields = FieldList(row)

@@ -40,8 +40,8 @@ type Target struct {
 	// Nulls is the set of fields whose type cannot hold the placeholder text of an erasure. Their erased
 	// values become null instead.
 	Nulls map[string]bool
-	// Done holds the erasures that are being taken over from another repository. If one of them has already
-	// replaced an object, the replacement is rewritten only if it still has one of the values to erase.
+	// Done holds the erasures that are arriving from another repository. They have already made copies of
+	// some objects. Such a copy is rewritten again only if it still has one of the values to erase.
 	Done *erasure.Set
 	// Heads are additional blocks whose history is searched, besides that of the refs.
 	Heads []object.Hash

@@ -202,9 +202,8 @@ func (g Group) newCall(hook string, numbersOf func(Line) []uint64) governance.Sy
 	return governance.SystemCall{Function: hook, Args: [][]byte{value.AppendList(nil, lines...)}, Steps: LineSteps * uint64(len(lines))}
 }
 
-// ReadOpening sets IsRefused for the elements of b.Held, whose fees are reserved in advance. The argument
-// verdicts holds, in ascending order, the verdicts of the calls that reserve these fees at the start of the
-// block (see [Bill.Opening]).
+// ReadOpening sets IsRefused for each group in b.Held whose fees could not be reserved. verdicts holds, in
+// ascending order, the verdicts of the reserving calls at the start of the block (see [Bill.Opening]).
 func (b Bill) ReadOpening(verdicts []object.Run) { readRefusals(b.Held, verdicts, 0) }
 
 // ReadClosing sets IsRefused for the groups of payers in b.Late, whose fees are charged without having been

@@ -99,7 +99,8 @@ func (d *Disk) retire(packs []*pack) {
 	}
 }
 
-// listPacks returns the packs in the folder. It reuses known sealed packs, and loads all others afresh.
+// listPacks returns the packs in the folder. It reuses the known packs that are closed to appends, and loads
+// all others afresh.
 func (d *Disk) listPacks() ([]*pack, error) {
 	sizes, err := d.dir.List()
 	if err != nil {

@@ -39,8 +39,8 @@ type Condition struct {
 // Catalogue looks up the tables and functions of a repository.
 type Catalogue interface {
 	// Table returns the named table as of revision, or as of the script's default revision if revision is
-	// empty. If each is set, the returned table instead takes the revision as its only argument, which can
-	// differ from row to row.
+	// empty. If the parameter each is true, the result is instead a table function whose only argument is the
+	// revision, which can then differ from row to row.
 	Table(name, revision string, each bool) (*Table, error)
 	// Function returns the table function with the given name, or nil if there is none.
 	Function(name string) (*Table, error)

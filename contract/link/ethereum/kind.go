@@ -20,7 +20,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Name is the kind's name.
+// Name is the value by which a link states that it leads to an Ethereum chain.
 const Name = "ethereum"
 
 // Logs is the table of a chain's logs.
