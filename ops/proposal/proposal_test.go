@@ -37,6 +37,23 @@ func TestAMergeNeedsItsApprovals(t *testing.T) {
 	repotest.Sound(t, o.home)
 }
 
+func TestMergeKeepsTheTargetOfAnotherProposal(t *testing.T) {
+	o := newOffice(t)
+	o.propose("bob", "nut", 2)
+	_, err := o.home.CheckoutNew(t.Context(), "bob+more", "bob+nut")
+	must.Do(t, err)
+	o.commit("bob", "washer", 3)
+	_, err = o.home.Review(t.Context(), proposal.Request{As: "bob", Kind: proposal.Open, Into: "bob+nut"})
+	must.Do(t, err)
+	repotest.Checkout(t, o.home, "master")
+
+	o.approveAndMerge(1)
+	p := o.do("carol", proposal.Merge, 2)
+	if head := repotest.Branch(t, o.home, "bob+nut").Head; p.State != proposal.IsMerged || p.Block != head {
+		t.Errorf("got %+v, and bob+nut is at %s", p, head.Short())
+	}
+}
+
 func TestApprovalsLapse(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
