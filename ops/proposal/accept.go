@@ -260,15 +260,15 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 
 // deleteSourceBranch deletes the source branch of a merged proposal if it was created for the proposal, like
 // ben+master. It keeps a branch that is protected or checked out, has pending changes or submissions, or is
-// the target of another open proposal.
+// used by another open proposal.
 func (a *acceptJob) deleteSourceBranch(ctx context.Context, p *proposalState) error {
 	r := a.repo
 	source, err := a.requireBranch(ctx, p.From)
 	if err != nil || !strings.HasPrefix(string(p.From), p.Author+"+") || a.directory.ProtectionOf(source.ID) != nil {
 		return err
 	}
-	isTarget, err := a.isProposalTarget(ctx, p.From)
-	if err != nil || isTarget {
+	other, err := a.findOpen(ctx, p.From, p.Number)
+	if err != nil || other != 0 {
 		return err
 	}
 	if r.Lower != nil { // pending changes are in the node's folder, not in the overlay
@@ -288,24 +288,6 @@ func (a *acceptJob) deleteSourceBranch(ctx context.Context, p *proposalState) er
 		a.change.SetBranch(source, ref.Branch{})
 	}
 	return err
-}
-
-// isProposalTarget reports whether an open proposal asks for a merge into the branch.
-func (a *acceptJob) isProposalTarget(ctx context.Context, name ref.Name) (bool, error) {
-	numbers, err := a.listNumbers(ctx, false)
-	if err != nil {
-		return false, err
-	}
-	for _, number := range numbers {
-		events, err := a.log.events(ctx, number)
-		if err != nil {
-			return false, err
-		}
-		if events[0].Into == name {
-			return true, nil
-		}
-	}
-	return false, nil
 }
 
 // explainRefusal checks the block of a merge against the target's protection, and returns a readable error if

@@ -89,6 +89,43 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	return out, nil
 }
 
+// FindOpen returns the number of an open proposal from or into a branch, or 0 if there is none. Such a branch
+// must keep its name, or the proposal could not be merged.
+func FindOpen(ctx context.Context, r *plumbing.Repository, name ref.Name) (uint64, error) {
+	at, err := originOf(ctx, r, "")
+	if err != nil {
+		return 0, err
+	}
+	return at.findOpen(ctx, name, 0)
+}
+
+// findOpen is like FindOpen, but ignores the proposal with the number except.
+func (o *origin) findOpen(ctx context.Context, name ref.Name, except uint64) (uint64, error) {
+	numbers, err := o.listNumbers(ctx, false)
+	if err != nil {
+		return 0, err
+	}
+
+	for _, number := range numbers {
+		events, err := o.log.events(ctx, number)
+		if err != nil {
+			return 0, err
+		}
+		if number == except || events[0].From != name && events[0].Into != name {
+			continue
+		}
+
+		p, err := o.readProposal(ctx, number) // its branch may have been merged by other means
+		if err != nil {
+			return 0, err
+		}
+		if p.State == IsOpen {
+			return number, nil
+		}
+	}
+	return 0, nil
+}
+
 // origin is a local view of the repository that holds the proposals: this repository itself, or a remote.
 type origin struct {
 	repo      *plumbing.Repository

@@ -143,11 +143,9 @@ func checkUnused(ctx context.Context, r *plumbing.Repository, name ref.Name) err
 		return fmt.Errorf("branch %s: %w: new clones start on it", name, rewrite.ErrShared)
 	}
 
-	open, err := proposal.Of(r).Proposals(ctx, proposal.Query{})
-	for _, p := range open {
-		if p.From == name || p.Into == name {
-			return fmt.Errorf("branch %s: %w: proposal %d is open", name, rewrite.ErrShared, p.Number)
-		}
+	number, err := proposal.FindOpen(ctx, r, name)
+	if number != 0 {
+		return fmt.Errorf("branch %s: %w: proposal %d is open", name, rewrite.ErrShared, number)
 	}
 	return err
 }
