@@ -21,10 +21,13 @@ type API interface {
 }
 
 // Proposes reports whether a commit becomes a proposal: the branch is protected, or the user may only
-// propose.
+// propose and the branch is not their own. A commit on the user's own branch updates its proposal, if any.
 func (d *Session) Proposes() bool {
-	dir := d.ledger.Directory
-	return dir.ProtectionOf(d.branchID) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose
+	dir, name, now := d.ledger.Directory, string(d.Branch), d.r.Now()
+	if dir.ProtectionOf(d.branchID) != nil {
+		return true
+	}
+	return dir.Permission(d.Who.Key, name, now) == directory.Propose && !dir.MayPush(d.Who.Key, name, now)
 }
 
 // checkTitle refuses a message that is not a valid title for a proposal. It runs before the proposal's branch

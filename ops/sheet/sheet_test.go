@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -17,6 +18,7 @@ import (
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 const prices = "sku;name;price;left;since\n" +
@@ -462,6 +464,36 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 	p, err := s.r.Proposal(t.Context(), "", out.Proposal)
 	if err != nil || p.Title != "Another name" || p.Head != out.Block || p.Into != "master" {
 		t.Errorf("the proposal is %+v: %v", p, err)
+	}
+}
+
+func TestACommitOnTheBranchOfAProposalUpdatesIt(t *testing.T) {
+	ctx := t.Context()
+	s := &shop{t: t, r: repotest.New(t, "bob")}
+	s.add("prices", prices, "sku")
+	changes := []directory.Change{repotest.Added("bob"), repotest.Granted("bob", "*", directory.Propose)}
+	_, err := s.r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: changes})
+	must.Do(t, err)
+	opts := s.r.Inside().Opts
+	opts.Identity = "bob"
+	bob := s.r.Inside().WithOptions(opts, s.r.Inside().Config())
+
+	commit := func(branch ref.Name, key string) CommitResult {
+		d, err := Open(ctx, bob, &s.cache, Viewer{Branch: branch, Who: repotest.Identity("bob")})
+		must.Do(t, err)
+		_, err = d.Edit(ctx, "prices", []Edit{s.set(key, "name", "Paste")})
+		must.Do(t, err)
+		out, err := d.Commit(ctx, repo.Over(bob), "Rename "+key)
+		must.Do(t, err)
+		return out
+	}
+	p, err := s.r.Proposal(ctx, "", commit("master", "a1").Proposal)
+	must.Do(t, err)
+	second := commit(p.From, "b2")
+
+	all, err := s.r.Proposals(ctx, proposal.Query{})
+	if err != nil || len(all) != 1 || all[0].Head != second.Block {
+		t.Errorf("after the commit %+v, the proposals are %+v: %v", second, all, err)
 	}
 }
 
