@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -238,7 +239,7 @@ func pendingDirectoryChanges(
 	}
 	transactions, err := l.Directory.Specs(changes...)
 	if err != nil {
-		return nil, err
+		return nil, hintTeam(l.Directory, changes, err)
 	}
 	p := branch.NewPendingBatch(head)
 	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
@@ -264,6 +265,31 @@ func pendingDirectoryChanges(
 			"no action is needed; aergo directory show lists the current users, permissions and settings")
 	}
 	return p, nil
+}
+
+// hintTeam adds a hint to the error for an unknown identity, if a grant or a protection names a team without
+// its @.
+func hintTeam(d *directory.Directory, changes []directory.Change, err error) error {
+	if !errors.Is(err, directory.ErrUnknown) {
+		return err
+	}
+
+	var subjects []string
+	for _, c := range changes {
+		if c.Grant != nil {
+			subjects = append(subjects, c.Grant.Subject)
+		}
+		if c.Protect != nil {
+			subjects = append(subjects, c.Protect.From...)
+		}
+	}
+	for _, name := range subjects {
+		isMember := func(i *directory.Identity) bool { return slices.Contains(i.Roles, name) }
+		if d.Identity(name) == nil && slices.ContainsFunc(d.Identities(), isMember) {
+			return hint.With(err, name+" is a team; write @"+name)
+		}
+	}
+	return err
 }
 
 // CheckCanRead returns nil if the holder of a key may read the repository. Otherwise it returns

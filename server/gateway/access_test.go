@@ -34,6 +34,21 @@ func routeURLs(t testing.TB, w *world, name string) []string {
 	return out
 }
 
+func TestHintForAPrivateRepositoryFitsTheCaller(t *testing.T) {
+	t.Parallel()
+	g := newWorld(t).gateway()
+	for _, c := range []struct{ who, target, want string }{
+		{"", "/api/v1/repositories/secret/-/status", "needs a token"},
+		{"", "/r/secret", "sign in if"},
+		{"bob", "/api/v1/repositories/secret/-/status", "ask an administrator"},
+		{"bob", "/r/secret", "ask an administrator"},
+	} {
+		if got := tryGet(t, g, c.who, c.target).Body.String(); !strings.Contains(got, c.want) {
+			t.Errorf("%s for %q lacks %q:\n%s", c.target, c.who, c.want, got)
+		}
+	}
+}
+
 // TestPrivateRepositoriesGiveNothingAway checks, for every route, that the whole response about a repository
 // that the client may not read equals the response about one that does not exist.
 func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {

@@ -58,6 +58,8 @@ func hintByID(id string) string {
 		return "only a clone can sync with a repository; create a new shared repository instead"
 	case "ref.bad-name":
 		return "use letters, digits, dashes and dots, without spaces"
+	case "directory.unknown":
+		return "check the name; a team's name begins with @"
 	case "proposal.refused":
 		return "open the proposal again to see what it needs"
 	}

@@ -14,6 +14,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/server/throttle"
 )
 
@@ -93,7 +94,7 @@ func (v *visit) explainError(err error) errorResponse {
 	case errors.Is(err, context.DeadlineExceeded):
 		own = errTimeout
 	case errors.Is(err, repo.ErrNoRepository):
-		own = errNoRepository("")
+		own = v.errNoRepository("")
 	default:
 		k := problem.Of(v.ctx, err)
 		p := errorResponse{k.HTTP(), k.Code, k.Message(err), v.apiHint(k)}
@@ -112,12 +113,20 @@ func (v *visit) explainError(err error) errorResponse {
 
 // errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
 // see.
-func errNoRepository(name string) *requestError {
+func (v *visit) errNoRepository(name string) *requestError {
 	message := "there is no such repository"
 	if name != "" {
 		message = "there is no repository " + quoteUntrusted(name)
 	}
-	return &requestError{http.StatusNotFound, "no-repository", message, "/api/v1/repositories lists them; a private one needs a token"}
+
+	hint := "/api/v1/repositories lists them; a private one needs a token"
+	switch {
+	case v.who != object.Identity{}:
+		hint = "check the name, or ask an administrator of the repository for access"
+	case v.route.page:
+		hint = "check the name, or sign in if the repository is private"
+	}
+	return &requestError{http.StatusNotFound, "no-repository", message, hint}
 }
 
 // problemJSON is the JSON form of an error.

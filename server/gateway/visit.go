@@ -100,7 +100,7 @@ func (v *visit) readQuery() error {
 func (v *visit) open(name string) error {
 	v.name = name
 	if !isRepositoryName(name) {
-		return errNoRepository(name)
+		return v.errNoRepository(name)
 	}
 	r, release, err := v.g.opts.Repositories.Open(v.ctx, name)
 	if err != nil && !errors.Is(err, repo.ErrNoRepository) {
@@ -113,7 +113,7 @@ func (v *visit) open(name string) error {
 	v.scope, err = v.g.scopeOf(v.ctx, v.who, name, v.repo)
 	if errors.Is(err, ErrDenied) || err == nil && missing {
 		v.isDenied = true
-		return errNoRepository(name)
+		return v.errNoRepository(name)
 	}
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 	}
 	err = fn(r)
 	if err != nil {
-		err = WithCompleted(ctx, r, hintNewIdentity(ctx, r, user, err))
+		err = WithCompleted(ctx, r, explainMissingKey(ctx, r, user, err))
 	} else if a.After != nil {
 		a.After(ctx, r)
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,13 +46,17 @@ func WithDefaultHint(hint string, err error) error {
 // LacksKey reports whether an error is about a missing signing key.
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
-// hintNewIdentity adds a hint to an error about a missing key if the user has taken a name that the
-// repository does not know, and has no key of that name. The usual hint is for a key that was lost.
-func hintNewIdentity(ctx context.Context, r repo.API, user local.User, err error) error {
+// explainMissingKey improves an error about a missing key in two cases in which no key was lost, as the usual
+// hint assumes. At a network's node the daemon has the key that seals blocks, so the real obstacle is that
+// the daemon is stopped. And a user who has taken a name that the repository does not know has no key yet.
+func explainMissingKey(ctx context.Context, r repo.API, user local.User, err error) error {
 	if !LacksKey(err) {
 		return err
 	}
 	if _, missing := user.Keys().Load(ctx, user.Identity); !LacksKey(missing) {
+		if n, failed := r.Network(ctx); failed == nil && !n.Running {
+			return fmt.Errorf("%w, and no daemon is running here", repo.ErrDelegated)
+		}
 		return err
 	}
 

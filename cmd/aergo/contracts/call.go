@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +12,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/languages"
 	"aergo/ops/contracts"
+	"aergo/ops/edit"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table"
@@ -75,11 +77,37 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 		if isHistorical && err == nil && !done.IsAnswer { // the function called another contract, which writes
 			return errPast()
 		}
+		if errors.Is(err, edit.ErrNoFunction) {
+			return suggestFunction(ctx, r, req, err)
+		}
 		if err != nil {
 			return err
 		}
 		return a.printCalled(req, done)
 	})
+}
+
+// suggestFunction adds a hint to err if the contract has a public function whose name is like the called one.
+func suggestFunction(ctx context.Context, r repo.API, req repo.CallRequest, err error) error {
+	c, failed := r.Contract(ctx, req.Contract, req.At)
+	if failed != nil {
+		return err
+	}
+	offered, failed := c.Describe()
+	if failed != nil || offered.Function(req.Function) != nil {
+		return err
+	}
+
+	var names []string
+	for _, f := range offered.Functions {
+		if !f.Private {
+			names = append(names, f.Name)
+		}
+	}
+	if meant, ok := ui.Suggest(req.Function, names); ok {
+		return cli.WithHint("did you mean "+req.Contract+"."+meant+"?", err)
+	}
+	return err
 }
 
 // printCalled prints the result of a read-only call, or the effects that a call has had or, with --dry-run,
