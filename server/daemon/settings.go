@@ -66,7 +66,7 @@ func (s *Settings) settings() []setting.Setting {
 			Name: "store", Help: "also serve the repository at `ADDRESS`, such as s3://BUCKET/PATH, under the last part of its path; may be repeated", Into: &s.Stores,
 		},
 		{Name: "store_cache", Help: "cache at most `SIZE` of each repository in an object store", Into: &s.StoreCache},
-		{Name: "encrypt", Help: "encrypt all repositories, also the existing ones, for good; see aergo help encryption", Into: &s.Encrypt},
+		{Name: "encrypt", Help: "encrypt all repositories, also existing ones; this cannot be undone; see aergo help encryption", Into: &s.Encrypt},
 		{Name: "listen", Help: "listen at `IP:PORT` with TCP and QUIC; port 0 picks a free port; may be repeated", Into: &s.Listen},
 		{Name: "public", Help: "allow listening on addresses that other machines can reach", Into: &s.Public},
 		{
