@@ -173,10 +173,19 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 }
 
 // commandLine returns the shell-quoted arguments of an operation, or its verb if no arguments were recorded.
+// All changes made in aergo web have the same arguments, so it names their action instead.
 func commandLine(e oplog.Entry) string {
-	if len(e.Args) == 0 {
+	switch {
+	case len(e.Args) == 0:
 		return e.Verb
+	case e.Args[0] == "web":
+		action := cmp.Or(e.Command, e.Verb)
+		if action == "seal" { // pages commit an edit by submitting it
+			action = "commit"
+		}
+		return ui.Clean(action) + " (in the browser)"
 	}
+
 	words := make([]string, len(e.Args))
 	for i, arg := range e.Args {
 		words[i] = arg

@@ -4,7 +4,7 @@
 // unreachable, so the request can be retried.
 export class Refusal extends Error {
   constructor({ message, hint }) {
-    super(message[0].toUpperCase() + message.slice(1) + (hint ? ` (${hint})` : "") + ".");
+    super(message + (hint ? ` (${hint})` : "") + "."); // not capitalized, since it may begin with a column's name
   }
 }
 

@@ -74,7 +74,7 @@ function showSettings({ table, message, sheets = [], versions = [], base, new: i
 function summarize({ tables, columns = [], base, new: isNew }) {
   const lines = tables.flatMap(({ table, added, changed, removed, notes = [] }) => [
     make("p", make("b", isNew ? `New table ${table}: ` : `Update of ${table}: `), isNew ? counted(added, "row") : `${counted(added, "row")} added, ${changed} changed, ${removed} removed`),
-    ...notes.map((note) => Object.assign(make("p", note + "."), { className: "note sentence" })),
+    ...notes.map((note) => Object.assign(make("p", note + "."), { className: "note" })),
   ]);
   if (isNew) lines.push(make("p", columns.some((c) => c.key) ? "The key identifies a row when people's edits are merged. Check it, and the types." : "No column is unique, so rows are told apart by their content. You can choose a key."));
   if (base === "none") lines.push(make("p", "The table will match the file. Changes that others made after you got the file are overwritten."));
