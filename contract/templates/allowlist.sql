@@ -1,7 +1,7 @@
 -- {{name}}: a governor that lets a ledger run only the contracts whose hashes it lists.
--- It counts once a founding file or the delegates name it as governor. Contracts from before then stay.
+-- It takes effect once a founding file or the delegates name it as governor. Contracts that were set earlier stay.
 --
--- The other functions are for the chair: the person who sets the contract, until they appoint another.
+-- Nodes call may_set. Only the chair may call the other functions. Whoever sets the contract is the first chair.
 
 CREATE TABLE {{table}}_chair (id INTEGER PRIMARY KEY CHECK (id = 1), name TEXT NOT NULL) CLOSED;
 
@@ -12,13 +12,13 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_chair (id, name) VALUES (1, caller());
 END;
 
--- Whether a contract may get the source with a SHA-256.
+-- Reports whether a contract may be set to the source that has this SHA-256 hash.
 -- case: may_set('shop', x'1111111111111111111111111111111111111111111111111111111111111111')  answers false
 CREATE FUNCTION may_set(which TEXT, digest BYTES) RETURNS BOOLEAN AS
   RETURN EXISTS (SELECT 1 FROM {{table}}_sources WHERE contract IN (which, '*') AND hash = digest);
 END;
 
--- Allows a source for a contract, or with '*' under any name.
+-- Allows the source with this hash for one contract name, or for every name if the name is '*'.
 -- case: allow('shop', x'1111111111111111111111111111111111111111111111111111111111111111') by ada
 -- then: may_set('shop', x'1111111111111111111111111111111111111111111111111111111111111111')  answers true
 -- then: may_set('bank', x'1111111111111111111111111111111111111111111111111111111111111111')  answers false
@@ -33,7 +33,7 @@ CREATE FUNCTION allow(which TEXT, digest BYTES) AS
   INSERT INTO {{table}}_sources (contract, hash) VALUES (which, digest);
 END;
 
--- Takes back all sources of a name. A contract that is already set stays.
+-- Removes all allowed sources of a name. A contract that is already set stays.
 -- case: allow('shop', x'1111111111111111111111111111111111111111111111111111111111111111') by ada
 -- then: disallow('shop') by ada
 -- then: may_set('shop', x'1111111111111111111111111111111111111111111111111111111111111111')  answers false
@@ -44,7 +44,7 @@ CREATE FUNCTION disallow(which TEXT) AS
   DELETE FROM {{table}}_sources WHERE contract = which;
 END;
 
--- Hands the chair over.
+-- Makes another person the chair.
 -- case: appoint('ben') by ada
 -- then: appoint('ada') by ada  refuses only the chair
 CREATE FUNCTION appoint(successor TEXT) AS

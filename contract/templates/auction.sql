@@ -1,7 +1,7 @@
 -- {{name}}: an auction of unique items (ERC-721) for tokens (ERC-20), in which the highest bid wins.
--- It holds the item and the highest bid. Sellers and bidders approve contract:{{name}} for them first.
+-- It holds the item and the highest bid. Sellers and bidders must first approve contract:{{name}} to take them.
 
--- A lot is known by its item, so a bid is for the same thing on every branch. The seller leads until somebody bids.
+-- A lot is keyed by its item, so a bid is for the same item on every branch. The seller is the leader until the first bid.
 CREATE TABLE {{table}}_lots (
   origin   TEXT,
   id       TEXT,
@@ -25,7 +25,7 @@ CREATE TABLE {{table}}_lots (
 -- given: zoo.mint('ada', 'owl', 'a picture of an owl') by ada
 -- given: zoo.setApprovalForAll(self(), TRUE) by ada
 
--- Takes an item of the caller, and offers it for so many hours to bids that are no lower than the reserve.
+-- Takes an item from the caller and auctions it for the given number of hours. The reserve is the lowest allowed bid.
 -- case: offer('zoo', 'owl', 'coin', 10, 24) by ada
 -- emits: Offered('zoo', 'owl', 'ada', 'coin', 10)
 -- then: zoo.balanceOf(self())  answers 1
@@ -47,7 +47,7 @@ END;
 
 -- given: offer('zoo', 'owl', 'coin', 10, 24) by ada
 
--- Bids for an item, and pays the bid in. The previous leader can withdraw their bid.
+-- Bids for an item and collects the amount from the caller. The previous leader can then withdraw their bid.
 -- case: bid('zoo', 'owl', 'coin', 10) by ben
 -- emits: Bid('zoo', 'owl', 'ben', 10)
 -- then: bid('zoo', 'owl', 'coin', 10) by cy  refuses the lowest bid is 11

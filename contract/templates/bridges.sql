@@ -1,6 +1,6 @@
 -- {{name}}: a registry of bridges, whose witnesses are those with the highest stakes.
--- Stakes are in the bridge's token (ERC-20), where the holder approves contract:{{name}} first. The registry carries
--- nothing itself. It tells others who the witnesses are:
+-- Stakes are in the bridge's token (ERC-20), which holders must first approve contract:{{name}} to spend. The
+-- registry relays no messages itself. It tells hubs and links who the witnesses are:
 --   a hub, for one direction:                aergo call hub.entrust SOURCE TARGET {{name}} BRIDGE
 --   a link, by the bridge of its own name:   aergo link add NAME ADDRESS --witnesses-from {{name}}
 
@@ -42,8 +42,8 @@ CREATE TABLE {{table}}_stakes (
 -- given: pledge('north', 'coin', 10) by ben
 -- given: elect('north') by ada
 
--- Founds a bridge. It works while its witnesses, at most so many seats, have the minimum stake together.
--- An epoch is the number of blocks for which they stay.
+-- Creates a bridge with at most the given number of seats for witnesses. It works while their stakes add up to the
+-- minimum. epoch is the number of blocks for which the witnesses are elected.
 -- case: found('south', 'coin', 10, 5, 100) by ben
 -- emits: Founded('south')
 -- then: pledge('south', 'coin', 10) by ben
@@ -59,7 +59,7 @@ CREATE FUNCTION found(bridge TEXT, token TEXT, minimum INTEGER, seats INTEGER, e
   EMIT Founded(bridge);
 END;
 
--- Reserves the seats of a new bridge for those who have a role in the Directory. Only its founder does.
+-- Reserves a bridge's seats for members with a role in the Directory. Only its founder may call it, while it has no stakes.
 -- given: member ben {"roles":["notary"]}
 -- given: found('west', 'coin', 5, 1, 1) by ben
 -- case: restrict('west', 'notary') by ben
@@ -76,14 +76,14 @@ CREATE FUNCTION restrict(bridge TEXT, role TEXT) AS
   UPDATE {{table}}_bridges SET needs = role WHERE id = bridge;
 END;
 
--- The witnesses of a bridge in this epoch, each with a weight. There are none while their stakes are too small.
+-- Returns [name, weight] for each witness of a bridge in this epoch, or [] if their stakes are below the minimum.
 -- case: witnesses('north')  answers [["ada",30],["cy",20],["dan",10]]
 -- case: witnesses('nowhere')  answers []
 CREATE FUNCTION witnesses(bridge TEXT) RETURNS LIST AS
   RETURN coalesce((SELECT panel FROM {{table}}_bridges WHERE id = bridge), []);
 END;
 
--- Stakes tokens of the caller on a bridge, or adds to the stake. That counts from the next epoch on.
+-- Stakes the caller's tokens on a bridge, or adds to their stake. The change counts from the next epoch on.
 -- case: pledge('north', 'coin', 15) by ben
 -- emits: Pledged('north', 'ben', 15)
 -- then: witnesses('north')  answers [["ada",30],["cy",20],["dan",10]]
@@ -102,8 +102,8 @@ CREATE FUNCTION pledge(bridge TEXT, token TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- Gives up the caller's stake, which they can then withdraw. A witness stays one until the next epoch, and calls again
--- then. Answers whether the stake is free.
+-- Releases the caller's stake for withdrawal, and reports whether it was released. A witness keeps their seat until
+-- the next epoch, and must call again then.
 -- case: leave('north') by ben  answers true
 -- then: withdraw('coin') by ben  answers 10
 -- then: leave('north') by ben  refuses you have no stake in north
@@ -130,8 +130,8 @@ CREATE FUNCTION leave(bridge TEXT) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Begins the next epoch; anybody may. The highest stakes get the seats. Of equal ones the older comes first, and
--- then the first name.
+-- Begins the next epoch. Anybody may call it. The highest stakes get the seats. Ties go to the older stake, and
+-- then to the name that sorts first.
 -- case: elect('north') by ben  refuses the epoch lasts until height
 -- case: elect('nowhere') by ada  refuses there is no such bridge
 CREATE FUNCTION elect(bridge TEXT) AS

@@ -1,6 +1,6 @@
 -- {{name}}: the state of Hyperledger Fabric chaincode, which aergo-fabric runs outside the ledger.
--- Endorsers run the chaincode, and sign what it has read and written. This contract checks their signatures and
--- that the reads still hold, and then writes. So validators and merges never run chaincode.
+-- Endorsers run the chaincode and sign its reads and writes. This contract checks the signatures, checks that the
+-- reads are still current, and applies the writes. So validators and merges never run chaincode.
 --
 -- A transaction is a list of records, each a list of texts. An encoding is 'text' or 'hex'.
 --   ['read', key, version]                        the key has this version; '' if it is missing
@@ -22,7 +22,7 @@ CREATE TABLE {{table}}_transactions (
   height  INTEGER NOT NULL
 ) CLOSED;
 
--- Endorsers sign the scope with each transaction, so that it counts for no other channel or contract.
+-- Endorsers sign the scope with each transaction, so that it cannot be replayed on another channel or contract.
 CREATE TABLE {{table}}_policy (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
   channel   TEXT NOT NULL,
@@ -31,7 +31,7 @@ CREATE TABLE {{table}}_policy (
   needed    INTEGER NOT NULL
 ) CLOSED;
 
--- Sets the channel that applications name, the members who endorse, and how many of them must agree.
+-- Sets the channel name that applications use, the members who endorse, and how many of them must agree.
 -- given: member ada {"may":"admin"}
 -- given: member ben {"key":"27ccc70eb25c4571d73588a9b1b2e8e2d277cf8816c053e4c1914bc395387750"}
 -- given: member cy {"key":"ddb82cb7ef41a309f5c7a2f7df2b3892c04e0430c90bd6ce72f875542cd0653b"}
@@ -80,14 +80,14 @@ CREATE FUNCTION get(name TEXT) AS
   RETURN (SELECT value FROM {{table}}_state WHERE key = name);
 END;
 
--- Returns key, value and version of the first rows from start on and before stop.
+-- Returns [key, value, version] for the first keys from start (inclusive) to stop (exclusive).
 -- case: scan('a', 'z', 1) by eve  answers [["a","one","t0"]]
 CREATE FUNCTION scan(start TEXT, stop TEXT, most INTEGER) RETURNS LIST AS
   REQUIRE most > 0 AND start || stop IS NOT NULL ELSE 'a scan has two bounds and a positive limit';
   RETURN [SELECT [key, value, version] FROM {{table}}_state WHERE key >= start AND key < stop ORDER BY key LIMIT most];
 END;
 
--- Returns number, value, version and time of the changes of a key before a number, newest first.
+-- Returns [number, value, version, time] for the changes of a key that are numbered below before, newest first.
 -- case: history('a', 100, 10)  answers []
 CREATE FUNCTION history(name TEXT, before INTEGER, most INTEGER) RETURNS LIST AS
   RETURN [SELECT [h.n, h.value, h.version, (SELECT time FROM {{table}}_transactions WHERE id = h.version)]
@@ -165,7 +165,7 @@ CREATE FUNCTION commit(header LIST, records LIST, endorsements LIST) AS
     VALUES (tx, header[2], header[3], header[4], block_height());
 END;
 
--- The signed message is the domain as a CBOR text, whose first byte is 't', and two hashes.
+-- The signed message is the signature domain as a CBOR text ('t' is its CBOR header), followed by two hashes.
 CREATE PRIVATE FUNCTION checkEndorsements(hash BYTES, endorsements LIST) AS
   LET rules = CALL policy();
   LET message = CAST('taergo/endorsement/v1' AS BYTES) || sha256(rules[2]) || hash;
@@ -189,8 +189,8 @@ CREATE PRIVATE FUNCTION write(tx TEXT, name TEXT, data ANY) AS
   INSERT INTO {{table}}_history (key, n, value, version) VALUES (name, last + 1, stored, tx);
 END;
 
--- Runs call records for an endorser, and returns the outcome of the last. Nobody can sign with the key of
--- zeros, so this works only in a dry run.
+-- Runs call records for an endorser, and returns the outcome of the last call. Nobody can sign with the all-zero
+-- key, so this works only in a dry run.
 -- given: contract coin from token
 -- case: preview([['call', '', 'coin', 'balanceOf', 'ada']]) by key:0000000000000000000000000000000000000000000000000000000000000000  answers "ok:0"
 -- then: preview([['call', '', 'coin', 'transfer', 'ada', '1']]) by key:0000000000000000000000000000000000000000000000000000000000000000
@@ -207,7 +207,7 @@ CREATE FUNCTION preview(calls LIST) RETURNS TEXT AS
   RETURN outcome;
 END;
 
--- Chaincode can act on a refusal too, so a refusal is an outcome that must repeat.
+-- Chaincode can act on a refusal too, so a refusal is an outcome, which must be the same when the transaction commits.
 CREATE PRIVATE FUNCTION attempt(r LIST) RETURNS TEXT AS
   LET args = [];
   FOR i IN 5..length(r) LOOP
@@ -221,7 +221,7 @@ CREATE PRIVATE FUNCTION attempt(r LIST) RETURNS TEXT AS
   END TRY;
 END;
 
--- The calls that chaincode can make in the name of this contract. Add a case for each further function.
+-- The calls that chaincode can make on behalf of this contract. To allow another function, add a branch for it.
 CREATE PRIVATE FUNCTION route(target TEXT, action TEXT, args LIST) AS
   LET result = NULL;
   IF action = 'balanceOf' THEN

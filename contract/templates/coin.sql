@@ -1,13 +1,13 @@
--- {{name}}: a token that moves between ledgers, and neither doubles nor vanishes on its way.
--- Each ledger has it under the same name. What leaves one is burnt there, and made anew where it arrives, or here again
--- if it is refused or comes too late. Whoever sets the contract is its minter, and says which ledgers it trusts.
+-- {{name}}: a token that moves between ledgers without being duplicated or lost.
+-- Set it under the same name in each ledger. Tokens are burned where they leave and minted where they arrive, or
+-- refunded if they are refused or late. Whoever sets the contract is its minter, and chooses the ledgers that it trusts.
 
 {{token}}
 
 {{peers}}
 
--- The named payments that have arrived, or that a guarantor has paid in advance. All terms are in the key, so a guarantee
--- with other terms neither blocks a payment nor gets it.
+-- The named payments that have arrived, or that a guarantor has paid in advance. All details of a payment are in
+-- the key, so a guarantee with different details neither blocks the payment nor collects it.
 CREATE TABLE {{table}}_payments (
   route     TEXT,
   paid_by   TEXT,
@@ -21,7 +21,7 @@ CREATE TABLE {{table}}_payments (
 
 {{moves}}
 
--- Moves tokens as a payment with a name, which a guarantor in the other ledger can pay in advance. It has a week to arrive.
+-- Moves tokens as a named payment, which a guarantor in the other ledger can pay in advance. It has a week to arrive.
 -- case: pay('acme', 'rent', 'ben', 30) by ada
 -- emits: send('acme', 'receivePayment', 'ada', 'rent', 'ben', 30)
 -- then: totalSupply()  answers 70
@@ -36,8 +36,8 @@ CREATE FUNCTION pay(ledger TEXT, payment TEXT, receiver TEXT, amount INTEGER) AS
     ON TIMEOUT returned(ledger, caller(), amount);
 END;
 
--- Gives the receiver of a payment that has not arrived its amount, from the caller's tokens. The receiver can spend them at
--- once. The payment is then the caller's, however late it comes, and if it never does, the loss is.
+-- Advances a payment that has not arrived yet, from the caller's tokens. The receiver can spend them at once. The
+-- payment goes to the caller whenever it arrives. If it never does, the caller bears the loss.
 -- case: guarantee('acme', 'eve', 'rent', 'ben', 30) by ada
 -- emits: Guaranteed('acme', 'eve', 'rent', 'ada')
 -- then: transfer('cy', 30) by ben
@@ -59,7 +59,7 @@ CREATE FUNCTION guarantee(ledger TEXT, payer TEXT, payment TEXT, receiver TEXT, 
   EMIT Guaranteed(ledger, payer, payment, caller());
 END;
 
--- Takes a payment that this contract sends from a trusted ledger, and answers with who gets it.
+-- Accepts a payment from this contract in a trusted ledger, and returns who gets it: the guarantor, or else the receiver.
 -- case: receivePayment('eve', 'rent', 'ben', 30) from acme  answers "ben"
 -- then: guarantee('acme', 'eve', 'rent', 'ben', 30) by ada  refuses that payment has arrived
 -- then: receivePayment('eve', 'rent', 'ben', 30) from acme  refuses rent has been paid already

@@ -1,9 +1,9 @@
--- {{name}}: a governor of a network, which says who makes blocks, whose submissions come first, what may change,
--- and who receives what.
--- It counts once the delegates have voted for it: aergo network change --governor {{name}}
+-- {{name}}: a governor of a network, which decides who makes blocks, whose submissions come first, which settings
+-- may change, and who receives blocks and private files.
+-- It takes effect once the delegates have voted for it: aergo network change --governor {{name}}
 --
--- Nodes ask may_sit, may_produce, priority, may_change and may_receive. Each may be left out, and has 20,000 steps.
--- The other functions are for the chair: the person who sets the contract, until they appoint another.
+-- Nodes call may_sit, may_produce, priority, may_change and may_receive. Each is optional, and may take 20,000 steps.
+-- Only the chair may call the other functions. Whoever sets the contract is the first chair.
 
 CREATE TABLE {{table}}_chair (id INTEGER PRIMARY KEY CHECK (id = 1), name TEXT NOT NULL) CLOSED;
 
@@ -22,39 +22,39 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_chair (id, name) VALUES (1, caller());
 END;
 
--- Whether a candidate can be elected.
+-- Reports whether a candidate can be elected.
 -- case: may_sit('ben')  answers true
 CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS
   RETURN NOT EXISTS (SELECT 1 FROM {{table}}_barred WHERE name = who);
 END;
 
--- Whether a delegate may make the block of the default branch at a height. A barred delegate makes none, even while
--- still holding a seat.
+-- Reports whether a delegate may make the block at a height of the default branch. A barred delegate makes no
+-- blocks, even while still holding a seat.
 -- case: may_produce('ben', 7)  answers true
 CREATE FUNCTION may_produce(who TEXT, at_height INTEGER) RETURNS BOOLEAN AS
   LET sits = CALL may_sit(who);
   RETURN sits AND NOT EXISTS (SELECT 1 FROM {{table}}_turns WHERE height = at_height AND producer <> who);
 END;
 
--- The submissions of an author with a higher number come first.
+-- Returns an author's priority. Submissions with a higher priority come first.
 -- case: priority('ben')  answers 0
 CREATE FUNCTION priority(who TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT level FROM {{table}}_ranks WHERE name = who), 0);
 END;
 
--- Whether a setting that the delegates have adopted comes into force. This one allows every value or none.
+-- Reports whether a setting that the delegates have adopted takes effect. Any value does, unless the setting is frozen.
 -- case: may_change('seats', '9')  answers true
 CREATE FUNCTION may_change(which TEXT, proposed TEXT) RETURNS BOOLEAN AS
   RETURN proposed IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {{table}}_frozen WHERE setting = which);
 END;
 
--- Whether nodes send something to a person or server: 'blocks', or the private file with a hash.
+-- Reports whether nodes may send data to a person or server. The data is named by 'blocks', or by a private file's hash.
 -- case: may_receive('ben', 'blocks')  answers true
 CREATE FUNCTION may_receive(who TEXT, what TEXT) RETURNS BOOLEAN AS
   RETURN NOT EXISTS (SELECT 1 FROM {{table}}_withheld WHERE name = who AND subject = what);
 END;
 
--- Withholds the blocks or a private file from somebody, or ends that.
+-- Starts or stops withholding the blocks or a private file from a person or server.
 -- case: withhold('ben', 'blocks', true) by ada
 -- then: may_receive('ben', 'blocks')  answers false
 -- then: may_receive('cy', 'blocks')  answers true
@@ -87,7 +87,7 @@ CREATE FUNCTION bar(who TEXT, barred BOOLEAN) AS
   END IF;
 END;
 
--- Gives the block at a height to one delegate. The default branch waits there for that delegate.
+-- Assigns the block at a height to one delegate. The default branch waits at that height for that delegate.
 -- case: assign(7, 'cy') by ada
 -- then: may_produce('ben', 7)  answers false
 -- then: may_produce('cy', 7)  answers true
@@ -100,7 +100,7 @@ CREATE FUNCTION assign(at_height INTEGER, who TEXT) AS
   INSERT INTO {{table}}_turns (height, producer) VALUES (at_height, who);
 END;
 
--- Sets the priority of an author. 0 is that of everybody else.
+-- Sets the priority of an author. The default is 0.
 -- case: prefer('ben', 5) by ada
 -- then: priority('ben')  answers 5
 CREATE FUNCTION prefer(who TEXT, new_level INTEGER) AS
@@ -111,7 +111,7 @@ CREATE FUNCTION prefer(who TEXT, new_level INTEGER) AS
   INSERT INTO {{table}}_ranks (name, level) VALUES (who, new_level);
 END;
 
--- Keeps a setting as it is, or lets it change again.
+-- Freezes a setting at its current value, or unfreezes it.
 -- case: freeze('seats', true) by ada
 -- then: may_change('seats', '9')  answers false
 -- then: may_change('engine', 'instant')  answers true
@@ -125,7 +125,7 @@ CREATE FUNCTION freeze(which TEXT, frozen BOOLEAN) AS
   END IF;
 END;
 
--- Hands the chair over.
+-- Makes another person the chair.
 -- case: appoint('ben') by ada
 -- then: prefer('ada', 1) by ada  refuses only the chair
 CREATE FUNCTION appoint(who TEXT) AS

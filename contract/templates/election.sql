@@ -1,5 +1,5 @@
--- {{name}}: elections in which a vote weighs the tokens (ERC-20) that its voter locks until the end.
--- The person who sets the contract is its chair, and announces them. Voters approve contract:{{name}} for their stake first.
+-- {{name}}: elections in which each vote is weighted by the tokens (ERC-20) that the voter locks until the end.
+-- Whoever sets the contract is the chair, who announces elections. Voters must first approve contract:{{name}} for their stake.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), chair TEXT NOT NULL) CLOSED;
 
@@ -32,7 +32,7 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (id, chair) VALUES (1, caller());
 END;
 
--- Begins an election that lasts so many hours. Only the chair does.
+-- Begins an election that lasts the given number of hours. Only the chair may call it.
 -- case: announce('door', ['red', 'blue'], 'coin', 1) by ada
 -- emits: Announced('door', ['red', 'blue'], 'coin')
 -- case: announce('door', ['red', 'blue'], 'coin', 1) by ben  refuses only the chair announces
@@ -54,7 +54,7 @@ CREATE FUNCTION announce(election TEXT, choices LIST, token TEXT, hours INTEGER)
   EMIT Announced(election, choices, token);
 END;
 
--- Locks tokens of the caller, and adds their amount to a choice. The caller may vote again with other tokens.
+-- Locks the caller's tokens and adds their amount to a choice. The caller may vote again with more tokens.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
 -- emits: Voted('roof', 'slate', 'ben', 60)
 -- then: vote('roof', 'tiles', 'coin', 60) by ben  refuses ben has less than 60
@@ -79,7 +79,7 @@ CREATE FUNCTION vote(election TEXT, choice TEXT, token TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- The heaviest choice of an election that is over, or NULL if several are as heavy.
+-- Returns the choice with the most weight in an election that is over, or NULL if there is a tie.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
 -- then: vote('roof', 'tiles', 'coin', 59) by cy
 -- then: winner('roof')  refuses no such election is over

@@ -1,7 +1,7 @@
--- {{name}}: an escrow, which holds a payer's tokens until the payer, the payee or their arbiter says whose they are.
--- It serves any token with the functions of ERC-20. The payer approves contract:{{name}} there first.
+-- {{name}}: an escrow, which holds a payer's tokens until the payer, the payee or their arbiter decides who gets them.
+-- It works with any ERC-20 token. The payer must first approve contract:{{name}} to spend the tokens.
 
--- A deal is known by its payer and the name that the payer gives it. It stays, so that no name is used twice.
+-- A deal is keyed by its payer and the name that the payer gives it. Settled deals are kept, so that no name is used twice.
 CREATE TABLE {{table}}_deals (
   paid_by    TEXT,
   name       TEXT,
@@ -20,7 +20,7 @@ CREATE TABLE {{table}}_deals (
 -- given: coin.approve(self(), 100) by ada
 -- given: deposit('bike', 'ben', 'coin', 60, 'cy', 30) by ada
 
--- Takes tokens of the caller for a payee. If the deal is still open after so many days, the caller may take them back.
+-- Holds the caller's tokens for a payee. The caller may take them back if the deal outlasts the given number of days.
 -- case: deposit('bell', 'ben', 'coin', 5, 'cy', 30) by ada
 -- emits: Deposited('ada', 'bell', 'ben', 'coin', 5)
 -- then: coin.balanceOf(self())  answers 65
@@ -42,9 +42,9 @@ CREATE FUNCTION deposit(deal TEXT, payee TEXT, token TEXT, amount INTEGER, arbit
   CALL collect(token, amount);
 END;
 
--- Ends a deal in favour of a receiver, who can then withdraw. The payer decides for the payee, the payee for
--- the payer, the arbiter for either, and after the deadline the payer also for himself.
--- The call repeats token and amount, as the name may be that of another deal where the call is merged.
+-- Settles a deal in favour of a receiver, who can then withdraw. The payer can award the tokens to the payee, the
+-- payee to the payer, and the arbiter to either. After the deadline the payer can also take them back.
+-- The call repeats the token and amount, because after a merge the name could refer to a different deal.
 -- case: settle('ada', 'bike', 'ben', 'coin', 60) by ada
 -- emits: Settled('ada', 'bike', 'ben')
 -- then: settle('ada', 'bike', 'ada', 'coin', 60) by cy  refuses there is no such open deal

@@ -1,10 +1,10 @@
 -- governor: the hooks by which a network elects its delegates by stake, charges fees and pays rewards.
--- It has to be set as governor, after treasury and stake, which have the policy. It counts once the delegates have voted for
--- it: aergo network change --governor governor
+-- Set it under the name governor, after treasury and stake, which hold the policy. It takes effect once the
+-- delegates have voted for it: aergo network change --governor governor
 --
--- Nodes ask delegates, seats, unseat, price, funds and priority. Only the network calls the other functions, as network:.
+-- Nodes call delegates, seats, unseat, price, funds and priority. The other functions accept only the caller 'network:'.
 
--- The network's number of the last term that has ended.
+-- ended is the network's number for the last term that has ended.
 CREATE TABLE governor_about (id INTEGER PRIMARY KEY CHECK (id = 1), ended INTEGER) CLOSED;
 
 -- given: contract treasury from treasury
@@ -19,21 +19,21 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO governor_about (id) VALUES (1);
 END;
 
--- The candidates, best first, with the backups. An empty list leaves the Directory's votes in force.
+-- Returns the candidates, best first, including the backups. An empty list leaves the Directory's votes in force.
 -- case: delegates()  answers ["ben","cy"]
 CREATE FUNCTION delegates() RETURNS LIST AS
   LET ranked = CALL stake.delegates();
   RETURN ranked;
 END;
 
--- How many of them sit.
+-- Returns how many of the candidates have a seat.
 -- case: seats()  answers 7
 CREATE FUNCTION seats() RETURNS INTEGER AS
   LET seated = CALL stake.seats();
   RETURN seated;
 END;
 
--- The delegates who give way to backups before the term ends. The report is that of the term so far.
+-- Returns the delegates whom backups replace before the term ends. The report covers the term so far.
 -- case: stake.resign() by cy
 -- then: unseat([['ben', 3, 0, FALSE, 1], ['cy', 1, 0, FALSE, 0]])  answers ["cy"]
 CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
@@ -41,22 +41,22 @@ CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
   RETURN leaving;
 END;
 
--- The fee for so many steps, bytes stored and bytes sent.
+-- Returns the fee for the given steps, bytes stored and bytes sent.
 -- case: price(1000, 10, 100)  answers 130
 CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS
   LET fee = CALL treasury.price(steps, stored, sent);
   RETURN fee;
 END;
 
--- The most that an author can pay now.
+-- Returns the most that an author can pay now.
 -- case: funds('ada')  answers 2000
 CREATE FUNCTION funds(author TEXT) RETURNS INTEGER AS
   LET most = CALL treasury.funds(author);
   RETURN most;
 END;
 
--- Authors who have tokens come before those who have only an allowance, whose offers cost them nothing. Among equals, nodes take
--- the higher offer first.
+-- Ranks authors who have tokens above authors who have only an allowance, whose fee offers cost them nothing. At
+-- equal priority, nodes take the higher offer first.
 -- case: priority('ada')  answers 1
 -- case: priority('eve')  answers 0
 CREATE FUNCTION priority(author TEXT) RETURNS INTEGER AS
@@ -64,7 +64,7 @@ CREATE FUNCTION priority(author TEXT) RETURNS INTEGER AS
   RETURN sign(tokens);
 END;
 
--- Holds the most that some authors may have to pay for a block. The bill has a line [author, amount] for each.
+-- Reserves the most that each author may have to pay for a block. The bill has a line [author, amount] for each author.
 -- case: reserve([['ada', 500]]) by network:
 -- then: funds('ada')  answers 1500
 -- case: reserve([['ada', 500]]) by ben  refuses only the network
@@ -73,8 +73,8 @@ CREATE FUNCTION reserve(bill LIST) AS
   CALL treasury.reserve(bill);
 END;
 
--- Takes the fees of some authors, and returns the rest of the reserved amounts. The bill has a line
--- [author, fee, reserved, steps, stored, sent] for each.
+-- Charges each author's fee, and releases the rest of the reserved amount. The bill has a line
+-- [author, fee, reserved, steps, stored, sent] for each author.
 -- case: reserve([['ada', 500]]) by network:
 -- then: charge([['ada', 130, 500, 1000, 10, 100]]) by ben  refuses only the network
 -- then: charge([['ada', 130, 500, 1000, 10, 100]]) by network:
@@ -85,7 +85,7 @@ CREATE FUNCTION charge(bill LIST) AS
   CALL treasury.charge(bill);
 END;
 
--- Takes the seat and the vote of a delegate who has signed twice, and extends the locks.
+-- Takes the seat and the vote from a delegate who has signed twice, and locks the stakes on that delegate for longer.
 -- case: convict('ben') by network:
 -- then: delegates()  answers ["cy"]
 -- case: convict('ben') by cy  refuses only the network
@@ -95,8 +95,8 @@ CREATE FUNCTION convict(name TEXT) AS
   CALL stake.convict(name);
 END;
 
--- Pays the rewards of a term, and ranks the candidates anew. The report has [name, blocks made, slots missed, convicted, batches
--- originated] for each delegate. With the setting reputation, that contract gets the report too; a failure there stops nothing.
+-- Pays a term's rewards and ranks the candidates again. The report has [name, blocks made, slots missed, convicted, batches
+-- originated] for each delegate. If the setting reputation is on, that contract gets the report too; its failure is not fatal.
 -- given: treasury_settings {"name":"reputation","value":true}
 -- case: end_term(7, [['ben', 3, 0, FALSE, 1], ['cy', 1, 0, FALSE, 0]], x'00') by network:
 -- then: treasury.balanceOf('cy')  answers 200

@@ -1,6 +1,6 @@
--- {{name}}: a hub, which forwards messages between the ledgers that this one links, for a fee and by the votes of its keepers.
--- It has to be set as hub. Whoever sets it is its owner. Without a price and keepers it forwards everything at once.
--- Each direction can have keepers of its own: the witnesses of a bridge in a registry from the template bridges.
+-- {{name}}: a hub, which forwards messages between linked ledgers for a fee, once its keepers have voted for them.
+-- Set it under the name hub. Whoever sets it is its owner. Without a price and keepers it forwards every message at once.
+-- Each direction can have its own keepers: the witnesses of a bridge, in a registry made from the template bridges.
 
 CREATE TABLE {{table}}_about (
   id       INTEGER PRIMARY KEY CHECK (id = 1),
@@ -20,7 +20,7 @@ CREATE TABLE {{table}}_directions (
   PRIMARY KEY (comes_by, leaves_by)
 ) CLOSED;
 
--- How the price is shared from a time on, in percent. The owner gets the rest. A change waits for the days of notice.
+-- The shares of the price in percent, valid from the time in since. The owner gets the rest. Changes wait notice days.
 CREATE TABLE {{table}}_shares (
   since        INTEGER PRIMARY KEY,
   for_carriers INTEGER NOT NULL CHECK (for_carriers >= 0),
@@ -30,10 +30,10 @@ CREATE TABLE {{table}}_shares (
   CONSTRAINT "the shares are at most 100 percent together" CHECK (for_carriers + for_keepers <= 100)
 ) CLOSED;
 
--- The amounts that senders have stated in place of the price and its shares.
+-- The amounts that senders have chosen with split, which replace the price and its shares.
 CREATE TABLE {{table}}_splits (sender TEXT PRIMARY KEY, amounts LIST NOT NULL) CLOSED;
 
--- What sponsors have paid in for the messages of a sender, such as shop:coin.
+-- The tokens that sponsors have paid in for the messages of a sender, such as shop:coin.
 CREATE TABLE {{table}}_credits (
   sender  TEXT,
   sponsor TEXT,
@@ -41,7 +41,7 @@ CREATE TABLE {{table}}_credits (
   PRIMARY KEY (sender, sponsor)
 ) CLOSED;
 
--- The messages that have not ended, with the fees that are locked for them. The panel is that of when one is forwarded.
+-- The messages in progress, with their locked fees. panel lists the keepers at the time when the message was forwarded.
 CREATE TABLE {{table}}_open (
   message      TEXT PRIMARY KEY,
   sender       TEXT NOT NULL,
@@ -58,8 +58,8 @@ CREATE TABLE {{table}}_open (
   panel        LIST NOT NULL
 ) CLOSED;
 
--- What has become of the messages to each link, so that senders can compare hubs. The milliseconds are those from arrival
--- to answer, added up.
+-- The outcomes of the messages to each link, so that senders can compare hubs. millis is the total time from
+-- arrival to answer.
 CREATE TABLE {{table}}_record (
   target   TEXT PRIMARY KEY,
   answered INTEGER NOT NULL DEFAULT 0,
@@ -68,7 +68,7 @@ CREATE TABLE {{table}}_record (
   millis   INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
--- Who has decided what, and when. The rows stay.
+-- How and when each keeper voted on each message. Votes are never deleted.
 CREATE TABLE {{table}}_votes (
   message  TEXT,
   keeper   TEXT,
@@ -96,7 +96,7 @@ END;
 -- given: appoint('kim', 2) by ada
 -- given: appoint('lee', 1) by ada
 
--- Says what a message costs from now on. The token stays the one that was named first.
+-- Sets the price of a message. The token cannot change after the first call.
 -- case: charge('cash', 3) by ada
 -- case: charge('cash', 3) by sam  refuses only the owner
 -- case: charge('gold', 3) by ada  refuses fees are paid in cash
@@ -108,8 +108,8 @@ CREATE FUNCTION charge(token TEXT, amount INTEGER) AS
   UPDATE {{table}}_about SET currency = token, price = amount WHERE id = 1;
 END;
 
--- Says how the price is shared: so many percent for the two carriers of a message, and so many for its keepers, equally or
--- by weight. That begins after the notice that holds now, and the next change needs the new notice, in days.
+-- Sets the percentages of the price for a message's two carriers and for its keepers, who share equally or by
+-- weight. The change takes effect after the current notice period. days is the notice period for the next change.
 -- case: agree(20, 60, TRUE, 7) by ada
 -- then: agree(0, 0, FALSE, 0) by ada
 -- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links after 6 days
@@ -133,8 +133,8 @@ CREATE FUNCTION agree(carriers INTEGER, keepers INTEGER, equally BOOLEAN, days I
   EMIT Agreed(begins, carriers, keepers, equally);
 END;
 
--- A sender calls this by a message, to state what each of its messages pays the carriers, the keepers and the owner. The
--- last two get at least their share of the price, or the message is refused. Three zeros end that.
+-- Sets the amounts that each message of the caller pays the carriers, the keepers and the owner. A sender calls it by message.
+-- Messages that pay the keepers or the owner less than their share of the price are refused. Three zeros restore the default.
 -- case: split(0, 7, 3) by shop:coin
 -- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
 -- has: {{table}}_open {"message":"m","locked":10,"for_carriers":0,"for_keepers":7}
@@ -155,7 +155,7 @@ CREATE FUNCTION split(carriers INTEGER, keepers INTEGER, owner INTEGER) AS
   END IF;
 END;
 
--- Gives a keeper a weight; zero dismisses the keeper. Votes count by the weights of the present keepers.
+-- Sets a keeper's weight; zero dismisses the keeper. Votes are counted with the current keepers and weights.
 -- case: appoint('lee', 4) by ada
 -- then: appoint('kim', 0) by ada
 -- lacks: {{table}}_keepers {"keeper":"kim"}
@@ -168,8 +168,8 @@ CREATE FUNCTION appoint(name TEXT, votes INTEGER) AS
   END IF;
 END;
 
--- Has the witnesses of a bridge decide about the messages from one link to another, in place of the appointed keepers.
--- An empty bridge ends that.
+-- Makes the witnesses of a bridge vote on the messages from one link to another, instead of the appointed keepers.
+-- An empty bridge name restores the appointed keepers.
 -- given: contract stakes from bridges
 -- given: stakes_bridges {"id":"north","founder":"ada","currency":"cash","least":1,"most":9,"term":9,"panel":[["wen",50],["xia",30],["yan",10]]}
 -- case: entrust('shop', 'acme', 'stakes', 'north') by ada
@@ -196,7 +196,7 @@ CREATE FUNCTION entrust(source TEXT, target TEXT, registry TEXT, bridge TEXT) AS
   END IF;
 END;
 
--- Who decides about the messages from one link to another, each with a weight. NULL if they pass without a vote.
+-- Returns [name, weight] for each keeper of the messages from one link to another, or NULL if they pass without a vote.
 CREATE FUNCTION keepersOf(source TEXT, target TEXT) RETURNS LIST AS
   FOR d IN (SELECT * FROM {{table}}_directions WHERE comes_by = source AND leaves_by = target) LOOP
     LET registry = d.listed_in;
@@ -211,7 +211,7 @@ CREATE FUNCTION keepersOf(source TEXT, target TEXT) RETURNS LIST AS
   RETURN nullif(appointed, []);
 END;
 
--- Takes tokens of the caller, who has approved them, to pay for the messages of a sender.
+-- Collects tokens from the caller, who must have approved them, to pay for the messages of a sender.
 -- case: sponsor('shop:coin', 5) by sam
 -- has: {{table}}_credits {"sender":"shop:coin","credit":30}
 CREATE FUNCTION sponsor(whose TEXT, amount INTEGER) AS
@@ -226,7 +226,7 @@ CREATE FUNCTION sponsor(whose TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- Lets the caller withdraw what they have paid in for a sender, but for what is locked.
+-- Lets the caller withdraw their remaining credit for a sender. Fees that are locked for open messages stay locked.
 -- case: reclaim('shop:coin') by sam
 -- then: withdraw('cash') by sam  answers 25
 -- then: reclaim('shop:coin') by sam  refuses you have no credit
@@ -267,7 +267,7 @@ CREATE PRIVATE FUNCTION arrived(id TEXT, whose TEXT, route TEXT, offer INTEGER, 
   END IF;
 END;
 
--- What a message of a sender pays the carriers, the keepers and the owner.
+-- Returns the amounts that a sender's message pays the carriers, the keepers and the owner.
 CREATE PRIVATE FUNCTION amountsFor(whose TEXT) RETURNS LIST AS
   LET now = block_time();
   LET fee = (SELECT price FROM {{table}}_about WHERE id = 1);
@@ -281,8 +281,8 @@ CREATE PRIVATE FUNCTION amountsFor(whose TEXT) RETURNS LIST AS
   RETURN amounts;
 END;
 
--- A keeper's yes to a message that they have seen in the outbox of its source, as aergo link witness says it. The message
--- need not have arrived, so no keeper waits for anybody. Answers whether the vote is new.
+-- Records a keeper's yes for a message that they have seen in its source's outbox, and reports whether the vote is
+-- new. aergo link witness calls it. The message need not have arrived yet, so keepers do not wait for a carrier.
 -- case: attest('m', 'shop', 'acme') by kim  answers true
 -- then: attest('m', 'shop', 'acme') by kim  answers false
 -- then: attest('m', 'shop', 'acme') by lee
@@ -315,8 +315,8 @@ END;
 
 -- given: arrived('m', 'shop:coin', 'acme', 12, 'rita') by aergo.links
 
--- A keeper's vote. More than two thirds of all weight forward the message; it is refused once they cannot be had.
--- A yes after that still earns a share, until the message ends.
+-- Records a keeper's vote. The message is forwarded once more than two thirds of the weight says yes, and refused
+-- once that is impossible. A yes after forwarding still earns a share, until the message ends.
 -- case: vote('m', TRUE) by kim
 -- emits: nothing
 -- then: vote('m', TRUE) by kim  refuses you have voted
@@ -357,7 +357,7 @@ CREATE PRIVATE FUNCTION recordVote(id TEXT, seated LIST, yes BOOLEAN) AS
   INSERT INTO {{table}}_votes (message, keeper, agrees, voted_at) VALUES (id, caller(), yes, block_time());
 END;
 
--- The seats of a panel whose holders have voted one way.
+-- Returns the seats of a panel whose keepers have cast the given vote.
 CREATE PRIVATE FUNCTION votersOf(id TEXT, seated LIST, yes BOOLEAN) RETURNS LIST AS
   LET voters = [];
   FOR seat IN seated LOOP
@@ -395,8 +395,8 @@ CREATE PRIVATE FUNCTION tally(id TEXT, seated LIST, yes BOOLEAN) AS
   END IF;
 END;
 
--- Pays the fee of a message that is answered: to the two who have carried it and its answer here, and to the keepers who
--- were for it. Every amount is rounded down, and the owner gets the rest. Any other outcome costs nothing.
+-- Pays out the fee of an answered message: to the carriers of the message and of its answer, and to the keepers who
+-- voted yes. Each amount is rounded down, and the owner gets the rest. After any other outcome the fee is refunded.
 -- case: vote('m', TRUE) by kim
 -- then: vote('m', TRUE) by lee
 -- then: ended('m', 'answered', 'rob') by aergo.links after 3 seconds
@@ -457,7 +457,7 @@ CREATE PRIVATE FUNCTION recordOutcome(link TEXT, state TEXT, took INTEGER) AS
     WHERE target = link;
 END;
 
--- Rounds down, and exactly: a quotient has six digits, which may round up.
+-- Returns amount * parts / whole, rounded down. Plain division rounds to six decimals, and so could round up.
 CREATE PRIVATE FUNCTION part(amount INTEGER, parts INTEGER, whole INTEGER) RETURNS INTEGER AS
   RETURN (amount * parts - amount * parts % whole) / whole;
 END;

@@ -1,7 +1,7 @@
--- {{name}}: an index of ledgers, which says who may join, what that costs, and who leaves.
--- It keeps a link to each member, by way of which others prove that ledger's rows. An administrator lets it:
+-- {{name}}: an index of ledgers, whose voters decide who may join, what membership costs, and who must leave.
+-- It keeps a link to each member, through which others can prove that ledger's rows. An administrator must allow that:
 -- aergo call aergo.links.allow contract:{{name}} true
--- Whoever sets the contract is its first voter. All else is decided by vote.
+-- Whoever sets the contract is its first voter. Everything else is decided by vote.
 
 CREATE TABLE {{table}}_terms (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
@@ -21,9 +21,9 @@ CREATE TABLE {{table}}_votes (about TEXT, what TEXT, voter TEXT, PRIMARY KEY (ab
 
 CREATE TABLE {{table}}_invited (name TEXT PRIMARY KEY) CLOSED;
 
--- A ledger is applying, listed, refused, left or dropped. Its row stays, so that no vote is taken for one about another
--- ledger of that name. Locked tokens are still its operator's. Issued ones back the tokens that circulate in the ledger.
--- Rent is billed up to the height billed. Credited is how much of the ledger's shared fees has paid rent.
+-- standing is applying, listed, refused, left or dropped. Rows are kept, so that a vote cannot apply to a later ledger
+-- of the same name. locked tokens still belong to the operator; issued tokens back those that circulate in the ledger.
+-- billed is the height up to which rent is billed. credited is the part of the ledger's shared fees that has paid rent.
 CREATE TABLE {{table}}_members (
   name     TEXT PRIMARY KEY,
   operator TEXT NOT NULL,
@@ -54,8 +54,8 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_voters (name) VALUES (caller());
 END;
 
--- Applies for a ledger, and takes deposit and fee from the caller, who is its operator. The arguments are those of its link,
--- which stays frozen until the vote: aergo link add NAME ADDRESS --index {{name}} finds them, and makes this call.
+-- Applies to list a ledger, and collects the deposit and fee from the caller, its operator. The arguments describe its
+-- link, which stays frozen until the vote. aergo link add NAME ADDRESS --index {{name}} finds them and makes this call.
 -- case: coin.balanceOf('eve')  answers 75
 -- has: aergo.links {"name":"eu","frozen":"it waits for the vote of the index"}
 -- case: apply('eu', 'aergo', '/eu', '', '', '') by eve  refuses eu has applied before
@@ -87,7 +87,7 @@ CREATE FUNCTION apply(ledger TEXT, kind TEXT, address TEXT, lineage TEXT, branch
   END LOOP;
 END;
 
--- Locks tokens of the operator for as long as the ledger is applying or listed. Once it is listed, issue sends them there.
+-- Locks the operator's tokens while the ledger is applying or listed. Once it is listed, issue sends them there.
 -- case: lock('eu', 30) by eve
 -- has: {{table}}_members {"name":"eu","locked":30}
 -- case: lock('eu', 30) by ben  refuses you run no ledger eu
@@ -97,8 +97,8 @@ CREATE FUNCTION lock(ledger TEXT, amount INTEGER) AS
   CALL collect((SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
 END;
 
--- Lets a receiver in the caller's ledger spend all that is locked for it. That ledger needs a contract from the template
--- coin, which has the name of this one and trusts this ledger.
+-- Sends all tokens that are locked for the caller's ledger to a receiver there. That ledger needs a contract from
+-- the template coin, which has the same name as this contract and trusts this ledger.
 -- case: vote('admit', 'eu') by ada
 -- then: lock('eu', 30) by eve
 -- then: issue('eu', 'ben') by ben  refuses you run no ledger eu
@@ -118,7 +118,7 @@ CREATE FUNCTION issue(ledger TEXT, receiver TEXT) AS
   UPDATE {{table}}_members SET locked = 0 WHERE name = ledger;
 END;
 
--- Locks tokens of the caller, and lets a receiver in a listed ledger spend them. Anybody may.
+-- Locks the caller's tokens here, and issues them to a receiver in a listed ledger. Anybody may call it.
 -- case: vote('admit', 'eu') by ada
 -- then: move('eu', 'ben', 30) by eve
 -- then: coin.balanceOf('eve')  answers 45
@@ -128,8 +128,8 @@ CREATE FUNCTION move(ledger TEXT, receiver TEXT, amount INTEGER) AS
   CALL collect((SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
 END;
 
--- Releases tokens that a listed ledger moves back, so that their receiver can withdraw them. No ledger brings back more
--- than was issued to it.
+-- Releases tokens that a listed ledger moves back, so that their receiver can withdraw them. A ledger cannot move
+-- back more than was issued to it.
 -- case: vote('admit', 'eu') by ada
 -- then: move('eu', 'ben', 30) by eve
 -- then: receive('cy', 20) from eu  answers true
@@ -152,9 +152,9 @@ CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Charges a listed ledger the rent for each block that its link has followed since the last bill, and answers with its arrears.
--- Anybody may. The fees that it has shared with this ledger's treasury pay first, and then its deposit, which goes to the
--- treasurer. The first bill that finds a block only notes the height, so that a ledger's past costs nothing.
+-- Charges a listed ledger rent for each block that its link has followed since the last bill, and returns its arrears.
+-- Anybody may call it. Rent is paid first from the fees that the ledger has shared with the treasury here, then from
+-- its deposit, to the treasurer. The first bill that finds a block only records the height, so earlier blocks are free.
 -- given: vote('rent', '3') by ada
 -- case: bill('eu')  refuses eu is not listed
 -- then: vote('admit', 'eu') by ada
@@ -174,7 +174,7 @@ CREATE FUNCTION bill(ledger TEXT) RETURNS INTEGER AS
   RETURN (SELECT arrears FROM {{table}}_members WHERE name = ledger);
 END;
 
--- Adds tokens of the operator to a ledger's deposit, from which it pays its rent.
+-- Adds the operator's tokens to a ledger's deposit, which pays its rent.
 CREATE FUNCTION prepay(ledger TEXT, amount INTEGER) AS
   CALL checkPayment(ledger, amount);
   UPDATE {{table}}_members SET deposit = deposit + amount WHERE name = ledger;
@@ -207,8 +207,8 @@ CREATE PRIVATE FUNCTION meter(ledger TEXT, height INTEGER) AS
   END LOOP;
 END;
 
--- Takes the caller's ledger off the list, or withdraws its application. All comes back but the fee and the rent of a ledger that
--- was listed.
+-- Takes the caller's ledger off the list, or withdraws its application. Everything is refunded, except the fee and
+-- the rent of a ledger that was listed.
 -- case: leave('eu') by eve
 -- then: withdraw('coin') by eve  answers 25
 -- then: vote('admit', 'eu') by ada  refuses eu is not applying
@@ -225,12 +225,12 @@ CREATE FUNCTION leave(ledger TEXT) AS
   CALL dismiss(ledger, 'left', 'it has left the index');
 END;
 
--- Votes for a motion, and answers whether that has carried it. It takes the threshold of voters, or all if they are fewer.
---   admit, refuse LEDGER  decide an application. The treasurer gets the fee; whoever is refused gets all back
---   drop LEDGER           takes it off the list. The treasurer gets its deposit and what is issued, its operator what is locked
+-- Votes for a motion, and reports whether it has passed. It needs threshold votes, or all voters if there are fewer.
+--   admit, refuse LEDGER  decide an application. Admission pays the fee to the treasurer; refusal refunds everything
+--   drop LEDGER           delists it. The treasurer gets its deposit and issued tokens; its operator gets the locked tokens
 --   replace 'LEDGER OTHER'  drops it, but issues its tokens to contract:LEDGER in the other ledger, for their holders to claim
 --   invite PERSON         lets that person apply once outside the scope
---   scope PATTERN         the names that may apply, as for LIKE; a single - is nobody without an invitation
+--   scope PATTERN         the names that may apply, as a LIKE pattern; a single - means by invitation only
 --   token CONTRACT, deposit N, fee N, treasurer PERSON   the terms of later applications
 --   rent N                the price of each block that a listed ledger's link follows from now on
 --   seat PERSON, unseat PERSON, threshold N              who votes, and how many have to agree
@@ -296,13 +296,13 @@ CREATE FUNCTION vote(motion TEXT, subject TEXT) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Takes the caller's vote for a motion back.
+-- Withdraws the caller's vote for a motion.
 CREATE FUNCTION retract(motion TEXT, subject TEXT) AS
   DELETE FROM {{table}}_votes WHERE about = motion AND what = subject AND voter = caller();
 END;
 
--- The name, the kind, the newest height that is followed and its root, for each ledger that is listed. A ledger without a
--- state root has the hash of that block: for Bitcoin it commits to the transactions, and for a database to the statement.
+-- Returns [name, kind, newest followed height, state root] for each listed ledger. If a ledger has no state root,
+-- the block's hash is used: for Bitcoin it commits to the transactions, and for a database to the statement.
 CREATE FUNCTION roots() RETURNS LIST AS
   LET found = [];
   FOR l IN (SELECT k.name, k.kind, k.height, k.state, k.block FROM {{table}}_members m JOIN "aergo.links" k ON k.name = m.name
@@ -355,7 +355,7 @@ CREATE PRIVATE FUNCTION admit(ledger TEXT) AS
   EMIT Changed(ledger, 'listed');
 END;
 
--- The two ledgers of a motion to replace.
+-- Returns the two ledgers that a replace motion names.
 CREATE PRIVATE FUNCTION pairOf(subject TEXT) RETURNS LIST AS
   LET old = substr(subject, 1, instr(subject || ' ', ' ') - 1);
   LET successor = substr(subject, length(old) + 2);
@@ -386,7 +386,7 @@ CREATE PRIVATE FUNCTION sendTokens(ledger TEXT, payer TEXT, receiver TEXT, amoun
   SEND ledger.peer.receive(receiver, amount) WITHIN 1 DAY ON TIMEOUT returned(ledger, payer, amount);
 END;
 
--- A ledger may have brought back more than it should, or have been dropped. No other ledger's tokens pay for that.
+-- Refunds at most the tokens still issued to the ledger, which may have moved too many back or been dropped since.
 CREATE PRIVATE FUNCTION returned(ledger TEXT, payer TEXT, amount INTEGER, why TEXT) AS
   LET refund = least(amount, (SELECT issued FROM {{table}}_members WHERE name = ledger));
   UPDATE {{table}}_members SET issued = issued - refund WHERE name = ledger;
@@ -394,8 +394,8 @@ CREATE PRIVATE FUNCTION returned(ledger TEXT, payer TEXT, amount INTEGER, why TE
   EMIT Returned(ledger, payer, refund, why);
 END;
 
--- Pays out all that is held for a ledger. The link of one that was listed is frozen, and not removed: it goes on vouching for
--- the blocks that it has followed, and for no later one.
+-- Pays out all tokens that are held for a ledger. If it was listed, its link is frozen instead of removed, so the
+-- link still proves the blocks that it has followed, but no later blocks.
 CREATE PRIVATE FUNCTION dismiss(ledger TEXT, outcome TEXT, why TEXT) AS
   CALL settle(ledger);
   FOR m IN (SELECT * FROM {{table}}_members WHERE name = ledger) LOOP

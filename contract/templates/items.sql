@@ -1,11 +1,11 @@
--- {{name}}: unique items with the functions of ERC-721. Each has a name, an owner, and a file that says what it is.
--- The person who sets the contract is its minter. Nobody else makes items, and no function changes an item's file.
+-- {{name}}: unique items with the functions of ERC-721. Each has a name, an owner, and a file that describes it.
+-- Whoever sets the contract is its minter. Only the minter creates items, and no function changes an item's file.
 -- Items can move to other ledgers that have this contract under the same name, and whose minters trust each other.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), minter TEXT NOT NULL) CLOSED;
 
--- An item that is burnt or has gone to another ledger stays without a holder, so that no name is used twice.
--- The digest is the hash of its file, and trips counts how often it has left.
+-- An item that is burned or moved to another ledger keeps its row, without a holder, so that no name is used twice.
+-- digest is the hash of its file, and trips counts how often it has left this ledger.
 CREATE TABLE {{table}}_items (
   id       TEXT PRIMARY KEY,
   content  FILE,
@@ -27,27 +27,27 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (id, minter) VALUES (1, caller());
 END;
 
--- The name of the collection, which is that of the contract.
+-- Returns the name of the collection, which is the contract's name.
 -- case: name()
 CREATE FUNCTION name() RETURNS TEXT AS
   RETURN substr(self(), length('contract:') + 1);
 END;
 
--- What stands beside the name of an item.
+-- Returns the collection's symbol: its name in upper case.
 -- case: symbol()
 CREATE FUNCTION symbol() RETURNS TEXT AS
   LET word = CALL name();
   RETURN upper(word);
 END;
 
--- How many items somebody has.
+-- Returns how many items an owner has.
 -- case: balanceOf('ada')  answers 1
 -- case: balanceOf('ben')  answers 0
 CREATE FUNCTION balanceOf(owner TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT held FROM {{table}}_counts WHERE holder = owner), 0);
 END;
 
--- Who has an item. A contract has it as contract:NAME.
+-- Returns the owner of an item. A contract owns items as contract:NAME.
 -- case: ownerOf('owl')  answers "ada"
 -- case: ownerOf('elk')  refuses there is no such item
 CREATE FUNCTION ownerOf(item TEXT) RETURNS TEXT AS
@@ -56,27 +56,27 @@ CREATE FUNCTION ownerOf(item TEXT) RETURNS TEXT AS
   RETURN owner;
 END;
 
--- The file of an item, in the place of the address that ERC-721 has. For one from another ledger, NULL until it is attached.
+-- Returns an item's file, in place of ERC-721's tokenURI. An item from another ledger has NULL until attach is called.
 -- case: tokenFile('owl')
 CREATE FUNCTION tokenFile(item TEXT) RETURNS FILE AS
   CALL ownerOf(item);
   RETURN (SELECT content FROM {{table}}_items WHERE id = item);
 END;
 
--- Who may give away this one item of its owner, or NULL.
+-- Returns who is approved to transfer this item, or NULL.
 -- case: getApproved('owl')  answers null
 CREATE FUNCTION getApproved(item TEXT) RETURNS TEXT AS
   CALL ownerOf(item);
   RETURN (SELECT approved FROM {{table}}_items WHERE id = item);
 END;
 
--- Whether an operator may give away all items of an owner.
+-- Reports whether an operator may transfer all items of an owner.
 -- case: isApprovedForAll('ada', 'ben')  answers false
 CREATE FUNCTION isApprovedForAll(owner TEXT, operator TEXT) RETURNS BOOLEAN AS
   RETURN EXISTS (SELECT 1 FROM {{table}}_operators WHERE holder = owner AND agent = operator);
 END;
 
--- Lets a spender give away an item, until it changes hands. NULL for the spender ends that.
+-- Lets a spender transfer an item, until it changes hands. A NULL spender revokes the approval.
 -- case: approve('ben', 'owl') by ada
 -- emits: Approval('ada', 'ben', 'owl')
 -- then: approve('cy', 'owl') by ben  refuses owl is not yours
@@ -91,7 +91,7 @@ CREATE FUNCTION approve(spender TEXT, item TEXT) AS
   EMIT Approval(owner, spender, item);
 END;
 
--- Says whether an operator may give away all items of the caller.
+-- Sets whether an operator may transfer all of the caller's items.
 -- case: setApprovalForAll('ben', TRUE) by ada
 -- then: approve('cy', 'owl') by ben
 -- then: setApprovalForAll('ben', FALSE) by ada
@@ -106,7 +106,7 @@ CREATE FUNCTION setApprovalForAll(operator TEXT, allowed BOOLEAN) AS
   EMIT ApprovalForAll(caller(), operator, allowed);
 END;
 
--- Gives an owner's item to a receiver. The caller is the owner, or somebody whom the owner has approved.
+-- Transfers an owner's item to a receiver. The caller must be the owner, or approved by the owner.
 -- case: approve('ben', 'owl') by ada
 -- then: transferFrom('ada', 'cy', 'owl') by ben
 -- emits: Transfer('ada', 'cy', 'owl')
@@ -126,7 +126,7 @@ CREATE FUNCTION transferFrom(owner TEXT, receiver TEXT, item TEXT) AS
   CALL assign(owner, receiver, item);
 END;
 
--- The same, but a receiver that is a contract has to answer true to onERC721Received(caller, owner, item).
+-- Like transferFrom, but a receiver that is a contract must return true from onERC721Received(caller, owner, item).
 -- case: safeTransferFrom('ada', 'ben', 'owl') by ada
 -- case: safeTransferFrom('ada', 'contract:nowhere', 'owl') by ada  refuses nowhere
 CREATE FUNCTION safeTransferFrom(owner TEXT, receiver TEXT, item TEXT) AS
@@ -139,7 +139,7 @@ CREATE FUNCTION safeTransferFrom(owner TEXT, receiver TEXT, item TEXT) AS
   REQUIRE accepted ELSE receiver || ' does not take the item';
 END;
 
--- Makes an item of a file for a receiver. Only the minter does.
+-- Creates an item from a file, and gives it to a receiver. Only the minter may call it.
 -- case: mint('ben', 'elk', 'a picture of an elk') by ada
 -- emits: Transfer(NULL, 'ben', 'elk')
 -- case: mint('ben', 'elk', 'a picture of an elk') by ben  refuses only the minter makes items
@@ -153,7 +153,7 @@ CREATE FUNCTION mint(receiver TEXT, item TEXT, file FILE) AS
   CALL assign(NULL, receiver, item);
 END;
 
--- Destroys an item of the caller.
+-- Destroys one of the caller's items.
 -- case: burn('owl') by ben  refuses owl is not yours
 -- case: burn('owl') by ada
 -- then: ownerOf('owl')  refuses there is no such item
@@ -167,7 +167,7 @@ END;
 
 {{peers}}
 
--- Moves an item of the caller to a receiver in another ledger. It comes back unless it arrives within an hour.
+-- Moves the caller's item to a receiver in another ledger. It comes back unless it arrives within an hour.
 -- case: move('acme', 'ben', 'owl') by ada
 -- then: ownerOf('owl')  refuses there is no such item
 -- then: moved('acme', TRUE) by aergo.links
@@ -188,8 +188,8 @@ CREATE FUNCTION move(ledger TEXT, receiver TEXT, item TEXT) AS
     ON TIMEOUT returned(ledger, caller(), item, (SELECT trips FROM {{table}}_items WHERE id = item));
 END;
 
--- Takes an item that this contract sends from a trusted ledger. That may always bring back an item that went there. Any
--- other item uses one of its credit.
+-- Accepts an item from this contract in a trusted ledger. That ledger can always send back an item that was moved
+-- there. Any other item uses up one unit of its credit.
 -- given: {{table}}_items {"id":"yak","digest":"ab","gone_to":"acme","trips":1}
 -- given: {{table}}_items {"id":"gnu","digest":"cd","gone_to":"bank","trips":1}
 -- case: receive('ben', 'elk', 'ef') from acme  answers true
@@ -219,7 +219,7 @@ CREATE FUNCTION receive(receiver TEXT, item TEXT, hash TEXT) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Adds the file of an item from another ledger, since a message carries only its hash. Anybody may.
+-- Adds the file of an item from another ledger, since a message carries only its hash. Anybody may call it.
 -- case: attach('owl', 'a picture of an owl') by ben
 -- case: attach('yak', 'a picture of an owl') by ben  refuses there is no item yak with that file
 CREATE FUNCTION attach(item TEXT, file FILE) AS
@@ -227,7 +227,7 @@ CREATE FUNCTION attach(item TEXT, file FILE) AS
   UPDATE {{table}}_items SET content = file WHERE id = item;
 END;
 
--- Neither handler can refuse. The item may have come back by itself in the meantime, and left again.
+-- Neither moved nor returned can refuse. By the time returned runs, the item may have come back and left again.
 -- case: move('acme', 'ben', 'owl') by ada
 -- then: returned('acme', 'cy', 'owl', 7, 'of another trip') by aergo.links
 -- then: balanceOf('cy')  answers 0
@@ -243,7 +243,7 @@ CREATE PRIVATE FUNCTION returned(ledger TEXT, owner TEXT, item TEXT, trip INTEGE
   END IF;
 END;
 
--- The owner of an item that is new or arrives is NULL, and so is the receiver of one that is burnt or leaves.
+-- owner is NULL if the item is new or arrives from another ledger. receiver is NULL if it is burned or leaves.
 CREATE PRIVATE FUNCTION assign(owner TEXT, receiver TEXT, item TEXT) AS
   IF receiver IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {{table}}_counts WHERE holder = receiver) THEN
     INSERT INTO {{table}}_counts (holder, held) VALUES (receiver, 0);

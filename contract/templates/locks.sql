@@ -1,10 +1,10 @@
--- {{name}}: tokens that are locked until a height: for somebody, or in a payment channel.
--- It serves any token with the functions of ERC-20. The payer approves contract:{{name}} there first.
+-- {{name}}: tokens that are locked until a block height, for a receiver or in a payment channel.
+-- It works with any ERC-20 token. The payer must first approve contract:{{name}} to spend the tokens.
 
 CREATE TABLE {{table}}_about (one INTEGER PRIMARY KEY CHECK (one = 1), account TEXT NOT NULL) CLOSED;
 
--- A lock is known by its payer and the name that they give it. It stays, so that no name is used twice.
--- What is still held when it ends goes to the heir. A channel has a payee and a key.
+-- A lock is keyed by its payer and the name that they give it. Rows are kept, so that no name is used twice. The
+-- heir gets the tokens that are still held when the lock ends. A channel also has a payee and a signing key.
 CREATE TABLE {{table}}_locks (
   paid_by    TEXT,
   name       TEXT,
@@ -17,12 +17,12 @@ CREATE TABLE {{table}}_locks (
   PRIMARY KEY (paid_by, name)
 ) CLOSED;
 
--- An offer and a sale are known by the topic SELLER/GOODS, which a private file names among its readers.
+-- Offers and sales are keyed by the topic SELLER/GOODS, which a private file names in its list of readers.
 CREATE TABLE {{table}}_offers (topic TEXT PRIMARY KEY, currency TEXT NOT NULL, price INTEGER NOT NULL CHECK (price > 0)) CLOSED;
 
 CREATE TABLE {{table}}_sales (topic TEXT, buyer TEXT, PRIMARY KEY (topic, buyer)) CLOSED;
 
--- The time tells the contract from those of its name in other repositories.
+-- The time in account distinguishes this contract from contracts of the same name in other repositories.
 -- given: contract coin from token
 -- given: setup() by ada
 -- given: coin.setup() by ada
@@ -32,7 +32,7 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (one, account) VALUES (1, self() || ' of ' || block_time());
 END;
 
--- Takes tokens of the caller, which nobody can spend below a height. From then on they are the receiver's.
+-- Locks the caller's tokens until a height. From that height on, release makes them the receiver's.
 -- case: lock('gift', 'ben', 'coin', 60, 9) by ada
 -- emits: Locked('ada', 'gift', 'coin', 60, 9)
 -- then: coin.transfer('cy', 41) by ada  refuses ada has less than 41
@@ -55,7 +55,7 @@ CREATE FUNCTION lock(id TEXT, receiver TEXT, token TEXT, amount INTEGER, until I
   CALL collect(token, amount);
 END;
 
--- Lets the heir of a lock that has ended withdraw what it holds; anybody may call.
+-- Lets the heir withdraw the tokens of a lock that has ended. Anybody may call it.
 CREATE FUNCTION release(payer TEXT, id TEXT) AS
   FOR l IN (SELECT * FROM {{table}}_locks WHERE paid_by = payer AND name = id AND held > 0) LOOP
     REQUIRE block_height() >= l.ends ELSE 'it is locked until height ' || l.ends;
@@ -68,8 +68,8 @@ CREATE FUNCTION release(payer TEXT, id TEXT) AS
   REQUIRE FALSE ELSE 'there is no such lock that holds anything';
 END;
 
--- Opens a channel: the caller pays the payee outside the ledger, by receipts that are signed with an Ed25519 key, given
--- in hexadecimal digits. What the payee has not claimed below the height is the caller's again.
+-- Opens a channel, in which the caller pays the payee outside the ledger with signed receipts. key is the Ed25519
+-- public key, in hexadecimal. Tokens that the payee has not claimed before the height go back to the caller.
 -- case: open('taxi', 'ben', 'coin', 40, 99, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
 -- case: open('taxi', 'ben', 'coin', 40, 99, 'abcd') by ada  refuses a key has 64 digits
 CREATE FUNCTION open(id TEXT, payee TEXT, token TEXT, amount INTEGER, until INTEGER, key TEXT) AS
@@ -80,7 +80,7 @@ CREATE FUNCTION open(id TEXT, payee TEXT, token TEXT, amount INTEGER, until INTE
   UPDATE {{table}}_locks SET meant_for = payee, signing = unhex(key) WHERE paid_by = caller() AND name = id;
 END;
 
--- The text that a payer signs: all that they owe in a channel so far, and what for. For data that is its hash.
+-- Returns the text that a payer signs: the total owed in a channel so far, and the goods. Name data by its hash.
 -- given: {{table}}_about {"one":1,"account":"test"}
 -- given: open('taxi', 'ben', 'coin', 40, 9, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
 -- case: receipt('ada', 'taxi', 25, 'ride 2')  answers "aergo receipt\ntest\nada\ntaxi\n25\nride 2"
@@ -93,7 +93,7 @@ CREATE FUNCTION receipt(payer TEXT, id TEXT, total INTEGER, goods TEXT) RETURNS 
 END;
 
 -- Offers the private files that have the reader contract:{{name}}/SELLER/GOODS, where the caller is the seller.
--- The price is final, so a buyer knows what a receipt buys.
+-- The price cannot change, so a buyer knows what a receipt buys.
 -- case: offer('ride 2', 'coin', 26) by ben
 -- then: offer('ride 2', 'coin', 25) by ben  refuses you have offered ride 2 already
 -- then: may_read('ada', 'ben/ride 2')  answers false
@@ -105,12 +105,12 @@ CREATE FUNCTION offer(goods TEXT, token TEXT, amount INTEGER) AS
   INSERT INTO {{table}}_offers (topic, currency, price) VALUES (offered, token, amount);
 END;
 
--- Nodes ask this before they send a private file that has this contract among its readers.
+-- Nodes call this before they send a private file that has this contract among its readers.
 CREATE FUNCTION may_read(who TEXT, offered TEXT) RETURNS BOOLEAN AS
   RETURN EXISTS (SELECT 1 FROM {{table}}_sales WHERE topic = offered AND buyer = who);
 END;
 
--- Closes a channel by the payer's last receipt. The payee, who calls, can withdraw its total, and the payer the rest.
+-- Closes a channel with the payer's last receipt. The payee calls it and can withdraw the total; the payer gets the rest.
 -- If the receipt pays for an offer of the payee, the same transaction makes the payer a reader of its files.
 -- case: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben
 -- emits: Closed('ada', 'taxi', 25, 'ride 2')

@@ -1,9 +1,9 @@
--- {{name}}: an oracle, which takes anybody's questions about the world, and answers from one agent alone.
--- aergo agent follows the event Asked. It also publishes readings by a timer, and admits people who have signed in.
+-- {{name}}: an oracle. Anybody can ask it for outside data, and only one appointed agent can answer.
+-- aergo agent watches for the event Asked. It also publishes readings on a timer, and admits people who have signed in.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY, keeper TEXT NOT NULL, agent TEXT NOT NULL) CLOSED;
 
--- A request is known by its asker and the name that the asker gives it. It is open until it has a source.
+-- A request is keyed by its asker and the name that the asker gives it. It is open until told_by names a source.
 CREATE TABLE {{table}}_requests (
   asked_by TEXT,
   name     TEXT,
@@ -22,7 +22,7 @@ CREATE TABLE {{table}}_readings (about TEXT PRIMARY KEY, taken INTEGER NOT NULL,
 -- The hashes of the tokens that the agent has handed out.
 CREATE TABLE {{table}}_tokens (digest TEXT PRIMARY KEY, held_by TEXT NOT NULL, told_by TEXT NOT NULL, ends INTEGER NOT NULL) CLOSED;
 
--- Makes the caller the keeper, and the agent until they appoint another one.
+-- Makes the caller the keeper, who appoints the agent. The keeper is also the first agent.
 -- given: setup() by ada
 -- given: appoint('clerk') by ada
 -- given: ask('q1', 'price', 'bolt') by ben
@@ -30,7 +30,7 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (id, keeper, agent) VALUES (1, caller(), caller());
 END;
 
--- Says whose answers count from now on.
+-- Appoints the agent. Only the keeper may call it.
 -- case: appoint('robot') by ada
 -- emits: Appointed('robot')
 -- then: answer('ben', 'q1', '0.20', 'stock', 'a.1') by clerk  refuses only the agent
@@ -48,7 +48,7 @@ CREATE PRIVATE FUNCTION require_agent(source TEXT) AS
   REQUIRE source <> '' ELSE 'an answer names its source';
 END;
 
--- Asks the agent a question. The topic says which of its jobs is meant.
+-- Asks the agent a question. The topic selects one of the agent's jobs.
 -- case: ask('q2', 'price', 'nut') by ben
 -- emits: Asked('ben', 'q2', 'price', 'nut')
 -- case: ask('q1', 'price', 'nut') by ben  refuses you have a request q1 already
@@ -85,7 +85,7 @@ CREATE FUNCTION answer(asker TEXT, request TEXT, result TEXT, source TEXT, place
   EMIT Answered(asker, request, result, source);
 END;
 
--- Says why a request gets no answer.
+-- Closes a request with the reason why it cannot be answered.
 -- case: fail('ben', 'q1', 'nothing is found', 'stock', 'a.1') by clerk
 -- emits: Failed('ben', 'q1', 'nothing is found', 'stock')
 -- then: result('ben', 'q1')  refuses nothing is found
@@ -97,7 +97,7 @@ CREATE FUNCTION fail(asker TEXT, request TEXT, why TEXT, source TEXT, place TEXT
   EMIT Failed(asker, request, why, source);
 END;
 
--- The answer to a request, and NULL while it is open. One that has failed refuses, with the agent's words.
+-- Returns the answer to a request, or NULL while it is open. If the request failed, it refuses with the agent's reason.
 -- case: result('ben', 'q1')  answers null
 -- case: result('ben', 'q9')  refuses there is no such request
 CREATE FUNCTION result(asker TEXT, request TEXT) RETURNS TEXT AS
@@ -108,7 +108,7 @@ CREATE FUNCTION result(asker TEXT, request TEXT) RETURNS TEXT AS
   REQUIRE FALSE ELSE 'there is no such request';
 END;
 
--- Tells a reading that nobody has asked for, with its time in milliseconds. An older one never replaces a newer one.
+-- Publishes a reading without a request, with its time in milliseconds. An older reading never replaces a newer one.
 -- case: publish('gold', '2400', 'market', 1000) by clerk at 1970-01-01T00:01
 -- emits: Published('gold', '2400', 'market', 1000)
 -- then: publish('gold', '2300', 'market', 1000) by clerk  refuses as new already
@@ -127,14 +127,14 @@ CREATE FUNCTION publish(topic TEXT, reading TEXT, source TEXT, millis INTEGER) A
   EMIT Published(topic, reading, source, millis);
 END;
 
--- The newest reading of a topic. It refuses if that is older than so many seconds, as when the agent is away.
+-- Returns the newest reading of a topic. It refuses if the reading's age exceeds seconds, as when the agent is down.
 CREATE FUNCTION latest(topic TEXT, seconds INTEGER) RETURNS TEXT AS
   LET reading = (SELECT says FROM {{table}}_readings WHERE about = topic AND taken >= block_time() - seconds * 1000);
   REQUIRE reading IS NOT NULL ELSE 'there is no reading of ' || topic || ' that is so new';
   RETURN reading;
 END;
 
--- Notes for some minutes who holds the token with a hash.
+-- Records who holds the token with this hash. The token is valid for the given number of minutes.
 -- case: admit('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb', 'cy', 'staff', 60) by clerk
 -- emits: Admitted('cy', 'staff')
 -- then: holder('open sesame')  answers "cy"
@@ -149,7 +149,7 @@ CREATE FUNCTION admit(hash TEXT, person TEXT, source TEXT, minutes INTEGER) AS
   EMIT Admitted(person, source);
 END;
 
--- Who holds a token. This is a question, so the token enters no block. Never pass one to a function that writes.
+-- Returns who holds a token. It only reads, so the token enters no block. Never pass a token to a function that writes.
 CREATE FUNCTION holder(token TEXT) RETURNS TEXT AS
   LET person = (SELECT held_by FROM {{table}}_tokens WHERE digest = hex(sha256(token)) AND ends > block_time());
   REQUIRE person IS NOT NULL ELSE 'that token is not valid';

@@ -1,8 +1,8 @@
 -- {{name}}: an order book for any two tokens (ERC-20). The best price trades first, and at one price the oldest order.
--- Those trade whom the Directory gives the role trader. They approve contract:{{name}} for what they pay with first,
--- and withdraw what they get. A price is what one unit of the asset costs, in units of the money.
+-- Only members with the Directory role trader may trade. They first approve contract:{{name}} for the tokens that they
+-- pay, and withdraw the tokens that they get. A price is the cost of one unit of the asset, in units of the money token.
 
--- An order is known by its trader and the name that the trader gives it. Its turn is only its place in the queue.
+-- An order is keyed by its trader and the name that the trader gives it. turn is its position in the queue at its price.
 CREATE TABLE {{table}}_orders (
   trader   TEXT,
   id       TEXT,
@@ -29,8 +29,8 @@ CREATE TABLE {{table}}_orders (
 -- given: member ben {"roles":["trader"]}
 -- given: member cy {"roles":["trader"]}
 
--- Buys a quantity of an asset for at most a price, at the prices of those who sell. Answers with how much is
--- left, which waits in the book under the name.
+-- Buys a quantity of an asset at the sellers' prices, up to the given price. Returns the unfilled quantity, which
+-- stays in the book under the given name.
 -- case: sell('dear', 'tin', 2, 'coin', 6) by ben
 -- then: sell('first', 'tin', 2, 'coin', 5) by cy
 -- then: sell('second', 'tin', 2, 'coin', 5) by ben
@@ -62,8 +62,8 @@ CREATE FUNCTION buy(name TEXT, asset TEXT, quantity INTEGER, money TEXT, price I
   RETURN rest;
 END;
 
--- Sells a quantity of an asset for at least a price, at the prices of those who buy. Answers with how much is
--- left, which waits in the book under the name.
+-- Sells a quantity of an asset at the buyers' prices, down to the given price. Returns the unfilled quantity, which
+-- stays in the book under the given name.
 -- case: buy('low', 'tin', 2, 'coin', 4) by ada
 -- then: buy('high', 'tin', 2, 'coin', 6) by ada
 -- then: sell('a', 'tin', 3, 'coin', 5) by ben  answers 1
@@ -85,7 +85,7 @@ CREATE FUNCTION sell(name TEXT, asset TEXT, quantity INTEGER, money TEXT, price 
   RETURN rest;
 END;
 
--- Takes an order of the caller out of the book. The caller can withdraw what it has not traded.
+-- Cancels one of the caller's orders. The caller can then withdraw the tokens for its unfilled part.
 -- case: buy('a', 'tin', 3, 'coin', 5) by ada
 -- then: sell('b', 'tin', 1, 'coin', 5) by ben
 -- then: cancel('a') by ben  refuses you have no such order
@@ -107,8 +107,8 @@ CREATE PRIVATE FUNCTION admit(name TEXT, asset TEXT, quantity INTEGER, money TEX
     ELSE 'you have an order ' || name || ' already';
 END;
 
--- Trades a quantity between the caller and an order of the book, and answers with it. The order of somebody
--- who has lost the role is cancelled instead.
+-- Trades a quantity between the caller and an order in the book, and returns the quantity traded. If the order's
+-- owner has lost the role trader, the order is cancelled instead.
 -- given: sell('old', 'tin', 2, 'coin', 5) by cy
 -- given: member cy
 -- case: buy('a', 'tin', 1, 'coin', 5) by ada  answers 1
@@ -134,7 +134,7 @@ CREATE PRIVATE FUNCTION fill(owner TEXT, name TEXT, quantity INTEGER) RETURNS IN
   RETURN quantity;
 END;
 
--- Puts what is left of an order behind those of its price. It must not wait beside one that it could trade with.
+-- Queues the unfilled part of an order behind the others at its price. It refuses if the order could still trade.
 CREATE PRIVATE FUNCTION queue(name TEXT, wish TEXT, asset TEXT, quantity INTEGER, money TEXT, price INTEGER) AS
   IF quantity = 0 THEN
     RETURN;

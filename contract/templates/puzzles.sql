@@ -1,5 +1,5 @@
 -- puzzles: puzzles whose solutions back a candidate for one term, as stake does.
--- aergo network solve finds solutions. The template stake ends each term here, and passes the solvers' rewards on.
+-- aergo network solve finds solutions. The contract stake calls end_term here, and forwards the solvers' rewards.
 --
 -- Terms can be skipped, so this contract counts its own rounds. A solution that is submitted in round 5 backs its
 -- candidate in round 6, and its reward can be withdrawn from round 7 on.
@@ -13,7 +13,7 @@ CREATE TABLE puzzles_settings (
   worth      INTEGER NOT NULL
 ) CLOSED;
 
--- The current round and the one before. The seed is a hash of recent blocks, so nobody can solve ahead.
+-- The current and the previous round. The seed is a hash of recent blocks, so nobody can solve puzzles in advance.
 CREATE TABLE puzzles_rounds (id INTEGER PRIMARY KEY, seed BYTES NOT NULL, kind TEXT NOT NULL, difficulty INTEGER NOT NULL) CLOSED;
 
 -- A solver's last solution for a candidate. Each solution must come after it, so none counts twice.
@@ -25,7 +25,7 @@ CREATE TABLE puzzles_progress (
   PRIMARY KEY (solver, candidate)
 ) CLOSED;
 
--- All who solve for one candidate in one round are a pool. Solutions and reward fall as its members withdraw.
+-- The solvers for one candidate in one round form a pool. solved and reward decrease as its members withdraw.
 CREATE TABLE puzzles_pools (
   period    INTEGER,
   candidate TEXT,
@@ -45,9 +45,9 @@ CREATE TABLE puzzles_shares (solver TEXT, period INTEGER, candidate TEXT, solved
 -- given: stake.seat('ada', 1000) by ada
 -- given: stake.seat('ben', 1000) by ada
 
--- Sets the puzzles from the next term on. The kind is 'hash', whose difficulty is a number of zero bits, or 'network',
--- whose difficulty is the distance that is allowed. All solutions of a term together get a share of all backing, in
--- percent, but each at most its worth. So a single solution cannot take the whole share while nobody else solves.
+-- Sets the puzzles from the next term on. The kind is 'hash', whose difficulty is a number of leading zero bits, or
+-- 'network', whose difficulty is the largest allowed distance. A term's solutions together make up the given
+-- percentage of all backing, but each counts for at most new_worth. So a lone solution cannot take the whole share.
 -- case: puzzle('ada') by cy  refuses there are no puzzles yet
 -- then: end_term(1, x'01', 600) by contract:stake  answers []
 -- case: configure('hash', 22, 40, 100) by cy  refuses only an administrator
@@ -67,7 +67,7 @@ CREATE FUNCTION configure(new_kind TEXT, new_difficulty INTEGER, percent INTEGER
   INSERT INTO puzzles_settings (id, kind, difficulty, share, worth) VALUES (1, new_kind, new_difficulty, percent, new_worth);
 END;
 
--- The caller's puzzle for a candidate: [round, kind, difficulty, challenge, first attempt that is still open].
+-- Returns the caller's puzzle for a candidate: [round, kind, difficulty, challenge, lowest attempt still allowed].
 -- case: puzzle('ada') by cy  answers [1,"hash",3,"453dc1dbf9fd828ae5ec25d9247f45dccad1f7f01810c1adafd2d8a97f50fa48",0]
 -- case: puzzle('nobody') by cy  refuses nobody is not a candidate
 CREATE FUNCTION puzzle(backed TEXT) RETURNS LIST AS
@@ -112,8 +112,8 @@ CREATE FUNCTION submit(backed TEXT, of_round INTEGER, number INTEGER, weights LI
   EMIT Solved(caller(), backed);
 END;
 
--- Begins a round, and returns [candidate, backing] for the 128 pools of the last round that have solved the most.
--- staked is all stake. The more is solved, the less a solution counts, which keeps work at its share.
+-- Begins a round, and returns [candidate, backing] for the 128 pools of the last round with the most solutions.
+-- staked is the total stake. The more solutions there are, the less each counts, so work never exceeds its share.
 -- case: end_term(2, x'02', 600) by ada  refuses only the contract stake
 CREATE FUNCTION end_term(term INTEGER, new_seed BYTES, staked INTEGER) RETURNS LIST AS
   CALL checkStake();
@@ -143,7 +143,7 @@ CREATE FUNCTION end_term(term INTEGER, new_seed BYTES, staked INTEGER) RETURNS L
   RETURN result;
 END;
 
--- Adds tokens that stake has sent here to the reward of the pool that backs a candidate in this round.
+-- Adds tokens from the contract stake to the reward of the pool that backs a candidate in this round.
 -- case: credit('ada', 5) by contract:stake  refuses no work backs ada
 CREATE FUNCTION credit(backed TEXT, amount INTEGER) AS
   CALL checkStake();
@@ -203,9 +203,9 @@ CREATE PRIVATE FUNCTION describe(backed TEXT, of_round INTEGER) RETURNS LIST AS
   RETURN [of_round, r[2], r[3], challenge, iif(last[1] = of_round, last[2] + 1, 0)];
 END;
 
--- How far a neural network is from the targets of 24 samples, summed up. It has 4 inputs, 4 hidden units that pass on
--- only positive sums, and one output. A weight is a number of sixteenths, so the output and the distance are in 256ths.
--- The inputs and the target of a sample are five hexadecimal digits of a hash, less 8.
+-- Returns a neural network's total absolute error on 24 samples. The network has 4 inputs, 4 hidden ReLU units and
+-- one output. Weights are in sixteenths, so the output and the distance are in 256ths. The inputs and the target of
+-- a sample are five hexadecimal digits of a hash, each minus 8.
 CREATE PRIVATE FUNCTION distance(text TEXT, w LIST) RETURNS INTEGER AS
   REQUIRE length(w) = 20 ELSE 'a network has 20 weights';
   FOR weight IN w LOOP

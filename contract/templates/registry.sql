@@ -1,4 +1,4 @@
--- {{name}}: a registry of hashes and files, which says who has registered each, and when.
+-- {{name}}: a registry of hashes and files, which records who registered each, and when.
 -- An entry can be revoked by its owner. No function changes it otherwise, or deletes it.
 
 CREATE TABLE {{table}}_entries (
@@ -12,7 +12,7 @@ CREATE TABLE {{table}}_entries (
 -- This is the SHA-256 of "open sesame".
 -- given: register('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb') by ada
 
--- Registers a hash of 64 hexadecimal digits as the caller's, and answers with it as it is stored.
+-- Registers a hash of 64 hexadecimal digits for the caller, and returns the hash as it is stored.
 -- case: register('0x41EF4BB0B23661E66301AAC36066912DAC037827B4AE63A7B1165A5AA93ED4EB') by ben  refuses that is registered already
 -- case: register('41ef') by ben  refuses a hash has 64 hexadecimal digits
 CREATE FUNCTION register(hash TEXT) RETURNS TEXT AS
@@ -22,7 +22,7 @@ CREATE FUNCTION register(hash TEXT) RETURNS TEXT AS
   RETURN entry;
 END;
 
--- Registers a file as the caller's and keeps it. Answers with the hash by which aergo names the file.
+-- Registers and stores a file for the caller. Returns the hash by which aergo names the file.
 -- case: registerFile('a deed') by ben
 -- then: registerFile('a deed') by cy  refuses that is registered already
 -- case: registerFile(NULL) by ben  refuses there is no file
@@ -33,13 +33,13 @@ CREATE FUNCTION registerFile(file FILE) RETURNS TEXT AS
   RETURN entry;
 END;
 
--- The owner of a hash, or NULL if it is not registered or is revoked.
+-- Returns the owner of a hash, or NULL if the hash is not registered or is revoked.
 -- case: authenticate('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb')  answers "ada"
 CREATE FUNCTION authenticate(hash TEXT) RETURNS TEXT AS
   RETURN (SELECT owner FROM {{table}}_entries WHERE id = hex(unhex(hash)) AND revoked IS NULL);
 END;
 
--- The same of a file.
+-- Like authenticate, but for a file.
 -- case: authenticateFile('a deed')  answers null
 -- then: registerFile('a deed') by ben
 -- then: authenticateFile('a deed')  answers "ben"
@@ -48,8 +48,8 @@ CREATE FUNCTION authenticateFile(file FILE) RETURNS TEXT AS
   RETURN who;
 END;
 
--- The same of a secret whose SHA-256 is registered. Ask it as a question: a call that is recorded shows the
--- secret to everybody.
+-- Like authenticate, but for a secret whose SHA-256 is registered. Never record this call in a transaction: that
+-- would show the secret to everybody.
 -- case: authenticateSecret('open sesame')  answers "ada"
 -- case: authenticateSecret('open barley')  answers null
 CREATE FUNCTION authenticateSecret(secret TEXT) RETURNS TEXT AS
@@ -57,7 +57,7 @@ CREATE FUNCTION authenticateSecret(secret TEXT) RETURNS TEXT AS
   RETURN who;
 END;
 
--- Revokes an entry of the caller for ever.
+-- Permanently revokes one of the caller's entries.
 -- case: revoke('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb') by ben  refuses you have no such entry
 -- case: revoke('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb') by ada
 -- then: authenticateSecret('open sesame')  answers null

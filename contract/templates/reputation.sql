@@ -1,6 +1,6 @@
 -- reputation: the reputation of a network's delegates and candidates, from facts on the chain.
--- The template governor reports each term to it. Nodes rate each other, and trust flows along those ratings from the
--- delegates that make blocks. Uptime, trust and centrality are in millionths.
+-- The contract governor reports each term to it. Nodes rate each other, and trust flows along those ratings from
+-- the delegates that make blocks. Uptime, trust and centrality are in millionths.
 
 -- Totals over all terms, of everyone who has been a delegate or a ranked candidate.
 CREATE TABLE reputation_records (
@@ -28,8 +28,8 @@ CREATE TABLE reputation_ratings (rater TEXT, peer TEXT, score INTEGER NOT NULL, 
 -- Has a row while trust and centrality are still converging.
 CREATE TABLE reputation_pending (id INTEGER PRIMARY KEY CHECK (id = 1), iterations INTEGER NOT NULL) CLOSED;
 
--- Adds the report of a term to the totals. Its rows are [name, made, missed, convicted, originated], and those of
--- stakes are [name, backing], best first.
+-- Adds the report of a term to the totals. The rows of report are [name, made, missed, convicted, originated]. The
+-- rows of stakes are [name, backing], best first.
 -- case: record(1, [], []) by ada  refuses only the governor
 -- case: record(1, [['ada', 3, 1, false, 5], ['ben', 4, 0, false, 0]], [['ada', 70], ['cy', 20], ['dan', 10]]) by contract:governor
 -- has: reputation_records {"name":"ada","terms":1,"uptime":750000,"originated":5,"backing":70}
@@ -103,10 +103,10 @@ CREATE FUNCTION rate(who TEXT, rating INTEGER) AS
   CALL restart();
 END;
 
--- Brings trust and centrality closer to their fixed point, and returns the number of iterations that remain. Each term
--- does that too, so this is only for callers who cannot wait.
+-- Brings trust and centrality closer to their fixed point, and returns the number of iterations that remain. The
+-- end of each term does that too, so call it only if you cannot wait.
 --
--- A ring of newcomers gains nothing by rating itself:
+-- A ring of newcomers gains nothing by rating each other:
 -- case: rate('cy', 100) by ben
 -- then: rate('ben', 100) by cy
 -- then: refresh()  answers 0
@@ -134,10 +134,10 @@ CREATE FUNCTION refresh() RETURNS INTEGER AS
   RETURN due;
 END;
 
--- One step of EigenTrust (Kamvar, Schlosser and Garcia-Molina, 2003); returns whether it changed nothing. Each node
--- passes four fifths of its trust on, in proportion to its ratings. The rest, and all that rounding loses, goes in
--- equal parts to the delegates that made blocks. Trust enters nowhere else, so a group that no trusted node rates
--- stays at zero however its members rate each other.
+-- Runs one step of EigenTrust (Kamvar, Schlosser and Garcia-Molina, 2003), and reports whether nothing changed.
+-- Each node passes on four fifths of its trust, in proportion to its ratings. The rest, with any rounding loss,
+-- goes in equal parts to the delegates that made blocks. Trust enters nowhere else, so a group that no trusted node
+-- rates stays at zero however its members rate each other.
 CREATE PRIVATE FUNCTION iterate() RETURNS BOOLEAN AS
   LET before = [SELECT trust FROM reputation_nodes];
   LET inflows = [
@@ -157,7 +157,7 @@ CREATE PRIVATE FUNCTION iterate() RETURNS BOOLEAN AS
   RETURN before = [SELECT trust FROM reputation_nodes];
 END;
 
--- Centrality is the trust of all peers with which a node is connected, that is, which it rates and which rate it.
+-- A node's centrality is the total trust of the peers that it rates and that also rate it.
 CREATE PRIVATE FUNCTION measureCentrality() AS
   UPDATE reputation_nodes SET centrality = 0 WHERE centrality > 0;
   FOR c IN (
@@ -184,7 +184,7 @@ CREATE PRIVATE FUNCTION updateNodes(present LIST, producers LIST) AS
   END LOOP;
 END;
 
--- Each iteration leaves four fifths of the error, so 60 of them leave less than rounding does.
+-- Each iteration leaves four fifths of the error, so after 60 the error is smaller than the rounding error.
 CREATE PRIVATE FUNCTION restart() AS
   DELETE FROM reputation_pending WHERE id = 1;
   INSERT INTO reputation_pending (id, iterations) VALUES (1, 60);

@@ -1,8 +1,8 @@
 -- {{name}}: an account of several signers, which pays out tokens (ERC-20) or makes any call once a quorum has approved.
--- It has what is transferred to contract:{{name}}. The person who sets it is its only signer, until they appoint others.
+-- It owns the tokens that are sent to contract:{{name}}. Whoever sets it is the only signer, until they appoint others.
 --
--- A motion has a name, and passes once. Each signer repeats all its terms, and only equal terms count together.
--- So nobody approves what they have not seen, whatever the name means on another branch.
+-- A motion has a name, and passes at most once. Each signer repeats all its details, and only identical approvals count
+-- together. So nobody approves something that they have not seen, even if the name has another meaning on another branch.
 
 CREATE TABLE {{table}}_about (
   id      INTEGER PRIMARY KEY CHECK (id = 1),
@@ -11,12 +11,12 @@ CREATE TABLE {{table}}_about (
   needed  INTEGER NOT NULL CHECK (needed > 0)
 ) CLOSED;
 
--- An approval that is retracted stays without terms, so that an old signature does not bring it back.
+-- A retracted approval keeps its row, with approved set to NULL, so that an old signature cannot restore it.
 CREATE TABLE {{table}}_approvals (name TEXT, member TEXT, approved LIST, PRIMARY KEY (name, member)) CLOSED;
 
 CREATE TABLE {{table}}_passed (name TEXT PRIMARY KEY, approved LIST NOT NULL) CLOSED;
 
--- Makes the caller the one signer. The time tells the account from those of its name in other repositories.
+-- Makes the caller the only signer. The time distinguishes the account from others of the same name in other repositories.
 -- given: contract coin from token
 -- given: setup() by ada
 -- given: coin.setup() by ada
@@ -27,7 +27,7 @@ CREATE UPGRADE FUNCTION setup() AS
     VALUES (1, self() || ' of ' || block_time(), [caller()], 1);
 END;
 
--- Approves a payment, and makes it if that completes the quorum. Answers whether it has.
+-- Approves a payment, and makes it if that completes the quorum. Reports whether the payment was made.
 -- case: pay('rent', 'coin', 'dan', 30) by ada  answers false
 -- then: pay('rent', 'coin', 'dan', 30) by ada  answers false
 -- then: pay('rent', 'coin', 'eve', 30) by ben  answers false
@@ -42,8 +42,8 @@ CREATE FUNCTION pay(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETU
   RETURN passes;
 END;
 
--- Approves a call of any function, and makes it in the account's name if that completes the quorum. Answers whether
--- it has. The event Executed has the function's answer. It needs edition 3.
+-- Approves a call of any function, and makes it on behalf of the account if that completes the quorum. Reports
+-- whether the call was made. The event Executed carries the function's result. This function needs edition 3.
 -- case: execute('allow', 'coin', 'approve', ['dan', 5]) by ada  answers false
 -- then: execute('allow', 'coin', 'approve', ['dan', 6]) by ben  answers false
 -- then: coin.allowance(self(), 'dan')  answers 0
@@ -65,8 +65,8 @@ CREATE FUNCTION execute(motion TEXT, target TEXT, action TEXT, arguments LIST) R
   RETURN passes;
 END;
 
--- Approves other signers and their quorum, and appoints them if that completes the present quorum. Answers
--- whether it has. Approvals of those who are no signers any more do not count.
+-- Approves a new list of signers and their quorum, and appoints them if that completes the current quorum. Reports
+-- whether they were appointed. Approvals by former signers no longer count.
 -- case: pay('rent', 'coin', 'dan', 30) by cy
 -- then: appoint('cy leaves', ['ada', 'ben'], 2) by ada  answers false
 -- then: appoint('cy leaves', ['ada', 'ben'], 2) by ben  answers true
@@ -89,7 +89,7 @@ CREATE FUNCTION appoint(motion TEXT, signers LIST, quorum INTEGER) RETURNS BOOLE
   RETURN passes;
 END;
 
--- Takes back the caller's approval of a motion, also one that they have signed and nobody has brought yet.
+-- Withdraws the caller's approval of a motion, including a signed approval that nobody has submitted yet.
 -- case: pay('rent', 'coin', 'dan', 30) by ada
 -- then: retract('rent') by ada
 -- then: pay('rent', 'coin', 'dan', 30) by ben  answers false
@@ -98,7 +98,7 @@ CREATE FUNCTION retract(motion TEXT) AS
   EMIT Retracted(motion, caller());
 END;
 
--- The text that a signer signs for paySigned.
+-- Returns the text that a signer signs for paySigned.
 -- given: {{table}}_about {"id":1,"account":"test","members":["ada","ben","cy"],"needed":2}
 -- case: paymentText('rent', 'coin', 'dan', 30)  answers "aergo payment\ntest\nrent\ncoin\ndan\n30"
 CREATE FUNCTION paymentText(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS TEXT AS
@@ -109,8 +109,8 @@ CREATE FUNCTION paymentText(motion TEXT, token TEXT, receiver TEXT, amount INTEG
     || br || motion || br || token || br || receiver || br || amount;
 END;
 
--- Does what pay does, for a signer who has signed paymentText elsewhere with their key in the Directory. Anybody
--- may bring the signature, in hexadecimal digits.
+-- Like pay, but for a signer who has signed paymentText elsewhere, with their key in the Directory. Anybody may
+-- submit the signature, in hexadecimal.
 -- given: member cy {"key":"5bed16b5a67f3608efb08cc1fbddf97f1cc5dead516c95db877d8f4ca18bc1c0"}
 -- case: paySigned('rent', 'coin', 'dan', 31, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses that is not the signature of cy
 -- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  answers false
@@ -141,7 +141,7 @@ RETURNS BOOLEAN AS
   RETURN passes;
 END;
 
--- Notes an approval, and answers whether the motion passes by it.
+-- Records an approval, and reports whether the motion now passes.
 CREATE PRIVATE FUNCTION approve(signer TEXT, motion TEXT, terms LIST) RETURNS BOOLEAN AS
   CALL note(signer, motion, terms);
   EMIT Approved(motion, signer, terms);

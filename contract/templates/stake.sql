@@ -1,14 +1,14 @@
--- stake: candidates and their backers, who lock tokens for terms, choose the delegates of a network and share its rewards.
--- It has to be set as stake, after treasury, which has its settings. It counts only the terms that the governor ends, so no
--- stake expires while the network rests.
+-- stake: candidates and their backers lock tokens for some terms, to elect a network's delegates and share its rewards.
+-- Set it under the name stake, after treasury, which holds its settings. It counts only the terms that the governor
+-- ends, so no stake expires while the network is idle.
 --
--- The end of a term visits candidates, never backers. Each candidate has a ratio: all that one unit of weight has earned so
--- far. A stake is a list of steps, each of which adds to its weight, or takes from it, when a term begins. The steps of all
--- stakes are summed in stake_steps, where the ratio is noted as they take effect. So a stake of 30 that begins at a ratio of
--- 2 and ends at 5 has earned 30 * (5 - 2), whenever its backer asks. This is the fee distribution "F1" of Cosmos.
+-- Ending a term loops over candidates, never over all backers. Each candidate has a ratio: the total that one unit of
+-- weight has earned so far. A stake is a list of steps, each of which changes its weight when a term begins. stake_steps
+-- sums the steps of all stakes, and records the ratio at which they take effect. So a stake of 30 that begins at a ratio
+-- of 2 and ends at 5 has earned 30 * (5 - 2), no matter when it is withdrawn. This is the "F1" fee distribution of Cosmos.
 
--- elects is false while the Directory's votes are in force. undivided is the rest of earlier terms' rewards. Seats, tiers and
--- absence_slots are the settings with which this term began.
+-- elects is false while the Directory's votes are in force. undivided is left over from earlier terms' rewards.
+-- seats, tiers and absence_slots are the settings with which this term began.
 CREATE TABLE stake_about (
   id            INTEGER PRIMARY KEY CHECK (id = 1),
   token         TEXT NOT NULL DEFAULT 'treasury',
@@ -21,8 +21,8 @@ CREATE TABLE stake_about (
   absence_slots INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
--- Everybody who has been a candidate. The standing is running, resigned, outbid, absent, convicted or dissolved. The weight is
--- that of this term for those who run, and for others that of the term counted_in. unpaid is what the backers have yet to withdraw.
+-- Everybody who has been a candidate. standing is running, resigned, outbid, absent, convicted or dissolved. weight is for
+-- this term if the candidate is running, and otherwise for the term counted_in. unpaid is the rewards not yet withdrawn.
 CREATE TABLE stake_candidates (
   name            TEXT PRIMARY KEY,
   standing        TEXT NOT NULL,
@@ -35,9 +35,9 @@ CREATE TABLE stake_candidates (
   penalty         INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
--- The candidates who run, at most 200. Backing is weight and work. A backup has tier 0. Before the term since, a candidate has
--- rank 0 too, and their own stake as backing. Absence keeps a candidate out of the tiers above best_tier. missed counts
--- the missed turns in earlier terms, since the last term in which they made a block.
+-- The running candidates, at most 200. backing is weight plus work. A backup has tier 0. since is a candidate's first term;
+-- before it, their rank is 0 and their backing is their own stake. best_tier is the highest tier that they may reach, which
+-- absence lowers. missed counts the turns missed in earlier terms, since the last term in which they made a block.
 CREATE TABLE stake_ranks (
   name      TEXT PRIMARY KEY,
   rank      INTEGER NOT NULL DEFAULT 0,
@@ -49,8 +49,8 @@ CREATE TABLE stake_ranks (
   missed    INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
--- A candidate's own stake has no last term while they run. Weight, ratio and fraction, the earnings below one unit, are those
--- of the last payment, and steps has the later changes of weight, each as [term, change].
+-- A running candidate's own stake has no last_term. weight, ratio and fraction (earnings below one unit) are as of
+-- the last payment. steps lists the later changes of weight, each as [term, change].
 CREATE TABLE stake_stakes (
   candidate    TEXT,
   backer       TEXT,
@@ -97,8 +97,8 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO stake_about (id, founded) VALUES (1, block_time());
 END;
 
--- Takes stakes in another token (ERC-20), where backers approve contract:stake first. Rewards stay in the treasury's token.
--- Only the founder does, before the first stake.
+-- Makes stakes use another token (ERC-20), which backers must first approve contract:stake to spend. Rewards stay
+-- in the treasury's token. Only the founder may call it, before the first stake.
 -- given: contract gold from token
 -- given: gold.setup() by ada
 -- given: gold.mint('ada', 50) by ada
@@ -118,9 +118,9 @@ CREATE FUNCTION use_token(contract TEXT) AS
   UPDATE stake_about SET token = iif(contract LIKE 'contract:%', substr(contract, 10), contract) WHERE id = 1;
 END;
 
--- Makes somebody a candidate, with a commission of 10 % and tokens of the caller as their own stake. That counts at once, and
--- replaces the Directory's votes. Only the founder does, until the first term ends. Without it, those votes stay in force until
--- more than two thirds of the delegates run here, so that the first stranger to do so does not get the network.
+-- Makes a person a candidate at once, with up to 10% commission and the caller's tokens as their own stake. Only the founder
+-- may call it, until the first term ends. It overrides the Directory's votes, which otherwise stay in force until more than
+-- two thirds of the delegates are candidates here, so that the first stranger to run cannot take over the network.
 -- case: nominate(500, 0) by eve
 -- then: end_term(1, [['ada', 1, 0, FALSE, 0], ['dan', 1, 0, FALSE, 0]], x'00', 10) by contract:governor
 -- then: delegates()  answers []
@@ -146,20 +146,20 @@ CREATE FUNCTION seat(who TEXT, amount INTEGER) AS
   CALL rank();
 END;
 
--- The number of this term.
+-- Returns the number of the current term.
 -- case: term()  answers 1
 CREATE REENTRANT FUNCTION term() RETURNS INTEGER AS
   RETURN (SELECT term FROM stake_about WHERE id = 1);
 END;
 
--- The candidates of this term, best first, with the backups. Of two with equal backing, the one who has run for longer comes
--- first, and then the first name.
+-- Returns this term's candidates, best first, including the backups. Ties in backing go to the candidate who has
+-- run for longer, and then to the name that sorts first.
 -- case: delegates()  answers ["ada","ben","cy"]
 CREATE FUNCTION delegates() RETURNS LIST AS
   RETURN [SELECT name FROM stake_ranks WHERE rank > 0 ORDER BY rank];
 END;
 
--- How many candidates have a seat in this term.
+-- Returns how many candidates have a seat in this term.
 -- case: seats()  answers 3
 -- case: treasury.configure('seat_growth', 2) by ada
 -- then: end_term(1, [], x'00', 0) by contract:governor after 364 days
@@ -172,8 +172,8 @@ CREATE FUNCTION seats() RETURNS INTEGER AS
   RETURN (SELECT seats FROM stake_about WHERE id = 1);
 END;
 
--- The delegates in a report of this term so far who give way to backups at once: those who no longer run, and those who are
--- absent in the lowest tier. The end of the term judges them.
+-- Returns the delegates whom backups replace at once, given a report of the term so far: delegates who are no
+-- longer running, and absent delegates of the lowest tier. Penalties wait until the term ends.
 -- case: unseat([['ada', 1, 0, FALSE, 0], ['ben', 1, 0, FALSE, 0], ['cy', 4, 5, FALSE, 0], ['dan', 1, 0, FALSE, 0]])  answers ["cy","dan"]
 -- case: unseat([['ada', 0, 9, FALSE, 0], ['ben', 1, 0, FALSE, 0], ['cy', 5, 5, FALSE, 0], ['dan', 1, 0, FALSE, 0]])  answers ["dan"]
 -- case: unseat([['ada', 9, 0, FALSE, 0], ['ben', 0, 9, FALSE, 0], ['cy', 0, 9, FALSE, 0]])  answers []
@@ -193,14 +193,14 @@ CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
   RETURN leaving;
 END;
 
--- Whether somebody runs, and so can be backed.
+-- Reports whether a person is a running candidate, and so can be backed.
 -- case: is_candidate('ben')  answers true
 CREATE REENTRANT FUNCTION is_candidate(who TEXT) RETURNS BOOLEAN AS
   RETURN EXISTS (SELECT 1 FROM stake_ranks WHERE name = who);
 END;
 
--- Makes the caller a candidate, or adds to their own stake, which stays locked until they resign. The commission is the percentage
--- of each reward that they keep; their stakes and those of their backers share the rest. Both count from the next term on.
+-- Makes the caller a candidate, or adds to their own stake, which stays locked until they resign. percent is the commission
+-- that they keep from each reward; all stakes on them share the rest. Stake and commission count from the next term on.
 -- case: nominate(25, 20) by dan
 -- emits: Nominated('dan', 25, 20)
 -- then: delegates()  answers ["ada","ben","cy"]
@@ -242,7 +242,7 @@ CREATE PRIVATE FUNCTION enlist(who TEXT, added INTEGER, percent INTEGER, first I
     FOR missed IN (SELECT term FROM stake_steps WHERE candidate = who AND term > counted AND term < first) LOOP
       CALL takeStep(who, missed.term);
     END LOOP;
-    -- Whoever returns begins in the lowest tier, or resigning would undo a demotion.
+    -- A returning candidate begins in the lowest tier. Otherwise resigning would undo a demotion.
     INSERT INTO stake_ranks (name, backing, since, best_tier) VALUES (who, own, first, iif(was IS NULL, 1, 10));
   END IF;
 
@@ -252,7 +252,7 @@ CREATE PRIVATE FUNCTION enlist(who TEXT, added INTEGER, percent INTEGER, first I
   CALL collect(added);
 END;
 
--- Once the list is full, a newcomer's own stake has to exceed all the backing of the last candidate, who leaves.
+-- If the list is full, a newcomer's own stake must exceed the total backing of the last candidate, who then leaves.
 -- case: makeRoom(20, 3) by aergo.links  refuses 3 candidates run already, so a stake has to be above 20
 -- then: makeRoom(21, 3) by aergo.links
 -- emits: Left('cy', 'outbid')
@@ -289,10 +289,10 @@ CREATE FUNCTION resign() AS
   CALL rank();
 END;
 
--- Ends all candidacies and all locks, so that backers can withdraw. It is for a network whose delegates have voted the governor
--- out, since no term ends there. It counts more terms as passed than a stake, its unbonding and a penalty can last together.
--- Only an administrator does this, who could as well replace this contract. It answers false if it has to be called again, since one
--- call ends at most 100 candidacies.
+-- Ends all candidacies and locks, so that backers can withdraw. Use it after the delegates have voted the governor
+-- out, when terms no longer end. It skips more terms than a stake, its unbonding and a penalty can last together.
+-- Only administrators may call it, since they could replace this contract anyway. One call ends at most 100
+-- candidacies, and returns false if it must be called again.
 -- given: member ada {"may":"admin"}
 -- case: back('cy', 15, 1000000) by eve
 -- then: end_term(1, [], x'00', 0) by contract:governor
@@ -320,8 +320,8 @@ CREATE FUNCTION dissolve() RETURNS BOOLEAN AS
   RETURN done;
 END;
 
--- Backs a candidate with tokens of the caller, for so many terms from the next one on. The tokens stay locked for unbonding_terms
--- more, and then come back. Backing the same candidate again renews the whole stake.
+-- Backs a candidate with the caller's tokens for the given number of terms, from the next term on. The tokens stay
+-- locked for unbonding_terms more, and are then returned. Backing the same candidate again renews the whole stake.
 -- case: back('cy', 15, 1) by eve
 -- emits: Backed('cy', 'eve', 15, 2)
 -- then: end_term(1, [], x'00', 0) by contract:governor
@@ -341,8 +341,8 @@ CREATE FUNCTION back(who TEXT, amount INTEGER, terms INTEGER) AS
   CALL collect(amount);
 END;
 
--- Keeps the caller's stake with a candidate for at least so many more terms. With a half_life, its weight halves whenever that
--- many terms have passed, and a renewal restores it from the next term on.
+-- Keeps the caller's stake on a candidate for at least the given number of further terms. If half_life is set, a
+-- stake's weight halves after every half_life terms, and a renewal restores it from the next term on.
 -- case: treasury.configure('half_life', 1) by ada
 -- then: back('cy', 16, 2) by eve
 -- then: end_term(1, [], x'00', 0) by contract:governor
@@ -369,8 +369,8 @@ CREATE PRIVATE FUNCTION extend(who TEXT, added INTEGER, terms INTEGER) AS
   EMIT Backed(who, caller(), added, last);
 END;
 
--- Adds to a stake, and replaces its future: it has its full weight in the term first, and none after the term last, which is
--- NULL for a stake without an end. The twentieth halving leaves no weight. A lock never gets shorter.
+-- Adds to a stake and replaces its future steps. It has its full weight in the term first, and no weight after the term
+-- last, which is NULL for a stake without an end. The twentieth halving leaves no weight. A lock never gets shorter.
 CREATE PRIVATE FUNCTION schedule(who TEXT, owner TEXT, added INTEGER, first INTEGER, last INTEGER) AS
   IF NOT EXISTS (SELECT 1 FROM stake_stakes WHERE candidate = who AND backer = owner) THEN
     INSERT INTO stake_stakes (candidate, backer, steps) VALUES (who, owner, []);
@@ -421,7 +421,7 @@ CREATE PRIVATE FUNCTION addStep(who TEXT, begins INTEGER, delta INTEGER) AS
   END IF;
 END;
 
--- Changes a candidate's weight by the steps of a term, and notes the ratio from which they count.
+-- Applies a term's steps to a candidate's weight, and records the ratio at which they take effect.
 CREATE PRIVATE FUNCTION takeStep(who TEXT, begins INTEGER) AS
   FOR step IN (SELECT change FROM stake_steps WHERE candidate = who AND term = begins) LOOP
     UPDATE stake_candidates SET weight = weight + step.change WHERE name = who;
@@ -429,7 +429,7 @@ CREATE PRIVATE FUNCTION takeStep(who TEXT, begins INTEGER) AS
   END LOOP;
 END;
 
--- The rewards that a backer can withdraw.
+-- Returns the rewards that a backer can withdraw.
 -- given: back('ada', 60, 1) by eve
 -- given: end_term(1, [], x'00', 0) by contract:governor
 -- case: end_term(2, [['ada', 9, 0, FALSE, 0], ['ben', 9, 0, FALSE, 0]], x'00', 203) by contract:governor
@@ -446,8 +446,8 @@ CREATE FUNCTION earned(who TEXT, owner TEXT) RETURNS INTEGER AS
   RETURN position[1];
 END;
 
--- A stake as of this term: the whole units that it has earned, the fraction, its weight, its candidate's ratio, and the steps
--- to come. The steps of a candidate who has left are taken late or never, but neither does their ratio change meanwhile.
+-- Returns a stake as of this term: [whole units earned, fraction, weight, candidate's ratio, future steps]. The steps of
+-- a candidate who has left are applied late or never, which is harmless because their ratio does not change meanwhile.
 CREATE PRIVATE FUNCTION positionOf(who TEXT, owner TEXT) RETURNS LIST AS
   LET now = CALL term();
   LET unit = CALL scale();
@@ -470,8 +470,8 @@ CREATE PRIVATE FUNCTION positionOf(who TEXT, owner TEXT) RETURNS LIST AS
   RETURN [0];
 END;
 
--- Ratios and fractions count in 10^-48 units. A ratio is rounded up, so that three equal stakes get exactly 1 each of 3. All
--- that this adds stays far below one unit, since a stake has at most 30 digits. So no backer is paid with another's tokens.
+-- Ratios and fractions are in units of 10^-48. A ratio is rounded up, so that three equal stakes get exactly 1 each out of
+-- 3. The excess stays far below one unit, since a stake has at most 30 digits. So no backer is paid with another's tokens.
 CREATE PRIVATE FUNCTION scale() RETURNS INTEGER AS
   RETURN 1000000000000000000000000000000000000000000000000;
 END;
@@ -489,8 +489,8 @@ CREATE PRIVATE FUNCTION payEarnings(who TEXT, owner TEXT) RETURNS INTEGER AS
   RETURN due;
 END;
 
--- Pays the caller what their stake on a candidate has earned, and answers with that amount. It also returns a stake whose lock
--- has ended. The end of a term does both by itself, but for only 50 stakes.
+-- Pays the caller the rewards of their stake on a candidate, and returns that amount. It also pays back a stake
+-- whose lock has ended. The end of a term does both automatically, for at most 50 stakes whose locks have ended.
 -- given: stake_stakes {"candidate":"cy","backer":"dan","amount":5,"last_term":0,"locked_until":1,"steps":[]}
 -- case: withdraw('cy') by dan  answers 0
 -- then: treasury.balanceOf('dan')  answers 1005
@@ -510,13 +510,13 @@ CREATE FUNCTION withdraw(who TEXT) RETURNS INTEGER AS
   RETURN paid;
 END;
 
--- The last term in which a stake is locked, with any penalty of its candidate. NULL for the own stake of a candidate who runs.
+-- Returns the last term in which a stake is locked, including any penalty. It is NULL for a running candidate's own stake.
 CREATE FUNCTION lockedUntil(who TEXT, owner TEXT) RETURNS INTEGER AS
   RETURN (SELECT locked_until FROM stake_stakes WHERE candidate = who AND backer = owner AND last_term IS NOT NULL)
     + (SELECT penalty FROM stake_candidates WHERE name = who);
 END;
 
--- Returns a stake whose earnings are paid. Its fraction stays behind, and goes to the candidate after the last stake.
+-- Pays back a stake whose rewards are paid. Leftover fractions go to the candidate when the last stake is released.
 CREATE PRIVATE FUNCTION release(who TEXT, owner TEXT) AS
   LET until = CALL lockedUntil(who, owner);
   LET currency = (SELECT token FROM stake_about WHERE id = 1);
@@ -539,7 +539,7 @@ CREATE PRIVATE FUNCTION release(who TEXT, owner TEXT) AS
   END IF;
 END;
 
--- Takes tokens of the caller. The balance tells whether all have arrived: a token may answer false, or keep a fee.
+-- Collects the caller's tokens. It checks the balance, because a token may return false or keep a fee.
 CREATE PRIVATE FUNCTION collect(amount INTEGER) AS
   LET currency = (SELECT token FROM stake_about WHERE id = 1);
   IF amount > 0 AND currency = 'treasury' THEN
@@ -552,7 +552,7 @@ CREATE PRIVATE FUNCTION collect(amount INTEGER) AS
   END IF;
 END;
 
--- Whether this contract has the tokens for all stakes and all rewards that it owes. It takes about 22 steps for each stake.
+-- Reports whether this contract holds enough tokens for all stakes and unpaid rewards. It takes about 22 steps per stake.
 CREATE FUNCTION check_funds() RETURNS BOOLEAN AS
   LET currency = (SELECT token FROM stake_about WHERE id = 1);
   LET staked = coalesce((SELECT sum(amount) FROM stake_stakes), 0);
@@ -562,8 +562,8 @@ CREATE FUNCTION check_funds() RETURNS BOOLEAN AS
   RETURN for_stakes >= staked AND for_rewards >= owed + iif(currency = 'treasury', staked, 0);
 END;
 
--- Removes a delegate who has signed twice, for good, and moves the others up. All stakes on them stay locked for penalty_terms
--- longer. Nothing is burned.
+-- Permanently removes a delegate who has signed twice, and moves the others up. All stakes on that delegate stay
+-- locked for penalty_terms longer. No tokens are burned.
 -- case: nominate(10, 0) by dan
 -- then: end_term(2, [], x'00', 0) by contract:governor
 -- then: convict('ada') by contract:governor
@@ -604,8 +604,8 @@ CREATE PRIVATE FUNCTION dismiss(who TEXT, why TEXT) AS
   EMIT Left(who, why);
 END;
 
--- Divides a term's income among the delegates of the report, judges them, and ranks the candidates for the next term. Answers
--- with the backing of the ended term, as [name, amount], best first.
+-- Divides a term's income among the delegates in the report, penalizes absent and convicted delegates, and ranks
+-- the candidates for the next term. Returns [name, backing] for each candidate of the ended term, best first.
 -- case: end_term(2, [], x'00', 0) by contract:governor  answers [["ada",90],["ben",20],["cy",20]]
 -- case: end_term(2, [], x'00', 0) by ada  refuses only the governor
 CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income INTEGER) RETURNS LIST AS
@@ -623,7 +623,7 @@ CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income I
   LET counted = CALL excuseOutage(report);
   TRY
     CALL divide(counted, income);
-  CATCH (why) -- which only puzzles can cause, so the stakes get the solvers' part
+  CATCH (why) -- only the contract puzzles can fail here, so the stakes get the solvers' part
     EMIT Skipped('puzzles', why);
     UPDATE stake_ranks SET work = 0 WHERE work > 0;
     CALL divide(counted, income);
@@ -639,9 +639,9 @@ CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income I
   RETURN backed;
 END;
 
--- Gives each tier an equal share, and its seats equal parts of that, rounded down. A delegate without a tier, such as one whom
--- the engine has not yet replaced, is added to the lowest. The parts of seats that were empty or absent, or missed all their turns,
--- join the next term's.
+-- Gives each tier an equal share, split equally among its seats and rounded down. A delegate without a tier, such
+-- as one whom the engine has not replaced yet, counts in the lowest tier. The shares of empty seats, and of
+-- delegates who were convicted, were absent or missed all their turns, carry over to the next term.
 -- case: divide([['ada', 1, 0, FALSE, 0], ['ben', 0, 1, FALSE, 0], ['cy', 0, 0, FALSE, 0]], 400) by aergo.links
 -- lacks: stake_rewards {"term":2,"delegate":"ben"}
 -- has: stake_about {"undivided":100}
@@ -676,8 +676,8 @@ CREATE PRIVATE FUNCTION divide(report LIST, income INTEGER) AS
   DELETE FROM stake_rewards WHERE term = now - 100;
 END;
 
--- Splits a delegate's share. What the commission leaves, rounded down, goes to solvers by their work, rounded down, and the rest
--- of it to the stakes. The delegate gets all that nobody else does.
+-- Splits a delegate's share. After the commission, solvers get a part in proportion to their work, and the stakes
+-- get the rest. Parts are rounded down, and the delegate keeps the remainder.
 CREATE PRIVATE FUNCTION reward(who TEXT, level INTEGER, share INTEGER) AS
   LET now = CALL term();
   LET worked = coalesce((SELECT work FROM stake_ranks WHERE name = who), 0);
@@ -707,7 +707,7 @@ CREATE PRIVATE FUNCTION reward(who TEXT, level INTEGER, share INTEGER) AS
     VALUES (now, who, level, staked + worked, kept, for_stakes, for_solvers);
 END;
 
--- An absent delegate drops by a tier until they are present for a term, and leaves from the lowest tier.
+-- Moves each absent delegate down one tier until they are present for a term. Absence in the lowest tier ends the candidacy.
 -- case: nominate(10, 0) by dan
 -- then: back('ada', 1, 9) by eve
 -- then: judge([['ada', 4, 5, FALSE, 0], ['ben', 5, 5, FALSE, 0], ['cy', 0, 4, FALSE, 0]]) by aergo.links
@@ -740,8 +740,8 @@ CREATE PRIVATE FUNCTION judge(report LIST) AS
   UPDATE stake_about SET elects = elects OR 3 * running > 2 * length(report) WHERE id = 1;
 END;
 
--- The report without its missed turns, if a third of the delegates have missed more than they have made. The network was then down
--- as a whole, as it is until most founders have started their nodes, and a delegate that was up could not have been heard.
+-- Returns the report, with missed turns cleared if at least a third of the delegates missed more turns than they made blocks.
+-- The whole network was then down, as it is until most founders have started their nodes, so no delegate is to blame.
 -- case: end_term(2, [['ada', 14, 0, FALSE, 0], ['ben', 1, 12, FALSE, 0], ['cy', 0, 7, FALSE, 0]], x'00', 0) by contract:governor
 -- has: stake_ranks {"name":"cy","rank":3,"missed":0}
 CREATE PRIVATE FUNCTION excuseOutage(report LIST) RETURNS LIST AS
@@ -760,8 +760,8 @@ CREATE PRIVATE FUNCTION excuseOutage(report LIST) RETURNS LIST AS
   RETURN excused;
 END;
 
--- Missed turns add up over terms until the delegate makes a block, because one term may have too few: dpos skips an absent
--- delegate, instant seldom lets it lead, and a network that mostly rests has few turns at all.
+-- Missed turns add up across terms until the delegate makes a block, because one term may have too few turns: the
+-- engine dpos skips an absent delegate, instant seldom lets it lead, and a mostly idle network has few turns at all.
 -- case: judge([['cy', 0, 4, FALSE, 0]]) by aergo.links
 -- then: judge([['cy', 0, 0, FALSE, 0]]) by aergo.links
 -- then: isAbsent(['cy', 1, 2]) by aergo.links  answers false
@@ -776,7 +776,7 @@ CREATE PRIVATE FUNCTION isAbsent(line LIST) RETURNS BOOLEAN AS
   RETURN (SELECT absence_slots BETWEEN 1 AND earlier + line[3] FROM stake_about WHERE id = 1);
 END;
 
--- The seats grow after each 365 days since this contract was set, up to the 128 that a network can have.
+-- Loads this term's settings. Seats grow by seat_growth every 365 days after setup, up to a network's limit of 128.
 CREATE PRIVATE FUNCTION readSettings() AS
   LET years = CALL part(greatest(0, block_time() - (SELECT founded FROM stake_about WHERE id = 1)), 1, 365 * 86400000);
   LET growth = years * (SELECT value FROM treasury_settings WHERE name = 'seat_growth');
@@ -788,8 +788,8 @@ CREATE PRIVATE FUNCTION readSettings() AS
     WHERE id = 1;
 END;
 
--- Brings weights and commissions to this term. The engine can take a term to replace a delegate who has left, so the weight of
--- such a delegate is followed for as long as reports name them.
+-- Updates weights and commissions for this term. The engine can take a term to replace a delegate who has left, so
+-- that delegate's weight is updated for as long as reports name them.
 CREATE PRIVATE FUNCTION countStakes(report LIST) AS
   LET now = CALL term();
   LET most = CALL treasury.setting('most_commission');
@@ -807,7 +807,7 @@ CREATE PRIVATE FUNCTION countStakes(report LIST) AS
   END LOOP;
 END;
 
--- With the setting puzzles, work counts as backing for one term, and earns like a stake. A failure there stops nothing here.
+-- If the setting puzzles is on, work counts as backing for one term and earns like a stake. A failure of puzzles is not fatal.
 -- case: addWork([['cy', 80], ['nobody', 5]]) by aergo.links
 -- has: stake_ranks {"name":"cy","backing":100,"work":80}
 -- then: end_term(2, [['cy', 1, 0, FALSE, 0]], x'00', 400) by contract:governor
@@ -830,8 +830,8 @@ CREATE PRIVATE FUNCTION addWork(done LIST) AS
   END LOOP;
 END;
 
--- Fills the tiers from the top, and ranks the remaining candidates as backups. The sizes of the tiers are as 1 to 2 to 3 and
--- so on, rounded down, and the lowest has the other seats: 10, 20, 30 and 40 of 100, or 0, 1, 2 and 4 of 7.
+-- Fills the tiers from the top, and ranks the remaining candidates as backups. Tier sizes are in the ratio 1:2:3 and
+-- so on, rounded down, and the lowest tier gets the remaining seats: 10, 20, 30 and 40 of 100, or 0, 1, 2 and 4 of 7.
 CREATE PRIVATE FUNCTION rank() AS
   LET now = CALL term();
   LET running = (SELECT count(*) FROM stake_ranks WHERE since <= now);
@@ -855,7 +855,7 @@ CREATE PRIVATE FUNCTION rank() AS
   END LOOP;
 END;
 
--- Returns up to 50 stakes whose locks have ended, oldest first. If the token refuses one, its backer has to withdraw it.
+-- Pays back up to 50 stakes whose locks have ended, oldest first. If the token refuses a transfer, the backer must withdraw.
 -- case: end_term(2, [], x'00', 0) by contract:governor
 -- then: treasury.transfer('zed', 1130) by contract:stake
 -- then: end_term(3, [], x'00', 0) by contract:governor
@@ -875,7 +875,7 @@ CREATE PRIVATE FUNCTION returnStakes() AS
     END IF;
   END LOOP;
 
-  -- Each TRY checks all rows that the call has changed, so the stakes get their own only after a refusal.
+  -- Each TRY checks all rows that the call has changed, so one TRY per stake is used only after a refusal.
   TRY
     CALL releaseAll(free);
   CATCH
@@ -907,7 +907,7 @@ CREATE PRIVATE FUNCTION pay(receiver TEXT, amount INTEGER) AS
   END IF;
 END;
 
--- Rounds down, and exactly: a quotient has six digits, which may round up.
+-- Returns amount * parts / whole, rounded down. Plain division rounds to six decimals, and so could round up.
 CREATE PRIVATE FUNCTION part(amount INTEGER, parts INTEGER, whole INTEGER) RETURNS INTEGER AS
   RETURN (amount * parts - amount * parts % whole) / whole;
 END;

@@ -1,5 +1,5 @@
 -- {{name}}: a token with the functions of ERC-20. Amounts are whole numbers of its smallest unit.
--- The person who sets the contract is its minter. Nobody else makes tokens, and nobody takes them without an allowance.
+-- Whoever sets the contract is its minter. Only the minter creates tokens, and nobody can take them without an allowance.
 
 CREATE TABLE {{table}}_about (
   id     INTEGER PRIMARY KEY CHECK (id = 1),
@@ -16,7 +16,7 @@ END;
 
 {{transfers}}
 
--- Makes new tokens for a receiver. Only the minter does.
+-- Creates tokens for a receiver. Only the minter may call it.
 -- case: mint('ben', 5) by ada  answers true
 -- emits: Transfer(NULL, 'ben', 5)
 -- then: totalSupply()  answers 105
@@ -32,7 +32,7 @@ CREATE FUNCTION mint(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Destroys tokens of the caller.
+-- Destroys some of the caller's tokens.
 -- case: burn(40) by ada  answers true
 -- emits: Transfer('ada', NULL, 40)
 -- then: totalSupply()  answers 60

@@ -1,10 +1,10 @@
 -- treasury: the token of a network, with the prices, fees and rewards that its delegates decide by vote.
--- Set it as treasury, then stake and governor, all in one commit: it lets the contracts of these two names move tokens, and
--- any writer could take a name that is still free. Amounts are whole numbers of the smallest unit.
+-- Set it under the name treasury, then set stake and governor, all in one commit: contracts with those two names may
+-- move tokens, and any writer could take a name that is still free. Amounts are whole numbers of the smallest unit.
 -- The person who sets it is the founder, who chooses the settings until the first term ends.
 
--- The delegates are those of the last term. Only mint, the block reward and arrivals from other ledgers count as minted.
--- fees are those of this term. No transfer reads this row, so paying fees does not make transfers wait for each other.
+-- delegates lists the last term's delegates. minted counts mint, block rewards and arrivals from other ledgers. fees
+-- is this term's total. No transfer reads this row, so paying fees does not make transfers wait for each other.
 CREATE TABLE treasury_about (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
   founder   TEXT,
@@ -22,8 +22,8 @@ CREATE TABLE treasury_settings (name TEXT PRIMARY KEY, value ANY NOT NULL, next 
 
 CREATE TABLE treasury_votes (setting TEXT, delegate TEXT, choice ANY NOT NULL, PRIMARY KEY (setting, delegate)) CLOSED;
 
--- An author's tokens that are held for the present block, or that sponsors have given. Both pay only fees.
--- allowance_held is the allowance that a reserve has counted on. It lasts until the charge, even if the setting falls meanwhile.
+-- An author's tokens that are held for the current block, or were given by sponsors. Both can pay only fees. allowance_held
+-- is the allowance that reserve counted on. It stays valid until charge, even if the setting is lowered meanwhile.
 CREATE TABLE treasury_accounts (
   author         TEXT PRIMARY KEY,
   held           INTEGER NOT NULL DEFAULT 0 CHECK (held >= 0),
@@ -65,7 +65,7 @@ END;
 
 {{transfers}}
 
--- Makes new tokens for a receiver. Only the minter does.
+-- Creates tokens for a receiver. Only the minter may call it.
 -- case: mint('ben', 5) by ada  answers true
 -- emits: Transfer(NULL, 'ben', 5)
 -- has: treasury_about {"supply":105,"minted":105,"burned":0}
@@ -81,7 +81,7 @@ CREATE FUNCTION mint(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Destroys tokens of the caller.
+-- Destroys some of the caller's tokens.
 -- case: burn(40) by ada  answers true
 -- emits: Transfer('ada', NULL, 40)
 -- has: treasury_about {"supply":60,"minted":100,"burned":40}
@@ -91,8 +91,8 @@ CREATE FUNCTION burn(amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Whether the supply is all that was minted less all that was burned, and whether that many tokens are found. It takes
--- about 22 steps for each holder.
+-- Reports whether the supply equals minted minus burned, and also equals the sum of all balances, accounts and
+-- fees. It takes about 22 steps per holder.
 -- case: check_supply()  answers true
 CREATE FUNCTION check_supply() RETURNS BOOLEAN AS
   LET found = coalesce((SELECT sum(balance) FROM treasury_balances), 0)
@@ -104,13 +104,13 @@ END;
 
 {{moves}}
 
--- The value of a setting in this term.
+-- Returns the value of a setting in this term.
 -- case: setting('seats')  answers 7
 CREATE FUNCTION setting(which TEXT) RETURNS ANY AS
   RETURN (SELECT value FROM treasury_settings WHERE name = which);
 END;
 
--- Changes a setting at once. Only the founder does, until the first term ends.
+-- Changes a setting at once. Only the founder may call it, until the first term ends.
 -- case: configure('seats', 17) by ada
 -- emits: Changed('seats', 17)
 -- case: configure('minter', '') by ada
@@ -128,8 +128,8 @@ CREATE FUNCTION configure(which TEXT, wanted ANY) AS
   CALL enact(which, checked);
 END;
 
--- Votes for the value of a setting, in place of the caller's earlier vote on it. More than two thirds of the delegates of the
--- last term adopt a value, which holds from the next term on. Answers whether this vote has adopted it.
+-- Votes for a setting's value, replacing the caller's earlier vote, and reports whether the value is now adopted.
+-- That takes more than two thirds of the last term's delegates. An adopted value applies from the next term on.
 -- case: end_term([['ben', 0, 0, FALSE, 0], ['cy', 0, 0, FALSE, 0], ['dan', 0, 0, FALSE, 0]]) by contract:governor
 -- then: configure('block_reward', 5) by ada  refuses only the founder
 -- then: vote('block_reward', 5) by ada  refuses only the delegates
@@ -160,12 +160,12 @@ CREATE FUNCTION vote(which TEXT, wanted ANY) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Refuses a value that could make the end of a term fail, and answers with the value to store.
+-- Refuses a value that could make the end of a term fail, and returns the value to store.
 CREATE PRIVATE FUNCTION checkSetting(which TEXT, wanted ANY) RETURNS ANY AS
   REQUIRE wanted IS NOT NULL ELSE 'a setting has a value';
   LET present = CALL setting(which);
   REQUIRE present IS NOT NULL ELSE 'there is no setting ' || which || '; the table treasury_settings lists them';
-  LET _differs = wanted <> present; -- which refuses a value of another kind
+  LET _differs = wanted <> present; -- the comparison refuses a value of another type
 
   FOR s IN (SELECT lowest, highest FROM treasury_settings WHERE name = which AND highest IS NOT NULL) LOOP
     REQUIRE wanted BETWEEN s.lowest AND s.highest AND wanted % 1 = 0
@@ -174,7 +174,7 @@ CREATE PRIVATE FUNCTION checkSetting(which TEXT, wanted ANY) RETURNS ANY AS
   END LOOP;
 
   IF which = 'bridges' THEN
-    -- Each of up to 64 witnesses gets an event, and a call has at most 1,000.
+    -- Each of a bridge's up to 64 witnesses gets an event, and a call may emit at most 1,000 events.
     REQUIRE length(wanted) <= 4 ELSE 'at most 4 bridges share the reward';
     LET registry = 'bridges';
     FOR bridge IN wanted LOOP
@@ -197,7 +197,7 @@ CREATE PRIVATE FUNCTION enact(which TEXT, wanted ANY) AS
   EMIT Changed(which, wanted);
 END;
 
--- The fee for so many steps, bytes stored and bytes sent. The part for steps is rounded up. Like funds, it fits into 63 bits.
+-- Returns the fee for the given steps, bytes stored and bytes sent, rounded up. Like funds, it is capped to fit 63 bits.
 -- case: price(1001, 10, 100)  answers 131
 -- case: price(0, 9000000000000000000, 1)  answers 9000000000000000000
 CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS
@@ -207,7 +207,7 @@ CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEG
     + sent * (SELECT value FROM treasury_settings WHERE name = 'sent_price'));
 END;
 
--- Gives tokens of the caller to an author for good. They pay only that author's fees, and before the author's own tokens.
+-- Gives the caller's tokens to an author for good. They can pay only that author's fees, and are spent before the author's own.
 -- case: sponsor('ben', 30) by ada
 -- emits: Sponsored('ada', 'ben', 30)
 -- then: funds('ben')  answers 30
@@ -222,7 +222,7 @@ CREATE FUNCTION sponsor(who TEXT, amount INTEGER) AS
   EMIT Sponsored(caller(), who, amount);
 END;
 
--- The most that an author can pay in fees: the rest of the allowance, the gifts of sponsors, and their own tokens.
+-- Returns the most that an author can pay in fees: their remaining allowance, sponsored tokens and own tokens.
 -- given: member ben
 -- given: configure('allowance', 7) by ada
 -- case: funds('ben')  answers 7
@@ -233,7 +233,7 @@ CREATE FUNCTION funds(who TEXT) RETURNS INTEGER AS
   RETURN least(9000000000000000000, free + tokens);
 END;
 
--- The tokens with which an author can pay fees.
+-- Returns the tokens with which an author can pay fees.
 -- case: tokensFor('ada')  answers 100
 CREATE FUNCTION tokensFor(who TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT balance FROM treasury_balances WHERE holder = who), 0)
@@ -249,8 +249,8 @@ CREATE PRIVATE FUNCTION allowanceLeft(who TEXT) RETURNS INTEGER AS
   RETURN greatest(0, granted - coalesce((SELECT allowance_used FROM treasury_accounts WHERE author = who), 0));
 END;
 
--- Holds enough of each author's funds that they can pay an amount, whatever their calls do meanwhile. The bill has a line
--- [author, amount] for each.
+-- Holds enough of each author's funds to pay an amount, whatever their calls do meanwhile. The bill has a line
+-- [author, amount] for each author.
 -- case: reserve([['ada', 60]]) by contract:governor
 -- then: transfer('ben', 41) by ada  refuses ada has less than 41
 -- then: check_supply()  answers true
@@ -273,9 +273,9 @@ CREATE FUNCTION reserve(bill LIST) AS
   END LOOP;
 END;
 
--- Takes each author's fee from their allowance, then from the gifts of sponsors, then from their tokens, and frees all that
--- is held. Each line of the bill begins with the author and the fee. An allowance is not made of tokens, so nobody earns a fee
--- that it pays.
+-- Takes each author's fee from their allowance, then from sponsored tokens, then from their own tokens, and
+-- releases their held tokens. Each line of the bill begins with the author and the fee. An allowance is not made of
+-- tokens, so nobody earns the fees that it pays.
 -- case: transfer('ben', 20) by ada
 -- then: sponsor('ben', 5) by ada
 -- then: reserve([['ben', 30]]) by contract:governor
@@ -314,7 +314,7 @@ CREATE FUNCTION charge(bill LIST) AS
   UPDATE treasury_about SET fees = fees + income WHERE id = 1;
 END;
 
--- Returns an author's held tokens, and answers with the parts of a fee that their allowance and their sponsors have paid.
+-- Releases an author's held tokens, and returns the parts of a fee that their allowance and their sponsors have paid.
 CREATE PRIVATE FUNCTION settleAccount(who TEXT, fee INTEGER) RETURNS LIST AS
   LET free = CALL allowanceLeft(who);
   IF free > 0 THEN
@@ -340,7 +340,7 @@ CREATE PRIVATE FUNCTION openAccount(who TEXT) AS
   END IF;
 END;
 
--- Moves tokens of an owner to the contract stake, which asks only for those of its caller. So staking needs no approval.
+-- Moves an owner's tokens to the contract stake, which only ever locks its own caller's tokens. So staking needs no approval.
 -- case: lock('ada', 30) by contract:stake
 -- then: balanceOf('contract:stake')  answers 30
 -- case: lock('ada', 30) by ben  refuses only the contract stake
@@ -366,9 +366,9 @@ CREATE FUNCTION convict(who TEXT) AS
   UPDATE treasury_about SET delegates = voters WHERE id = 1;
 END;
 
--- Shares the term's fees and block rewards, enacts the adopted settings, and answers with the amount that the contract stake
--- has got for the delegates. The parent's share of the fees comes first, and then the share to burn. The witnesses have a
--- share of the remaining fees and the block rewards. Each share is rounded down, and the delegates get the rest.
+-- Shares out the term's fees and block rewards, applies the adopted settings, and returns the amount paid to the
+-- contract stake for the delegates. The parent's share of the fees is taken first, then the share to burn. The witnesses
+-- get a share of the remaining fees and the block rewards. Each share is rounded down, and the delegates get the rest.
 -- given: contract bridges from bridges
 -- given: bridges_bridges {"id":"north","founder":"ada","currency":"x","least":1,"most":9,"term":9,"panel":[["wen",2],["xia",1]]}
 -- given: configure('bridges', ['north']) by ada
@@ -421,8 +421,8 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
   RETURN rest - for_witnesses;
 END;
 
--- Gives each bridge an equal part of the witnesses' share of an amount, and its witnesses their parts by weight, rounded
--- down. Answers with the sum, which is zero if the registry fails.
+-- Splits the witnesses' share of an amount equally among the bridges, and within a bridge by weight, rounded down.
+-- Returns the total paid, which is zero if the registry fails.
 -- case: enact('bridges', ['north', 5]) by aergo.links
 -- then: end_term([]) by contract:governor  answers 38
 -- has: treasury_terms {"witnesses":0}
@@ -449,8 +449,8 @@ CREATE PRIVATE FUNCTION payWitnesses(amount INTEGER) RETURNS INTEGER AS
   RETURN paid;
 END;
 
--- Sends the parent its share, which waits as this contract's own balance and returns there if it does not arrive. Carrying
--- the answer costs a fee, so without a least amount the two ledgers would never rest.
+-- Sends the parent ledger its share, which waits in this contract's own balance and returns there if it does not arrive.
+-- Relaying the answer costs a fee, so without least_remittance the two ledgers would exchange messages for ever.
 -- case: configure('least_remittance', 24) by ada
 -- then: end_term([]) by contract:governor
 -- emits: send('acme', 'receiveFees', 24)
@@ -479,7 +479,7 @@ CREATE PRIVATE FUNCTION remit(ledger TEXT) AS
   CATCH (why) EMIT Skipped(ledger, why); END TRY;
 END;
 
--- Takes the share that a side ledger sends of its fees. It counts as fees of this term.
+-- Accepts the share of its fees that a side ledger sends. The amount counts as fees of this term.
 -- case: receiveFees(20) from acme  answers true
 -- then: receiveFees(30) from acme
 -- then: contributed('acme')  answers 50
@@ -500,7 +500,7 @@ CREATE FUNCTION receiveFees(amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- All fees that a side ledger has shared with this one. An index deducts them from its rent.
+-- Returns the total fees that a side ledger has shared with this ledger. An index deducts them from the side ledger's rent.
 CREATE FUNCTION contributed(ledger TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT shared FROM treasury_sides WHERE route = ledger), 0);
 END;
@@ -510,7 +510,7 @@ CREATE PRIVATE FUNCTION shareOf(amount INTEGER, which TEXT) RETURNS INTEGER AS
   RETURN share;
 END;
 
--- Rounds down, and exactly: a quotient has six digits, which may round up.
+-- Returns amount * parts / whole, rounded down. Plain division rounds to six decimals, and so could round up.
 CREATE PRIVATE FUNCTION part(amount INTEGER, parts INTEGER, whole INTEGER) RETURNS INTEGER AS
   RETURN (amount * parts - amount * parts % whole) / whole;
 END;

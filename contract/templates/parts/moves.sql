@@ -1,4 +1,4 @@
--- Moves tokens of the caller to a receiver in another ledger. They come back unless they arrive within an hour.
+-- Moves the caller's tokens to a receiver in another ledger. They come back unless they arrive within an hour.
 -- case: move('acme', 'ben', 30) by ada
 -- emits: send('acme', 'receive', 'ben', 30)
 -- then: totalSupply()  answers 70
@@ -17,7 +17,7 @@ CREATE FUNCTION move(ledger TEXT, receiver TEXT, amount INTEGER) AS
     ON TIMEOUT returned(ledger, caller(), amount);
 END;
 
--- Takes tokens that this contract sends from a trusted ledger.
+-- Accepts tokens from this contract in a trusted ledger.
 -- case: receive('ben', 5) by ada  refuses ada is not trusted
 -- case: receive('ben', 5) from acme  answers true
 -- then: balanceOf('ben')  answers 5
@@ -29,7 +29,7 @@ CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Neither handler can refuse, so no tokens stay away for ever.
+-- Neither moved nor returned can refuse, so no tokens stay in transit for ever.
 CREATE PRIVATE FUNCTION moved(ledger TEXT, amount INTEGER, _answer ANY) AS
   UPDATE {{table}}_peers SET away = away - amount, difference = difference - amount WHERE route = ledger;
 END;

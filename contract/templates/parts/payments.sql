@@ -1,5 +1,5 @@
--- What the contract owes waits here until its creditor withdraws it. So no token that refuses one person
--- holds up the others.
+-- Tokens that the contract owes wait here until the creditor withdraws them. So a token that refuses to pay one
+-- person does not block the others.
 CREATE TABLE {{table}}_debts (
   creditor TEXT,
   currency TEXT,
@@ -7,13 +7,13 @@ CREATE TABLE {{table}}_debts (
   PRIMARY KEY (creditor, currency)
 ) CLOSED;
 
--- What somebody can withdraw of a token.
+-- Returns the amount of a token that an owner can withdraw.
 -- case: owed('nobody', 'coin')  answers 0
 CREATE FUNCTION owed(owner TEXT, token TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT due FROM {{table}}_debts WHERE creditor = owner AND currency = token), 0);
 END;
 
--- Pays the caller all that they are owed of a token, and answers with the amount.
+-- Pays the caller all that they are owed of a token, and returns the amount.
 -- case: withdraw('coin') by nobody  refuses there is nothing to withdraw
 CREATE FUNCTION withdraw(token TEXT) RETURNS INTEGER AS
   LET amount = CALL owed(caller(), token);
@@ -21,7 +21,7 @@ CREATE FUNCTION withdraw(token TEXT) RETURNS INTEGER AS
   DELETE FROM {{table}}_debts WHERE creditor = caller() AND currency = token;
   EMIT Withdrawn(caller(), token, amount);
 
-  -- A fee on top of the amount would come out of what others have paid in.
+  -- A fee on top of the amount would come out of other people's deposits.
   LET before = CALL token.balanceOf(self());
   LET paid = CALL token.transfer(caller(), amount);
   LET after = CALL token.balanceOf(self());
@@ -35,8 +35,8 @@ CREATE PRIVATE FUNCTION owe(owner TEXT, token TEXT, amount INTEGER) AS
   INSERT INTO {{table}}_debts (creditor, currency, due) VALUES (owner, token, before + amount);
 END;
 
--- Takes tokens that the caller has approved. The balance tells whether all have arrived: a token may answer
--- false, or keep a fee.
+-- Collects tokens that the caller has approved. It checks the balance, because a token may return false or keep a
+-- fee.
 CREATE PRIVATE FUNCTION collect(token TEXT, amount INTEGER) AS
   LET before = CALL token.balanceOf(self());
   LET paid = CALL token.transferFrom(caller(), self(), amount);

@@ -1,4 +1,4 @@
--- The other ledgers, by their routes. The difference is what one has used of its credit, and away is what is on its way there.
+-- The trusted ledgers, by route. most is a ledger's credit, difference is the part in use, and away is in transit to it.
 CREATE TABLE {{table}}_peers (
   route      TEXT PRIMARY KEY,
   most       INTEGER NOT NULL CHECK (most >= 0),
@@ -9,8 +9,8 @@ CREATE TABLE {{table}}_peers (
 
 -- given: trust('acme', 50, 0) by ada
 
--- Allows moves to and from the ledger of a route, such as acme or hub/acme. It may bring in so many more than it has been
--- given, which is all that its minter can cost this ledger. Each hub on the way is offered the fee.
+-- Allows moves to and from the ledger at a route, such as acme or hub/acme. credit is how much more it may send than
+-- it has received, which limits the loss that its minter can cause here. Each hub on the way is offered the fee.
 -- case: trust('acme', 10, 2) by ada
 -- has: {{table}}_peers {"route":"acme","most":10,"fee":2}
 -- case: trust('acme', 10, 0) by ben  refuses only the minter
@@ -26,8 +26,8 @@ CREATE FUNCTION trust(ledger TEXT, credit INTEGER, offer INTEGER) AS
   END IF;
 END;
 
--- Tells the hub at the end of a route what each message of this contract pays its carriers, its keepers and its owner.
--- Three zeros leave that to the hub again.
+-- Tells the hub at the end of a route how much each message of this contract pays the hub's carriers, keepers and
+-- owner. Three zeros restore the hub's default.
 -- case: split('market', 2, 5, 3) by ada
 -- emits: send('market', 'split', 2, 5, 3)
 -- case: split('market', 2, 5, 3) by ben  refuses only the minter
@@ -39,7 +39,7 @@ CREATE FUNCTION split(ledger TEXT, carriers INTEGER, keepers INTEGER, owner INTE
   SEND ledger.hub.split(carriers, keepers, owner) WITHIN 1 DAY IN ORDER FEE offer;
 END;
 
--- Counts an amount as on its way to a trusted ledger, and answers with the fee to offer.
+-- Counts an amount as in transit to a trusted ledger, and returns the fee to offer.
 CREATE PRIVATE FUNCTION depart(ledger TEXT, receiver TEXT, amount INTEGER) RETURNS INTEGER AS
   LET offer = (SELECT fee FROM {{table}}_peers WHERE route = ledger);
   REQUIRE offer IS NOT NULL ELSE ledger || ' is not trusted here';
@@ -49,7 +49,7 @@ CREATE PRIVATE FUNCTION depart(ledger TEXT, receiver TEXT, amount INTEGER) RETUR
   RETURN offer;
 END;
 
--- The route of the caller, which has to be this contract in a trusted ledger.
+-- Returns the route of the caller, which must be this contract in a trusted ledger.
 CREATE PRIVATE FUNCTION origin() RETURNS TEXT AS
   LET peer = CALL name();
   LET ledger = substr(caller(), 1, instr(caller() || ':', ':') - 1);

@@ -1,4 +1,4 @@
--- A transfer touches the rows of its two holders and no other, so those between strangers run in parallel.
+-- A transfer touches only the rows of its two holders, so transfers between unrelated holders run in parallel.
 CREATE TABLE {{table}}_balances (
   holder  TEXT PRIMARY KEY,
   balance INTEGER NOT NULL CHECK (balance >= 0)
@@ -11,45 +11,45 @@ CREATE TABLE {{table}}_allowances (
   PRIMARY KEY (holder, agent)
 ) CLOSED;
 
--- The name of the token, which is that of the contract.
+-- Returns the name of the token, which is the contract's name.
 -- case: name()
 CREATE FUNCTION name() RETURNS TEXT AS
   RETURN substr(self(), length('contract:') + 1);
 END;
 
--- What stands beside an amount.
+-- Returns the token's symbol: its name in upper case.
 -- case: symbol()
 CREATE FUNCTION symbol() RETURNS TEXT AS
   LET word = CALL name();
   RETURN upper(word);
 END;
 
--- How many digits of an amount are shown behind the point.
+-- Returns how many digits of an amount are shown after the decimal point.
 -- case: decimals()  answers 0
 CREATE FUNCTION decimals() RETURNS INTEGER AS
   RETURN 0;
 END;
 
--- The sum of all balances.
+-- Returns the number of tokens that exist in this ledger.
 -- case: totalSupply()  answers 100
 CREATE FUNCTION totalSupply() RETURNS INTEGER AS
   RETURN (SELECT supply FROM {{table}}_about WHERE id = 1);
 END;
 
--- What somebody has. A contract has its tokens as contract:NAME.
+-- Returns an owner's balance. A contract holds tokens as contract:NAME.
 -- case: balanceOf('ada')  answers 100
 -- case: balanceOf('ben')  answers 0
 CREATE FUNCTION balanceOf(owner TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT balance FROM {{table}}_balances WHERE holder = owner), 0);
 END;
 
--- What a spender may still take from an owner.
+-- Returns the amount that a spender may still take from an owner.
 -- case: allowance('ada', 'ben')  answers 0
 CREATE FUNCTION allowance(owner TEXT, spender TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT allowed FROM {{table}}_allowances WHERE holder = owner AND agent = spender), 0);
 END;
 
--- Gives tokens of the caller to a receiver.
+-- Transfers the caller's tokens to a receiver.
 -- case: transfer('ben', 30) by ada  answers true
 -- emits: Transfer('ada', 'ben', 30)
 -- has: {{table}}_balances {"holder":"ada","balance":70}
@@ -66,7 +66,7 @@ CREATE FUNCTION transfer(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Lets a spender take up to an amount from the caller, whatever the spender has taken before. Zero ends that.
+-- Lets a spender take up to an amount from the caller, replacing any earlier allowance. Zero revokes it.
 -- case: approve('ben', 30) by ada  answers true
 -- emits: Approval('ada', 'ben', 30)
 -- then: approve('ben', 0) by ada
@@ -82,7 +82,7 @@ CREATE FUNCTION approve(spender TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Gives tokens of an owner to a receiver, out of what the owner has allowed the caller.
+-- Transfers an owner's tokens to a receiver, and deducts them from the caller's allowance.
 -- case: approve('ben', 30) by ada
 -- then: transferFrom('ada', 'cy', 20) by ben  answers true
 -- emits: Transfer('ada', 'cy', 20)
