@@ -34,6 +34,7 @@ func fenceRevokedSealers(ctx context.Context, c *plumbing.Change, owner branch.S
 
 	m := branchMarker{change: c, owner: owner, ledger: edit.WithWriter(c.Ledger, c.Writer), to: c.Writer}
 	m.ledger.Directory = after
+	c.Proposing = true // the branch that stores the proposals needs the block too
 	for _, b := range branches {
 		if err := m.appendEmptyBlock(ctx, b); err != nil {
 			return err

@@ -34,7 +34,7 @@ type Change struct {
 	Config   *Config
 
 	Delegated bool // the network's delegates have agreed on the change
-	Proposing bool // the change comes from package proposal, and may move ProposalsBranch
+	Proposing bool // the change may move ProposalsBranch
 
 	// Discards declares that the transactions of the blocks that the change removes from a branch are thrown
 	// away: they are neither made pending nor signed again.

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// ProposalsBranch stores the proposals of a repository. Only package proposal writes to it.
+// ProposalsBranch stores the proposals of a repository. Only package proposal changes its tables.
 const ProposalsBranch ref.Name = "aergo.proposals"
 
 // ErrProtected means that a branch accepts only approved proposals.
@@ -69,8 +69,14 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 	if c.Writer != nil {
 		checker.Objects = r.Reader(c.Writer)
 	}
+	next := l.Directory
+	if changesDirectory {
+		if next, err = r.Directories.At(ctx, checker.Objects, c.Config.DirectoryHead()); err != nil {
+			return err
+		}
+	}
 	for _, e := range c.Branches {
-		if err := checkProtectedMove(ctx, checker, l.Directory, e); err != nil {
+		if err := checkProtectedMove(ctx, checker, l.Directory, next, e); err != nil {
 			return err
 		}
 	}
@@ -78,17 +84,13 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 	if !changesDirectory {
 		return nil
 	}
-
-	next, err := r.Directories.At(ctx, checker.Objects, c.Config.DirectoryHead())
-	if err != nil {
-		return err
-	}
 	return r.CheckNewRules(ctx, checker, l.Directory, next.Protections())
 }
 
 // checkProtectedMove allows a protected branch to advance only by a single block that satisfies its rule in
-// d, the newest Directory.
-func checkProtectedMove(ctx context.Context, checker approval.Checker, d *directory.Directory, e RefEdit[ref.Branch]) error {
+// d, the newest Directory. The block may instead cite next, the Directory after the same change, if that has
+// the same rule. The empty block that follows the revocation of a key does so.
+func checkProtectedMove(ctx context.Context, checker approval.Checker, d, next *directory.Directory, e RefEdit[ref.Branch]) error {
 	rule := d.ProtectionOf(e.Old.ID)
 	if rule == nil || e.Old == e.New {
 		return nil
@@ -100,6 +102,9 @@ func checkProtectedMove(ctx context.Context, checker approval.Checker, d *direct
 	b, err := checker.Chain.Block(ctx, e.New.Head)
 	if err != nil {
 		return err
+	}
+	if b.Directory == next.ID && rule.Equal(next.ProtectionOf(rule.ID)) {
+		d = next
 	}
 	if b.Parent != e.Old.Head || b.Branch != rule.ID || b.Directory != d.ID {
 		return ProtectedError(rule)

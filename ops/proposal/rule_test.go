@@ -13,6 +13,7 @@ import (
 	"aergo/merge"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
+	"aergo/ops/sharedfolder"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -241,4 +242,24 @@ func TestAStrangersWorkTakesOneApprovalMore(t *testing.T) {
 	o.wantStatus(1, "1 of 2 approvals")
 	o.forge("found", forgery{approvers: []string{"carol"}})
 	o.wantFault(earlier, chain.FaultUnapproved)
+}
+
+// Revoking a writer of a shared folder adds an empty block to every branch, also to a protected branch and to
+// the branch that stores the proposals.
+func TestRevocationReachesEveryBranch(t *testing.T) {
+	o := newOffice(t)
+	o.propose("bob", "nut", 2)
+	must.Do(t, sharedfolder.InPlace(t.Context(), o.home.Inside()))
+	before := map[ref.Name]object.Hash{}
+	for _, name := range []ref.Name{"master", proposal.Branch} {
+		before[name] = repotest.Branch(t, o.home, name).Head
+	}
+
+	o.Change(o.home, directory.Change{Revoke: "carol"})
+	for name, head := range before {
+		if repotest.Branch(t, o.home, name).Head == head {
+			t.Errorf("%s is still at %s", name, head.Short())
+		}
+	}
+	repotest.Sound(t, o.home)
 }
