@@ -45,6 +45,8 @@ type Server struct {
 	// Torn makes every third download carry the ETag of the object's previous version.
 	Torn bool
 
+	http *httptest.Server
+
 	mu      sync.Mutex
 	objects map[string]version
 	loads   int
@@ -59,12 +61,21 @@ type version struct {
 // New starts a server that ends with the test.
 func New(t testing.TB) *Server {
 	t.Helper()
-	s := &Server{objects: map[string]version{}, count: map[string]int{}}
-	at := httptest.NewServer(s)
-	t.Cleanup(at.Close)
-	s.URL = at.URL
+	s := Start()
+	t.Cleanup(s.Close)
 	return s
 }
+
+// Start starts a server, which the caller must close.
+func Start() *Server {
+	s := &Server{objects: map[string]version{}, count: map[string]int{}}
+	s.http = httptest.NewServer(s)
+	s.URL = s.http.URL
+	return s
+}
+
+// Close stops the server.
+func (s *Server) Close() { s.http.Close() }
 
 // Count returns the number of requests by HTTP method, and resets the counts.
 func (s *Server) Count() map[string]int {

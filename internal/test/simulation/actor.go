@@ -99,7 +99,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	}
 
 	a.observe(a.site)
-	if a.site != a.hub && a.oplogSize(a.hub) != hubStamp {
+	if a.site != a.hub && (a.isInStore(a.hub) || a.oplogSize(a.hub) != hubStamp) {
 		a.observe(a.hub)
 	}
 	if a.violation != nil {

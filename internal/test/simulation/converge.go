@@ -23,8 +23,9 @@ func (w *world) converge() {
 			w.actor(s, 0).must("upgrade")
 		}
 	}
-	if w.isProtected {
-		owner.toggleProtection()
+	if w.isProtected && !owner.toggleProtection() { // the hub may have pruned proposals that the owner lacks
+		w.actor(w.hub, 0).unprune()
+		owner.must("proposals rule master --approvals 0", func() { w.isProtected = false })
 	}
 
 	for _, a := range team {
@@ -117,7 +118,14 @@ func (a *actor) checkSameAsHub() *violation {
 		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s",
 			a.name, a.view.content(), a.hub.view.content())
 	}
+	return a.checkWorkingFile()
+}
 
+// checkWorkingFile checks that the working file of the table stock has the same cells as the table.
+func (a *actor) checkWorkingFile() *violation {
+	if a.violation != nil {
+		return nil
+	}
 	file, table := parseCSV(a.readFile(stockFile)), a.view.table(stock)
 	var got, want []string
 	for _, row := range file.rows {

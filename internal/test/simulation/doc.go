@@ -20,17 +20,21 @@
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.
 //
+// People also lose their access or change their keys, after which the old key must change nothing. In a sixth
+// of the histories, the hub is in an object store.
+//
 // At the end everybody syncs and the owner decides what is open. Then all have the same tables and files.
 //
 // # Linked ledgers
 //
 // [NewLinkedPlan] makes another kind of history, in which three ledgers and their clones pay each other with
 // tokens and unique items, directly and through hubs that charge fees. They quote rows, ranges and tables by
-// proofs and statements, split tables, lose power, and sync, undo, amend and reset. After every command:
+// proofs and statements, split tables, change, remove and resume links, lose power, and sync, undo, amend and
+// reset. After every command:
 //
 //   - the total supply is the same, and each account and item is in one place;
 //   - each hub holds the tokens that it owes, and has charged once for each message that it got answered;
-//   - each quote is true of the block that it names, and no link is frozen.
+//   - each quote is true of the block that it names, and a link freezes only if its ledger drops a block.
 //
 // A search is answered only from proven rows, and with --quote as the other ledger would answer it. A quarter
 // of the histories go on until every message has ended.
@@ -49,8 +53,8 @@
 // # Failures
 //
 // [Shrink] leaves out steps for as long as the same promise is broken. The result is a shell script that runs
-// the same commands with the real program. It cannot repeat a crash, use workers, or begin with an earlier
-// edition: a comment marks those lines, and the seed repeats them.
+// the same commands with the real program. It cannot repeat a crash or a draft, use workers, or begin with an
+// earlier edition: a comment marks those lines, and the seed repeats them.
 //
 // # Files
 //
@@ -66,14 +70,31 @@
 //	supply.go, quotes.go     the invariants of linked ledgers
 //	paid.go                  the course and the invariants of a paid history
 //	workers.go               the workers of a history
+//	store.go                 a hub in an object store
 //	known.go                 the combinations that are known to fail, and are not generated
 //
 // # Limits
 //
-// Commands run one at a time. Networks of several delegates, which internal/test/simulator covers, are left
-// out. Paid histories have a real clock, and no crashes. The model does not predict which side of a conflict
-// is shown: internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and
-// store.
-// Linked histories have no daemons, no links to databases or other chains, and never change or remove a link.
-// Nobody who signs changes keys, and no repository is in an object store.
+// Commands run one at a time. The model does not predict which side of a conflict is shown:
+// internal/test/historycheck holds merges to their finer rules. Paid histories have a real clock, and no
+// crashes. Crashes spare submit, bundle, store, propose, drafts, changes of people and links, and a hub in an
+// object store.
+//
+// The following are left out, because they need servers that take too long to start for each history. Other
+// tests cover them.
+//
+//   - Networks of several delegates (see internal/test/simulator), with their stakes and votes.
+//   - A host's accounts, further keys, webhooks and repositories (people, hooks, host, create), and agents.
+//   - In linked histories: daemons, and links to databases or other chains.
+//
+// The following are left out, because the model cannot say what their result must be.
+//
+//   - Removing a person whose commits are on their way to the hub through a colleague or a proposal. The hub
+//     then excludes commits that the colleague keeps.
+//   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
+//   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
+//   - Links with --delay or --max-age, whose quotes may be old or refused.
+//
+// No operation has been written yet for replacing the owner's key, contract close and open, directory adopt,
+// limit and volume, store extend, or encryption passphrase and key --new.
 package simulation

@@ -20,8 +20,8 @@ import (
 // also work in a clone. South is a shared folder with two writers. Each ledger also has a table of accounts,
 // which it may split over further ledgers.
 //
-// There is no model of edits. No command is forced, so whether a command succeeds or is refused, the supply
-// must stay the same and all quotes must be correct. See supply.go and quotes.go.
+// There is no model of edits. No message is dropped by force, so whether a command succeeds or is refused,
+// the supply must stay the same and all quotes must be correct. See supply.go and quotes.go.
 
 // linkedSite describes one repository folder in a simulation of linked ledgers.
 type linkedSite struct{ name, identity, origin string }
@@ -76,6 +76,8 @@ type linkedState struct {
 	grants       int             // the number of permits granted so far
 	hasStatement map[string]bool // by ledger, whether its owner has written a statement
 	hasWorked    map[*site]bool  // by site, whether a command has run there since the setup
+
+	mayBeFrozen *site // the ledger whose link an operation is freezing on purpose
 
 	splits      []tableSplit  // all attempted splits
 	interrupted []tableSplit  // splits that a crash interrupted, and that are not finished yet
@@ -200,7 +202,9 @@ func (a *actor) try(line string) bool {
 	a.script.addCommand(a.site, line, a.last)
 	switch a.last.exit {
 	case problem.ExitUsage, problem.ExitIntegrity, problem.ExitNetwork, problem.ExitBusy, problem.ExitStorage, problem.ExitBug:
-		a.reportFailure("error", line)
+		if a.site != a.mayBeFrozen || a.last.problem.Code != "frozen" {
+			a.reportFailure("error", line)
+		}
 	}
 
 	a.adoptNewLedger()

@@ -36,6 +36,7 @@ func (a *actor) replaceRepository(r *repository) {
 	if a.violation != nil {
 		return
 	}
+	a.formerClones = append(a.formerClones, a.repo.clone)
 	a.repo = r
 	a.undoLog = nil
 	a.observe(a.site)

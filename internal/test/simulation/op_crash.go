@@ -44,7 +44,7 @@ func (a *actor) executeOrCrash(line string) outcome {
 		return a.execute(line)
 	}
 
-	if a.daemon != nil {
+	if a.daemon != nil || a.isInStore(a.hub) {
 		return a.executeOnFaultyDisk(line, []*site{a.site})
 	}
 	return a.executeOnFaultyDisk(line, []*site{a.site, a.hub})

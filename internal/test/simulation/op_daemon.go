@@ -22,7 +22,8 @@ func daemonFamily() family {
 }
 
 func (a *actor) useDaemon() bool {
-	if a.remote == "daemon" {
+	// A daemon sees other writers of an object store up to a second late, which the model cannot express.
+	if a.remote == "daemon" || a.isInStore(a.hub) {
 		return false
 	}
 	a.startDaemon()

@@ -36,7 +36,12 @@ func (a *actor) changeEncryption(verb string) bool {
 		return false
 	}
 
-	leaks, err := repotest.Leaks(rpc.Folder(a.repositoryPath(a.site)), stock)
+	files, err := a.filesOf(a.site)
+	if err != nil {
+		a.check(err)
+		return false
+	}
+	leaks, err := repotest.Leaks(files, stock)
 	// aergo ignores other programs' files, so one that appears after the encryption stays as it is.
 	leaks = slices.DeleteFunc(leaks, func(leak string) bool { return strings.HasSuffix(leak, strayFile+" is not encrypted") })
 	if err == nil && len(leaks) > 0 {

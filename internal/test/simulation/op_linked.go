@@ -28,7 +28,7 @@ func isLong(seed uint64) bool { return seed%16 == 1 }
 
 // linkedFamilies returns the groups of operations for simulations with linked ledgers.
 func linkedFamilies() []family {
-	return []family{paymentFamily(), hubFamily(), itemFamily(), quoteFamily(), linkedCrashFamily()}
+	return []family{paymentFamily(), hubFamily(), itemFamily(), quoteFamily(), linkedCrashFamily(), linkChangeFamily()}
 }
 
 // NewLinkedPlan derives from seed the plan of a history in which three ledgers link each other. As in

@@ -25,15 +25,18 @@ func (a *actor) backupFile() string { return a.name + ".backup" }
 
 // makeBackup makes a backup, and sometimes restores it immediately, as when moving to a new computer.
 func (a *actor) makeBackup() bool {
-	a.remove(a.backupFile())
-	if !a.must("backup ../" + a.backupFile()) {
+	if !a.writeBackup() {
 		return false
 	}
-	a.backup = a.repo.copy()
 	if a.chance(2) {
 		a.restoreBackup()
 	}
 	return true
+}
+
+func (a *actor) writeBackup() bool {
+	a.remove(a.backupFile())
+	return a.must("backup ../"+a.backupFile(), func() { a.backup = a.repo.copy() })
 }
 
 // restoreOldBackup restores the last backup.
@@ -55,10 +58,14 @@ func (a *actor) restoreOldBackup() bool {
 }
 
 func (a *actor) restoreBackup() {
+	a.restoreWithoutFiles()
+	a.must("checkout " + a.repo.current) // the checkout writes the working file
+}
+
+func (a *actor) restoreWithoutFiles() {
 	a.emptyFolder()
 	a.prepare("backup restore ../" + a.backupFile() + " .")
 	restored := a.backup.copy()
 	restored.clone = a.nextSerial()
 	a.replaceRepository(restored)
-	a.must("checkout " + restored.current) // the checkout writes the working file
 }

@@ -10,7 +10,7 @@ import (
 
 // proposal is an open proposal in the repository that all simulated people share.
 type proposal struct {
-	number, branch string
+	number, branch, into string
 }
 
 // proposalFamily returns the simulated operations that review changes through proposals before the changes
@@ -18,6 +18,7 @@ type proposal struct {
 func proposalFamily() family {
 	return family{operations: []operation{
 		{"propose", 5, (*actor).propose},
+		{"propose-on-top", 3, (*actor).proposeOnTop},
 		{"discuss-proposal", 1, (*actor).discussProposal},
 		{"merge-proposal", 5, (*actor).mergeProposal},
 		{"protect", 1, (*actor).toggleProtection},
@@ -28,8 +29,23 @@ func proposalFamily() family {
 }
 
 func (a *actor) propose() bool {
+	return a.proposeInto(master, a.orCall("propose -m Review", "propose", "Review"))
+}
+
+// proposeOnTop proposes a new value for the branch of another proposal, which a colleague opens if there is
+// none. Either proposal may be merged first.
+func (a *actor) proposeOnTop() bool {
+	if other := a.colleague(); len(a.proposals) == 0 && (other == nil || !other.commitWrite() || !other.propose()) {
+		return false
+	}
+	into := pick(a.random, a.proposals...).branch
+	return a.commitWrite() && a.proposeInto(into, "propose -m Review --into "+into)
+}
+
+// proposeInto runs line, a command that proposes the actor's commits for the hub's branch into.
+func (a *actor) proposeInto(into, line string) bool {
 	defer a.suspendCrash()() // only the command's output names the branch that it pushed to
-	line, from := a.orCall("propose -m Review", "propose", "Review"), "from"
+	from := "from"
 	if strings.HasPrefix(line, "sql") {
 		from = "source"
 	}
@@ -41,7 +57,7 @@ func (a *actor) propose() bool {
 	if !a.run(line, push) {
 		return false
 	}
-	if p := (proposal{a.last.field("number"), a.last.field(from)}); !slices.Contains(a.proposals, p) {
+	if p := (proposal{a.last.field("number"), a.last.field(from), into}); !slices.Contains(a.proposals, p) {
 		a.proposals = append(a.proposals, p)
 	}
 	return true
@@ -66,11 +82,12 @@ func (a *actor) mergeProposal() bool {
 
 	return a.run("proposals merge "+p.number, func() {
 		branches := a.hub.repo.branches
-		branches[master].committed = branches[master].committed.union(branches[p.branch].committed)
-		if a.hub.view.heads[p.branch] == "" {
+		branches[p.into].committed = branches[p.into].committed.union(branches[p.branch].committed)
+		a.proposals = slices.Delete(a.proposals, i, i+1)
+		isTarget := slices.ContainsFunc(a.proposals, func(other proposal) bool { return other.into == p.branch })
+		if a.hub.view.heads[p.branch] == "" && !isTarget {
 			delete(branches, p.branch)
 		}
-		a.proposals = slices.Delete(a.proposals, i, i+1)
 	})
 }
 

@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"aergo/bridge/links"
-	"aergo/contract/link"
-	"aergo/repo"
 )
 
 // quoteFamily returns the operations that change each ledger's table of permits, and that make the other
@@ -77,8 +75,12 @@ func (a *actor) changePermit() bool {
 	if a.chance(3) {
 		return a.try(fmt.Sprint("del permits ", key)) && a.usuallyCommit()
 	}
+	return a.grantPermit(key) && a.usuallyCommit()
+}
+
+func (a *actor) grantPermit(key int) bool {
 	a.grants++
-	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants))) && a.usuallyCommit()
+	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants)))
 }
 
 // quotePermits quotes some rows of another ledger's table permits, or renews all quotes from that ledger. It
@@ -115,11 +117,7 @@ func (a *actor) quoteStatement() bool {
 		return a.try(quote) && a.checkQuotes(source) && a.usuallyCommit()
 	}
 
-	var followed *link.Link
-	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
-		followed, err = (&links.Client{API: r, Pending: true}).Link(a.ctx, source)
-		return err
-	})
+	followed, err := a.readLink(source)
 	if errors.Is(err, links.ErrNoLink) { // a clone has undone the pull that brought the link
 		return false
 	}

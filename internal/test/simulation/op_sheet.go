@@ -3,6 +3,8 @@ package simulation
 import (
 	"encoding/hex"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -15,6 +17,7 @@ import (
 func sheetFamily() family {
 	return family{operations: []operation{
 		{"sheet", 5, (*actor).editSheet},
+		{"drop-draft", 3, (*actor).dropDraft},
 		{"submit", 3, (*actor).submitHere},
 		{"submit-to-hub", 3, (*actor).submitToHub},
 	}}
@@ -28,29 +31,77 @@ func (a *actor) editSheet() bool {
 	if !found || a.view.pending > 0 {
 		return false
 	}
-	e, t := a.newWrite(c), a.view.table(stock)
-	typed := sheet.Edit{
-		Do: sheet.Set, Row: hex.EncodeToString(rowkey.Append(nil, rowkey.Text(c.row))), Column: t.columns[c.column], Text: e.word,
-	}
-
+	e := a.newWrite(c)
 	commitDraft := func(api repo.API) error {
-		return a.application(a.site).WithFolder(a.ctx, func(r *repo.Repo) error {
-			signer, err := r.Inside().Signer(a.ctx, a.identity)
-			if err != nil {
-				return err
-			}
-			session, err := sheet.Open(a.ctx, r.Inside(), &sheet.Cache{}, sheet.Viewer{Branch: ref.Name(a.view.branch), Who: signer.Identity})
-			if err != nil {
-				return err
-			}
-			if _, err := session.Edit(a.ctx, t.name, []sheet.Edit{typed}); err != nil {
-				return err
-			}
-			_, err = session.Commit(a.ctx, api, "work")
+		return a.withDraftOf(e, func(session *sheet.Session) error {
+			_, err := session.Commit(a.ctx, api, "work")
 			return err
 		})
 	}
 	return a.call(a.submission(e, a.view), commitDraft, func() { a.commitAlone(e) })
+}
+
+// withDraftOf types a write into the actor's draft, and calls then with the open sheet.
+func (a *actor) withDraftOf(e edit, then func(*sheet.Session) error) error {
+	t := a.view.table(stock)
+	typed := sheet.Edit{
+		Do: sheet.Set, Row: hex.EncodeToString(rowkey.Append(nil, rowkey.Text(e.row))), Column: t.columns[e.column], Text: e.word,
+	}
+	return a.withSheet(func(session *sheet.Session) error {
+		if _, err := session.Edit(a.ctx, t.name, []sheet.Edit{typed}); err != nil {
+			return err
+		}
+		return then(session)
+	})
+}
+
+// withSheet calls use with the actor's sheet of the branch that is checked out.
+func (a *actor) withSheet(use func(*sheet.Session) error) error {
+	return a.application(a.site).WithFolder(a.ctx, func(r *repo.Repo) error {
+		signer, err := r.Inside().Signer(a.ctx, a.identity)
+		if err != nil {
+			return err
+		}
+		session, err := sheet.Open(a.ctx, r.Inside(), &sheet.Cache{}, sheet.Viewer{Branch: ref.Name(a.view.branch), Who: signer.Identity})
+		if err != nil {
+			return err
+		}
+		return use(session)
+	})
+}
+
+// dropDraft types into a cell, and drops the draft. The model has the write on no branch, so neither a sync
+// in between nor a later draft may commit it.
+func (a *actor) dropDraft() bool {
+	c, found := a.pickTextCell()
+	if !found || a.view.pending > 0 || a.violation != nil {
+		return false
+	}
+	e := a.model.record(a.newWrite(c))
+	a.script.add("# " + a.name + " types " + e.word + " into a draft, which only the simulation can repeat")
+	a.check(a.withDraftOf(*e, func(*sheet.Session) error { return nil }))
+	if !strings.Contains(a.execute("drafts").output, strconv.Quote(e.word)) {
+		a.report(violationf("draft", "", "%s: aergo drafts does not list %v", a.name, e))
+	}
+
+	if a.chance(2) {
+		a.sync()
+	}
+	if !a.view.exists(cell{table: stock, column: c.column}) { // aergo drafts ignores the edits of a dropped column
+		a.check(a.withSheet(func(session *sheet.Session) error { return session.Drop(a.ctx) }))
+		return false
+	}
+	const line = "drafts drop || : # the script has no draft"
+	if !a.perform(line, func() outcome { return a.execute("drafts drop") }, nil) {
+		a.reportFailure("refusal", line)
+	}
+	if left := a.execute("drafts").output; left != "" || a.view.state() != a.before.state() {
+		a.report(violationf("draft", "", "%s: aergo drafts drop has changed the repository, or left a draft: %s", a.name, left))
+	}
+	if a.chance(2) {
+		a.editSheet()
+	}
+	return a.violation == nil
 }
 
 // submission returns a command that submits a write or an addition. It uses the table and column names of

@@ -13,6 +13,7 @@ const strayFile = "desktop.ini"
 func strayFileFamily() family {
 	return family{operations: []operation{
 		{"rename-file", 3, (*actor).renameFile},
+		{"file-in-the-way", 2, (*actor).workAroundFile},
 		{"drop-stray-files", 2, (*actor).dropStrayFiles},
 	}}
 }
@@ -45,6 +46,32 @@ func (a *actor) move(from, to string) {
 		a.script.add(fmt.Sprintf("mv %[1]s/%[2]s %[1]s/%[3]s", a.folder, from, to))
 		a.check(os.Rename(a.path(a.folder, from), a.path(a.folder, to)))
 	}
+}
+
+// workAroundFile restores a backup, and saves another file under the name of the working file before aergo
+// has written that. No command may read or change the file. Once it is moved away, the working file returns.
+func (a *actor) workAroundFile() bool {
+	c, found := a.pickTextCell()
+	file := parseCSV(a.readFile(stockFile))
+	if !found || !file.apply(*a.model.record(a.newWrite(c))) || !a.writeBackup() { // no branch has this write
+		return false
+	}
+	a.restoreWithoutFiles()
+	a.writeFile(stockFile, file.lines()...)
+
+	commitAll := func() bool { return a.run("commit -a -m work", a.commitPending) }
+	for range 3 {
+		pick(a.random, a.sync, a.pull, a.put, a.checkOut, a.restore, commitAll)()
+		if a.violation == nil && !slices.Equal(a.readFile(stockFile), file.lines()) {
+			a.report(violationf("files", "", "%s: a file that aergo has not written was changed", a.name))
+		}
+	}
+
+	a.remove(a.folder + "/" + stockFile)
+	if a.must("checkout " + a.repo.current) {
+		a.report(a.checkWorkingFile())
+	}
+	return a.violation == nil
 }
 
 // dropStrayFiles writes the files that other programs leave behind. It adds a file sync client's "conflicted

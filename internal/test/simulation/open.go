@@ -52,8 +52,11 @@ func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 	if w.disk != nil && slices.Contains(w.disk.mounted, s) {
 		return w.disk.open(s, opts)
 	}
-	folder := rpc.Folder(w.repositoryPath(s))
-	if !w.plan.StaysOpen {
+	folder, err := w.filesOf(s)
+	if err != nil {
+		return nil, err
+	}
+	if !w.plan.StaysOpen || w.isInStore(s) {
 		return repo.Open(folder, opts)
 	}
 	if s.shared == nil {

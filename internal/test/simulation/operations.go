@@ -16,10 +16,10 @@ type operation struct {
 	play   func(*actor) bool // reports whether the operation was performed
 }
 
-// families returns every operation that the simulation knows.
+// families returns every operation that the simulation knows, in the order in which their setups run.
 func families() []family {
 	return []family{
-		editFamily(), exchangeFamily(), decisionFamily(),
+		gitImportFamily(), editFamily(), exchangeFamily(), decisionFamily(),
 		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(),
 		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
@@ -27,6 +27,7 @@ func families() []family {
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 		encryptionFamily(), privateFileFamily(), pruneFamily(), searchFamily(), chaincodeFamily(),
+		peopleFamily(),
 	}
 }
 

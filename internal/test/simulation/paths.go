@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/net/rpc"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 )
@@ -14,7 +13,11 @@ import (
 // cannot execute the head, both paths must fail with the same error.
 func (w *world) comparePaths(s *site) (err error) {
 	opts := plumbing.Options{Keys: w.keys(), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
-	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), opts)
+	files, err := w.filesOf(s)
+	if err != nil {
+		return err
+	}
+	r, err := plumbing.Open(files, opts)
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,10 @@ type Plan struct {
 	IsPaid bool
 	// HasWorkers runs calls and aggregates on workers that die at random moments.
 	HasWorkers bool
-	Steps      []Step
+	// IsInStore keeps the hub in an object store. The process must have the credentials of package
+	// objectstore in its environment.
+	IsInStore bool
+	Steps     []Step
 }
 
 // Step is one operation by one person. The operation draws its rows and options from Seed and from the state
@@ -60,6 +63,7 @@ func NewPlan(seed uint64) Plan {
 	}
 	plan := drawPlan(seed, operations)
 	plan.HasWorkers = hasWorkers
+	plan.IsInStore = drawsStore(seed)
 	return plan
 }
 

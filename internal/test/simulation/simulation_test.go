@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/test/must"
+	"aergo/internal/test/objectstore"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
 	"aergo/repo"
@@ -23,6 +24,11 @@ var histories = tier.Flag("histories", 14, "how many histories to play")
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "aergo" {
 		os.Exit(runProgram())
+	}
+	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": objectstore.KeyID, "AWS_SECRET_ACCESS_KEY": objectstore.Secret} {
+		if err := os.Setenv(name, value); err != nil {
+			panic(err)
+		}
 	}
 	debug.SetGCPercent(800) // histories allocate much and keep little
 	os.Exit(m.Run())

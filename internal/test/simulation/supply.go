@@ -8,8 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// checkLedgers checks the master branches of all ledgers together. The simulation never removes a block by
-// force, so no link may be frozen, that is, have stopped following the other ledger.
+// checkLedgers checks the master branches of all ledgers together. No link may be frozen, that is, have
+// stopped following the other ledger, unless an operation has just removed a block by force.
 func (w *world) checkLedgers() *violation {
 	hasMoved := false
 	for _, at := range w.ledgers() {
@@ -25,7 +25,7 @@ func (w *world) checkLedgers() *violation {
 
 	for _, at := range w.ledgers() {
 		h := w.holdings[at]
-		if h.frozen != "" {
+		if h.frozen != "" && at != w.mayBeFrozen {
 			return violationf("frozen", "! "+at.name+" link --offline | grep frozen", "a link of %s is frozen: %s", at.name, h.frozen)
 		}
 		for _, source := range slices.Sorted(maps.Keys(h.quotes)) {

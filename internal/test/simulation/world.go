@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"aergo/internal/pieces"
+	"aergo/internal/test/objectstore"
 	"aergo/internal/test/workertest"
 	"aergo/repo"
 )
@@ -61,7 +62,8 @@ type site struct {
 	repo   *repository // the model; nil while the folder has no repository
 	view   *view       // after the last command
 	// undoLog holds the model's state before each command in the operation log, newest last.
-	undoLog []*repository
+	undoLog      []*repository
+	formerClones []int // the numbers of the clones that the folder had before
 
 	backup     *repository // the model at the last backup
 	isRestored bool        // the repository was restored from an old backup
@@ -82,7 +84,8 @@ type world struct {
 	team   []*site
 	daemon *daemon // nil until a person needs it
 
-	workers *workertest.Group // nil unless the plan has workers
+	workers *workertest.Group   // nil unless the plan has workers
+	store   *objectstore.Server // nil unless the hub is in an object store
 
 	ticketNumbers map[string]bool // the numbers that the sequence has issued
 
@@ -161,6 +164,9 @@ func (w *world) close() (Result, error) { return w.finish(), os.RemoveAll(w.root
 func (w *world) finish() Result {
 	w.stopDaemon()
 	w.closeFolders()
+	if w.store != nil {
+		w.store.Close()
+	}
 
 	result := Result{Plan: w.plan, Script: w.script.render(w), Commands: int(w.commands.Load()), Played: w.played}
 	result.Jobs = w.stopWorkers()
@@ -200,12 +206,12 @@ func (w *world) setUp() {
 		}
 	}
 	owner.prepare("commit -m start")
-	owner.prepare("share ../" + hubFolder)
+	address := owner.shareHub()
 
 	for _, s := range w.team[1:] {
 		w.setVariable("key", s.name+" directory key", w.actor(s, 0).execute("directory key").output)
 		owner.prepare(fmt.Sprintf("share add %s $key --grant admin", s.name))
-		w.actor(s, 0).prepare("clone ../" + hubFolder + " .")
+		w.actor(s, 0).prepare("clone " + address + " .")
 	}
 
 	var first set

@@ -1,0 +1,121 @@
+package simulation
+
+import (
+	"fmt"
+	"os"
+	"slices"
+)
+
+// peopleFamily returns the operations by which the owner removes a person from the hub, lets them in again,
+// and replaces their key. The work that the old key has signed must survive both.
+func peopleFamily() family {
+	return family{operations: []operation{
+		{"remove-person", 2, (*actor).leaveAndReturn},
+		{"change-key", 2, (*actor).changeKey},
+	}}
+}
+
+// leaveAndReturn makes the owner revoke the actor's key while the actor has a commit to push. The actor then
+// returns with a new key.
+func (a *actor) leaveAndReturn() bool {
+	defer a.suspendCrash()()
+	owner := a.actor(a.team[0], a.random.Uint64())
+	if a.site == owner.site || a.hasWorkInTransit() || !a.commitWrite() || !owner.must("share remove "+a.identity) {
+		return false
+	}
+
+	a.checkLockedOut()
+	if a.chance(2) {
+		owner.pull()
+	}
+	a.registerNewKey()
+	a.returnWithNewKey()
+	return a.violation == nil
+}
+
+// changeKey replaces the actor's key while the actor has a commit to push. The old key cannot push it any
+// more, but the commit must still count if a colleague brings it to the hub.
+func (a *actor) changeKey() bool {
+	defer a.suspendCrash()()
+	if a.site == a.team[0] || !a.commitWrite() {
+		return false
+	}
+
+	a.registerNewKey()
+	a.checkLockedOut()
+	if courier := a.colleague(); courier.pullBranchOf(a, "../"+a.folder) && a.chance(2) {
+		courier.push()
+	}
+	a.returnWithNewKey()
+	return a.violation == nil
+}
+
+// commitWrite commits a new value, together with all pending edits.
+func (a *actor) commitWrite() bool {
+	c, found := a.pickTextCell()
+	return found && a.stageWrite(c) && a.commit()
+}
+
+// hasWorkInTransit reports whether another repository has, or could get back, an edit of the actor that the
+// hub's master lacks. After a revocation the hub excludes such an edit while the other repository keeps it,
+// which the model cannot express.
+func (a *actor) hasWorkInTransit() bool {
+	var elsewhere set
+	for _, s := range a.sites() {
+		if s == a.site {
+			continue
+		}
+		elsewhere = elsewhere.union(s.repo.committed())
+		if s.backup != nil {
+			elsewhere = elsewhere.union(s.backup.committed())
+		}
+		for _, earlier := range s.undoLog {
+			elsewhere = elsewhere.union(earlier.committed())
+		}
+	}
+
+	clones := append([]int{a.repo.clone}, a.formerClones...)
+	return slices.ContainsFunc(a.model.list(elsewhere.minus(a.hubMaster())), func(e *edit) bool {
+		return e.origin == nil || slices.Contains(clones, e.origin.clone)
+	})
+}
+
+// checkLockedOut checks that the hub refuses the actor's commits, and does not change.
+func (a *actor) checkLockedOut() {
+	if a.violation != nil {
+		return
+	}
+	before := a.hub.view.state()
+	line := a.oneOf("push "+a.upstream(), "push "+a.upstream(), "propose -m Review")
+	if a.run(line) || a.hub.view.state() != before {
+		a.report(violationf("locked out", "", "%s has changed the hub with a key that is no longer valid", a.name))
+	}
+}
+
+// spareHome is the subfolder of the shared home in which a person's next key is created.
+const spareHome = "spare"
+
+// registerNewKey creates a key in spareHome, and makes the owner give it to the actor's name in the hub.
+func (a *actor) registerNewKey() {
+	spare := a.actor(&site{identity: a.identity, folder: a.folder, home: spareHome}, 0)
+	command := fmt.Sprintf(`AERGO_HOME="$PWD/home/%s" AERGO_IDENTITY=%s aergo directory key`, spareHome, a.identity)
+	a.setVariable("key", command, spare.execute("directory key").output)
+	a.actor(a.team[0], 0).must(fmt.Sprintf("directory rotate %s --key $key --of origin", a.identity))
+}
+
+// returnWithNewKey replaces the actor's key file with the file in spareHome. The old clone belongs to the old
+// key, so the actor clones again. The hub must then accept the actor's work.
+func (a *actor) returnWithNewKey() {
+	if a.violation != nil {
+		return
+	}
+	file := "/keys/" + a.identity + ".key"
+	from, to := "home/"+spareHome+file, "home"+file
+	a.script.add("mv " + from + " " + to)
+	a.check(os.Rename(a.path(from), a.path(to)))
+	a.backup = nil
+
+	if a.cloneAgain("") && !a.isProtected && a.commitWrite() {
+		a.must("push "+a.upstream(), a.pushTo(master, false))
+	}
+}
