@@ -87,6 +87,10 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	if !mayBeOld {
 		return e, nil
 	}
+	var err error
+	if e.Deleted, err = t.loadChanges(w.Deleted, e); err != nil {
+		return nil, err
+	}
 	if err := t.findAncestor(w, e); err != nil {
 		return nil, err
 	}

@@ -60,6 +60,9 @@ type fileState struct {
 	// Ahead is the name of a stored list of the user's edits that were in the working file, but not yet in
 	// its stored version (Copy), when aergo last wrote the file.
 	Ahead string `json:"ahead,omitempty"`
+	// Deleted names the stored list of the table's deletions of rows that the file keeps because the user had
+	// edited them.
+	Deleted string `json:"deleted,omitempty"`
 	// Open concerns the oldest of aergo's writes to the file that the field Since lists. It is set if, at the
 	// time of that write, the file had edits that the user had newly saved.
 	Open bool `json:"open,omitempty"`
@@ -188,7 +191,7 @@ func isOwnName(name string) bool {
 
 // markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
-	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
+	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Rows}, w.Since...) {
 		used[name] = true
 	}
 	for _, p := range w.Past {

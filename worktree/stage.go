@@ -365,7 +365,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return &ReadError{p.Path, p.Table, e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
 		!e.hasNewLayout(p.Path) && !e.hasNewResults():
-		w.Disputed = nil
+		w.Disputed, w.Deleted = nil, ""
 		return errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 	}
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
@@ -405,7 +405,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	}
 
 	p.nextState, p.after = *w, at.Operation
-	p.nextState.Reading, p.nextState.Disputed, p.nextState.Ahead = e.File.Reading, nil, ""
+	p.nextState.Reading, p.nextState.Disputed, p.nextState.Ahead, p.nextState.Deleted = e.File.Reading, nil, "", ""
 	if e.saved {
 		p.nextState.Since, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
 	}

@@ -78,6 +78,7 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		m := change.Merge(own, found.unseen, change.CountersOf(e.Table.Schema))
 		e.unseen, e.disputed = m.ForFile, equal.With(m.Disputed)
 		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
+		e.Deleted = e.KeptRows(found.unseen)
 	}
 	if named < 0 {
 		e.findAmbiguousEdits(steps[found.missed:], own, found.unseen, t.Unattended)

@@ -302,6 +302,9 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err := t.recordStep(ctx, &now, e, wrote, m.ForTable); err != nil {
 		return err
 	}
+	if now.Deleted, err = t.storeChanges(e.KeptRows(tableChanges), e.Table.Schema); err != nil {
+		return err
+	}
 	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
 	if err := t.storeTableKeys(ctx, &now, e.Table, copied); err != nil {
 		return err

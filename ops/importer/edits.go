@@ -24,6 +24,8 @@ type Edits struct {
 
 	Changes change.List // changes from the copy to the file
 	Results change.List // changes in the formula cells of a working file
+	// Deleted holds the table's earlier deletions of rows that the copy has lost and the file has kept.
+	Deleted change.List
 	// Calculations are the columns of a working file that have formulas.
 	Calculations []workbook.Calculation
 
@@ -207,8 +209,12 @@ func zerosError(lost *normalize.LostZeros) error {
 func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.MergeResult, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
+	if err != nil {
+		return change.MergeResult{}, err
+	}
 	m := change.Merge(e.Changes, theirs, add)
 	m.Disputed = e.Disputes(m, theirs)
+	err = e.mergeHiddenRows(ctx, &m, e.KeptRows(theirs), add)
 	return m, err
 }
 

@@ -13,6 +13,8 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/table"
@@ -24,8 +26,8 @@ import (
 // repository may be open in another process.
 type API interface {
 	rowReader
+	conflictReader
 	Status(ctx context.Context) (query.Status, error)
-	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.PendingSummary, error)
 	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChangeResult, error)
@@ -36,14 +38,20 @@ type rowReader interface {
 	Rows(ctx context.Context, tableName, at string, fn func(query.Row) error) error
 }
 
+type conflictReader interface {
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
+}
+
 // Table is a table that files are compared with.
 type Table struct {
 	Name    string
 	Schema  *table.Schema // as it was when the table was opened
 	Edition uint64        // the repository's edition
 
-	from rowReader
-	rev  string
+	from      rowReader
+	conflicts conflictReader
+	rev       string
 }
 
 // Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
@@ -56,7 +64,7 @@ func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 	if !HasKey(schema) || len(schema.Columns) == 0 {
 		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
 	}
-	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: api, rev: rev}
+	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: api, conflicts: api, rev: rev}
 	st, err := api.Status(ctx)
 	if st.Outdated != nil {
 		t.Edition = st.Outdated.Edition
