@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -109,30 +110,38 @@ func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Re
 }
 
 // receive receives the blocks that authorize the erasures, and the objects that replace locally stored
-// objects. It skips a replacement that a later erasure has replaced in turn, since that replacement no longer
-// exists.
+// objects. It computes the replacements that the other repository no longer has.
 func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
+	reproduce := sync.OnceValue(func() error { return erase.Reproduce(ctx, e.repo, rc.Ledger, rc.to, e.fresh) })
+	// replace skips a replacement that a later erasure has replaced in turn, since it no longer exists.
+	replace := func(p erasure.Replacement, fetch func(context.Context, object.Hash) error) error {
+		if e.final.Resolve(p.Object) != p.By {
+			return nil
+		}
+		missing := fetch(ctx, p.By)
+		if !errors.Is(missing, branch.FaultMissing) && !errors.Is(missing, plumbing.ErrRemotePartial) {
+			return missing
+		}
+		if err := reproduce(); err != nil && !plumbing.IsLacking(err) { // a filtered clone may lack the erased row
+			return err
+		}
+		if has, err := rc.to.Has(ctx, p.By); err != nil || has {
+			return err
+		}
+		return missing
+	}
+
 	for i, signed := range e.fresh {
 		if err := rc.receiveAll(ctx, signed.Block); err != nil {
 			return err
 		}
 		for _, p := range e.stored[i].States {
-			if e.final.Resolve(p.Object) != p.By {
-				continue
-			}
-			if err := rc.walker().State(ctx, p.By); err != nil {
+			if err := replace(p, rc.walker().State); err != nil {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}
 		for _, p := range e.stored[i].Chunks {
-			if e.final.Resolve(p.Object) != p.By {
-				continue
-			}
-			kind := object.KindChunk
-			if none, _ := erasure.NoLists(); p.By == none {
-				kind = object.KindAccess
-			}
-			if err := rc.walker().Leaf(ctx, kind, p.By); err != nil {
+			if err := replace(p, rc.receiveReplacedChunk); err != nil {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}
@@ -141,20 +150,13 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 	return nil
 }
 
-// erasedWriter wraps a store.Writer, so that its reads already return the replacements that the store will
-// return once the incoming erasures are in effect.
-type erasedWriter struct {
-	store.Writer
-	erased *erasure.Set
+// receiveReplacedChunk receives the object h that replaces a chunk or a block's access lists.
+func (rc *Receiver) receiveReplacedChunk(ctx context.Context, h object.Hash) error {
+	if none, _ := erasure.NoLists(); h == none {
+		return rc.walker().Leaf(ctx, object.KindAccess, h)
+	}
+	return rc.walker().Leaf(ctx, object.KindChunk, h)
 }
-
-// Get implements store.Reader.
-func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return w.Writer.Get(ctx, w.erased.Resolve(h))
-}
-
-// Replaces implements store.Writer.
-func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.Resolve(h) != h }
 
 // executionView returns the ledger and writer for executing the received blocks. Both behave as if the
 // incoming erasures had already been applied. That is necessary because blocks made after an erasure build on
@@ -163,11 +165,7 @@ func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store
 	if rc.erasures == nil {
 		return rc.Ledger, rc.to
 	}
-	w := erasedWriter{rc.to, rc.erasures}
-	l := withObjects(rc.Ledger, r.Reader(w))
-	l.Nodes = nil
-	l.Erased = func() *erasure.Set { return w.erased }
-	return l, w
+	return erase.View(r, rc.Ledger, rc.to, rc.erasures)
 }
 
 // admit checks that the signers of the incoming erasures were authorized, and erases the same values in

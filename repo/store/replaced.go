@@ -1,6 +1,10 @@
 package store
 
-import "aergo/repo/object"
+import (
+	"slices"
+
+	"aergo/repo/object"
+)
 
 // SetReplaced sets the map from replaced objects to their replacements. Reading a replaced object returns the
 // bytes of its replacement, whose hash differs. A replaced object can no longer be put, and the next Compact
@@ -20,18 +24,20 @@ func (d *Disk) replacementOf(h object.Hash) object.Hash {
 // Replaces implements Writer.
 func (w *diskWriter) Replaces(h object.Hash) bool { return w.d.replacementOf(h) != h }
 
-// withReplacements wraps a keep function so that it drops replaced objects and retains their replacements.
+// withReplacements wraps a keep function so that it drops replaced objects, and retains the replacements of
+// the objects that keep selects. Other replacements must go: the objects that they refer to are dropped, and
+// a transfer assumes that a stored object is complete.
 func (d *Disk) withReplacements(keep func(object.Hash) bool) func(object.Hash) bool {
 	all := d.replaced.Load()
 	if all == nil || len(*all) == 0 {
 		return keep
 	}
-	inPlace := make(map[object.Hash]bool, len(*all))
-	for _, by := range *all {
-		inPlace[by] = true
+	originals := make(map[object.Hash][]object.Hash, len(*all))
+	for h, by := range *all {
+		originals[by] = append(originals[by], h)
 	}
 	return func(h object.Hash) bool {
 		_, replaced := (*all)[h]
-		return !replaced && (inPlace[h] || keep(h))
+		return !replaced && (keep(h) || slices.ContainsFunc(originals[h], keep))
 	}
 }

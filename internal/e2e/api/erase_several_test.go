@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"testing"
 
 	"aergo/consensus/directory"
@@ -97,4 +98,42 @@ func TestEraseWhereSomebodyIsBehind(t *testing.T) {
 		t.Errorf("the pull by address had to repair %q", got.Fetched.Repaired)
 	}
 	checkErased(t, unnamed, w.Paths["unnamed"])
+}
+
+// TestErasureFromAPrunedRepository prunes the commits that two erasures have changed. A clone that still has
+// these commits must compute their replacements itself, and the pruned repository must get them back whole.
+func TestErasureFromAPrunedRepository(t *testing.T) {
+	t.Parallel()
+	ctx, w := t.Context(), repotest.NewWorld(t)
+	a := newRepoWithLeak(t, w)
+	lines := []string{noteLine("x", secret), noteLine("y", secret+"-y")}
+	for i := range 600 { // enough rows for a state of several nodes
+		lines = append(lines, noteLine(fmt.Sprint("row", i), "filler"))
+	}
+	unnamed := w.Clone("a", "unnamed", "bob")
+	for _, lines := range [][]string{lines, {noteLine("x", "done"), noteLine("y", "done")}, {noteLine("z", "1")}, {noteLine("z", "2")}} {
+		repotest.Apply(t, a, lines...)
+		repotest.Commit(t, a, "c")
+	}
+	full := w.Clone("a", "full", "bob")
+	shallow, _ := w.CloneOf("shallow", "bob", repo.CloneRequest{From: "a", Depth: 4})
+	w.Paths["elsewhere"] = w.Paths["a"]
+	_, err := unnamed.Fetch(ctx, "elsewhere", "") // no ref leads to these commits
+	must.Do(t, err)
+	eraseRow(t, a, "x")
+	eraseRow(t, a, "y")
+	w.Clone("a", "archive", "ada")
+	_, err = a.DeleteBranch(ctx, "feature", true) // an unmerged branch would hold the history back
+	must.Do(t, err)
+	_, err = a.Prune(ctx, repo.PruneRequest{Keep: repo.Retention{Commits: 1}})
+	must.Do(t, err)
+
+	for name, r := range map[string]*repo.Repo{"full": full, "shallow": shallow, "unnamed": unnamed} {
+		_, err = r.Pull(ctx, repo.PullRequest{})
+		must.Do(t, err)
+		checkErased(t, r, w.Paths[name])
+	}
+	_, err = a.Deepen(ctx, repo.DeepenRequest{Remote: "archive", Depth: repo.Unshallow})
+	must.Do(t, err)
+	checkErased(t, a, w.Paths["a"])
 }
