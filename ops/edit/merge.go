@@ -122,6 +122,8 @@ type mergeJob struct {
 	out    *exchange.MergeResult
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
+	// revoked are the target's transactions that a fast-forward takes back; see MayFollow.
+	revoked []exchange.Exclusion
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
@@ -200,6 +202,8 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 		m.out.Bases = append(m.out.Bases, b.ID)
 	}
 	m.out.Overruled, err = explain.Overruled(ctx, l, head, m.plan.Overruled)
+	// A pusher who still applies revoked transactions needs a head that contains theirs; see MayFollow.
+	m.KeepsEmpty = m.KeepsEmpty || m.IsPushed && slices.ContainsFunc(m.out.Overruled, isRevoked)
 	return err
 }
 
@@ -224,6 +228,7 @@ func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 		return m.makeBlocks(ctx)
 	}
 	out.Applied = plan.Replayed
+	out.Excluded = m.revoked
 	out.Inherited = plan.Inherited
 	out.Dropped = plan.Dropped
 	out.Block, out.Height = plan.Source.ID, plan.Source.Height
@@ -324,7 +329,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		return false, nil
 	}
 	if !r.IsFiltered() { // a filtered clone can only fast-forward, and has no changes of its own
-		if may, err := m.plan.MayForward(ctx, l, m.target); err != nil || !may {
+		if may, err := m.mayForward(ctx, sameBranch); err != nil || !may {
 			return false, err
 		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
@@ -342,6 +347,15 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		}
 	}
 	return CanAdopt(ctx, r, l, source)
+}
+
+// mayForward reports whether the target's values allow a fast-forward. A push never overrules them.
+func (m *mergeJob) mayForward(ctx context.Context, sameBranch bool) (may bool, err error) {
+	if !sameBranch || m.IsPushed {
+		return m.plan.MayForward(ctx, m.ledger, m.target)
+	}
+	may, m.revoked, err = MayFollow(ctx, m.ledger, m.plan, m.target)
+	return may, err
 }
 
 // sharesConflicts reports whether every open conflict of source is also open on target, with the same row.

@@ -280,7 +280,7 @@ func fetchPushResult(
 //   - b's pending transactions would no longer apply; or
 //   - the new head changes the verdict that b has on a transaction. Before edition 2, a changed verdict is
 //     accepted if the remote made the merge for this push, and did not overrule any verdict because of an
-//     earlier decision of its own.
+//     earlier decision of its own. From edition 2 on, edit.MayFollow decides.
 func followRemote(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMergeResult,
 ) (bool, error) {
@@ -308,7 +308,7 @@ func followRemote(
 		if err != nil {
 			return false, err
 		}
-		if may, err := plan.MayForward(ctx, rc.Ledger, b); err != nil || !may {
+		if may, _, err := edit.MayFollow(ctx, rc.Ledger, plan, b); err != nil || !may {
 			return false, err
 		}
 	}

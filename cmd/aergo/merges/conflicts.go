@@ -65,16 +65,21 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 
 	count, example := 0, ""
 	order := tables.NewColumnOrder(r, req.At)
+	revoked := revokedSet{api: r, at: req.At}
 	var row []repo.OpenCell // the cells of one row, which arrive in the order of their names
 	printRow := func() {
 		if a.UI.IsTerminal {
 			slices.SortStableFunc(row, func(x, y repo.OpenCell) int { return order.Compare(ctx, x.Table, x.Field, y.Field) })
 		}
 		for _, c := range row {
+			choices := resolveChoices(c)
+			if tx, ok := revoked.find(ctx, c); ok {
+				c.Summary, choices = "left out because its author's key is revoked", revokedChoices(tx)
+			}
 			if count > 0 {
 				a.UI.Printf("\n")
 			} else {
-				example = resolveChoices(c)
+				example = choices
 			}
 			count++
 			a.UI.PrintWrapped("", ui.Bold, cellTitle(c))

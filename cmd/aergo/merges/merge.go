@@ -224,6 +224,7 @@ func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
 	a.printOpenCells(m, about)
+	a.printRevoked(m, about)
 	a.printOpen(m, about)
 	if !m.DryRun && !about.refused {
 		a.WarnIfMuted(max(m.Open, countOpen(m)))

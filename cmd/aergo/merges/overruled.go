@@ -3,6 +3,7 @@ package merges
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -87,10 +88,12 @@ func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 		return
 	}
 	why := fmt.Sprintf("%s has these changes, but they conflicted on %s earlier:", ui.Clean(about.source), m.Target)
-	switch about.action {
-	case pickWords():
+	switch {
+	case !slices.ContainsFunc(m.Overruled, func(x repo.Exclusion) bool { return !isRevoked(x) }):
+		why = fmt.Sprintf("An earlier merge into %s excluded these changes:", m.Target)
+	case about.action == pickWords():
 		why = fmt.Sprintf("These changes conflicted on %s earlier:", m.Target)
-	case pushWords():
+	case about.action == pushWords():
 		why = fmt.Sprintf("You have these changes, but they conflicted on the remote's %s earlier:", m.Target)
 	}
 	a.UI.Printf("%s\n", why)

@@ -243,7 +243,7 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if s.done.Pulled != nil {
 		reported = len(s.done.Pulled.Excluded)
 	}
-	if !pushed.Created && (pushed.FastForward || len(pushed.Excluded) <= reported) {
+	if !pushed.Created && len(revokedIn(pushed.Merged)) == 0 && (pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
 		return nil
 	}

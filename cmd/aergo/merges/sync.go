@@ -344,6 +344,7 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 		a.UI.Printf("Already up to date: %s has merged all your commits, %s\n", where, overruledPart(p.Merged, about))
 		a.printOverruled(p.Merged, about)
 		a.printOpenCells(p.Merged, about)
+		a.printRevoked(p.Merged, about)
 		return nil
 	}
 	if err := a.printMerged(p.Merged, about); err != nil {

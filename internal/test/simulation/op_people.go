@@ -57,8 +57,8 @@ func (a *actor) commitWrite() bool {
 }
 
 // hasWorkInTransit reports whether another repository has, or could get back, an edit of the actor that the
-// hub's master lacks. After a revocation the hub excludes such an edit while the other repository keeps it,
-// which the model cannot express.
+// hub's master lacks. After a revocation the hub excludes such an edit, and the other repository loses it
+// when it follows the hub. The model cannot express that, so the story share_remove_pulled covers the case.
 func (a *actor) hasWorkInTransit() bool {
 	var elsewhere set
 	for _, s := range a.sites() {

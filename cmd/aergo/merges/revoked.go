@@ -1,0 +1,71 @@
+package merges
+
+import (
+	"context"
+	"slices"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// isRevoked reports whether a transaction is still excluded because its author's key is revoked.
+func isRevoked(x repo.Exclusion) bool { return x.Reason == object.ReasonRevoked && !x.Decided }
+
+// revokedIn returns the transactions that the merge m leaves out because their author's key is revoked.
+func revokedIn(m repo.MergeResult) []repo.Exclusion {
+	return slices.DeleteFunc(slices.Concat(m.Excluded, m.Overruled), func(x repo.Exclusion) bool { return !isRevoked(x) })
+}
+
+// revokedChoices returns the commands that resolve a transaction whose author's key is revoked. A plain
+// replay would keep the author's signature, which the remote refuses.
+func revokedChoices(tx repo.TxID) string {
+	return "aergo excluded replay " + tx.String() + " --set FIELD=VALUE to make the change in your own name, " +
+		"or aergo excluded drop " + tx.String() + " to discard it"
+}
+
+// printRevoked explains why a merge or push has left out the changes of a revoked key, and how to get them
+// back.
+func (a Commands) printRevoked(m repo.MergeResult, about mergeReport) {
+	list := revokedIn(m)
+	if len(list) == 0 || m.DryRun || about.refused || about.action != mergeWords() && about.action != pushWords() {
+		return
+	}
+
+	text := cli.Count(len(list), "change was", "changes were") + " left out because the author's key is revoked."
+	switch {
+	case about.action == pushWords() && !about.followed:
+		text += " Your branch still has the left-out values; run aergo pull to take the remote's rows."
+	case about.into != "":
+		text += " Run aergo checkout " + about.into + ", then " + revokedChoices(list[0].Transaction) + "."
+	default:
+		text += " Your branch does not have these values; aergo conflicts lists them. Run " + revokedChoices(list[0].Transaction) + "."
+	}
+	a.UI.PrintWrapped("", ui.Plain, text)
+}
+
+// revokedSet tells which waiting transactions of a revision were excluded because of a revoked key. It reads
+// the exclusions at its first use.
+type revokedSet struct {
+	api repo.API
+	at  string
+	txs map[repo.TxID]bool
+}
+
+// find returns the transaction that waits in c, and reports whether its author's key is revoked.
+func (s *revokedSet) find(ctx context.Context, c repo.OpenCell) (repo.TxID, bool) {
+	if c.Table != "" || len(c.Others) == 0 || c.Others[0].By == nil {
+		return repo.TxID{}, false
+	}
+	if s.txs == nil {
+		s.txs = map[repo.TxID]bool{}
+		// A partial clone may lack the reasons. The conflict is then listed without one.
+		_ = s.api.Excluded(ctx, s.at, func(x repo.Exclusion) error {
+			s.txs[x.Transaction] = isRevoked(x)
+			return nil
+		})
+	}
+	tx := c.Others[0].By.Transaction
+	return tx, s.txs[tx]
+}
