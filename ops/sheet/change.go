@@ -114,6 +114,20 @@ const CommandLine = "the command line"
 
 // Drafts returns the branch's drafts that would change something, sorted by name.
 func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
+	all, err := d.StoredDrafts(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	local, err := d.localChanges(ctx, maxLocalRows)
+	all = append(all, Draft{Name: CommandLine, Changes: local})
+	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
+}
+
+// StoredDrafts returns the branch's drafts that have edits, sorted by name. Unlike Drafts, it includes a
+// draft that has no Changes at the head, for example because its only column was dropped. The edits of such a
+// draft count again if the column comes back.
+func (d *Session) StoredDrafts(ctx context.Context) ([]Draft, error) {
 	names, err := d.visibleDrafts()
 	if err != nil {
 		return nil, err
@@ -125,6 +139,9 @@ func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(f.Rows) == 0 {
+			continue
+		}
 		out := Draft{Name: f.Who.Name, Mine: f.Who.Key == d.Who.Key, Who: f.Who}
 		if out.Changes, err = d.diffDraft(ctx, f); err != nil {
 			return nil, err
@@ -132,10 +149,7 @@ func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
 		all = append(all, out)
 	}
 	slices.SortFunc(all, func(a, b Draft) int { return cmp.Compare(a.Name, b.Name) })
-
-	local, err := d.localChanges(ctx, maxLocalRows)
-	all = append(all, Draft{Name: CommandLine, Changes: local})
-	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
+	return all, nil
 }
 
 // diffDraft compares a draft with the head. It omits edits that the head already contains.

@@ -34,18 +34,21 @@ type commands struct {
 	cache           sheet.Cache
 }
 
+// draftLister returns the drafts that a command may act on.
+type draftLister func(*sheet.Session, context.Context) ([]sheet.Draft, error)
+
 // Command returns aergo drafts.
 func Command(app *cli.App) *cobra.Command {
 	a := &commands{App: app}
-	one := func(use, short string, run func(ctx context.Context, d *sheet.Session, of sheet.Draft) error) *cobra.Command {
+	one := func(use, short string, among draftLister, run func(context.Context, *sheet.Session, sheet.Draft) error) *cobra.Command {
 		return &cobra.Command{
 			Use: use, Short: short, Args: cli.ExpectArgs(0, 1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return a.withDraft(c.Context(), cli.Arg(args, 0), run)
+				return a.withDraft(c.Context(), cli.Arg(args, 0), among, run)
 			},
 		}
 	}
-	commit := one("commit [NAME]", "Commit your draft, or NAME's draft under their name", a.commit)
+	commit := one("commit [NAME]", "Commit your draft, or NAME's draft under their name", (*sheet.Session).Drafts, a.commit)
 	commit.Flags().StringVarP(&a.message, "message", "m", "", "use `TEXT` as the commit message")
 
 	c := cli.NewGroup("drafts", "Show uncommitted edits made in the browser",
@@ -53,17 +56,17 @@ func Command(app *cli.App) *cobra.Command {
 yet committed. Each person has one draft per branch. Drafts are separate from
 the uncommitted changes of the command line, and aergo commit does not include
 them.`,
-		commit, one("drop [NAME]", "Discard your draft, or NAME's draft", a.drop))
+		commit, one("drop [NAME]", "Discard your draft, or NAME's draft", (*sheet.Session).StoredDrafts, a.drop))
 	c.Example = "  aergo drafts\n  aergo drafts commit -m \"Prices of March\"\n  aergo drafts drop Bo"
 	c.PersistentFlags().StringVar(&a.branch, "branch", "", "use the drafts on `BRANCH` (default: the current branch)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.withSession(c.Context(), a.list)
+		return a.withSession(c.Context(), (*sheet.Session).Drafts, a.list)
 	}
 	return c
 }
 
 // withSession runs fn with the user's sheet session, and the drafts on its branch.
-func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Session, all []sheet.Draft) error) error {
+func (a *commands) withSession(ctx context.Context, list draftLister, fn func(d *sheet.Session, all []sheet.Draft) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		in := r.Inside()
 		me, err := in.Signer(ctx, in.Opts.Identity)
@@ -83,7 +86,7 @@ func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Session, al
 		if err != nil {
 			return err
 		}
-		all, err := d.Drafts(ctx)
+		all, err := list(d, ctx)
 		if err != nil {
 			return err
 		}
@@ -93,8 +96,10 @@ func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Session, al
 
 // withDraft runs fn in the session of the named author of a draft, or of the current user if the name is
 // empty.
-func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Session, sheet.Draft) error) error {
-	return a.withSession(ctx, func(d *sheet.Session, all []sheet.Draft) error {
+func (a *commands) withDraft(
+	ctx context.Context, name string, among draftLister, fn func(context.Context, *sheet.Session, sheet.Draft) error,
+) error {
+	return a.withSession(ctx, among, func(d *sheet.Session, all []sheet.Draft) error {
 		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })
 		if at < 0 {
 			err := fmt.Errorf("%w: %s has no draft on %s", repo.ErrNothing, cmp.Or(name, d.Who.Name), d.Branch)
@@ -118,7 +123,7 @@ func Mention(ctx context.Context, app *cli.App) error {
 	}
 
 	var who []string
-	err = (&commands{App: app}).withSession(ctx, func(_ *sheet.Session, all []sheet.Draft) error {
+	err = (&commands{App: app}).withSession(ctx, (*sheet.Session).Drafts, func(_ *sheet.Session, all []sheet.Draft) error {
 		for _, f := range all {
 			who = append(who, countRows(len(f.Changes))+" of "+ui.Clean(f.Name))
 		}
@@ -201,6 +206,9 @@ func (a *commands) commit(ctx context.Context, d *sheet.Session, of sheet.Draft)
 func (a *commands) drop(ctx context.Context, d *sheet.Session, of sheet.Draft) error {
 	if err := d.Drop(ctx); err != nil {
 		return err
+	}
+	if len(of.Changes) == 0 {
+		return a.UI.Result(DroppedJSON{Name: of.Name}, "Dropped the draft of %s, which no longer changed any row\n", ui.Clean(of.Name))
 	}
 	return a.UI.Result(DroppedJSON{of.Name, len(of.Changes)}, "Dropped %s of %s\n", countRows(len(of.Changes)), ui.Clean(of.Name))
 }

@@ -87,10 +87,6 @@ func (a *actor) dropDraft() bool {
 	if a.chance(2) {
 		a.sync()
 	}
-	if !a.view.exists(cell{table: stock, column: c.column}) { // aergo drafts ignores the edits of a dropped column
-		a.check(a.withSheet(func(session *sheet.Session) error { return session.Drop(a.ctx) }))
-		return false
-	}
 	const line = "drafts drop || : # the script has no draft"
 	if !a.perform(line, func() outcome { return a.execute("drafts drop") }, nil) {
 		a.reportFailure("refusal", line)
