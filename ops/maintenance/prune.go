@@ -73,7 +73,8 @@ type Hold struct {
 // the boundary. Earlier operations can no longer be undone.
 //
 // It keeps the states that tags, stashes and uncommitted changes are based on, and everything needed to merge
-// a branch into the main branch, to merge an open proposal, and to push to and pull from the remotes.
+// a branch into the main branch, to merge an open proposal, and to push to and pull from the remotes. It
+// also keeps the whole branch of proposals.
 //
 // Moving the boundary is one atomic change. If a crash interrupts the collection, the next one finishes it.
 func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out PruneReport, err error) {
@@ -171,6 +172,9 @@ func (p *pruneJob) extend(ctx context.Context) error {
 	if err := p.cut.KeepHeads(ctx, heads); err != nil {
 		return err
 	}
+	if err := p.keepProposals(ctx); err != nil {
+		return err
+	}
 
 	for _, m := range merges {
 		pair := [2]object.Hash{m.source.Head, m.target.Head}
@@ -190,6 +194,17 @@ func (p *pruneJob) extend(ctx context.Context) error {
 	err = p.cut.Extend(ctx)
 	p.out.Boundary = slices.SortedFunc(maps.Keys(p.cut.Boundary()), object.Hash.Compare)
 	return err
+}
+
+// keepProposals keeps the whole branch of proposals. Pull and sync fetch a single branch, so a clone that is
+// up to date may never have fetched this branch, and could get past a gap only by trusting the remote's rows.
+// The branch's rows record every act in any case.
+func (p *pruneJob) keepProposals(ctx context.Context) error {
+	b, err := p.repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
+	if err != nil {
+		return plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	return p.cut.KeepHistory(ctx, b.Head)
 }
 
 // expectedMerge is a merge of two branches that must still be possible after pruning.

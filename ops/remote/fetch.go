@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
@@ -87,13 +86,28 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 		err = f.transfer(ctx, other.Objects())
 	}
 	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
-		err = hint.With(err, hintPruned)
+		err = gapError{cmp.Or(string(name), remote), err}
 	}
 	return f.out, err
 }
 
-const hintPruned = "the remote has pruned commits that this clone lacks; fetch them from a clone or a backup that has them, " +
-	"or skip them with aergo fetch --depth 1"
+// gapError is the error of a fetch that needs commits from before the boundary of a pruned or shallow remote.
+type gapError struct {
+	remote string // a name or a path
+	cause  error
+}
+
+func (e gapError) Error() string {
+	return "this repository needs older commits that " + e.remote + " has pruned or never had"
+}
+
+func (e gapError) Unwrap() error { return e.cause }
+
+// Hint names both ways to get past the gap.
+func (e gapError) Hint() string {
+	return "fetch them from a clone or a backup that has them; to skip them and trust the remote's rows, run aergo fetch " +
+		e.remote + " --depth 1"
+}
 
 // skipsPruned reports whether the fetch has a limited depth, and so may omit the blocks that the remote has
 // pruned.

@@ -3,6 +3,7 @@ package walk
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"aergo/branch"
@@ -50,8 +51,17 @@ func (c *Cut) Boundary() map[object.Hash]bool { return c.boundary }
 
 // KeepHeads keeps the last c.depth blocks below each of heads.
 func (c *Cut) KeepHeads(ctx context.Context, heads []object.Hash) error {
+	return c.keepLast(ctx, heads, c.depth)
+}
+
+// KeepHistory keeps head and all its ancestors that have not been pruned before.
+func (c *Cut) KeepHistory(ctx context.Context, head object.Hash) error {
+	return c.keepLast(ctx, []object.Hash{head}, math.MaxUint64)
+}
+
+func (c *Cut) keepLast(ctx context.Context, heads []object.Hash, depth uint64) error {
 	_, err := c.walker.Survey(ctx, heads, func(id object.Hash, distance uint64) (Extent, error) {
-		if distance >= c.depth || c.old[id] || c.whole[id] {
+		if distance >= depth || c.old[id] || c.whole[id] {
 			return ExtentStop, nil
 		}
 		c.wanted[id] = true
@@ -119,8 +129,8 @@ func (c *Cut) isStored(ctx context.Context, id object.Hash) (bool, error) {
 }
 
 // Extend moves the pruning boundary back as far as is required by the blocks that are in use (see the method
-// roots), and by the earlier calls of KeepHeads and KeepMerge. It does not consider the blocks that undoing
-// an operation would need.
+// roots), and by the earlier calls of the Keep methods. It does not consider the blocks that undoing an
+// operation would need.
 func (c *Cut) Extend(ctx context.Context) error {
 	roots, err := c.roots(ctx)
 	if err != nil {
