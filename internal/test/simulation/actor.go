@@ -3,6 +3,7 @@ package simulation
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/problem"
@@ -31,6 +32,15 @@ type effect func()
 // repository and the hub must satisfy all invariants.
 func (a *actor) run(line string, effects ...effect) bool {
 	return a.perform(line, func() outcome { return a.executeOrCrash(line) }, effects)
+}
+
+// runAs is like run for a command without effects that another identity types in the actor's folder.
+func (a *actor) runAs(identity, line string) {
+	a.perform(line, func() outcome { return a.executeAs(identity, line) }, nil)
+	if a.violation == nil {
+		as := "env AERGO_IDENTITY=" + identity + " aergo -C " + a.folder
+		a.script.add(strings.Replace(a.script.dropLast(), a.name, as, 1))
+	}
 }
 
 // call is like run for an API method that no command calls. line is the equivalent command, for the script.

@@ -21,7 +21,7 @@
 //   - no command takes back a commit that another repository has.
 //
 // People also lose their access or change their keys, after which the old key must change nothing. In a sixth
-// of the histories, the hub is in an object store.
+// of the histories, the hub is in an object store, and is extended to a second place on the way.
 //
 // At the end everybody syncs and the owner decides what is open. Then all have the same tables and files.
 //
@@ -77,8 +77,8 @@
 //
 // Commands run one at a time. The model does not predict which side of a conflict is shown:
 // internal/test/historycheck holds merges to their finer rules. Paid histories have a real clock, and no
-// crashes. Crashes spare submit, bundle, store, propose, drafts, changes of people and links, and a hub in an
-// object store.
+// crashes. Crashes spare submit, bundle, store, propose, drafts, changes of people, limits and links, and a
+// hub in an object store.
 //
 // The following are left out, because they need servers that take too long to start for each history. Other
 // tests cover them.
@@ -93,8 +93,10 @@
 //     then excludes commits that the colleague keeps.
 //   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
 //   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
-//   - Links with --delay or --max-age, whose quotes may be old or refused.
 //
-// No operation has been written yet for replacing the owner's key, contract close and open, directory adopt,
-// limit and volume, store extend, or encryption passphrase and key --new.
+// A limit on the steps of a call, a listed volume, and a link's --depth, --delay and --max-age each last for
+// one operation, so other people's work does not meet them.
+//
+// No operation has been written yet for replacing the owner's key, directory limit --block-steps, or
+// encryption passphrase.
 package simulation

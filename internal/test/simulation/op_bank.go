@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"strings"
 
 	"aergo/repo"
 )
@@ -30,6 +31,7 @@ func bankFamily() family {
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
 		{"close-contract", 1, (*actor).closeOrOpenContract},
+		{"limit-steps", 1, (*actor).limitSteps},
 	}}
 }
 
@@ -82,6 +84,49 @@ func (a *actor) extendContract(withMessage bool) bool {
 	}, stage)
 }
 
+// closeOrOpenContract closes or opens the contract. A writer who is no administrator must then be refused if
+// and only if the contract is closed.
 func (a *actor) closeOrOpenContract() bool {
-	return a.change("contract "+a.oneOf("close", "close", "open")+" bank", edit{kind: remark, cell: bankContract})
+	verb := a.oneOf("close", "close", "open")
+	if !a.change("contract "+verb+" bank", edit{kind: remark, cell: bankContract}) {
+		return false
+	}
+
+	defer a.suspendCrash()()
+	writer := a.newWord("writer")
+	a.setVariable("key", "AERGO_IDENTITY="+writer+" aergo directory key", a.executeAs(writer, "directory key").output)
+	if !a.must("directory add " + writer + " --key $key --grant write") {
+		return false
+	}
+	a.runAs(writer, "contract open bank") // changes nothing if the contract is open
+	if isRefused := strings.Contains(a.last.problem.Message, "is closed"); isRefused != (verb == "close") {
+		a.report(violationf("closed", "", "%s: after contract %s, a writer gets the error %q", a.name, verb, a.last.problem.Message))
+	}
+	return a.violation == nil
+}
+
+// limitSteps lowers the limit of a call until no call fits, in the actor's clone or in the hub, and then
+// resets it. Meanwhile a new call must be refused, and the earlier calls must still verify.
+func (a *actor) limitSteps() bool {
+	if a.view.pending > 0 || a.avoids(undoneCall) {
+		return false
+	}
+	defer a.suspendCrash()()
+	where := a.oneOf("", " --of origin")
+	setLimit := func(steps string) bool {
+		return a.must("directory limit --call-steps "+steps+where) && (where == "" || a.must("fetch origin:"+master))
+	}
+	if where != "" && !a.run("fetch origin:"+master) || !setLimit("1") {
+		return false
+	}
+
+	const refusal = "more than 1 steps"
+	if a.payByCall() || !strings.Contains(a.last.problem.Message, refusal) {
+		a.report(violationf("step limit", "", "%s: a call over the limit gets the error %q", a.name, a.last.problem.Message))
+	}
+	a.must("verify")
+	if setLimit("0") && !a.payByCall() && strings.Contains(a.last.problem.Message, refusal) {
+		a.report(violationf("step limit", "", "%s has reset the limit, which still refuses a call", a.name))
+	}
+	return a.violation == nil
 }

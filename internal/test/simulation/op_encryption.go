@@ -19,7 +19,21 @@ func encryptionFamily() family {
 		{"encrypt-hub", 2, func(a *actor) bool { return a.daemon == nil && a.actor(a.hub, 0).changeEncryption("on") }},
 		{"rotate-key", 2, func(a *actor) bool { return a.changeEncryption("on") && a.changeEncryption("rotate") }},
 		{"change-recipients", 1, (*actor).addAndRemoveRecipient},
+		{"new-encryption-key", 1, (*actor).replaceEncryptionKey},
 	}}
+}
+
+// replaceEncryptionKey replaces the key in the shared home, and rotates only the actor's repository. The
+// other repositories and all backups must still open with the old key.
+func (a *actor) replaceEncryptionKey() bool {
+	if a.daemon != nil || !a.changeEncryption("on") || !a.must("encryption key") {
+		return false
+	}
+	old := a.last.field("recipient")
+	if a.must("encryption key --new") && a.last.field("recipient") == old {
+		a.report(violationf("new key", "", "%s still has the encryption key %s", a.name, old))
+	}
+	return a.changeEncryption("rotate")
 }
 
 func (a *actor) addAndRemoveRecipient() bool {

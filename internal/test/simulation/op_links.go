@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"strings"
 
 	"aergo/bridge/links"
 	"aergo/contract/link"
@@ -22,6 +23,8 @@ func linkChangeFamily() family {
 	}
 	return family{operations: []operation{
 		{"set-link", 3, change((*actor).followAtDepth)},
+		{"delay-link", 2, change((*actor).followWithDelay)},
+		{"expire-quotes", 2, change((*actor).expireQuotes)},
 		{"remove-link", 4, change((*actor).removeAndAddLink)},
 		{"resume-link", 3, change((*actor).freezeAndResume)},
 	}}
@@ -85,6 +88,42 @@ func (a *actor) followAtDepth(source string) bool {
 	older := a.commitPermit(source, a.random.IntN(permitKeys))
 	newer := a.commitPermit(source, a.random.IntN(permitKeys))
 	return a.checkFollows(source, older) && a.tryOrFail("link set "+source+" --depth 0") && a.checkFollows(source, newer)
+}
+
+// followWithDelay makes a link follow only the blocks that are an hour old, and then lets it catch up.
+func (a *actor) followWithDelay(source string) bool {
+	if !a.tryOrFail("link set " + source + " --delay 1h") {
+		return false
+	}
+	older := a.commitPermit(source, a.random.IntN(permitKeys))
+	a.waitPastDeadlines()
+	newer := a.commitPermit(source, a.random.IntN(permitKeys))
+	return a.checkFollows(source, older) && a.tryOrFail("link set "+source+" --delay 0s") && a.checkFollows(source, newer)
+}
+
+// expireQuotes limits the age of a link's quotes. A search must accept a new quote, refuse it two hours
+// later, and accept it again once it is renewed.
+func (a *actor) expireQuotes(source string) bool {
+	key := a.random.IntN(permitKeys)
+	row := selection{source, "row", key, key}
+	quoteAndSearch := func() bool {
+		if a.tryOrFail("quote "+source+" "+row.arguments("")) && !a.search("", row) {
+			a.reportFailure("refusal", "call")
+		}
+		return a.checkAnswer(a.holdings[a.world.site(source)].permits[key]) && a.tryOrFail("commit -m search")
+	}
+	if !a.tryOrFail("link set "+source+" --max-age 1h") || !quoteAndSearch() {
+		return false
+	}
+
+	a.waitPastDeadlines()
+	if !a.checkFollows(source, a.commitPermit(source, key)) {
+		return false
+	}
+	if a.search("", row) || !strings.Contains(a.last.problem.Message, link.TooOld) {
+		a.report(violationf("old quote", "", "%s: a search of an expired quote gets the error %q", a.name, a.last.problem.Message))
+	}
+	return quoteAndSearch() && a.tryOrFail("link set "+source+" --max-age 0s")
 }
 
 // removeAndAddLink removes a link, often with a payment in transit, and adds it again. Its quotes must go,

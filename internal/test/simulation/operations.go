@@ -27,7 +27,7 @@ func families() []family {
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 		encryptionFamily(), privateFileFamily(), pruneFamily(), searchFamily(), chaincodeFamily(),
-		peopleFamily(),
+		peopleFamily(), directoryFamily(),
 	}
 }
 

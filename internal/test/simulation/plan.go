@@ -64,6 +64,9 @@ func NewPlan(seed uint64) Plan {
 	plan := drawPlan(seed, operations)
 	plan.HasWorkers = hasWorkers
 	plan.IsInStore = drawsStore(seed)
+	if plan.IsInStore {
+		plan.Steps = withExtension(seed, plan.Steps)
+	}
 	return plan
 }
 

@@ -77,6 +77,13 @@ func (a *actor) execute(line string) outcome {
 	return out
 }
 
+// executeAs is like execute, with another identity.
+func (a *actor) executeAs(identity, line string) outcome {
+	defer func(own string) { a.identity = own }(a.identity)
+	a.identity = identity
+	return a.execute(line)
+}
+
 // environment returns the environment for the next command at a site, and advances the clock.
 func (w *world) environment(s *site) cli.Environment {
 	variables := map[string]string{"AERGO_HOME": w.path("home", s.home), "AERGO_IDENTITY": s.identity}

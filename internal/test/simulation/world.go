@@ -140,7 +140,7 @@ func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
 		return nil, err
 	}
 	w := &world{
-		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(families()),
+		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(append(families(), storeFamily())),
 		model: model{versions: map[string]set{}}, variables: map[string]string{}, played: map[string]int{},
 	}
 	w.startWorkers()
