@@ -63,8 +63,8 @@ func (e *Edits) mergeHiddenRows(ctx context.Context, m *change.MergeResult, dele
 	return err
 }
 
-// withEmptiedCells adds to rows the cells that edits has emptied. A new row does not list its empty cells, but
-// a hidden row comes back with every cell that is not listed.
+// withEmptiedCells adds to rows the cells that edits has emptied. A new row does not list its empty cells,
+// but a hidden row comes back with every cell that is not listed.
 func withEmptiedCells(rows, edits change.List) change.List {
 	rows, edited := slices.Clone(rows), edits.ByKey()
 	for i, row := range rows {
