@@ -127,7 +127,7 @@ func (a *actor) checkWorkingFile() *violation {
 		return nil
 	}
 	file, table := parseCSV(a.readFile(stockFile)), a.view.table(stock)
-	var got, want []string
+	var got []string
 	for _, row := range file.rows {
 		for i, text := range row {
 			if text != "" {
@@ -135,16 +135,13 @@ func (a *actor) checkWorkingFile() *violation {
 			}
 		}
 	}
-	for key, row := range table.rows {
+	want := slices.Clone(table.cells)
+	for key := range table.rows {
 		want = append(want, key+"/id="+key)
-		for column, text := range row {
-			if text != "" && column != "id" {
-				want = append(want, key+"/"+table.columns[column]+"="+text)
-			}
-		}
 	}
 	slices.Sort(got)
 	slices.Sort(want)
+	want = slices.Compact(want) // a row may also have its key as a field
 	if !slices.Equal(got, want) {
 		probe := fmt.Sprintf(`[ "$(%s export %s --format csv | sort)" = "$(sort %s/%s)" ]`, a.name, table.name, a.folder, stockFile)
 		return violationf("files", probe, "%s: the file has %s, and the table %s", a.name, strings.Join(got, " "), strings.Join(want, " "))

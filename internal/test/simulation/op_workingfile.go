@@ -147,8 +147,10 @@ func (s *savedEdits) runAdding(line string, then ...effect) bool {
 
 	s.wasRefused = s.staged.isEmpty()
 
-	// An undo of the commit leaves the edits pending, so that the file keeps them.
-	if len(then) > 0 && !wasStaged && !s.staged.isEmpty() {
+	// An undo of the commit leaves the edits pending, so that the file keeps them. If a crash came before the
+	// commit, an undo takes back the adding instead.
+	hasCommitted := !s.last.hasCrashed || s.view.pending == 0
+	if len(then) > 0 && hasCommitted && !wasStaged && !s.staged.isEmpty() {
 		b := s.undoLog[len(s.undoLog)-1].checkedOut()
 		b.pending = b.pending.union(s.staged)
 	}

@@ -41,6 +41,9 @@ type tableView struct {
 	columns  map[string]string            // current names, by original name
 	rows     map[string]map[string]string // by key and original column name
 	refersTo string                       // the table that a reference rule names, if any
+	// cells lists the cells that are not empty as KEY/COLUMN=TEXT, with current names. Unlike rows, it keeps
+	// a renamed column apart from a new column that has taken its original name.
+	cells []string
 }
 
 // conflict is an open cell, or a transaction that waits.
@@ -172,6 +175,9 @@ func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error
 				continue
 			}
 			cells[originalName(field.Name)] = plain(field.Enc)
+			if text := plain(field.Enc); text != "" {
+				t.cells = append(t.cells, key+"/"+field.Name+"="+text)
+			}
 			if name == contracts { // the source of a template may contain any word, such as v1
 				continue
 			}
