@@ -331,13 +331,10 @@ type FieldBlame struct {
 	Note   string // the batch's message
 
 	SignedByHost bool `json:",omitzero"` // the host signed with a key that it holds for the author
-	// Boundary is set if a shallow clone lacks the history that set the value. The field had its value at
-	// Block, and may have had it earlier. Author, Batch and Note are empty.
-	Boundary bool `json:",omitzero"`
 }
 
 // Blame finds, for every field of a row, the block and the batch that set its value as of revision at. It
-// walks back block by block until all fields are attributed, or the history of a shallow clone ends.
+// walks back block by block until all fields are attributed.
 func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]FieldBlame, error) {
 	row, err := Get(ctx, r, tableName, key, plumbing.RevisionOrHead(at))
 	if errors.Is(err, ErrNoRow) {
@@ -365,69 +362,49 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	// Trace each field through the history by its column's ID, which survives a rename. The IDs are replaced
 	// by the columns' names at the end.
 	out := make([]FieldBlame, len(row.Fields))
+	unattributed := map[string]int{}
 	for i, f := range row.Fields {
 		out[i] = FieldBlame{Field: f.Name, Value: f.Enc}
 		if c, ok := schema.Column(f.Name); ok {
 			out[i].Field = c.Field()
 		}
+		unattributed[out[i].Field] = i
 	}
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(at))
 	if err != nil {
 		return nil, err
 	}
-	if err := traceFields(ctx, r, b, k, out); err != nil {
-		return nil, err
+	tracker := state.NewTracker(k)
+	for len(unattributed) > 0 {
+		before, parent, same, err := rowBefore(ctx, r, b, tracker)
+		if err != nil {
+			return nil, err
+		}
+		if same {
+			b = *parent
+			continue
+		}
+		var changed []int
+		for name, i := range unattributed {
+			if v, ok := table.Lookup(before, name); before == nil || !ok || !isShownAs(v, out[i].Value) {
+				changed = append(changed, i)
+				delete(unattributed, name)
+			}
+		}
+		if len(changed) > 0 {
+			if err := setBlame(ctx, r, b, k, out, changed); err != nil {
+				return nil, err
+			}
+		}
+		if parent == nil {
+			break
+		}
+		b = *parent
 	}
 	for i, f := range row.Fields {
 		out[i].Field = f.Name
 	}
 	return out, nil
-}
-
-// traceFields attributes each entry of out, a field of the row with state key k, by walking back from b.
-func traceFields(ctx context.Context, r *plumbing.Repository, b branch.Block, k []byte, out []FieldBlame) error {
-	unattributed := make([]int, len(out)) // indexes into out
-	for i := range out {
-		unattributed[i] = i
-	}
-
-	tracker := state.NewTracker(k)
-	for len(unattributed) > 0 {
-		before, parent, same, err := rowBefore(ctx, r, b, tracker)
-		var changed []int
-		if err == nil && !same {
-			changed = changedFields(before, out, unattributed)
-		}
-		if len(changed) > 0 {
-			err = setBlame(ctx, r, b, k, out, changed)
-		}
-		if errors.Is(err, plumbing.ErrBeyond) {
-			for _, i := range unattributed {
-				out[i].Block, out[i].Height, out[i].Time = b.ID, b.Height, exchange.TimeOf(b.TimeMillis)
-				out[i].Boundary = true
-			}
-			return nil
-		}
-		if err != nil || parent == nil {
-			return err
-		}
-
-		unattributed = slices.DeleteFunc(unattributed, func(i int) bool { return !out[i].Block.IsZero() })
-		b = *parent
-	}
-	return nil
-}
-
-// changedFields returns the indexes, among candidates, of the fields that the encoded row before lacks or has
-// with another value.
-func changedFields(before []byte, fields []FieldBlame, candidates []int) (changed []int) {
-	for _, i := range candidates {
-		stored, ok := table.Lookup(before, fields[i].Field)
-		if before == nil || !ok || !isShownAs(stored, fields[i].Value) {
-			changed = append(changed, i)
-		}
-	}
-	return changed
 }
 
 // explainDeletion extends the error for a missing row with the author and block of its deletion, if the row

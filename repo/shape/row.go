@@ -155,7 +155,6 @@ type FieldBlame struct {
 	Message string          `json:"message"`
 
 	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that the host keeps for the author
-	Boundary     bool `json:"boundary,omitempty"`       // set at or before Block, where a shallow clone's history ends
 }
 
 // OfFieldBlame returns the JSON form of the origin of a field's value.
@@ -163,7 +162,7 @@ func OfFieldBlame(b repo.FieldBlame) FieldBlame {
 	return FieldBlame{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height,
 		Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
-		SignedByHost: b.SignedByHost, Boundary: b.Boundary,
+		SignedByHost: b.SignedByHost,
 	}
 }
 

@@ -296,11 +296,7 @@ func (s *Session) blameRows(arguments []string, yield func(...any) error) error 
 	name, _ := s.findTableArgument(arguments[0], rev)
 	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
 	for _, f := range fields {
-		var author, message any // unknown at the boundary of a shallow clone
-		if !f.Boundary {
-			author, message = f.Author.Name, f.Note
-		}
-		if err := yield(f.Field, f.Value, f.Block.String(), f.Height, f.Time, author, message); err != nil {
+		if err := yield(f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package tables
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -44,17 +43,9 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 			if b.SignedByHost {
 				author += " (signed by the host)"
 			}
-			commit := b.Block.Short()
-			if b.Boundary {
-				commit = "^" + commit
-			}
-			t.Item(shape.OfFieldBlame(b), b.Field, cli.Plain(b.Value), commit, cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
+			t.Item(shape.OfFieldBlame(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
 		}
 		t.Close()
-
-		if !a.UI.JSON && slices.ContainsFunc(list, func(b repo.FieldBlame) bool { return b.Boundary }) {
-			a.UI.Note("^ means that commit or an earlier one, which this clone lacks; aergo fetch --unshallow fetches them")
-		}
 		return nil
 	})
 }
