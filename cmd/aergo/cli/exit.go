@@ -55,7 +55,8 @@ func explainMissingKey(ctx context.Context, r repo.API, user local.User, err err
 	}
 	if _, missing := user.Keys().Load(ctx, user.Identity); !LacksKey(missing) {
 		if n, failed := r.Network(ctx); failed == nil && !n.Running {
-			return fmt.Errorf("%w, and no daemon is running here", repo.ErrDelegated)
+			return WithHint("start aergo daemon here, as the user who has the node's key",
+				fmt.Errorf("this node's daemon is not running: %w", err))
 		}
 		return err
 	}
