@@ -15,6 +15,20 @@ import (
 // is needed. A fast-forward is not allowed if the branch would lose its merge logic, gain a damaged schema,
 // or end up with different visible values than after a merge.
 func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (bool, error) {
+	if can, err := p.CanForward(ctx, l, b); err != nil || !can {
+		return false, err
+	}
+	if !editions.Of(l.Edition).CellMerge {
+		return true, nil
+	}
+	if keeps, err := cellwise.KeepsShownRivals(ctx, l, p.Target, p.Source); err != nil || !keeps {
+		return false, err
+	}
+	return cellwise.MayForward(ctx, l, p.Target, p.Source)
+}
+
+// CanForward is like MayForward, but does not compare the visible values.
+func (p *Plan) CanForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (bool, error) {
 	if !p.FastForward {
 		return false, nil
 	}
@@ -23,17 +37,7 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (
 		return false, err
 	}
 	defects, err := defectConflicts(ctx, l.State(p.Target), l.State(p.Source))
-	if err != nil || len(defects) > 0 {
-		return false, err
-	}
-
-	if !editions.Of(l.Edition).CellMerge {
-		return true, nil
-	}
-	if keeps, err := cellwise.KeepsShownRivals(ctx, l, p.Target, p.Source); err != nil || !keeps {
-		return false, err
-	}
-	return cellwise.MayForward(ctx, l, p.Target, p.Source)
+	return err == nil && len(defects) == 0, err
 }
 
 // mergeCells runs a merge of edition 2 or later.

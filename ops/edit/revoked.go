@@ -26,7 +26,7 @@ func MayFollow(ctx context.Context, l *branch.Ledger, plan *merge.Plan, b ref.Br
 	if err != nil || may || !plan.FastForward || !editions.Of(l.Edition).CellMerge {
 		return may, nil, err
 	}
-	if keeps, err := l.KeepsMergeLogic(ctx, b, plan.Target, plan.Source); err != nil || !keeps {
+	if can, err := plan.CanForward(ctx, l, b); err != nil || !can {
 		return false, nil, err
 	}
 
