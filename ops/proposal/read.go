@@ -299,7 +299,7 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	// A user may have merged the branch manually, and then deleted it.
 	isIn, err := o.repo.IsAncestor(ctx, p.Head, target.Head)
 	if err == nil && isIn && hasSource {
-		isIn, err = o.repo.IsAncestor(ctx, source.Head, target.Head)
+		isIn, err = o.hasAllChanges(ctx, target.Head, source.Head)
 	}
 	if hasSource {
 		p.Head = source.Head
@@ -323,6 +323,24 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 		p.Changed = pushed.UTC()
 	}
 	return nil
+}
+
+// hasAllChanges reports whether target contains source, apart from empty blocks at the end of source. Revoking
+// a key adds such a block to every branch.
+func (o *origin) hasAllChanges(ctx context.Context, target, source object.Hash) (bool, error) {
+	b, err := o.ledger.Block(ctx, source)
+	for err == nil && !b.Parent.IsZero() && b.Absorbed.IsZero() {
+		var parent branch.Block
+		parent, err = o.ledger.Block(ctx, b.Parent)
+		if err != nil || parent.Header.State != b.Header.State || parent.Header.Account != b.Header.Account {
+			break
+		}
+		b = parent
+	}
+	if err != nil {
+		return false, err
+	}
+	return o.repo.IsAncestor(ctx, b.ID, target)
 }
 
 // mergeBase returns the block that a source is compared with: the newest that both sides have.
