@@ -325,8 +325,8 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	return nil
 }
 
-// hasAllChanges reports whether target contains source, apart from empty blocks at the end of source. Revoking
-// a key adds such a block to every branch.
+// hasAllChanges reports whether target contains source, apart from empty blocks at the end of source.
+// Revoking a key adds such a block to every branch.
 func (o *origin) hasAllChanges(ctx context.Context, target, source object.Hash) (bool, error) {
 	b, err := o.ledger.Block(ctx, source)
 	for err == nil && !b.Parent.IsZero() && b.Absorbed.IsZero() {
