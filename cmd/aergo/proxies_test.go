@@ -103,12 +103,12 @@ func TestProxies(t *testing.T) {
 	}{
 		{ada, host + "/data/prices", `it is signed by the unknown authority "CN=Example Ltd"`},
 		{trusting, "https://" + front + "/data/prices", "the server's certificate was rejected"},
-		{trusting, host + "/down/prices", "answers 502 Bad Gateway"},
+		{trusting, host + "/down/prices", "returned 502 Bad Gateway"},
 		{trusting, host + "/login/prices", "/signin"},
 		{trusting, host + "/named/prices", "gateway_names"},
 		{trusting, host + "/data/none", `repository "none" not found`},
-		{with(trusting, "HTTPS_PROXY=http://"+forward), host + "/data/prices", "answers 407 Proxy Authentication Required"},
-		{inside, "https://Localhost:" + forwardPort + "/prices", "the proxy " + forward + " answers 403 Forbidden"},
+		{with(trusting, "HTTPS_PROXY=http://"+forward), host + "/data/prices", "returned 407 Proxy Authentication Required"},
+		{inside, "https://Localhost:" + forwardPort + "/prices", "the proxy " + forward + " returned 403 Forbidden"},
 	} {
 		_, err := c.by.try(dir, "clone", c.address, "refused")
 		t.Log(err)

@@ -77,6 +77,7 @@ func TestRealPostgres(t *testing.T) {
 // TLS and a password.
 const eximSettings = `spool_directory = %[1]s/spool
 log_file_path = %[1]s/%%slog
+pid_file_path = %[1]s/pid
 exim_user = %[2]d
 exim_group = %[2]d
 primary_hostname = localhost
@@ -113,7 +114,7 @@ func TestRealMail(t *testing.T) {
 		must.Do(t, err)
 		must.Do(t, os.WriteFile(filepath.Join(folder, name), text, 0o644))
 	}
-	accounts.RunServer(t, at, command("exim4", "-C", folder+"/exim.conf", "-bdf", "-oP", folder+"/pid"))
+	accounts.RunServer(t, at, command("exim4", "-C", folder+"/exim.conf", "-bdf"))
 
 	w, seen := newWorld(t), map[string]bool{}
 	w.write("password", "the password of the shop")

@@ -53,7 +53,7 @@ func TestRealBrowser(t *testing.T) {
 	step("Use a token", chromedp.Navigate(host+"/account"))
 	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
 	step("shown only once", press("/people/add-token"))
-	step("Everybody", chromedp.Click(`a[href="/people"]`))
+	step("All people", chromedp.Click(`a[href="/people"]`))
 	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
 	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
 	step("@choir", chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))

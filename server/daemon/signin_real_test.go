@@ -52,10 +52,10 @@ func TestRealOpenID(t *testing.T) {
 	program.Wants(200, "", submitToShop, repotest.PutLine("a", 1))
 	ben.Wants(200, `"author":"ben"`, shopAPI+"blame?table=t&key=a", nil)
 
-	cyd.Wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}})
+	cyd.Wants(200, "Restore ben", "/people/revoke", url.Values{"person": {"ben"}})
 	ben.Wants(401, "", accountAPI, nil)
 	program.Wants(401, "", accountAPI, nil)
-	signIn("ben", 403, "has left")
+	signIn("ben", 403, "the access of ben to this host was revoked")
 
 	undecided := c.visitor()
 	undecided.Wants(200, "Sign-in", "/signin-oidc", nil)
