@@ -68,7 +68,7 @@ try {
     const params = await translate(request, theirs);
     const ours = params && (await post(url, { ...request, params }));
     const wrong = ours && differences(theirs, ours, request.method);
-    const isRefused = ours?.error && (ours.error.code === -32601 || /no blobs|cannot be tried/.test(ours.error.message));
+    const isRefused = ours?.error && (ours.error.code === -32601 || /not supported: blob transactions|authorizations cannot be simulated/.test(ours.error.message));
     const outcome = !ours ? "no like here" : isRefused ? "not offered" : wrong.length ? "different" : "same";
     outcomes[outcome].push(outcome === "different" ? `${file}: ${wrong.join("; ")}` : path.dirname(file));
   }
