@@ -19,7 +19,7 @@ import (
 	"aergo/repo/store"
 )
 
-// errNotErased means that a shallow clone needs the erased version of an old object, but the repository from
+// errNotErased means that this repository needs the erased version of an object, but the repository from
 // which it fetches has only the version from before the erasure.
 var errNotErased = problem.New("repo.not-erased-there", "the other repository has not received an erasure that this one has")
 

@@ -166,8 +166,7 @@ func (rc *Receiver) reportProgress() {
 
 // receive checks and stores one object.
 func (rc *Receiver) receive(ctx context.Context, kind object.Kind, h object.Hash) error {
-	h = rc.From.replacementOf(h)
-	sizeBytes, err := rc.receivePacked(ctx, kind, h)
+	sizeBytes, err := rc.receivePacked(ctx, kind, rc.From.replacementOf(h))
 	if err == nil && sizeBytes == 0 {
 		sizeBytes, err = rc.receivePlain(ctx, kind, h)
 	}
@@ -203,9 +202,10 @@ func (rc *Receiver) receivePacked(ctx context.Context, kind object.Kind, h objec
 	return sizeBytes, err
 }
 
-// receivePlain receives an uncompressed object, and returns its size.
-func (rc *Receiver) receivePlain(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
-	data, err := rc.From.Get(ctx, h)
+// receivePlain receives an uncompressed object or its replacement, and returns its size.
+func (rc *Receiver) receivePlain(ctx context.Context, kind object.Kind, original object.Hash) (sizeBytes int, err error) {
+	h := rc.From.replacementOf(original)
+	data, err := rc.From.Get(ctx, original) // by the original's hash, so that a missed erasure is not taken for damage
 	if err != nil {
 		return 0, fmt.Errorf("%s %s: %w", kind, h.Short(), err)
 	}

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"aergo/consensus/directory"
@@ -136,4 +137,31 @@ func TestErasureFromAPrunedRepository(t *testing.T) {
 	_, err = a.Deepen(ctx, repo.DeepenRequest{Remote: "archive", Depth: repo.Unshallow})
 	must.Do(t, err)
 	checkErased(t, a, w.Paths["a"])
+}
+
+// TestFetchFromACloneThatLacksAnErasure fetches an erased commit from a clone that still has the value. The
+// error must name the missed erasure rather than damage, and following its hint must help.
+func TestFetchFromACloneThatLacksAnErasure(t *testing.T) {
+	t.Parallel()
+	ctx, w := t.Context(), repotest.NewWorld(t)
+	a := newRepoWithLeak(t, w)
+	informed := w.Clone("a", "informed", "bob")
+	repotest.CheckoutNew(t, a, "side")
+	repotest.Apply(t, a, noteLine("x", secret))
+	repotest.Commit(t, a, "again")
+	stale, _ := w.CloneOf("stale", "carol", repo.CloneRequest{From: "a", Branch: "side"})
+	repotest.Checkout(t, a, "master")
+	eraseRow(t, a, "x")
+	_, err := informed.Fetch(ctx, "", "master")
+	must.Do(t, err)
+
+	_, err = informed.Fetch(ctx, "stale", "side")
+	if err == nil || !strings.Contains(err.Error(), "has not received an erasure") {
+		t.Fatalf("fetch from the stale clone: %v", err)
+	}
+	_, err = stale.Fetch(ctx, "", "")
+	must.Do(t, err)
+	_, err = informed.Fetch(ctx, "stale", "side")
+	must.Do(t, err)
+	checkErased(t, informed, w.Paths["informed"])
 }
