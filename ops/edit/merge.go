@@ -349,7 +349,8 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 	return CanAdopt(ctx, r, l, source)
 }
 
-// mayForward reports whether the target's values allow a fast-forward. A push never overrules them.
+// mayForward reports whether the target branch may be fast-forwarded. Only a pull of the same branch may
+// thereby change values that the target shows; see MayFollow.
 func (m *mergeJob) mayForward(ctx context.Context, sameBranch bool) (may bool, err error) {
 	if !sameBranch || m.IsPushed {
 		return m.plan.MayForward(ctx, m.ledger, m.target)

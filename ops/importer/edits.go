@@ -24,7 +24,8 @@ type Edits struct {
 
 	Changes change.List // changes from the copy to the file
 	Results change.List // changes in the formula cells of a working file
-	// Deleted holds the table's earlier deletions of rows that the copy has lost and the file has kept.
+	// Deleted lists rows that were deleted from the table, but stay in File because the user had edited them.
+	// Each entry has the row's values before the deletion.
 	Deleted change.List
 	// Calculations are the columns of a working file that have formulas.
 	Calculations []workbook.Calculation

@@ -90,7 +90,7 @@
 // The following are left out, because the model cannot say what their result must be.
 //
 //   - Removing a person whose commits are on their way to the hub through a colleague or a proposal. The hub
-//     then excludes commits that the colleague keeps.
+//     then excludes these commits, and the colleague loses their rows by following the hub.
 //   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
 //   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
 //
