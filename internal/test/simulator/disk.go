@@ -27,7 +27,7 @@ func (c *cluster) checkSameState(w *world, host int, id object.Hash) {
 func (c *cluster) condense(w *world, host int) []consensus.Record {
 	e := engineOf(w, host)
 	records := e.Records()
-	again, err := w.start(host, records)
+	again, err := w.start(w, host, records)
 	if err != nil {
 		w.failf("host %d: does not start from its own records: %v", host, err)
 		return nil

@@ -33,7 +33,7 @@ func (c *cluster) valid(b *consensus.Block) bool { return !c.invalidContents[b.C
 
 func (c *cluster) validate(_ *world, _ int, b *consensus.Block) bool { return c.valid(b) }
 
-func (c *cluster) start(host int, records []consensus.Record) (consensus.Engine, error) {
+func (c *cluster) start(_ *world, host int, records []consensus.Record) (consensus.Engine, error) {
 	d := c.of(host)
 	return dpos.New(dpos.Config{
 		Genesis: c.genesis, Read: consensus.DecodeHeader, Verifier: verifier{}, Signer: d.signer, Chains: hashchain.FixedChains(d.chain),

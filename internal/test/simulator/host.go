@@ -43,7 +43,7 @@ func (h *host) boot() {
 	if records := h.w.join(h.w, h.index, h.disk); records != nil {
 		h.disk = records
 	}
-	engine, err := h.w.start(h.index, h.disk)
+	engine, err := h.w.start(h.w, h.index, h.disk)
 	if err != nil {
 		h.w.failf("host %d does not start: %v", h.index, err)
 		return

@@ -55,8 +55,14 @@ func newInstantRules(c *cluster) (*instantRules, error) {
 	}, nil
 }
 
-func (r *instantRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
-	return r.protocol.NewEngine(r.of(host).signer, records)
+func (r *instantRules) start(w *world, host int, records []consensus.Record) (consensus.Engine, error) {
+	e, err := r.protocol.NewEngine(r.of(host).signer, records)
+	if err != nil {
+		return nil, err
+	}
+
+	checkRestoredPromise(w, host, e)
+	return e, nil
 }
 
 // allowance returns the number of slots within which the chain must make progress after the network heals. It
@@ -181,50 +187,11 @@ func (r *instantRules) checkVote(w *world, host int, v vote) {
 		w.failf("host %d: precommits without a quorum of prevotes in round %d at height %d", host, v.round, v.height)
 	}
 	if v.kind == precommit {
-		r.checkStoredLock(w, host, v)
+		checkStoredLock(w, host, v)
 	}
 	if v.kind == prevote && lock != nil && lock.block != v.block && !r.hasQuorumIn(w, v, lock.round+1, v.round) {
 		w.failf("host %d: prevotes against its lock of round %d at height %d", host, lock.round, v.height)
 	}
-}
-
-// checkStoredLock checks that a host which sends a precommit for a block has a lock on that block, or a lock
-// of a later round, on its disk. Checking votes alone would not reveal a stale lock. A delegate also ignores
-// proposals that contradict the latest quorum of prevotes (polka) that it has seen, and this rule masks a
-// stale lock as long as at most a third of the delegates lie.
-func (r *instantRules) checkStoredLock(w *world, host int, v vote) {
-	for _, record := range slices.Backward(w.hosts[host].disk) {
-		if record.Kind != consensus.RecordVoteState {
-			continue
-		}
-
-		lock, err := decodeLock(record.Data)
-		switch {
-		case err != nil:
-			w.failf("host %d: has stored a malformed promise: %v", host, err)
-		case lock.height == v.height && lock.round <= v.round && lock != v:
-			w.failf("host %d: precommits in round %d at height %d, but keeps its lock of round %d",
-				host, v.round, v.height, lock.round)
-		}
-		return
-	}
-}
-
-// decodeLock returns the lock in a RecordVoteState, as the precommit that acquired it.
-func decodeLock(data []byte) (vote, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(8)
-	consensus.ReadVersion(r)
-	lock := vote{kind: precommit, height: r.Uint()}
-
-	r.Uint() // the current round
-	for range r.Array(precommit) {
-		r.Skip(2) // a statement of that round
-	}
-
-	lock.block = r.Hash()
-	lock.round = r.Uint()
-	return lock, r.Err()
 }
 
 // hasQuorumIn reports whether v has a quorum in any round in the inclusive range [from, to].

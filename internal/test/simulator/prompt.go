@@ -11,7 +11,7 @@ import (
 // rules is the part of a simulated cluster ([promptCluster]) that differs between consensus engines.
 type rules interface {
 	// start creates a host's engine from the records on its disk.
-	start(host int, records []consensus.Record) (consensus.Engine, error)
+	start(w *world, host int, records []consensus.Record) (consensus.Engine, error)
 	// filter returns the messages that are actually sent when a host's engine sends s. It sees every message,
 	// so it also implements faulty delegates, and checks the messages of honest ones.
 	filter(w *world, host int, s consensus.Send) []consensus.Send
@@ -40,8 +40,8 @@ type job struct {
 	final uint64 // the height of the first final block that includes it; 0 if none
 }
 
-func (c *promptCluster) start(host int, records []consensus.Record) (consensus.Engine, error) {
-	return c.rules.start(host, records)
+func (c *promptCluster) start(w *world, host int, records []consensus.Record) (consensus.Engine, error) {
+	return c.rules.start(w, host, records)
 }
 
 func (c *promptCluster) filter(w *world, host int, s consensus.Send) []consensus.Send {
@@ -191,9 +191,9 @@ func (c *cluster) runPrompt(r rules) Report {
 }
 
 // await advances time until done returns true. It records a violation if that takes more than the given
-// number of slots.
+// number of slots. After an earlier violation it does not call done, because hosts may still be down.
 func (w *world) await(what string, slots uint64, done func() bool) {
-	for until := w.now + slots*slotMillis; !done() && len(w.violations) == 0; w.run(w.now + slotMillis/2) {
+	for until := w.now + slots*slotMillis; len(w.violations) == 0 && !done(); w.run(w.now + slotMillis/2) {
 		if w.now >= until {
 			w.failf("waited %d slots for %s; %d is final", slots, what, w.top)
 		}

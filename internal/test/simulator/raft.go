@@ -58,7 +58,7 @@ func newRaftRules(c *cluster) (*raftRules, error) {
 	}, nil
 }
 
-func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
+func (r *raftRules) start(_ *world, host int, records []consensus.Record) (consensus.Engine, error) {
 	return r.protocol.NewEngine(r.of(host).signer, records)
 }
 

@@ -11,7 +11,7 @@ import (
 // soloRules is the protocol of a chain with one owner, host 0.
 type soloRules struct{ owner signer }
 
-func (p soloRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
+func (p soloRules) start(_ *world, host int, records []consensus.Record) (consensus.Engine, error) {
 	cfg := solo.Config{
 		Genesis: consensus.Genesis{ID: object.Sum([]byte("genesis")), TimeMillis: genesisAt, SlotMillis: slotMillis},
 		Leader:  p.owner.public, CertifyEvery: 1, Read: consensus.DecodeHeader, Verifier: verifier{},

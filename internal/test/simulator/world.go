@@ -15,7 +15,7 @@ import (
 // protocol is the part of a simulated network ([world]) that is specific to one consensus engine.
 type protocol interface {
 	// start creates a host's engine from the records on its disk.
-	start(host int, records []consensus.Record) (consensus.Engine, error)
+	start(w *world, host int, records []consensus.Record) (consensus.Engine, error)
 	// build answers an engine's request for a block. It returns nil to make no block.
 	build(w *world, host int, p consensus.Produce) *consensus.BuildResult
 	// filter returns the messages that are actually sent when a host's engine sends s.
