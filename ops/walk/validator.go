@@ -30,6 +30,7 @@ type Validator struct {
 	ByProof bool
 
 	own     map[object.Hash]bool  // cached results of IsOwn
+	tips    []plumbing.DatedBlock // heads of the local branches
 	heads   []plumbing.DatedBlock // current positions of the walks back along the local branches
 	onChain map[object.Hash]bool  // the blocks that these walks have passed
 }
@@ -51,6 +52,7 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 	var err error
 	if r.Lower != nil {
 		v.heads, err = r.Lower.Heads(ctx, l)
+		v.tips = slices.Clone(v.heads)
 		return v, err
 	}
 	branches, err := r.Refs.Branches(ctx)
@@ -64,6 +66,7 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 		}
 		v.heads = append(v.heads, plumbing.DatedBlock{ID: head.ID, TimeMillis: head.TimeMillis})
 	}
+	v.tips = slices.Clone(v.heads)
 	return v, nil
 }
 
@@ -163,7 +166,8 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 // CanBeHead reports whether a branch may be moved to b, or begin there. b must not be a foreign block (see
 // [Validator]). Also, none of the blocks that this would add to the local branches may be sealed by a writer
 // who has since lost the right to seal. Such a block could have been made after the right was revoked, so its
-// transactions must enter through a merge.
+// transactions must enter through a merge. The same holds for a clone's block that applies the transactions
+// of a revoked key.
 func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
@@ -176,6 +180,9 @@ func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() ui
 
 		cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
 		if err != nil || v.Ledger.Directory.Outlived(cited, b.Header, now) {
+			return false, err
+		}
+		if bypasses, err := v.bypassesRevocation(ctx, b, cited); err != nil || bypasses {
 			return false, err
 		}
 		if b.Parent.IsZero() {
