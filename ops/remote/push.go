@@ -153,7 +153,8 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if out.Left != "" {
 		return out, nil
 	}
-	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, answer)
+	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, &answer)
+	out.Overruled = answer.Merged.Overruled
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
 		explain.CountOpen(ctx, r, &out.Merged, nil)
@@ -227,7 +228,7 @@ func describeRefusal(
 
 // fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.
 func fetchPushResult(
-	ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMergeResult,
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer *exchange.RemoteMergeResult,
 ) (moved bool, err error) {
 	theirs := answer.Branch
 	if name == "" && pushed.Name != theirs.Name {
@@ -282,7 +283,7 @@ func fetchPushResult(
 //     accepted if the remote made the merge for this push, and did not overrule any verdict because of an
 //     earlier decision of its own. From edition 2 on, edit.MayFollow decides.
 func followRemote(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMergeResult,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer *exchange.RemoteMergeResult,
 ) (bool, error) {
 	now, err := r.Refs.Branch(ctx, b.Name)
 	if err != nil || now != b {
@@ -308,9 +309,11 @@ func followRemote(
 		if err != nil {
 			return false, err
 		}
-		if may, _, err := edit.MayFollow(ctx, rc.Ledger, plan, b); err != nil || !may {
+		may, revoked, err := edit.MayFollow(ctx, rc.Ledger, plan, b)
+		if err != nil || !may {
 			return false, err
 		}
+		addOverruled(&answer.Merged, revoked)
 	}
 	own, err := edit.CanAdopt(ctx, r, rc.Ledger, head)
 	if err != nil || !own {
@@ -320,4 +323,18 @@ func followRemote(
 	moved.Head = to
 	err = edit.MoveBranch(ctx, c, rc.Ledger, rc.to, b, moved)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
+}
+
+// addOverruled adds to m.Overruled the unresolved exclusions that m does not list yet. A daemon's answer
+// omits the exclusions of earlier merges, but the user must learn why their branch loses these changes.
+func addOverruled(m *exchange.MergeResult, exclusions []exchange.Exclusion) {
+	isListed := map[exchange.TxID]bool{}
+	for _, x := range slices.Concat(m.Excluded, m.Overruled) {
+		isListed[x.Transaction] = true
+	}
+	for _, x := range exclusions {
+		if !x.Decided && !isListed[x.Transaction] {
+			m.Overruled = append(m.Overruled, x)
+		}
+	}
 }
