@@ -28,6 +28,7 @@ type edits struct {
 	dropped     change.Names // dropped columns that a later save brought back, by field
 	keptColumns []string     // dropped columns that stay in the file because they have edits
 	disputed    change.Cells // cells that aergo wrote and the user edited in an older version
+	withheld    change.List  // the writes by aergo to these cells
 	replaced    change.Cells // others' changes that the user edited with no sign of seeing them
 	returned    change.Cell  // a cell that the user has set back to its value before aergo's write
 }

@@ -47,7 +47,12 @@ type fileState struct {
 	Time  int64    `json:"time"`            // its modification time then, in Unix nanoseconds
 	importer.View
 	Disputed change.Cells `json:"disputed,omitempty"`
-	Shows    position     `json:"shows"` // the position at which the table matched the copy
+	// Provisional are the cells of Disputed that aergo add found in changes of the table which the copy does
+	// not have yet. The next write finds them again, unless the changes have been undone.
+	Provisional change.Cells `json:"provisional,omitempty"`
+	// Withheld names the stored list of the table's changes that the file lacks because they are disputed.
+	Withheld string   `json:"withheld,omitempty"`
+	Shows    position `json:"shows"` // the position at which the table matched the copy
 	// Past are stored copies of the file as it was at earlier blocks, the newest first.
 	Past []pastCopy `json:"past,omitempty"`
 	Form formState  `json:"form,omitzero"`
@@ -191,7 +196,7 @@ func isOwnName(name string) bool {
 
 // markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
-	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Rows}, w.Since...) {
+	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows}, w.Since...) {
 		used[name] = true
 	}
 	for _, p := range w.Past {
@@ -227,7 +232,7 @@ func (t *Tree) PurgeErased(tags []string) error {
 	}
 	return t.update(context.Background(), func() error {
 		for _, f := range t.record.Files {
-			f.Past, f.Wider, f.Ahead, f.Form.Earlier = nil, nil, "", nil
+			f.Past, f.Wider, f.Ahead, f.Withheld, f.Form.Earlier = nil, nil, "", "", nil
 			if err := t.blindSteps(f); err != nil {
 				return err
 			}

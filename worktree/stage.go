@@ -365,7 +365,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return &ReadError{p.Path, p.Table, e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
 		!e.hasNewLayout(p.Path) && !e.hasNewResults():
-		w.Disputed, w.Deleted = nil, ""
+		w.clearDisputes()
 		return errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 	}
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
@@ -386,7 +386,9 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	// If the user names a file, the file's values win its conflicts with the table, but only after the user
 	// has been shown the table's values.
 	unreported := !w.Disputed.Covers(m.Disputed)
-	w.Disputed = w.Disputed.With(m.Disputed)
+	if err := p.recordDisputes(e, m.Disputed); err != nil {
+		return err
+	}
 	if req.Drops {
 		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
 	} else if unreported || req.Unasked && len(w.Disputed) > 0 {
@@ -405,7 +407,8 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	}
 
 	p.nextState, p.after = *w, at.Operation
-	p.nextState.Reading, p.nextState.Disputed, p.nextState.Ahead, p.nextState.Deleted = e.File.Reading, nil, "", ""
+	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""
+	p.nextState.clearDisputes()
 	if e.saved {
 		p.nextState.Since, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
 	}

@@ -132,7 +132,7 @@ func (e *edits) summary(name string, w *fileState) FileStatus {
 	out.DroppedColumns = e.keptColumns
 	out.Order = e.isReordered(name)
 	out.RenamedFrom = w.RenamedFrom
-	out.Disputed = w.Disputed.With(e.disputed)
+	out.Disputed = e.openDisputes(w.Disputed).With(e.disputed)
 	if back := e.overwritten(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]
 	}

@@ -77,6 +77,7 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	if found.missed > 0 {
 		m := change.Merge(own, found.unseen, change.CountersOf(e.Table.Schema))
 		e.unseen, e.disputed = m.ForFile, equal.With(m.Disputed)
+		e.withheld = changesAt(found.unseen, m.Disputed)
 		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
 		e.Deleted = e.KeptRows(found.unseen)
 	}

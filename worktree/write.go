@@ -209,7 +209,7 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 	if !out.Created {
 		current, err := t.isCurrent(ctx, w.Shows, at)
 		if current {
-			w.Shows = at
+			w.setShows(at)
 		}
 		if err != nil || current {
 			return out, err
@@ -223,7 +223,7 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 		err = t.catchUp(ctx, &out, at.Block, since)
 	}
 	if err == nil {
-		w.Shows = at
+		w.setShows(at)
 	}
 	return out, err
 }
@@ -278,7 +278,11 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err != nil {
 		return err
 	}
-	m := change.Merge(e.Changes, tableChanges, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	now := *w // the record stays as it is unless the file is written
+	m, err := t.mergeForWrite(&now, e, tableChanges)
+	if err != nil {
+		return err
+	}
 	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
 	patched := copied
@@ -297,20 +301,14 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 		return err
 	}
 
-	now := *w // the record stays as it is unless the file is written
 	now.recordPast()
 	if err := t.recordStep(ctx, &now, e, wrote, m.ForTable); err != nil {
-		return err
-	}
-	if now.Deleted, err = t.storeChanges(e.KeptRows(tableChanges), e.Table.Schema); err != nil {
 		return err
 	}
 	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
 	if err := t.storeTableKeys(ctx, &now, e.Table, copied); err != nil {
 		return err
 	}
-	disputed := e.disputed.With(m.Disputed)
-	now.Disputed = w.Disputed.With(disputed)
 	if err = t.logWrite(w, e, now, copied, file); err == nil {
 		err = t.writeWithCopy(out.Path, &now, copied, file)
 	}
@@ -318,7 +316,7 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err != nil {
 		return err
 	}
-	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
+	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), m.Disputed, append(e.noteOnVersion(), notes...)
 	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
 		out.patch = rowPatch{w.Copy, tableChanges}
 	}

@@ -1,0 +1,178 @@
+package worktree
+
+import (
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/table/normalize"
+)
+
+// A cell is disputed if the user has edited it in a file, and the table has changed it too. The file then
+// keeps the user's value, while aergo's copy takes the table's. The dispute ends when the file is added, when
+// both sides agree, or when the table's change is taken back.
+//
+// The copy cannot show the last case. Say the user has changed Rome to Nice, and a pull has brought Pisa. To
+// the copy, an undo of the pull is just another change, from Pisa to Rome. So the record keeps the change
+// that was withheld from the file, from Rome to Pisa, and the two cancel out.
+
+// mergeForWrite merges the edits e with theirs, the table's changes since the copy, and updates the disputes
+// in w. The result lists only the disputes that the user has not been told of.
+func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change.MergeResult, error) {
+	withheld, err := t.loadChanges(w.Withheld, e)
+	if err != nil {
+		return change.MergeResult{}, err
+	}
+	if w.Deleted, err = t.storeChanges(e.KeptRows(theirs), e.Table.Schema); err != nil {
+		return change.MergeResult{}, err
+	}
+
+	w.dropProvisional()
+	earlier := e.openDisputes(w.Disputed).With(e.disputed)
+	withheld = changesAt(withheld.Then(e.withheld), earlier)
+
+	// Where a withheld change is taken back, merge as if the copy had never received it.
+	undone := undoneBy(withheld, theirs)
+	mine := e.Changes
+	if len(undone) > 0 {
+		mine, theirs = e.WithoutResults(undone.Then(mine)), undone.Then(theirs)
+		withheld = withheld.Then(undone.Inverse())
+	}
+	m := change.Merge(mine, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+
+	ended := cellsWithout(cellsIn(earlier, undone), cellsIn(earlier, withheld))
+	earlier = e.disputesIn(cellsWithout(earlier, ended), m.ForTable)
+	w.Disputed = earlier.With(m.Disputed)
+	m.Disputed = cellsWithout(e.disputed, ended).With(m.Disputed)
+
+	// Without its first withheld change, the value from which an edit started is unknown. Such a dispute must
+	// not end when the table returns to a later value.
+	untraced := cellsWithout(earlier, cellsIn(earlier, withheld))
+	withheld = changesAt(withheld.Then(theirs), cellsWithout(w.Disputed, untraced))
+	w.Withheld, err = t.storeChanges(withheld, e.Table.Schema)
+	return m, err
+}
+
+// undoneBy returns the changes in withheld that the later changes take back.
+func undoneBy(withheld, later change.List) change.List {
+	next := later.ByKey()
+	rows := slices.DeleteFunc(slices.Clone(withheld), func(c format.Change) bool {
+		back := next[string(c.Tuple)]
+		return back == nil || back.Added != c.Removed || back.Removed != c.Added
+	})
+	return rows.Where(func(c *format.Change, f *format.FieldChange) bool {
+		back := change.FieldIn(next[string(c.Tuple)], f.Name)
+		return c.Added || c.Removed || back != nil && normalize.SamePlain(back.After, f.Before)
+	})
+}
+
+// recordDisputes adds the disputes that aergo add has found to the file's record.
+func (p *plan) recordDisputes(e *edits, found change.Cells) error {
+	behind, err := p.lag()
+	if err != nil {
+		return err
+	}
+
+	w := p.state
+	w.Disputed = e.openDisputes(w.Disputed)
+	if !behind.IsAll || len(behind.Changes) > 0 {
+		w.Provisional = w.Provisional.With(cellsWithout(found, w.Disputed.With(e.disputed)))
+	}
+	w.Disputed = w.Disputed.With(found)
+	return nil
+}
+
+// setShows records that the copy matches the table at the position at.
+func (w *fileState) setShows(at position) {
+	w.Shows = at
+	w.dropProvisional()
+}
+
+func (w *fileState) dropProvisional() {
+	w.Disputed, w.Provisional = cellsWithout(w.Disputed, w.Provisional), nil
+}
+
+// clearDisputes records that the table has all of the file's edits.
+func (w *fileState) clearDisputes() {
+	w.Disputed, w.Provisional = nil, nil
+	w.Withheld, w.Deleted = "", ""
+}
+
+// openDisputes returns the recorded disputes that the user has not ended by typing the table's value.
+func (e *edits) openDisputes(recorded change.Cells) change.Cells {
+	if e.missing || e.readErr != nil {
+		return recorded
+	}
+	return e.disputesIn(recorded, e.Changes)
+}
+
+// disputesIn returns the cells in which the file still differs from the table, with the file's current
+// values. edited holds the changes from the table to the file.
+func (e *edits) disputesIn(cells change.Cells, edited change.List) (open change.Cells) {
+	if len(cells) == 0 {
+		return nil
+	}
+	rows := byKeyText(edited.Then(e.Results))
+	for _, c := range cells {
+		row := rows[c.Key]
+		switch f := change.FieldIn(row, c.Field); {
+		case c.From != "": // both sides have the same number, and may each have counted
+		case row == nil:
+			continue
+		case c.Field == "" || row.Removed:
+		case f == nil:
+			if _, isColumn := e.Table.Schema.Column(c.Field); isColumn && !row.Added { // otherwise it was renamed
+				continue
+			}
+		case change.PlainText(f.After) != c.File:
+			c.File = change.PlainText(f.After)
+			if c.File == c.Table {
+				continue
+			}
+		}
+		open = append(open, c)
+	}
+	return open
+}
+
+// changesAt returns the changes to the given cells and rows. A change that adds or removes a row stays whole.
+func changesAt(all change.List, cells change.Cells) change.List {
+	if len(cells) == 0 {
+		return nil
+	}
+	fields := map[string][]string{}
+	for _, c := range cells {
+		fields[c.Key] = append(fields[c.Key], c.Field)
+	}
+	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return fields[change.KeyText(c.Tuple)] == nil })
+	return rows.Where(func(c *format.Change, f *format.FieldChange) bool {
+		names := fields[change.KeyText(c.Tuple)]
+		return c.Added || c.Removed || slices.Contains(names, "") || slices.Contains(names, f.Name)
+	})
+}
+
+// cellsIn returns the cells and rows that one of the changes touches.
+func cellsIn(cells change.Cells, all change.List) change.Cells {
+	rows := byKeyText(all)
+	return slices.DeleteFunc(slices.Clone(cells), func(c change.Cell) bool {
+		row := rows[c.Key]
+		return row == nil || c.Field != "" && !row.Added && !row.Removed && change.FieldIn(row, c.Field) == nil
+	})
+}
+
+// cellsWithout returns the cells whose key and field are not among others.
+func cellsWithout(cells, others change.Cells) change.Cells {
+	isOther := make(map[[2]string]bool, len(others))
+	for _, c := range others {
+		isOther[[2]string{c.Key, c.Field}] = true
+	}
+	return slices.DeleteFunc(slices.Clone(cells), func(c change.Cell) bool { return isOther[[2]string{c.Key, c.Field}] })
+}
+
+func byKeyText(all change.List) map[string]*format.Change {
+	rows := make(map[string]*format.Change, len(all))
+	for i := range all {
+		rows[change.KeyText(all[i].Tuple)] = &all[i]
+	}
+	return rows
+}
