@@ -13,7 +13,7 @@ CREATE TABLE stock (
 -- case: deliver('pen', 10)  answers 15
 -- case: deliver('ink', 2)  answers 2
 CREATE FUNCTION deliver(what TEXT, amount INTEGER) AS
-  REQUIRE amount > 0 ELSE 'a delivery has something in it';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   IF NOT EXISTS (SELECT 1 FROM stock WHERE item = what) THEN
     INSERT INTO stock (item) VALUES (what);
   END IF;
@@ -23,10 +23,10 @@ END;
 
 -- case: sell('pen', 3)  answers 2
 -- case: sell('pen', 6)  refuses count >= 0
--- case: sell('pne', 1)  refuses there is no pne here
+-- case: sell('pne', 1)  refuses the shop has no item named pne
 CREATE FUNCTION sell(what TEXT, amount INTEGER) AS
-  REQUIRE amount > 0 ELSE 'who buys takes something';
-  REQUIRE EXISTS (SELECT 1 FROM stock WHERE item = what) ELSE 'there is no ' || what || ' here';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
+  REQUIRE EXISTS (SELECT 1 FROM stock WHERE item = what) ELSE 'the shop has no item named ' || what;
   UPDATE stock SET count = count - amount WHERE item = what;
   EMIT sold(what, amount, caller());
   RETURN (SELECT count FROM stock WHERE item = what);

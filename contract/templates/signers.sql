@@ -34,9 +34,9 @@ END;
 -- then: pay('rent', 'coin', 'dan', 30) by cy  answers true
 -- emits: Passed('rent', ['pay', 'coin', 'dan', 30])
 -- then: coin.balanceOf('dan')  answers 30
--- then: pay('rent', 'coin', 'dan', 30) by ben  refuses rent has passed already
--- case: pay('rent', 'coin', 'dan', 30) by eve  refuses eve is no signer
--- case: pay('rent', 'coin', 'dan', 0) by ada  refuses an amount is above zero
+-- then: pay('rent', 'coin', 'dan', 30) by ben  refuses motion rent has already passed
+-- case: pay('rent', 'coin', 'dan', 30) by eve  refuses eve is not a signer
+-- case: pay('rent', 'coin', 'dan', 0) by ada  refuses the amount must be above zero
 CREATE FUNCTION pay(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   LET passes = CALL payAs(caller(), motion, token, receiver, amount);
   RETURN passes;
@@ -50,12 +50,12 @@ END;
 -- then: execute('allow', 'coin', 'approve', ['dan', 5]) by cy  answers true
 -- emits: Executed('allow', TRUE)
 -- then: coin.allowance(self(), 'dan')  answers 5
--- then: execute('allow', 'coin', 'approve', ['dan', 5]) by ben  refuses allow has passed already
--- case: execute('take', 'coin', 'transfer', ['eve', 5]) by eve  refuses eve is no signer
+-- then: execute('allow', 'coin', 'approve', ['dan', 5]) by ben  refuses motion allow has already passed
+-- case: execute('take', 'coin', 'transfer', ['eve', 5]) by eve  refuses eve is not a signer
 -- case: execute('too much', 'coin', 'transfer', ['dan', 101]) by ada
 -- then: execute('too much', 'coin', 'transfer', ['dan', 101]) by ben  refuses has less than 101
 CREATE FUNCTION execute(motion TEXT, target TEXT, action TEXT, arguments LIST) RETURNS BOOLEAN AS
-  REQUIRE target <> '' AND action <> '' AND arguments IS NOT NULL ELSE 'a call needs a contract, a function and arguments';
+  REQUIRE target <> '' AND action <> '' AND arguments IS NOT NULL ELSE 'the contract, function and arguments must be given';
 
   LET passes = CALL approve(caller(), motion, ['execute', target, action, arguments]);
   IF passes THEN
@@ -72,10 +72,10 @@ END;
 -- then: appoint('cy leaves', ['ada', 'ben'], 2) by ben  answers true
 -- then: pay('rent', 'coin', 'dan', 30) by ada  answers false
 -- case: appoint('twins', ['ada', 'ada'], 2) by ada  refuses each signer needs a distinct name
--- case: appoint('too few', ['ada'], 2) by ada  refuses a quorum is 1 to all
+-- case: appoint('too few', ['ada'], 2) by ada  refuses the quorum must be between 1 and 1
 CREATE FUNCTION appoint(motion TEXT, signers LIST, quorum INTEGER) RETURNS BOOLEAN AS
-  REQUIRE length(signers) BETWEEN 1 AND 50 ELSE 'there are 1 to 50 signers';
-  REQUIRE quorum BETWEEN 1 AND length(signers) ELSE 'a quorum is 1 to all of the signers';
+  REQUIRE length(signers) BETWEEN 1 AND 50 ELSE 'there must be 1 to 50 signers';
+  REQUIRE quorum BETWEEN 1 AND length(signers) ELSE 'the quorum must be between 1 and ' || length(signers);
   LET seen = [];
   FOR signer IN signers LOOP
     REQUIRE signer <> '' AND signer NOT IN seen ELSE 'each signer needs a distinct name';
@@ -103,7 +103,7 @@ END;
 -- case: paymentText('rent', 'coin', 'dan', 30)  answers "aergo payment\ntest\nrent\ncoin\ndan\n30"
 CREATE FUNCTION paymentText(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS TEXT AS
   LET br = char(10);
-  REQUIRE instr(motion || token || receiver, br) = 0 ELSE 'a name has one line';
+  REQUIRE instr(motion || token || receiver, br) = 0 ELSE 'names must not contain line breaks';
 
   RETURN 'aergo payment' || br || (SELECT account FROM {{table}}_about WHERE id = 1)
     || br || motion || br || token || br || receiver || br || amount;
@@ -112,17 +112,17 @@ END;
 -- Like pay, but for a signer who has signed paymentText elsewhere, with their key in the Directory. Anybody may
 -- submit the signature, in hexadecimal.
 -- given: member cy {"key":"5bed16b5a67f3608efb08cc1fbddf97f1cc5dead516c95db877d8f4ca18bc1c0"}
--- case: paySigned('rent', 'coin', 'dan', 31, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses that is not the signature of cy
+-- case: paySigned('rent', 'coin', 'dan', 31, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses cy has not signed this payment
 -- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  answers false
 -- then: pay('rent', 'coin', 'dan', 30) by ada  answers true
 -- case: retract('rent') by cy
--- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses cy has spoken on rent already
+-- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses cy has already approved or retracted motion rent
 CREATE FUNCTION paySigned(motion TEXT, token TEXT, receiver TEXT, amount INTEGER, signer TEXT, signature TEXT)
 RETURNS BOOLEAN AS
   LET signed = CALL paymentText(motion, token, receiver, amount);
-  REQUIRE verify_ed25519(key_of(signer), signed, unhex(signature)) ELSE 'that is not the signature of ' || signer;
+  REQUIRE verify_ed25519(key_of(signer), signed, unhex(signature)) ELSE signer || ' has not signed this payment';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_approvals WHERE name = motion AND member = signer)
-    ELSE signer || ' has spoken on ' || motion || ' already';
+    ELSE signer || ' has already approved or retracted motion ' || motion;
 
   LET passes = CALL payAs(signer, motion, token, receiver, amount);
   RETURN passes;
@@ -130,8 +130,8 @@ END;
 
 CREATE PRIVATE FUNCTION payAs(signer TEXT, motion TEXT, token TEXT, receiver TEXT, amount INTEGER)
 RETURNS BOOLEAN AS
-  REQUIRE token <> '' AND receiver <> '' ELSE 'a token and a receiver have names';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE token <> '' AND receiver <> '' ELSE 'the token and the receiver must be given';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
 
   LET passes = CALL approve(signer, motion, ['pay', token, receiver, amount]);
   IF passes THEN
@@ -159,9 +159,9 @@ END;
 
 CREATE PRIVATE FUNCTION note(signer TEXT, motion TEXT, terms LIST) AS
   LET signers = (SELECT members FROM {{table}}_about WHERE id = 1);
-  REQUIRE signer IN signers ELSE signer || ' is no signer';
-  REQUIRE motion <> '' ELSE 'a motion has a name';
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_passed WHERE name = motion) ELSE motion || ' has passed already';
+  REQUIRE signer IN signers ELSE signer || ' is not a signer';
+  REQUIRE motion <> '' ELSE 'the motion needs a name';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_passed WHERE name = motion) ELSE 'motion ' || motion || ' has already passed';
 
   DELETE FROM {{table}}_approvals WHERE name = motion AND member = signer;
   INSERT INTO {{table}}_approvals (name, member, approved) VALUES (motion, signer, terms);
