@@ -178,7 +178,7 @@ func commandLine(e oplog.Entry) string {
 	switch {
 	case len(e.Args) == 0:
 		return e.Verb
-	case e.Args[0] == "web":
+	case commandWord(e.Args) == "web":
 		action := cmp.Or(e.Command, e.Verb)
 		if action == "seal" { // pages commit an edit by submitting it
 			action = "commit"
@@ -194,4 +194,17 @@ func commandLine(e oplog.Entry) string {
 		}
 	}
 	return ui.Clean(strings.Join(words, " "))
+}
+
+// commandWord returns the first argument that is neither a global option nor the value of one.
+func commandWord(args []string) string {
+	for i := 0; i < len(args); i++ {
+		switch arg := args[i]; {
+		case arg == "-C" || arg == "--directory" || arg == "--wait":
+			i++
+		case !strings.HasPrefix(arg, "-"):
+			return arg
+		}
+	}
+	return ""
 }

@@ -90,7 +90,6 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if err != nil {
 		return err
 	}
-	a.Args = []string{"web"} // by which aergo op log recognizes the changes made on pages
 	user, err := a.SilentUser()
 	if err != nil {
 		return err
