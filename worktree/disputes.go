@@ -29,7 +29,7 @@ func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change
 
 	w.dropProvisional()
 	earlier := e.openDisputes(w.Disputed).With(e.disputed)
-	withheld = changesAt(withheld.Then(e.withheld), earlier)
+	withheld = changesAt(withheld.Then(e.withheld), withoutRestoredRows(earlier, e.Changes))
 
 	// Where a withheld change is taken back, merge as if the copy had never received it.
 	undone := undoneBy(withheld, theirs)
@@ -51,6 +51,18 @@ func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change
 	withheld = changesAt(withheld.Then(theirs), cellsWithout(w.Disputed, untraced))
 	w.Withheld, err = t.storeChanges(withheld, e.Table.Schema)
 	return m, err
+}
+
+// withoutRestoredRows omits the disputes about a row that the user has deleted and then put back. The new row
+// may be based on the table's change, so that change no longer counts as withheld.
+func withoutRestoredRows(disputed change.Cells, edited change.List) change.Cells {
+	if len(disputed) == 0 {
+		return nil
+	}
+	rows := byKeyText(edited)
+	return slices.DeleteFunc(slices.Clone(disputed), func(c change.Cell) bool {
+		return c.Deleted == "file" && (rows[c.Key] == nil || !rows[c.Key].Removed)
+	})
 }
 
 // undoneBy returns the changes in withheld that the later changes take back.
@@ -121,7 +133,8 @@ func (e *edits) disputesIn(cells change.Cells, edited change.List) (open change.
 			continue
 		case c.Field == "" || row.Removed:
 		case f == nil:
-			if _, isColumn := e.Table.Schema.Column(c.Field); isColumn && !row.Added { // otherwise it was renamed
+			// After a rename, the recorded name belongs to another column or to none, and proves nothing.
+			if column, ok := e.Table.Schema.Column(c.Field); ok && column.Field() == c.Field && !row.Added {
 				continue
 			}
 		case change.PlainText(f.After) != c.File:

@@ -22,6 +22,18 @@ func (v *Validator) bypassesRevocation(ctx context.Context, b branch.Block, cite
 	if cited.Genesis == local.Genesis || cited.Answers(local.Genesis) == nil {
 		return false, nil
 	}
+	if bypasses, ok := v.checked[b.ID]; ok {
+		return bypasses, nil
+	}
+	bypasses, err := v.appliesRevoked(ctx, b)
+	if err == nil {
+		v.checked[b.ID] = bypasses
+	}
+	return bypasses, err
+}
+
+// appliesRevoked reports whether b applies a transaction of a revoked key that no local branch has applied.
+func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block) (bool, error) {
 	body, err := v.Ledger.Body(ctx, b)
 	if plumbing.IsLacking(err) { // pruned history cannot be merged either
 		return false, nil
@@ -35,7 +47,7 @@ func (v *Validator) bypassesRevocation(ctx context.Context, b branch.Block, cite
 		if err != nil {
 			return false, err
 		}
-		if local.KeyState(batch.Actor()) != directory.Revoked {
+		if v.Ledger.Directory.KeyState(batch.Actor()) != directory.Revoked {
 			continue
 		}
 		if isNew, err := v.appliesNew(ctx, batch, e.Runs); err != nil || isNew {

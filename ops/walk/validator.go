@@ -30,6 +30,7 @@ type Validator struct {
 	ByProof bool
 
 	own     map[object.Hash]bool  // cached results of IsOwn
+	checked map[object.Hash]bool  // cached results of bypassesRevocation
 	tips    []plumbing.DatedBlock // heads of the local branches
 	heads   []plumbing.DatedBlock // current positions of the walks back along the local branches
 	onChain map[object.Hash]bool  // the blocks that these walks have passed
@@ -75,7 +76,7 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 func NewFullValidator(l *branch.Ledger) *Validator { return newValidator(withNodeCache(l)) }
 
 func newValidator(l *branch.Ledger) *Validator {
-	return &Validator{Ledger: l, own: map[object.Hash]bool{}, onChain: map[object.Hash]bool{}}
+	return &Validator{Ledger: l, own: map[object.Hash]bool{}, checked: map[object.Hash]bool{}, onChain: map[object.Hash]bool{}}
 }
 
 // validatorCacheBytes limits the cache of the nodes that the states and verdict trees of successive blocks
