@@ -3,7 +3,9 @@ package remote
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
+	"slices"
 
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
@@ -72,13 +74,23 @@ func (l localRemote) bindRecipient(ctx context.Context, from exchange.Source) ex
 func fetchContents(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set,
 ) (missing, private []object.FileRef, err error) {
-	if missing, err = blobstore.Fetch(ctx, r, from, files); err != nil {
-		return nil, nil, err
+	missing, err = blobstore.Fetch(ctx, r, from, files)
+	if err == nil {
+		private, err = blobstore.FetchPrivate(ctx, r, from, files, readers.NodeGate(ctx, r))
 	}
-
-	private, err = blobstore.FetchPrivate(ctx, r, from, files, readers.NodeGate(ctx, r))
-	if err == nil && len(private) > 0 && r.Config().Network {
-		err = blobstore.Defer(r, private)
+	if r.Config().Network && (err != nil || len(private) > 0) {
+		err = errors.Join(err, deferPrivate(context.WithoutCancel(ctx), r, files))
 	}
 	return missing, private, err
+}
+
+// deferPrivate leaves the missing contents of private files to a later fetch. That is necessary after a
+// failed or cancelled transfer too: a file counts as present once its head is stored, so the next attempt
+// accepts the block without asking for the content.
+func deferPrivate(ctx context.Context, r *plumbing.Repository, files blobstore.Set) error {
+	lacking, err := blobstore.FindLackingPrivate(ctx, r, files, readers.NodeGate(ctx, r))
+	if err != nil || len(lacking) == 0 {
+		return err
+	}
+	return blobstore.Defer(r, slices.Collect(maps.Keys(lacking)))
 }
