@@ -24,12 +24,12 @@ END;
 -- then: may_set('bank', x'1111111111111111111111111111111111111111111111111111111111111111')  answers false
 -- then: allow('*', x'1111111111111111111111111111111111111111111111111111111111111111') by ada
 -- then: may_set('bank', x'1111111111111111111111111111111111111111111111111111111111111111')  answers true
--- case: allow('shop', x'11') by ada  refuses a hash has 32 bytes
+-- case: allow('shop', x'11') by ada  refuses the hash must have 32 bytes
 -- case: allow('shop', x'11') by ben  refuses only the chair
 CREATE FUNCTION allow(which TEXT, digest BYTES) AS
   CALL checkChair();
-  REQUIRE which <> '' ELSE 'a contract has a name';
-  REQUIRE length(digest) = 32 ELSE 'a hash has 32 bytes';
+  REQUIRE which <> '' ELSE 'the contract must be given';
+  REQUIRE length(digest) = 32 ELSE 'the hash must have 32 bytes';
   INSERT INTO {{table}}_sources (contract, hash) VALUES (which, digest);
 END;
 
@@ -49,7 +49,7 @@ END;
 -- then: appoint('ada') by ada  refuses only the chair
 CREATE FUNCTION appoint(successor TEXT) AS
   CALL checkChair();
-  REQUIRE successor <> '' ELSE 'a chair has a name';
+  REQUIRE successor <> '' ELSE 'the new chair must be given';
   UPDATE {{table}}_chair SET name = successor WHERE id = 1;
 END;
 

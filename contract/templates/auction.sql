@@ -29,15 +29,15 @@ CREATE TABLE {{table}}_lots (
 -- case: offer('zoo', 'owl', 'coin', 10, 24) by ada
 -- emits: Offered('zoo', 'owl', 'ada', 'coin', 10)
 -- then: zoo.balanceOf(self())  answers 1
--- case: offer('zoo', 'owl', 'coin', 10, 24) by ben  refuses that is not yours to sell
--- case: offer('zoo', 'owl', 'coin', 0, 24) by ada  refuses a reserve is above zero
--- case: offer('zoo', 'owl', 'coin', 10, 721) by ada  refuses an auction lasts 1 to 720 hours
+-- case: offer('zoo', 'owl', 'coin', 10, 24) by ben  refuses only the owner of the item can sell it
+-- case: offer('zoo', 'owl', 'coin', 0, 24) by ada  refuses the reserve must be above zero
+-- case: offer('zoo', 'owl', 'coin', 10, 721) by ada  refuses an auction must last 1 to 720 hours
 CREATE FUNCTION offer(collection TEXT, item TEXT, token TEXT, reserve INTEGER, hours INTEGER) AS
-  REQUIRE token <> '' ELSE 'a token has a name';
-  REQUIRE reserve > 0 ELSE 'a reserve is above zero';
-  REQUIRE hours BETWEEN 1 AND 720 ELSE 'an auction lasts 1 to 720 hours';
+  REQUIRE token <> '' ELSE 'the token must be given';
+  REQUIRE reserve > 0 ELSE 'the reserve must be above zero';
+  REQUIRE hours BETWEEN 1 AND 720 ELSE 'an auction must last 1 to 720 hours';
   LET owner = CALL collection.ownerOf(item);
-  REQUIRE owner = caller() ELSE 'that is not yours to sell';
+  REQUIRE owner = caller() ELSE 'only the owner of the item can sell it';
 
   INSERT INTO {{table}}_lots (origin, id, seller, currency, minimum, leader, held, ends)
     VALUES (collection, item, caller(), token, reserve, caller(), 0, block_time() + hours * 3600000);
@@ -56,7 +56,7 @@ END;
 -- then: withdraw('coin') by cy  refuses there is nothing to withdraw
 -- case: bid('zoo', 'owl', 'coin', 9) by ben  refuses the lowest bid is 10
 -- case: bid('zoo', 'owl', 'coin', 10) by ben after 24 hours  refuses the auction is over
--- case: bid('zoo', 'owl', 'tin', 10) by ben  refuses that is not offered for this token
+-- case: bid('zoo', 'owl', 'tin', 10) by ben  refuses the item is not offered for this token
 CREATE FUNCTION bid(collection TEXT, item TEXT, token TEXT, amount INTEGER) AS
   FOR lot IN (SELECT * FROM {{table}}_lots WHERE origin = collection AND id = item AND currency = token) LOOP
     REQUIRE block_time() < lot.ends ELSE 'the auction is over';
@@ -71,19 +71,19 @@ CREATE FUNCTION bid(collection TEXT, item TEXT, token TEXT, amount INTEGER) AS
     CALL collect(token, amount);
     RETURN;
   END LOOP;
-  REQUIRE FALSE ELSE 'that is not offered for this token';
+  REQUIRE FALSE ELSE 'the item is not offered for this token';
 END;
 
 -- Lets the seller withdraw the highest bid of an auction that is over. Anybody may call it.
 -- case: bid('zoo', 'owl', 'coin', 30) by ben
--- then: finish('zoo', 'owl') by ada  refuses no auction of that is over
+-- then: finish('zoo', 'owl') by ada  refuses the auction is not over, or does not exist
 -- then: finish('zoo', 'owl') by ada after 24 hours
 -- emits: Sold('zoo', 'owl', 'ben', 30)
 -- then: finish('zoo', 'owl') by ada
 -- then: withdraw('coin') by ada  answers 30
 CREATE FUNCTION finish(collection TEXT, item TEXT) AS
   REQUIRE block_time() >= (SELECT ends FROM {{table}}_lots WHERE origin = collection AND id = item)
-    ELSE 'no auction of that is over';
+    ELSE 'the auction is not over, or does not exist';
 
   FOR lot IN (SELECT * FROM {{table}}_lots WHERE origin = collection AND id = item AND held > 0) LOOP
     UPDATE {{table}}_lots SET held = 0 WHERE origin = collection AND id = item;
@@ -94,8 +94,8 @@ END;
 
 -- Finishes an auction, and gives the item to the caller: its winner, or the seller if nobody has bid.
 -- case: bid('zoo', 'owl', 'coin', 30) by ben
--- then: claim('zoo', 'owl') by ben  refuses no auction of that is over
--- then: claim('zoo', 'owl') by ada after 24 hours  refuses that is not yours to claim
+-- then: claim('zoo', 'owl') by ben  refuses the auction is not over, or does not exist
+-- then: claim('zoo', 'owl') by ada after 24 hours  refuses only the winner can claim the item, or the seller if nobody has bid
 -- then: claim('zoo', 'owl') by ben
 -- then: zoo.ownerOf('owl')  answers "ben"
 -- then: owed('ada', 'coin')  answers 30
@@ -104,7 +104,7 @@ END;
 CREATE FUNCTION claim(collection TEXT, item TEXT) AS
   CALL finish(collection, item);
   REQUIRE caller() = (SELECT leader FROM {{table}}_lots WHERE origin = collection AND id = item)
-    ELSE 'that is not yours to claim';
+    ELSE 'only the winner can claim the item, or the seller if nobody has bid';
 
   DELETE FROM {{table}}_lots WHERE origin = collection AND id = item;
   CALL hand(collection, item, self(), caller());

@@ -49,10 +49,10 @@ CREATE TABLE {{table}}_stakes (
 -- then: pledge('south', 'coin', 10) by ben
 -- then: elect('south') by ben
 -- then: witnesses('south')  answers [["ben",10]]
--- case: found('north', 'coin', 10, 5, 100) by ben  refuses there is a bridge north already
+-- case: found('north', 'coin', 10, 5, 100) by ben  refuses bridge north already exists
 CREATE FUNCTION found(bridge TEXT, token TEXT, minimum INTEGER, seats INTEGER, epoch INTEGER) AS
-  REQUIRE bridge <> '' AND token <> '' ELSE 'a bridge and its token have names';
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_bridges WHERE id = bridge) ELSE 'there is a bridge ' || bridge || ' already';
+  REQUIRE bridge <> '' AND token <> '' ELSE 'the bridge and its token must be given';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_bridges WHERE id = bridge) ELSE 'bridge ' || bridge || ' already exists';
 
   INSERT INTO {{table}}_bridges (id, founder, currency, least, most, term, panel)
     VALUES (bridge, caller(), token, minimum, seats, epoch, []);
@@ -67,12 +67,12 @@ END;
 -- then: pledge('west', 'coin', 5) by ben
 -- then: elect('west') by cy
 -- then: witnesses('west')  answers [["ben",5]]
--- case: restrict('west', 'notary') by cy  refuses you have founded no bridge west
--- case: restrict('north', 'notary') by ada  refuses north has stakes already
+-- case: restrict('west', 'notary') by cy  refuses you are not the founder of bridge west
+-- case: restrict('north', 'notary') by ada  refuses north already has stakes
 CREATE FUNCTION restrict(bridge TEXT, role TEXT) AS
-  REQUIRE role <> '' ELSE 'a role has a name';
-  REQUIRE caller() = (SELECT founder FROM {{table}}_bridges WHERE id = bridge) ELSE 'you have founded no bridge ' || bridge;
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_stakes WHERE via = bridge) ELSE bridge || ' has stakes already';
+  REQUIRE role <> '' ELSE 'the role must be given';
+  REQUIRE caller() = (SELECT founder FROM {{table}}_bridges WHERE id = bridge) ELSE 'you are not the founder of bridge ' || bridge;
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_stakes WHERE via = bridge) ELSE bridge || ' already has stakes';
   UPDATE {{table}}_bridges SET needs = role WHERE id = bridge;
 END;
 
@@ -93,7 +93,7 @@ END;
 CREATE FUNCTION pledge(bridge TEXT, token TEXT, amount INTEGER) AS
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_bridges WHERE id = bridge AND currency = token)
     ELSE 'there is no bridge ' || bridge || ' for ' || token;
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
 
   LET before = coalesce((SELECT stake FROM {{table}}_stakes WHERE via = bridge AND holder = caller()), 0);
   DELETE FROM {{table}}_stakes WHERE via = bridge AND holder = caller();

@@ -38,13 +38,13 @@ CREATE TABLE {{table}}_policy (
 -- case: configure('trade', ['ben', 'cy'], 2) by ada
 -- has: {{table}}_policy {"channel":"trade","needed":2}
 -- case: configure('trade', ['ben'], 1) by ben  refuses only an administrator
--- case: configure('trade', ['ben'], 2) by ada  refuses a quorum is 1 to all
+-- case: configure('trade', ['ben'], 2) by ada  refuses the quorum must be between 1 and
 -- case: configure('trade', ['ben', 'ben'], 2) by ada  refuses ben is named twice
 -- case: configure('trade', ['eve'], 1) by ada  refuses eve is not in the Directory
 CREATE FUNCTION configure(channelName TEXT, members LIST, quorum INTEGER) AS
   REQUIRE may(caller(), 'admin') ELSE 'only an administrator can set the endorsement policy';
-  REQUIRE channelName <> '' ELSE 'a channel has a name';
-  REQUIRE quorum BETWEEN 1 AND length(members) ELSE 'a quorum is 1 to all of the endorsers';
+  REQUIRE channelName <> '' ELSE 'the channel must be given';
+  REQUIRE quorum BETWEEN 1 AND length(members) ELSE 'the quorum must be between 1 and the number of endorsers';
   LET seen = [];
   FOR member IN members LOOP
     REQUIRE key_of(member) IS NOT NULL ELSE member || ' is not in the Directory';
@@ -76,14 +76,14 @@ END;
 -- given: {{table}}_state {"key":"b","value":"two","version":"t0"}
 -- case: get('a') by eve  answers "one"
 CREATE FUNCTION get(name TEXT) AS
-  REQUIRE name <> '' ELSE 'a key is not empty';
+  REQUIRE name <> '' ELSE 'the key must not be empty';
   RETURN (SELECT value FROM {{table}}_state WHERE key = name);
 END;
 
 -- Returns [key, value, version] for the first keys from start (inclusive) to stop (exclusive).
 -- case: scan('a', 'z', 1) by eve  answers [["a","one","t0"]]
 CREATE FUNCTION scan(start TEXT, stop TEXT, most INTEGER) RETURNS LIST AS
-  REQUIRE most > 0 AND start || stop IS NOT NULL ELSE 'a scan has two bounds and a positive limit';
+  REQUIRE most > 0 AND start || stop IS NOT NULL ELSE 'a scan needs two bounds and a positive limit';
   RETURN [SELECT [key, value, version] FROM {{table}}_state WHERE key >= start AND key < stop ORDER BY key LIMIT most];
 END;
 
@@ -116,7 +116,7 @@ CREATE FUNCTION digest(header LIST, records LIST) RETURNS BYTES AS
   FOR record IN [header] || records LOOP
     LET fields = sha256('');
     FOR field IN record LOOP
-      REQUIRE field = CAST(field AS TEXT) ELSE 'a record has only texts'; -- bytes would have the same hash
+      REQUIRE field = CAST(field AS TEXT) ELSE 'the fields of a record must be text'; -- bytes would have the same hash
       LET fields = sha256(fields || sha256(field));
     END LOOP;
     LET hash = sha256(hash || fields);
@@ -227,7 +227,7 @@ CREATE PRIVATE FUNCTION route(target TEXT, action TEXT, args LIST) AS
   IF action = 'balanceOf' THEN
     LET result = CALL target.balanceOf(args[1]);
   ELSEIF action = 'transfer' THEN
-    REQUIRE ltrim(args[2], '0123456789') = '' ELSE 'an amount is a whole number';
+    REQUIRE ltrim(args[2], '0123456789') = '' ELSE 'the amount must be a whole number';
     LET result = CALL target.transfer(args[1], CAST(args[2] AS INTEGER));
   ELSEIF action = 'get' THEN -- the state of other chaincode
     LET result = CALL target.get(args[1]);

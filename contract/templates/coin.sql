@@ -26,7 +26,7 @@ CREATE TABLE {{table}}_payments (
 -- emits: send('acme', 'receivePayment', 'ada', 'rent', 'ben', 30)
 -- then: totalSupply()  answers 70
 CREATE FUNCTION pay(ledger TEXT, payment TEXT, receiver TEXT, amount INTEGER) AS
-  REQUIRE payment <> '' ELSE 'a payment has a name';
+  REQUIRE payment <> '' ELSE 'the payment needs a name';
 
   CALL burn(amount);
   LET offer = CALL depart(ledger, receiver, amount);
@@ -47,7 +47,7 @@ END;
 -- then: balanceOf('ben')  answers 0
 -- case: guarantee('bank', 'eve', 'rent', 'ben', 30) by ada  refuses bank is not trusted
 CREATE FUNCTION guarantee(ledger TEXT, payer TEXT, payment TEXT, receiver TEXT, amount INTEGER) AS
-  REQUIRE payer <> '' AND payment <> '' ELSE 'a payment and its payer have names';
+  REQUIRE payer <> '' AND payment <> '' ELSE 'the payment and its payer must be given';
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger) ELSE ledger || ' is not trusted here';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_payments
       WHERE route = ledger AND paid_by = payer AND id = payment AND paid_to = receiver AND worth = amount)

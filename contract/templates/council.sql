@@ -62,7 +62,7 @@ END;
 -- then: may_receive('ben', 'blocks')  answers true
 CREATE FUNCTION withhold(who TEXT, what TEXT, withheld BOOLEAN) AS
   CALL checkChair();
-  REQUIRE withheld IS NOT NULL ELSE 'withheld is true or false';
+  REQUIRE withheld IS NOT NULL ELSE 'withheld must be true or false';
 
   DELETE FROM {{table}}_withheld WHERE name = who AND subject = what;
   IF withheld THEN
@@ -79,7 +79,7 @@ END;
 -- then: may_sit('ben')  answers true
 CREATE FUNCTION bar(who TEXT, barred BOOLEAN) AS
   CALL checkChair();
-  REQUIRE barred IS NOT NULL ELSE 'barred is true or false';
+  REQUIRE barred IS NOT NULL ELSE 'barred must be true or false';
 
   DELETE FROM {{table}}_barred WHERE name = who;
   IF barred THEN
@@ -94,7 +94,7 @@ END;
 -- then: may_produce('ben', 8)  answers true
 CREATE FUNCTION assign(at_height INTEGER, who TEXT) AS
   CALL checkChair();
-  REQUIRE at_height > 0 ELSE 'a height is above 0';
+  REQUIRE at_height > 0 ELSE 'the height must be above zero';
 
   DELETE FROM {{table}}_turns WHERE height = at_height;
   INSERT INTO {{table}}_turns (height, producer) VALUES (at_height, who);
@@ -105,7 +105,7 @@ END;
 -- then: priority('ben')  answers 5
 CREATE FUNCTION prefer(who TEXT, new_level INTEGER) AS
   CALL checkChair();
-  REQUIRE new_level >= 0 ELSE 'a priority is 0 or more';
+  REQUIRE new_level >= 0 ELSE 'the priority must be zero or more';
 
   DELETE FROM {{table}}_ranks WHERE name = who;
   INSERT INTO {{table}}_ranks (name, level) VALUES (who, new_level);
@@ -117,7 +117,7 @@ END;
 -- then: may_change('engine', 'instant')  answers true
 CREATE FUNCTION freeze(which TEXT, frozen BOOLEAN) AS
   CALL checkChair();
-  REQUIRE frozen IS NOT NULL ELSE 'frozen is true or false';
+  REQUIRE frozen IS NOT NULL ELSE 'frozen must be true or false';
 
   DELETE FROM {{table}}_frozen WHERE setting = which;
   IF frozen THEN
@@ -135,5 +135,5 @@ CREATE FUNCTION appoint(who TEXT) AS
 END;
 
 CREATE PRIVATE FUNCTION checkChair() AS
-  REQUIRE caller() = (SELECT name FROM {{table}}_chair WHERE id = 1) ELSE 'only the chair does that';
+  REQUIRE caller() = (SELECT name FROM {{table}}_chair WHERE id = 1) ELSE 'only the chair can do that';
 END;

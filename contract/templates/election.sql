@@ -35,20 +35,20 @@ END;
 -- Begins an election that lasts the given number of hours. Only the chair may call it.
 -- case: announce('door', ['red', 'blue'], 'coin', 1) by ada
 -- emits: Announced('door', ['red', 'blue'], 'coin')
--- case: announce('door', ['red', 'blue'], 'coin', 1) by ben  refuses only the chair announces
+-- case: announce('door', ['red', 'blue'], 'coin', 1) by ben  refuses only the chair can announce
 -- case: announce('roof', ['red', 'blue'], 'coin', 1) by ada  refuses the name roof is taken
--- case: announce('door', ['red'], 'coin', 1) by ada  refuses an election has 2 to 50 choices
+-- case: announce('door', ['red'], 'coin', 1) by ada  refuses an election must have 2 to 50 choices
 CREATE FUNCTION announce(election TEXT, choices LIST, token TEXT, hours INTEGER) AS
-  REQUIRE caller() = (SELECT chair FROM {{table}}_about WHERE id = 1) ELSE 'only the chair announces elections';
-  REQUIRE election <> '' AND token <> '' ELSE 'an election and its token have names';
-  REQUIRE length(choices) BETWEEN 2 AND 50 ELSE 'an election has 2 to 50 choices';
-  REQUIRE hours BETWEEN 1 AND 720 ELSE 'an election lasts 1 to 720 hours';
+  REQUIRE caller() = (SELECT chair FROM {{table}}_about WHERE id = 1) ELSE 'only the chair can announce an election';
+  REQUIRE election <> '' AND token <> '' ELSE 'the election and its token must be given';
+  REQUIRE length(choices) BETWEEN 2 AND 50 ELSE 'an election must have 2 to 50 choices';
+  REQUIRE hours BETWEEN 1 AND 720 ELSE 'an election must last 1 to 720 hours';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_polls WHERE poll = election)
     ELSE 'the name ' || election || ' is taken';
 
   INSERT INTO {{table}}_polls (poll, currency, ends) VALUES (election, token, block_time() + hours * 3600000);
   FOR choice IN choices LOOP
-    REQUIRE choice <> '' ELSE 'a choice has a name';
+    REQUIRE choice <> '' ELSE 'each choice needs a name';
     INSERT INTO {{table}}_tallies (poll, option, weight) VALUES (election, choice, 0);
   END LOOP;
   EMIT Announced(election, choices, token);
@@ -61,7 +61,7 @@ END;
 -- then: vote('roof', 'tiles', 'coin', 40) by ben
 -- has: {{table}}_stakes {"voter":"ben","locked":100}
 -- case: vote('roof', 'straw', 'coin', 1) by ben  refuses there is no such choice
--- case: vote('roof', 'slate', 'coin', -1) by ben  refuses an amount is above zero
+-- case: vote('roof', 'slate', 'coin', -1) by ben  refuses the amount must be above zero
 -- case: vote('roof', 'slate', 'tin', 1) by ben  refuses no such election is open for this token
 -- case: vote('roof', 'slate', 'coin', 1) by ben after 48 hours  refuses no such election is open
 CREATE FUNCTION vote(election TEXT, choice TEXT, token TEXT, amount INTEGER) AS
@@ -69,7 +69,7 @@ CREATE FUNCTION vote(election TEXT, choice TEXT, token TEXT, amount INTEGER) AS
     ELSE 'no such election is open for this token';
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_tallies WHERE poll = election AND option = choice)
     ELSE 'there is no such choice';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
 
   LET before = coalesce((SELECT locked FROM {{table}}_stakes WHERE poll = election AND voter = caller()), 0);
   DELETE FROM {{table}}_stakes WHERE poll = election AND voter = caller();
@@ -82,11 +82,11 @@ END;
 -- Returns the choice with the most weight in an election that is over, or NULL if there is a tie.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
 -- then: vote('roof', 'tiles', 'coin', 59) by cy
--- then: winner('roof')  refuses no such election is over
+-- then: winner('roof')  refuses the election is not over, or does not exist
 -- then: winner('roof') after 48 hours  answers "slate"
 -- case: winner('roof') after 48 hours  answers null
 CREATE FUNCTION winner(election TEXT) RETURNS TEXT AS
-  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'no such election is over';
+  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'the election is not over, or does not exist';
 
   LET most = (SELECT max(weight) FROM {{table}}_tallies WHERE poll = election);
   LET leaders = [SELECT option FROM {{table}}_tallies WHERE poll = election AND weight = most];
@@ -95,15 +95,15 @@ END;
 
 -- Lets the caller withdraw their stake in an election that is over. The tallies stay.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
--- then: unlock('roof') by ben after 47 hours  refuses no such election is over
+-- then: unlock('roof') by ben after 47 hours  refuses the election is not over, or does not exist
 -- then: unlock('roof') by ben after 1 hour
--- then: unlock('roof') by ben  refuses you have no stake in it
+-- then: unlock('roof') by ben  refuses you have no stake in this election
 -- then: withdraw('coin') by ben  answers 60
 -- then: winner('roof')  answers "slate"
 CREATE FUNCTION unlock(election TEXT) AS
-  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'no such election is over';
+  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'the election is not over, or does not exist';
   LET stake = (SELECT locked FROM {{table}}_stakes WHERE poll = election AND voter = caller());
-  REQUIRE stake > 0 ELSE 'you have no stake in it';
+  REQUIRE stake > 0 ELSE 'you have no stake in this election';
 
   DELETE FROM {{table}}_stakes WHERE poll = election AND voter = caller();
   CALL owe(caller(), (SELECT currency FROM {{table}}_polls WHERE poll = election), stake);

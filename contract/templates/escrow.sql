@@ -26,13 +26,13 @@ CREATE TABLE {{table}}_deals (
 -- then: coin.balanceOf(self())  answers 65
 -- case: deposit('bike', 'ben', 'coin', 5, 'cy', 30) by ada  refuses you have a deal bike already
 -- case: deposit('car', 'ben', 'coin', 41, 'cy', 30) by ada  refuses ada has less than 41
--- case: deposit('bell', 'ben', 'coin', 0, 'cy', 30) by ada  refuses an amount is above zero
--- case: deposit('bell', 'ben', 'coin', 5, 'ada', 30) by ada  refuses three people
+-- case: deposit('bell', 'ben', 'coin', 0, 'cy', 30) by ada  refuses the amount must be above zero
+-- case: deposit('bell', 'ben', 'coin', 5, 'ada', 30) by ada  refuses three different people
 CREATE FUNCTION deposit(deal TEXT, payee TEXT, token TEXT, amount INTEGER, arbiter TEXT, days INTEGER) AS
-  REQUIRE deal <> '' AND payee <> '' AND arbiter <> '' ELSE 'a deal, its payee and its arbiter have names';
-  REQUIRE caller() NOT IN (payee, arbiter) AND payee <> arbiter ELSE 'payer, payee and arbiter are three people';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
-  REQUIRE days BETWEEN 1 AND 3650 ELSE 'a deal lasts 1 to 3650 days';
+  REQUIRE deal <> '' AND payee <> '' AND arbiter <> '' ELSE 'the deal, its payee and its arbiter must be given';
+  REQUIRE caller() NOT IN (payee, arbiter) AND payee <> arbiter ELSE 'payer, payee and arbiter must be three different people';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
+  REQUIRE days BETWEEN 1 AND 3650 ELSE 'a deal must last 1 to 3650 days';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_deals WHERE paid_by = caller() AND name = deal)
     ELSE 'you have a deal ' || deal || ' already';
 
@@ -52,19 +52,19 @@ END;
 -- then: coin.balanceOf('ben')  answers 60
 -- case: settle('ada', 'bike', 'ada', 'coin', 60) by ben
 -- case: settle('ada', 'bike', 'ada', 'coin', 60) by cy
--- case: settle('ada', 'bike', 'ada', 'coin', 60) by ada after 29 days  refuses that is not yours to decide
+-- case: settle('ada', 'bike', 'ada', 'coin', 60) by ada after 29 days  refuses you are not allowed to settle the deal for this receiver
 -- then: settle('ada', 'bike', 'ada', 'coin', 60) by ada after 1 day
--- case: settle('ada', 'bike', 'ben', 'coin', 60) by ben after 30 days  refuses that is not yours to decide
--- case: settle('ada', 'bike', 'ben', 'coin', 60) by eve  refuses that is not yours to decide
--- case: settle('ada', 'bike', 'cy', 'coin', 60) by cy  refuses the receiver is the payer or the payee
+-- case: settle('ada', 'bike', 'ben', 'coin', 60) by ben after 30 days  refuses you are not allowed to settle the deal for this receiver
+-- case: settle('ada', 'bike', 'ben', 'coin', 60) by eve  refuses you are not allowed to settle the deal for this receiver
+-- case: settle('ada', 'bike', 'cy', 'coin', 60) by cy  refuses the receiver must be the payer or the payee
 -- case: settle('ada', 'bike', 'ada', 'coin', 1) by ben  refuses there is no such open deal
 CREATE FUNCTION settle(payer TEXT, deal TEXT, receiver TEXT, token TEXT, amount INTEGER) AS
   FOR d IN (SELECT * FROM {{table}}_deals WHERE paid_by = payer AND name = deal
             AND currency = token AND held = amount AND settled_to IS NULL) LOOP
-    REQUIRE receiver IN (payer, d.meant_for) ELSE 'the receiver is the payer or the payee';
+    REQUIRE receiver IN (payer, d.meant_for) ELSE 'the receiver must be the payer or the payee';
     LET gives_way = caller() IN (payer, d.meant_for) AND caller() <> receiver;
     LET takes_back = caller() = payer AND block_time() >= d.deadline;
-    REQUIRE gives_way OR takes_back OR caller() = d.judged_by ELSE 'that is not yours to decide';
+    REQUIRE gives_way OR takes_back OR caller() = d.judged_by ELSE 'you are not allowed to settle the deal for this receiver';
 
     UPDATE {{table}}_deals SET settled_to = receiver WHERE paid_by = payer AND name = deal;
     CALL owe(receiver, token, amount);

@@ -69,7 +69,7 @@ END;
 -- then: funds('ada')  answers 1500
 -- case: reserve([['ada', 500]]) by ben  refuses only the network
 CREATE FUNCTION reserve(bill LIST) AS
-  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  REQUIRE caller() = 'network:' ELSE 'only the network can call this';
   CALL treasury.reserve(bill);
 END;
 
@@ -81,7 +81,7 @@ END;
 -- then: funds('ada')  answers 1870
 -- then: charge([['ada', 1871, 0, 0, 0, 1871]]) by network:  refuses ada has less than 1871
 CREATE FUNCTION charge(bill LIST) AS
-  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  REQUIRE caller() = 'network:' ELSE 'only the network can call this';
   CALL treasury.charge(bill);
 END;
 
@@ -90,7 +90,7 @@ END;
 -- then: delegates()  answers ["cy"]
 -- case: convict('ben') by cy  refuses only the network
 CREATE FUNCTION convict(name TEXT) AS
-  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  REQUIRE caller() = 'network:' ELSE 'only the network can call this';
   CALL treasury.convict(name);
   CALL stake.convict(name);
 END;
@@ -102,12 +102,12 @@ END;
 -- then: treasury.balanceOf('cy')  answers 200
 -- then: stake.withdraw('cy') by cy  answers 1800
 -- then: treasury.check_supply()  answers true
--- then: end_term(7, [], x'00') by network:  refuses term 7 has ended already
+-- then: end_term(7, [], x'00') by network:  refuses term 7 has already ended
 -- case: end_term(7, [], x'00') by ada  refuses only the network
 CREATE FUNCTION end_term(term INTEGER, report LIST, seed BYTES) AS
-  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
-  REQUIRE term > 0 AND report IS NOT NULL AND seed IS NOT NULL ELSE 'a term has a number, a report and a seed';
-  REQUIRE term > coalesce((SELECT ended FROM governor_about WHERE id = 1), 0) ELSE 'term ' || term || ' has ended already';
+  REQUIRE caller() = 'network:' ELSE 'only the network can call this';
+  REQUIRE term > 0 AND report IS NOT NULL AND seed IS NOT NULL ELSE 'a term needs a number, a report and a seed';
+  REQUIRE term > coalesce((SELECT ended FROM governor_about WHERE id = 1), 0) ELSE 'term ' || term || ' has already ended';
   UPDATE governor_about SET ended = term WHERE id = 1;
 
   LET income = CALL treasury.end_term(report);

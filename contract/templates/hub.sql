@@ -84,7 +84,7 @@ CREATE TABLE {{table}}_votes (
 -- given: cash.approve(self(), 100) by sam
 -- case: arrived('m', 'shop:coin', 'acme', 0, 'rita') by aergo.links
 -- emits: forward('m', NULL)
--- then: vote('m', TRUE) by ada  refuses only keepers vote
+-- then: vote('m', TRUE) by ada  refuses only keepers can vote
 -- then: ended('m', 'answered', 'rob') by aergo.links
 CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (id, owner, price) VALUES (1, caller(), 0);
@@ -99,12 +99,12 @@ END;
 -- Sets the price of a message. The token cannot change after the first call.
 -- case: charge('cash', 3) by ada
 -- case: charge('cash', 3) by sam  refuses only the owner
--- case: charge('gold', 3) by ada  refuses fees are paid in cash
+-- case: charge('gold', 3) by ada  refuses fees must be paid in cash
 CREATE FUNCTION charge(token TEXT, amount INTEGER) AS
   CALL onlyOwner();
   LET named = coalesce((SELECT currency FROM {{table}}_about WHERE id = 1), token);
-  REQUIRE token <> '' AND amount >= 0 ELSE 'a price has a token, and is zero or more';
-  REQUIRE token = named ELSE 'fees are paid in ' || named;
+  REQUIRE token <> '' AND amount >= 0 ELSE 'the token must be given, and the price must be zero or more';
+  REQUIRE token = named ELSE 'fees must be paid in ' || named;
   UPDATE {{table}}_about SET currency = token, price = amount WHERE id = 1;
 END;
 
@@ -146,9 +146,9 @@ END;
 -- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links  refuses at least 2 for its keepers and 3 for its owner
 -- then: split(0, 0, 0) by shop:coin
 -- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
--- case: split(-1, 8, 3) by shop:coin  refuses amounts are zero or more
+-- case: split(-1, 8, 3) by shop:coin  refuses amounts must be zero or more
 CREATE FUNCTION split(carriers INTEGER, keepers INTEGER, owner INTEGER) AS
-  REQUIRE carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'amounts are zero or more';
+  REQUIRE carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'amounts must be zero or more';
   DELETE FROM {{table}}_splits WHERE sender = caller();
   IF carriers + keepers + owner > 0 THEN
     INSERT INTO {{table}}_splits (sender, amounts) VALUES (caller(), [carriers, keepers, owner]);
@@ -161,7 +161,7 @@ END;
 -- lacks: {{table}}_keepers {"keeper":"kim"}
 CREATE FUNCTION appoint(name TEXT, votes INTEGER) AS
   CALL onlyOwner();
-  REQUIRE name <> '' AND votes >= 0 ELSE 'a keeper has a name, and a weight of zero or more';
+  REQUIRE name <> '' AND votes >= 0 ELSE 'a keeper needs a name, and a weight of zero or more';
   DELETE FROM {{table}}_keepers WHERE keeper = name;
   IF votes > 0 THEN
     INSERT INTO {{table}}_keepers (keeper, weight) VALUES (name, votes);
@@ -175,7 +175,7 @@ END;
 -- case: entrust('shop', 'acme', 'stakes', 'north') by ada
 -- then: keepersOf('acme', 'shop')  answers [["kim",2],["lee",1]]
 -- then: arrived('m', 'shop:coin', 'acme/bank', 10, 'rita') by aergo.links
--- then: vote('m', TRUE) by kim  refuses only keepers vote
+-- then: vote('m', TRUE) by kim  refuses only keepers can vote
 -- then: vote('m', TRUE) by wen
 -- then: vote('m', TRUE) by xia
 -- emits: forward('m', 'wen, xia')
@@ -217,7 +217,7 @@ END;
 CREATE FUNCTION sponsor(whose TEXT, amount INTEGER) AS
   LET token = (SELECT currency FROM {{table}}_about WHERE id = 1);
   REQUIRE token IS NOT NULL ELSE 'the hub charges nothing';
-  REQUIRE whose <> '' AND amount > 0 ELSE 'a sender has a name, and an amount is above zero';
+  REQUIRE whose <> '' AND amount > 0 ELSE 'the sender must be given, and the amount must be above zero';
 
   IF NOT EXISTS (SELECT 1 FROM {{table}}_credits WHERE sender = whose AND sponsor = caller()) THEN
     INSERT INTO {{table}}_credits (sender, sponsor, credit) VALUES (whose, caller(), 0);
@@ -297,7 +297,7 @@ END;
 -- then: attest('m', 'acme', 'shop') by xia
 -- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
 -- has: {{table}}_open {"message":"m","forwarded":false}
--- case: attest('m', 'shop', 'acme') by sam  refuses only keepers vote
+-- case: attest('m', 'shop', 'acme') by sam  refuses only keepers can vote
 CREATE FUNCTION attest(id TEXT, source TEXT, target TEXT) RETURNS BOOLEAN AS
   REQUIRE id <> '' AND source <> '' AND target <> '' ELSE 'name a message and two links';
   IF EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) THEN
@@ -319,14 +319,14 @@ END;
 -- once that is impossible. A yes after forwarding still earns a share, until the message ends.
 -- case: vote('m', TRUE) by kim
 -- emits: nothing
--- then: vote('m', TRUE) by kim  refuses you have voted
+-- then: vote('m', TRUE) by kim  refuses you have already voted
 -- then: vote('m', TRUE) by lee
 -- emits: forward('m', 'kim, lee')
 -- case: vote('m', FALSE) by lee
 -- emits: reject('m', 'lee', 'the keepers of the hub have refused it')
 -- has: {{table}}_credits {"sender":"shop:coin","credit":25}
 -- then: vote('m', TRUE) by kim  refuses no such message waits
--- case: vote('m', TRUE) by sam  refuses only keepers vote
+-- case: vote('m', TRUE) by sam  refuses only keepers can vote
 -- case: vote('m', TRUE) by kim
 -- then: appoint('kim', 0) by ada
 -- then: appoint('max', 1) by ada
@@ -352,8 +352,8 @@ CREATE PRIVATE FUNCTION recordVote(id TEXT, seated LIST, yes BOOLEAN) AS
   FOR seat IN coalesce(seated, []) LOOP
     LET is_seated = is_seated OR seat[1] = caller();
   END LOOP;
-  REQUIRE is_seated AND yes IS NOT NULL ELSE 'only keepers vote, with true or false';
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) ELSE 'you have voted';
+  REQUIRE is_seated AND yes IS NOT NULL ELSE 'only keepers can vote, and the vote must be true or false';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) ELSE 'you have already voted';
   INSERT INTO {{table}}_votes (message, keeper, agrees, voted_at) VALUES (id, caller(), yes, block_time());
 END;
 
@@ -469,7 +469,7 @@ CREATE PRIVATE FUNCTION pay(receiver TEXT, amount INTEGER) AS
 END;
 
 CREATE PRIVATE FUNCTION onlyOwner() AS
-  REQUIRE caller() = (SELECT owner FROM {{table}}_about WHERE id = 1) ELSE 'only the owner of the hub does that';
+  REQUIRE caller() = (SELECT owner FROM {{table}}_about WHERE id = 1) ELSE 'only the owner of the hub can do that';
 END;
 
 {{payments}}

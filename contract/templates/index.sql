@@ -66,7 +66,7 @@ END;
 -- emits: Changed('us', 'applying')
 -- then: apply('uk', 'aergo', '/uk', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve  refuses uk is outside the scope
 CREATE FUNCTION apply(ledger TEXT, kind TEXT, address TEXT, lineage TEXT, branch TEXT, trust TEXT) AS
-  REQUIRE address <> '' ELSE 'a ledger has an address';
+  REQUIRE address <> '' ELSE 'the address of the ledger must be given';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_members WHERE name = ledger) ELSE ledger || ' has applied before';
   CALL "aergo.links".add(ledger, kind, address, lineage, branch, trust, 0, 0, 0);
   CALL "aergo.links".freeze(ledger, 'it waits for the vote of the index');
@@ -144,7 +144,7 @@ CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   LET ledger = substr(caller(), 1, instr(caller() || ':', ':') - 1);
   LET backing = (SELECT issued FROM {{table}}_members WHERE name = ledger AND standing = 'listed');
   REQUIRE backing IS NOT NULL AND caller() = ledger || ':' || peer ELSE caller() || ' is not the coin of a listed ledger';
-  REQUIRE receiver <> '' AND amount > 0 ELSE 'a receiver has a name, and an amount is above zero';
+  REQUIRE receiver <> '' AND amount > 0 ELSE 'the receiver must be given, and the amount must be above zero';
   REQUIRE amount <= backing ELSE ledger || ' may bring back only ' || backing;
 
   UPDATE {{table}}_members SET issued = issued - amount WHERE name = ledger;
@@ -271,9 +271,9 @@ END;
 -- then: vote('admit', 'eu') by ada  answers true
 -- case: vote('admit', 'eu') by eve  refuses only voters
 -- case: vote('drop', 'eu') by ada  refuses eu is not listed
--- case: vote('unseat', 'ada') by ada  refuses the last voter stays
+-- case: vote('unseat', 'ada') by ada  refuses the last voter cannot be unseated
 CREATE FUNCTION vote(motion TEXT, subject TEXT) RETURNS BOOLEAN AS
-  REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters WHERE name = caller()) ELSE 'only voters vote';
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters WHERE name = caller()) ELSE 'only voters can vote';
   REQUIRE motion IN ('admit', 'refuse', 'drop', 'replace', 'invite', 'scope', 'token', 'deposit', 'fee', 'treasurer', 'seat', 'unseat',
     'threshold', 'rent') AND subject <> '' ELSE 'there is no such motion';
   IF motion IN ('admit', 'refuse', 'drop') THEN
@@ -335,7 +335,7 @@ CREATE PRIVATE FUNCTION carry(motion TEXT, subject TEXT) AS
   ELSEIF motion = 'unseat' THEN
     DELETE FROM {{table}}_voters WHERE name = subject;
     DELETE FROM {{table}}_votes WHERE voter = subject;
-    REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters) ELSE 'the last voter stays';
+    REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters) ELSE 'the last voter cannot be unseated';
   ELSE
     UPDATE {{table}}_terms SET
       scope = iif(motion = 'scope', subject, scope),
@@ -378,7 +378,7 @@ END;
 CREATE PRIVATE FUNCTION sendTokens(ledger TEXT, payer TEXT, receiver TEXT, amount INTEGER) AS
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_members WHERE name = ledger AND standing = 'listed' AND currency IS NOT NULL)
     ELSE ledger || ' is not listed with a token';
-  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+  REQUIRE receiver <> '' ELSE 'the receiver must be given';
   REQUIRE amount > 0 ELSE 'there are no tokens to send';
 
   UPDATE {{table}}_members SET issued = issued + amount WHERE name = ledger;
@@ -424,7 +424,7 @@ END;
 CREATE PRIVATE FUNCTION checkPayment(ledger TEXT, amount INTEGER) AS
   CALL checkOperator(ledger);
   REQUIRE amount > 0 AND (SELECT currency FROM {{table}}_members WHERE name = ledger) IS NOT NULL
-    ELSE 'an amount is above zero, and of the token with which the ledger has applied';
+    ELSE 'the amount must be above zero, and the ledger must have applied with a token';
 END;
 
 CREATE PRIVATE FUNCTION checkOperator(ledger TEXT) AS

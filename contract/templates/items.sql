@@ -114,14 +114,14 @@ END;
 -- then: balanceOf('cy')  answers 1
 -- then: transferFrom('cy', 'ben', 'owl') by ben  refuses owl is not yours
 -- case: transferFrom('ben', 'cy', 'owl') by ada  refuses owl belongs to ada
--- case: transferFrom('ada', NULL, 'owl') by ada  refuses a receiver has a name
+-- case: transferFrom('ada', NULL, 'owl') by ada  refuses the receiver must be given
 CREATE FUNCTION transferFrom(owner TEXT, receiver TEXT, item TEXT) AS
   LET present = CALL ownerOf(item);
   LET spender = CALL getApproved(item);
   LET operates = CALL isApprovedForAll(owner, caller());
   REQUIRE owner = present ELSE item || ' belongs to ' || present;
   REQUIRE caller() = owner OR caller() = spender OR operates ELSE item || ' is not yours';
-  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+  REQUIRE receiver <> '' ELSE 'the receiver must be given';
 
   CALL assign(owner, receiver, item);
 END;
@@ -142,11 +142,11 @@ END;
 -- Creates an item from a file, and gives it to a receiver. Only the minter may call it.
 -- case: mint('ben', 'elk', 'a picture of an elk') by ada
 -- emits: Transfer(NULL, 'ben', 'elk')
--- case: mint('ben', 'elk', 'a picture of an elk') by ben  refuses only the minter makes items
+-- case: mint('ben', 'elk', 'a picture of an elk') by ben  refuses only the minter can mint items
 -- case: mint('ben', 'owl', 'another owl') by ada  refuses the name owl is taken
 CREATE FUNCTION mint(receiver TEXT, item TEXT, file FILE) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter makes items';
-  REQUIRE receiver <> '' AND item <> '' ELSE 'an item and its receiver have names';
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can mint items';
+  REQUIRE receiver <> '' AND item <> '' ELSE 'the item and its receiver must be given';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_items WHERE id = item) ELSE 'the name ' || item || ' is taken';
 
   INSERT INTO {{table}}_items (id, content, digest) VALUES (item, file, hex(file_hash(file)));
@@ -205,7 +205,7 @@ END;
 -- case: receive('ben', 'elk', 'ef') by ben  refuses ben is not trusted
 CREATE FUNCTION receive(receiver TEXT, item TEXT, hash TEXT) RETURNS BOOLEAN AS
   LET ledger = CALL origin();
-  REQUIRE receiver <> '' AND item <> '' ELSE 'an item and its receiver have names';
+  REQUIRE receiver <> '' AND item <> '' ELSE 'the item and its receiver must be given';
 
   LET went = (SELECT gone_to FROM {{table}}_items WHERE id = item AND digest = hash);
   IF went IS NULL THEN

@@ -42,11 +42,11 @@ END;
 -- then: withdraw('coin') by ben  answers 60
 -- then: release('ada', 'gift') by ben  refuses there is no such lock that holds anything
 -- then: lock('gift', 'ben', 'coin', 5, 99) by ada  refuses you have a lock gift already
--- case: lock('gift', 'ben', 'coin', 60, 2) by ada  refuses a lock ends at a height that is still to come
+-- case: lock('gift', 'ben', 'coin', 60, 2) by ada  refuses the lock must end at a future height
 CREATE FUNCTION lock(id TEXT, receiver TEXT, token TEXT, amount INTEGER, until INTEGER) AS
-  REQUIRE id <> '' AND receiver <> '' ELSE 'a lock and its receiver have names';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
-  REQUIRE until > block_height() ELSE 'a lock ends at a height that is still to come';
+  REQUIRE id <> '' AND receiver <> '' ELSE 'the lock and its receiver must be given';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
+  REQUIRE until > block_height() ELSE 'the lock must end at a future height';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_locks WHERE paid_by = caller() AND name = id)
     ELSE 'you have a lock ' || id || ' already';
 
@@ -71,10 +71,10 @@ END;
 -- Opens a channel, in which the caller pays the payee outside the ledger with signed receipts. key is the Ed25519
 -- public key, in hexadecimal. Tokens that the payee has not claimed before the height go back to the caller.
 -- case: open('taxi', 'ben', 'coin', 40, 99, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
--- case: open('taxi', 'ben', 'coin', 40, 99, 'abcd') by ada  refuses a key has 64 digits
+-- case: open('taxi', 'ben', 'coin', 40, 99, 'abcd') by ada  refuses the key must have 64 hexadecimal digits
 CREATE FUNCTION open(id TEXT, payee TEXT, token TEXT, amount INTEGER, until INTEGER, key TEXT) AS
-  REQUIRE payee <> '' ELSE 'a payee has a name';
-  REQUIRE length(unhex(key)) = 32 ELSE 'a key has 64 digits';
+  REQUIRE payee <> '' ELSE 'the payee must be given';
+  REQUIRE length(unhex(key)) = 32 ELSE 'the key must have 64 hexadecimal digits';
 
   CALL lock(id, caller(), token, amount, until);
   UPDATE {{table}}_locks SET meant_for = payee, signing = unhex(key) WHERE paid_by = caller() AND name = id;
@@ -86,7 +86,7 @@ END;
 -- case: receipt('ada', 'taxi', 25, 'ride 2')  answers "aergo receipt\ntest\nada\ntaxi\n25\nride 2"
 CREATE FUNCTION receipt(payer TEXT, id TEXT, total INTEGER, goods TEXT) RETURNS TEXT AS
   LET br = char(10);
-  REQUIRE instr(payer || id, br) = 0 ELSE 'a name has one line';
+  REQUIRE instr(payer || id, br) = 0 ELSE 'names must not contain line breaks';
 
   RETURN 'aergo receipt' || br || (SELECT account FROM {{table}}_about WHERE one = 1)
     || br || payer || br || id || br || total || br || goods;
@@ -99,7 +99,7 @@ END;
 -- then: may_read('ada', 'ben/ride 2')  answers false
 CREATE FUNCTION offer(goods TEXT, token TEXT, amount INTEGER) AS
   LET offered = caller() || '/' || goods;
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_offers WHERE topic = offered) ELSE 'you have offered ' || goods || ' already';
 
   INSERT INTO {{table}}_offers (topic, currency, price) VALUES (offered, token, amount);

@@ -37,15 +37,15 @@ END;
 -- then: answer('ben', 'q1', '0.20', 'stock', 'a.1') by robot
 -- case: appoint('clerk') by clerk  refuses only the keeper
 CREATE FUNCTION appoint(who TEXT) AS
-  REQUIRE caller() = (SELECT keeper FROM {{table}}_about WHERE id = 1) ELSE 'only the keeper appoints the agent';
-  REQUIRE who <> '' ELSE 'an agent has a name';
+  REQUIRE caller() = (SELECT keeper FROM {{table}}_about WHERE id = 1) ELSE 'only the keeper can appoint the agent';
+  REQUIRE who <> '' ELSE 'the agent must be given';
   UPDATE {{table}}_about SET agent = who WHERE id = 1;
   EMIT Appointed(who);
 END;
 
 CREATE PRIVATE FUNCTION require_agent(source TEXT) AS
-  REQUIRE caller() = (SELECT agent FROM {{table}}_about WHERE id = 1) ELSE 'only the agent answers';
-  REQUIRE source <> '' ELSE 'an answer names its source';
+  REQUIRE caller() = (SELECT agent FROM {{table}}_about WHERE id = 1) ELSE 'only the agent can answer';
+  REQUIRE source <> '' ELSE 'an answer must name its source';
 END;
 
 -- Asks the agent a question. The topic selects one of the agent's jobs.
@@ -53,8 +53,8 @@ END;
 -- emits: Asked('ben', 'q2', 'price', 'nut')
 -- case: ask('q1', 'price', 'nut') by ben  refuses you have a request q1 already
 CREATE FUNCTION ask(request TEXT, topic TEXT, question TEXT) AS
-  REQUIRE request <> '' AND topic <> '' ELSE 'a request and its topic have names';
-  REQUIRE length(request) + length(topic) + length(question) <= 4000 ELSE 'a request has at most 4000 characters';
+  REQUIRE request <> '' AND topic <> '' ELSE 'the request and its topic must be given';
+  REQUIRE length(request) + length(topic) + length(question) <= 4000 ELSE 'a request must have at most 4000 characters';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_requests WHERE asked_by = caller() AND name = request)
     ELSE 'you have a request ' || request || ' already';
 
@@ -65,7 +65,7 @@ END;
 
 CREATE PRIVATE FUNCTION close(asker TEXT, request TEXT, source TEXT, place TEXT) AS
   CALL require_agent(source);
-  REQUIRE place <> '' ELSE 'an answer names the place of its event';
+  REQUIRE place <> '' ELSE 'an answer must name the place of its event';
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_requests WHERE asked_by = asker AND name = request AND told_by IS NULL)
     ELSE 'there is no such open request';
   UPDATE {{table}}_requests SET told_by = source, event = place WHERE asked_by = asker AND name = request;
@@ -80,7 +80,7 @@ END;
 -- case: answer('ben', 'q1', '0.01', 'stock', 'a.1') by ada  refuses only the agent
 CREATE FUNCTION answer(asker TEXT, request TEXT, result TEXT, source TEXT, place TEXT) AS
   CALL close(asker, request, source, place);
-  REQUIRE result IS NOT NULL ELSE 'an answer is not NULL';
+  REQUIRE result IS NOT NULL ELSE 'the answer must not be NULL';
   UPDATE {{table}}_requests SET answer = result WHERE asked_by = asker AND name = request;
   EMIT Answered(asker, request, result, source);
 END;
@@ -92,7 +92,7 @@ END;
 -- case: fail('ben', 'q1', 'no', 'stock', 'a.1') by ben  refuses only the agent
 CREATE FUNCTION fail(asker TEXT, request TEXT, why TEXT, source TEXT, place TEXT) AS
   CALL close(asker, request, source, place);
-  REQUIRE why <> '' ELSE 'a failure says why';
+  REQUIRE why <> '' ELSE 'a failure needs a reason';
   UPDATE {{table}}_requests SET error = why WHERE asked_by = asker AND name = request;
   EMIT Failed(asker, request, why, source);
 END;
@@ -111,16 +111,16 @@ END;
 -- Publishes a reading without a request, with its time in milliseconds. An older reading never replaces a newer one.
 -- case: publish('gold', '2400', 'market', 1000) by clerk at 1970-01-01T00:01
 -- emits: Published('gold', '2400', 'market', 1000)
--- then: publish('gold', '2300', 'market', 1000) by clerk  refuses as new already
+-- then: publish('gold', '2300', 'market', 1000) by clerk  refuses must be newer than the last one
 -- then: publish('gold', '2500', 'market', 2000) by clerk
 -- then: latest('gold', 60)  answers "2500"
 -- then: latest('gold', 60) after 1 hour  refuses no reading of gold
 -- case: publish('gold', '1', 'market', 1000) by ben  refuses only the agent
 CREATE FUNCTION publish(topic TEXT, reading TEXT, source TEXT, millis INTEGER) AS
   CALL require_agent(source);
-  REQUIRE topic <> '' AND reading IS NOT NULL AND millis > 0 ELSE 'a reading has a topic, a value and a time';
+  REQUIRE topic <> '' AND reading IS NOT NULL AND millis > 0 ELSE 'a reading needs a topic, a value and a time';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_readings WHERE about = topic AND taken >= millis)
-    ELSE 'there is a reading that is as new already';
+    ELSE 'a reading must be newer than the last one of its topic';
 
   DELETE FROM {{table}}_readings WHERE about = topic;
   INSERT INTO {{table}}_readings (about, taken, says, told_by) VALUES (topic, millis, reading, source);
@@ -130,7 +130,7 @@ END;
 -- Returns the newest reading of a topic. It refuses if the reading's age exceeds seconds, as when the agent is down.
 CREATE FUNCTION latest(topic TEXT, seconds INTEGER) RETURNS TEXT AS
   LET reading = (SELECT says FROM {{table}}_readings WHERE about = topic AND taken >= block_time() - seconds * 1000);
-  REQUIRE reading IS NOT NULL ELSE 'there is no reading of ' || topic || ' that is so new';
+  REQUIRE reading IS NOT NULL ELSE 'there is no reading of ' || topic || ' that is recent enough';
   RETURN reading;
 END;
 
@@ -143,8 +143,8 @@ END;
 -- case: admit('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb', 'ben', 'staff', 60) by ben  refuses only the agent
 CREATE FUNCTION admit(hash TEXT, person TEXT, source TEXT, minutes INTEGER) AS
   CALL require_agent(source);
-  REQUIRE length(hash) = 64 AND person <> '' ELSE 'a token has a hash and a holder';
-  REQUIRE minutes BETWEEN 1 AND 525600 ELSE 'a token lasts a minute to a year';
+  REQUIRE length(hash) = 64 AND person <> '' ELSE 'a token needs a hash of 64 digits and a holder';
+  REQUIRE minutes BETWEEN 1 AND 525600 ELSE 'a token must last between a minute and a year';
   INSERT INTO {{table}}_tokens (digest, held_by, told_by, ends) VALUES (hash, person, source, block_time() + minutes * 60000);
   EMIT Admitted(person, source);
 END;

@@ -43,7 +43,7 @@ CREATE TABLE {{table}}_orders (
 -- then: withdraw('tin') by ada  answers 4
 -- then: withdraw('coin') by ben  answers 10
 -- case: buy('a', 'tin', 1, 'coin', 5) by eve  refuses only those with the role trader
--- case: buy('a', 'tin', -1, 'coin', -5) by ada  refuses quantity and price are above zero
+-- case: buy('a', 'tin', -1, 'coin', -5) by ada  refuses quantity and price must be above zero
 -- case: buy('a', 'tin', 21, 'coin', 5) by ada  refuses ada has less than 105
 CREATE FUNCTION buy(name TEXT, asset TEXT, quantity INTEGER, money TEXT, price INTEGER) RETURNS INTEGER AS
   CALL admit(name, asset, quantity, money, price);
@@ -99,10 +99,10 @@ CREATE FUNCTION cancel(name TEXT) AS
 END;
 
 CREATE PRIVATE FUNCTION admit(name TEXT, asset TEXT, quantity INTEGER, money TEXT, price INTEGER) AS
-  REQUIRE has_role(caller(), 'trader') ELSE 'only those with the role trader place orders';
-  REQUIRE name <> '' ELSE 'an order has a name';
-  REQUIRE asset <> money ELSE 'asset and money are two tokens';
-  REQUIRE quantity > 0 AND price > 0 ELSE 'quantity and price are above zero';
+  REQUIRE has_role(caller(), 'trader') ELSE 'only those with the role trader can place orders';
+  REQUIRE name <> '' ELSE 'the order needs a name';
+  REQUIRE asset <> money ELSE 'asset and money must be different tokens';
+  REQUIRE quantity > 0 AND price > 0 ELSE 'quantity and price must be above zero';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_orders WHERE trader = caller() AND id = name)
     ELSE 'you have an order ' || name || ' already';
 END;
@@ -143,7 +143,7 @@ CREATE PRIVATE FUNCTION queue(name TEXT, wish TEXT, asset TEXT, quantity INTEGER
   LET bid = (SELECT max(rate) FROM {{table}}_orders WHERE goods = asset AND currency = money AND side = 'buy');
   LET ask = (SELECT min(rate) FROM {{table}}_orders WHERE goods = asset AND currency = money AND side = 'sell');
   REQUIRE iif(wish = 'buy', ask IS NULL OR price < ask, bid IS NULL OR price > bid)
-    ELSE 'an order trades with at most 50 others: place smaller ones';
+    ELSE 'an order can trade with at most 50 others: place smaller ones';
 
   LET last = (SELECT max(turn) FROM {{table}}_orders
               WHERE goods = asset AND currency = money AND side = wish AND rate = price);

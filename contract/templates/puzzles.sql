@@ -51,17 +51,17 @@ CREATE TABLE puzzles_shares (solver TEXT, period INTEGER, candidate TEXT, solved
 -- case: puzzle('ada') by cy  refuses there are no puzzles yet
 -- then: end_term(1, x'01', 600) by contract:stake  answers []
 -- case: configure('hash', 22, 40, 100) by cy  refuses only an administrator
--- case: configure('riddle', 22, 40, 100) by ada  refuses the kind is hash or network
+-- case: configure('riddle', 22, 40, 100) by ada  refuses the kind must be hash or network
 -- case: configure('hash', 65, 40, 100) by ada  refuses 1 to 64 bits
 -- given: configure('hash', 3, 40, 300) by ada
 -- given: end_term(1, x'01', 600) by contract:stake
 CREATE FUNCTION configure(new_kind TEXT, new_difficulty INTEGER, percent INTEGER, new_worth INTEGER) AS
-  REQUIRE may(caller(), 'admin') ELSE 'only an administrator sets the puzzles';
-  REQUIRE new_kind IN ('hash', 'network') ELSE 'the kind is hash or network';
-  REQUIRE new_kind = 'network' OR new_difficulty BETWEEN 1 AND 64 ELSE 'the difficulty of a hash is 1 to 64 bits';
-  REQUIRE new_difficulty BETWEEN 1 AND 1000000 ELSE 'the distance is 1 to 1000000';
-  REQUIRE percent BETWEEN 0 AND 100 ELSE 'the share is 0 to 100 percent';
-  REQUIRE new_worth > 0 ELSE 'the worth of a solution is above zero';
+  REQUIRE may(caller(), 'admin') ELSE 'only an administrator can configure the puzzles';
+  REQUIRE new_kind IN ('hash', 'network') ELSE 'the kind must be hash or network';
+  REQUIRE new_kind = 'network' OR new_difficulty BETWEEN 1 AND 64 ELSE 'the difficulty of a hash must be 1 to 64 bits';
+  REQUIRE new_difficulty BETWEEN 1 AND 1000000 ELSE 'the distance must be 1 to 1000000';
+  REQUIRE percent BETWEEN 0 AND 100 ELSE 'the share must be 0 to 100 percent';
+  REQUIRE new_worth > 0 ELSE 'the worth of a solution must be above zero';
 
   DELETE FROM puzzles_settings WHERE id = 1;
   INSERT INTO puzzles_settings (id, kind, difficulty, share, worth) VALUES (1, new_kind, new_difficulty, percent, new_worth);
@@ -87,7 +87,7 @@ END;
 -- then: submit('ada', 1, 11, []) by cy  refuses the puzzles of that round are over
 -- case: configure('network', 30000, 40, 300) by ada
 -- then: end_term(2, x'02', 600) by contract:stake
--- then: submit('ada', 2, 0, [0]) by cy  refuses a network has 20 weights
+-- then: submit('ada', 2, 0, [0]) by cy  refuses a network must have 20 weights
 -- then: submit('ada', 2, 0, [64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64]) by cy  refuses does not solve
 -- then: submit('ada', 2, 0, [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]) by cy
 CREATE FUNCTION submit(backed TEXT, of_round INTEGER, number INTEGER, weights LIST) AS
@@ -117,7 +117,7 @@ END;
 -- case: end_term(2, x'02', 600) by ada  refuses only the contract stake
 CREATE FUNCTION end_term(term INTEGER, new_seed BYTES, staked INTEGER) RETURNS LIST AS
   CALL checkStake();
-  REQUIRE term >= 0 AND staked >= 0 AND new_seed IS NOT NULL ELSE 'a term has a number, a seed and a stake';
+  REQUIRE term >= 0 AND staked >= 0 AND new_seed IS NOT NULL ELSE 'a term needs a number, a seed and a stake';
   LET ended = CALL currentRound();
 
   LET result = [];
@@ -147,7 +147,7 @@ END;
 -- case: credit('ada', 5) by contract:stake  refuses no work backs ada
 CREATE FUNCTION credit(backed TEXT, amount INTEGER) AS
   CALL checkStake();
-  REQUIRE amount >= 0 ELSE 'a reward is zero or more';
+  REQUIRE amount >= 0 ELSE 'the reward must be zero or more';
   LET now = CALL currentRound();
   REQUIRE EXISTS (SELECT 1 FROM puzzles_pools WHERE period = now - 1 AND candidate = backed) ELSE 'no work backs ' || backed;
 
@@ -207,9 +207,9 @@ END;
 -- one output. Weights are in sixteenths, so the output and the distance are in 256ths. The inputs and the target of
 -- a sample are five hexadecimal digits of a hash, each minus 8.
 CREATE PRIVATE FUNCTION distance(text TEXT, w LIST) RETURNS INTEGER AS
-  REQUIRE length(w) = 20 ELSE 'a network has 20 weights';
+  REQUIRE length(w) = 20 ELSE 'a network must have 20 weights';
   FOR weight IN w LOOP
-    REQUIRE weight BETWEEN -64 AND 64 AND weight % 1 = 0 ELSE 'a weight is a whole number from -64 to 64';
+    REQUIRE weight BETWEEN -64 AND 64 AND weight % 1 = 0 ELSE 'each weight must be a whole number from -64 to 64';
   END LOOP;
 
   LET digits = hex(sha256(text || ':a')) || hex(sha256(text || ':b'));
@@ -254,5 +254,5 @@ CREATE PRIVATE FUNCTION divide(a INTEGER, b INTEGER) RETURNS INTEGER AS
 END;
 
 CREATE PRIVATE FUNCTION checkStake() AS
-  REQUIRE caller() = 'contract:stake' ELSE 'only the contract stake ends terms and pays rewards';
+  REQUIRE caller() = 'contract:stake' ELSE 'only the contract stake can end terms and pay rewards';
 END;

@@ -14,9 +14,9 @@ CREATE TABLE {{table}}_entries (
 
 -- Registers a hash of 64 hexadecimal digits for the caller, and returns the hash as it is stored.
 -- case: register('0x41EF4BB0B23661E66301AAC36066912DAC037827B4AE63A7B1165A5AA93ED4EB') by ben  refuses that is registered already
--- case: register('41ef') by ben  refuses a hash has 64 hexadecimal digits
+-- case: register('41ef') by ben  refuses the hash must have 64 hexadecimal digits
 CREATE FUNCTION register(hash TEXT) RETURNS TEXT AS
-  REQUIRE length(unhex(hash)) = 32 ELSE 'a hash has 64 hexadecimal digits';
+  REQUIRE length(unhex(hash)) = 32 ELSE 'the hash must have 64 hexadecimal digits';
 
   LET entry = CALL enter(unhex(hash), NULL);
   RETURN entry;

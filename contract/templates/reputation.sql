@@ -40,8 +40,8 @@ CREATE TABLE reputation_pending (id INTEGER PRIMARY KEY CHECK (id = 1), iteratio
 -- has: reputation_nodes {"name":"ada","trust":1000000}
 -- lacks: reputation_nodes {"name":"cy"}
 CREATE FUNCTION record(term INTEGER, report LIST, stakes LIST) AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor reports a term';
-  REQUIRE term >= 0 AND report IS NOT NULL AND stakes IS NOT NULL ELSE 'a report has a term and two lists';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can report a term';
+  REQUIRE term >= 0 AND report IS NOT NULL AND stakes IS NOT NULL ELSE 'a report needs a term and two lists';
 
   LET present = [];
   LET producers = [];
@@ -84,9 +84,9 @@ END;
 -- case: rate('ada', 1) by ada  refuses cannot rate itself
 -- case: rate('ada', 1) by zoe  refuses zoe is not a delegate or ranked candidate
 -- case: rate('zoe', 1) by ada  refuses zoe is not a delegate or ranked candidate
--- case: rate('ben', 101) by ada  refuses a rating is 0 to 100
+-- case: rate('ben', 101) by ada  refuses the rating must be 0 to 100
 CREATE FUNCTION rate(who TEXT, rating INTEGER) AS
-  REQUIRE rating BETWEEN 0 AND 100 ELSE 'a rating is 0 to 100';
+  REQUIRE rating BETWEEN 0 AND 100 ELSE 'the rating must be 0 to 100';
   REQUIRE who <> caller() ELSE 'a node cannot rate itself';
   CALL checkNode(caller());
 
@@ -94,7 +94,7 @@ CREATE FUNCTION rate(who TEXT, rating INTEGER) AS
   IF rating > 0 THEN
     CALL checkNode(who);
     REQUIRE (SELECT count(*) FROM reputation_ratings WHERE rater = caller()) < 8
-      ELSE 'a node rates at most 8 peers; withdraw a rating with 0';
+      ELSE 'a node can rate at most 8 peers; withdraw a rating with 0';
     INSERT INTO reputation_ratings (rater, peer, score) VALUES (caller(), who, rating);
   END IF;
 

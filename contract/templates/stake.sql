@@ -215,9 +215,9 @@ END;
 -- then: nominate(20, 0) by abe
 -- then: end_term(1, [], x'00', 0) by contract:governor
 -- then: delegates()  answers ["ada","ben","cy","abe"]
--- case: nominate(9, 20) by dan  refuses a candidate has a stake of at least 10 of their own
--- case: nominate(25, 101) by dan  refuses a commission is from 0 to 100 percent
--- case: nominate(25, 20) by key:stranger  refuses a candidate has a name in the Directory
+-- case: nominate(9, 20) by dan  refuses a candidate needs a stake of at least 10 of their own
+-- case: nominate(25, 101) by dan  refuses the commission must be from 0 to 100 percent
+-- case: nominate(25, 20) by key:stranger  refuses a candidate must have a name in the Directory
 CREATE FUNCTION nominate(amount INTEGER, percent INTEGER) AS
   LET now = CALL term();
   CALL enlist(caller(), amount, percent, now + 1);
@@ -228,10 +228,10 @@ CREATE PRIVATE FUNCTION enlist(who TEXT, added INTEGER, percent INTEGER, first I
   LET most = CALL treasury.setting('most_commission');
   LET own = added + coalesce((SELECT amount FROM stake_stakes WHERE candidate = who AND backer = who), 0);
   LET was = (SELECT standing FROM stake_candidates WHERE name = who);
-  REQUIRE who <> '' AND instr(who, ':') = 0 ELSE 'a candidate has a name in the Directory';
+  REQUIRE who <> '' AND instr(who, ':') = 0 ELSE 'a candidate must have a name in the Directory';
   REQUIRE was IS NOT 'convicted' ELSE who || ' has signed twice, and cannot run again';
-  REQUIRE added >= 0 AND own >= needed ELSE 'a candidate has a stake of at least ' || needed || ' of their own';
-  REQUIRE percent BETWEEN 0 AND most ELSE 'a commission is from 0 to ' || most || ' percent';
+  REQUIRE added >= 0 AND own >= needed ELSE 'a candidate needs a stake of at least ' || needed || ' of their own';
+  REQUIRE percent BETWEEN 0 AND most ELSE 'the commission must be from 0 to ' || most || ' percent';
 
   IF was IS NULL THEN
     INSERT INTO stake_candidates (name, standing, commission, next_commission) VALUES (who, 'running', percent, percent);
@@ -309,7 +309,7 @@ END;
 -- then: check_funds()  answers true
 -- case: dissolve() by eve  refuses only an administrator
 CREATE FUNCTION dissolve() RETURNS BOOLEAN AS
-  REQUIRE may(caller(), 'admin') ELSE 'only an administrator ends the locks';
+  REQUIRE may(caller(), 'admin') ELSE 'only an administrator can end the locks';
   LET running = [SELECT name FROM stake_ranks LIMIT 100];
   FOR who IN running LOOP
     CALL dismiss(who, 'dissolved');
@@ -336,7 +336,7 @@ END;
 -- case: back('dan', 15, 1) by eve  refuses dan is not a candidate
 -- case: back('cy', 1001, 1) by eve  refuses eve has less than 1001
 CREATE FUNCTION back(who TEXT, amount INTEGER, terms INTEGER) AS
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   CALL extend(who, amount, terms);
   CALL collect(amount);
 END;
@@ -360,7 +360,7 @@ END;
 
 CREATE PRIVATE FUNCTION extend(who TEXT, added INTEGER, terms INTEGER) AS
   CALL checkCandidate(who);
-  REQUIRE terms BETWEEN 1 AND 1000000 ELSE 'a stake lasts from 1 to 1000000 terms';
+  REQUIRE terms BETWEEN 1 AND 1000000 ELSE 'a stake must last 1 to 1000000 terms';
 
   LET now = CALL term();
   LET before = coalesce((SELECT last_term FROM stake_stakes WHERE candidate = who AND backer = caller()), 0);
@@ -380,7 +380,7 @@ CREATE PRIVATE FUNCTION schedule(who TEXT, owner TEXT, added INTEGER, first INTE
   LET half_life = CALL treasury.setting('half_life');
   LET unbonding = CALL treasury.setting('unbonding_terms');
   FOR s IN (SELECT * FROM stake_stakes WHERE candidate = who AND backer = owner) LOOP
-    REQUIRE s.amount + added < 1000000000000000000000000000000 ELSE 'a stake has at most 30 digits';
+    REQUIRE s.amount + added < 1000000000000000000000000000000 ELSE 'a stake must have at most 30 digits';
     FOR step IN s.steps LOOP
       CALL addStep(who, step[1], -step[2]);
     END LOOP;
@@ -578,7 +578,7 @@ END;
 -- then: nominate(10, 0) by eve  refuses eve has signed twice
 -- case: convict('ada') by ben  refuses only the governor
 CREATE FUNCTION convict(who TEXT) AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
   CALL punish(who);
   CALL rank();
 END;
@@ -609,7 +609,7 @@ END;
 -- case: end_term(2, [], x'00', 0) by contract:governor  answers [["ada",90],["ben",20],["cy",20]]
 -- case: end_term(2, [], x'00', 0) by ada  refuses only the governor
 CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income INTEGER) RETURNS LIST AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
   LET backed = [];
   FOR r IN (SELECT name, backing FROM stake_ranks WHERE rank > 0 ORDER BY rank) LOOP
     LET backed = backed || [[r.name, r.backing]];
@@ -894,7 +894,7 @@ CREATE PRIVATE FUNCTION releaseAll(stakes LIST) AS
 END;
 
 CREATE PRIVATE FUNCTION checkFounder() AS
-  REQUIRE caller() = (SELECT founder FROM treasury_about WHERE id = 1) ELSE 'only the founder does that, and only until the first term ends';
+  REQUIRE caller() = (SELECT founder FROM treasury_about WHERE id = 1) ELSE 'only the founder can do that, until the first term ends';
 END;
 
 CREATE PRIVATE FUNCTION checkCandidate(who TEXT) AS

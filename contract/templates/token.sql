@@ -20,11 +20,11 @@ END;
 -- case: mint('ben', 5) by ada  answers true
 -- emits: Transfer(NULL, 'ben', 5)
 -- then: totalSupply()  answers 105
--- case: mint('ben', 5) by ben  refuses only the minter makes tokens
--- case: mint('ada', -5) by ada  refuses an amount is above zero
+-- case: mint('ben', 5) by ben  refuses only the minter can mint tokens
+-- case: mint('ada', -5) by ada  refuses the amount must be above zero
 CREATE FUNCTION mint(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter makes tokens';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can mint tokens';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
 
   CALL credit(receiver, amount);
   UPDATE {{table}}_about SET supply = supply + amount WHERE id = 1;

@@ -69,13 +69,13 @@ END;
 -- case: mint('ben', 5) by ada  answers true
 -- emits: Transfer(NULL, 'ben', 5)
 -- has: treasury_about {"supply":105,"minted":105,"burned":0}
--- case: mint('ben', 5) by ben  refuses only the minter makes tokens
+-- case: mint('ben', 5) by ben  refuses only the minter can mint tokens
 -- case: mint('ben', 1000000000000000000000000000000) by ada  refuses at most 30 digits
 CREATE FUNCTION mint(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
-  REQUIRE caller() = (SELECT minter FROM treasury_about WHERE id = 1) ELSE 'only the minter makes tokens';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE caller() = (SELECT minter FROM treasury_about WHERE id = 1) ELSE 'only the minter can mint tokens';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   REQUIRE amount + (SELECT supply FROM treasury_about WHERE id = 1) < 1000000000000000000000000000000
-    ELSE 'the supply has at most 30 digits';
+    ELSE 'the supply must have at most 30 digits';
 
   CALL make(receiver, amount);
   RETURN TRUE;
@@ -116,13 +116,13 @@ END;
 -- case: configure('minter', '') by ada
 -- then: mint('ada', 1) by ada  refuses only the minter
 -- case: configure('seats', 17) by ben  refuses only the founder
--- case: configure('seats', 129) by ada  refuses seats is a whole number from 1 to 128
+-- case: configure('seats', 129) by ada  refuses seats must be a whole number from 1 to 128
 -- case: configure('puzzles', 'yes') by ada  refuses
 -- case: configure('parent', 'bank') by ada  refuses bank is not trusted here
 -- case: configure('chairs', 17) by ada  refuses there is no setting chairs
 CREATE FUNCTION configure(which TEXT, wanted ANY) AS
   REQUIRE caller() = (SELECT founder FROM treasury_about WHERE id = 1)
-    ELSE 'only the founder configures, and only until the first term ends; then the delegates vote';
+    ELSE 'only the founder can configure, and only until the first term ends; then the delegates vote';
 
   LET checked = CALL checkSetting(which, wanted);
   CALL enact(which, checked);
@@ -144,7 +144,7 @@ END;
 -- then: setting('seats')  answers 5
 CREATE FUNCTION vote(which TEXT, wanted ANY) RETURNS BOOLEAN AS
   LET voters = (SELECT delegates FROM treasury_about WHERE id = 1);
-  REQUIRE caller() IN voters ELSE 'only the delegates of the last term vote';
+  REQUIRE caller() IN voters ELSE 'only the delegates of the last term can vote';
   LET checked = CALL checkSetting(which, wanted);
 
   DELETE FROM treasury_votes WHERE setting = which AND delegate = caller();
@@ -162,20 +162,20 @@ END;
 
 -- Refuses a value that could make the end of a term fail, and returns the value to store.
 CREATE PRIVATE FUNCTION checkSetting(which TEXT, wanted ANY) RETURNS ANY AS
-  REQUIRE wanted IS NOT NULL ELSE 'a setting has a value';
+  REQUIRE wanted IS NOT NULL ELSE 'the setting needs a value';
   LET present = CALL setting(which);
   REQUIRE present IS NOT NULL ELSE 'there is no setting ' || which || '; the table treasury_settings lists them';
   LET _differs = wanted <> present; -- the comparison refuses a value of another type
 
   FOR s IN (SELECT lowest, highest FROM treasury_settings WHERE name = which AND highest IS NOT NULL) LOOP
     REQUIRE wanted BETWEEN s.lowest AND s.highest AND wanted % 1 = 0
-      ELSE which || ' is a whole number from ' || s.lowest || ' to ' || s.highest;
+      ELSE which || ' must be a whole number from ' || s.lowest || ' to ' || s.highest;
     RETURN CAST(wanted AS INTEGER);
   END LOOP;
 
   IF which = 'bridges' THEN
     -- Each of a bridge's up to 64 witnesses gets an event, and a call may emit at most 1,000 events.
-    REQUIRE length(wanted) <= 4 ELSE 'at most 4 bridges share the reward';
+    REQUIRE length(wanted) <= 4 ELSE 'at most 4 bridges can share the reward';
     LET registry = 'bridges';
     FOR bridge IN wanted LOOP
       LET panel = CALL registry.witnesses(bridge);
@@ -184,7 +184,7 @@ CREATE PRIVATE FUNCTION checkSetting(which TEXT, wanted ANY) RETURNS ANY AS
   ELSEIF which = 'parent' THEN
     REQUIRE wanted = '' OR EXISTS (SELECT 1 FROM treasury_peers WHERE route = wanted) ELSE wanted || ' is not trusted here';
   ELSEIF which = 'minter' THEN
-    REQUIRE length(wanted) <= 200 ELSE 'a name has at most 200 characters';
+    REQUIRE length(wanted) <= 200 ELSE 'the name must have at most 200 characters';
   END IF;
   RETURN wanted;
 END;
@@ -214,7 +214,7 @@ END;
 -- then: transfer('cy', 1) by ben  refuses ben has less than 1
 -- then: check_supply()  answers true
 CREATE FUNCTION sponsor(who TEXT, amount INTEGER) AS
-  REQUIRE who <> '' ELSE 'an author has a name';
+  REQUIRE who <> '' ELSE 'the author must be given';
 
   CALL debit(caller(), amount);
   CALL openAccount(who);
@@ -258,11 +258,11 @@ END;
 -- case: reserve([['ada', -1]]) by contract:governor  refuses zero or more
 -- case: reserve([['ada', 60]]) by ben  refuses only the governor
 CREATE FUNCTION reserve(bill LIST) AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
 
   FOR line IN bill LOOP
     LET who = line[1];
-    REQUIRE who <> '' AND line[2] >= 0 ELSE 'an author has a name, and an amount is zero or more';
+    REQUIRE who <> '' AND line[2] >= 0 ELSE 'the author must be given, and the amount must be zero or more';
     CALL openAccount(who);
     LET free = CALL allowanceLeft(who);
     LET needed = greatest(0, line[2] - free - (SELECT sponsored + held FROM treasury_accounts WHERE author = who));
@@ -293,14 +293,14 @@ END;
 -- case: charge([['ada', -1]]) by contract:governor  refuses zero or more
 -- case: charge([['ada', 1]]) by ben  refuses only the governor
 CREATE FUNCTION charge(bill LIST) AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
 
   LET granted = (SELECT value FROM treasury_settings WHERE name = 'allowance');
   LET income = 0;
   FOR line IN bill LOOP
     LET who = line[1];
     LET own = line[2];
-    REQUIRE who <> '' AND own >= 0 ELSE 'an author has a name, and a fee is zero or more';
+    REQUIRE who <> '' AND own >= 0 ELSE 'the author must be given, and the fee must be zero or more';
     IF granted > 0 OR EXISTS (SELECT 1 FROM treasury_accounts WHERE author = who) THEN
       LET paid = CALL settleAccount(who, own);
       LET own = own - paid[1] - paid[2];
@@ -345,7 +345,7 @@ END;
 -- then: balanceOf('contract:stake')  answers 30
 -- case: lock('ada', 30) by ben  refuses only the contract stake
 CREATE FUNCTION lock(owner TEXT, amount INTEGER) AS
-  REQUIRE caller() = 'contract:stake' ELSE 'only the contract stake does that';
+  REQUIRE caller() = 'contract:stake' ELSE 'only the contract stake can do that';
   CALL debit(owner, amount);
   CALL credit(caller(), amount);
   EMIT Transfer(owner, caller(), amount);
@@ -357,7 +357,7 @@ END;
 -- has: treasury_about {"delegates":["ben"]}
 -- case: convict('cy') by ben  refuses only the governor
 CREATE FUNCTION convict(who TEXT) AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
 
   LET voters = [];
   FOR voter IN ((SELECT delegates FROM treasury_about WHERE id = 1)) LOOP
@@ -386,7 +386,7 @@ END;
 -- case: end_term([]) by ada  refuses only the governor
 -- case: configure('bridges', ['south']) by ada  refuses the bridge south has no witnesses
 CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
-  REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
+  REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
 
   LET blocks = 0;
   LET voters = [];

@@ -15,9 +15,9 @@ CREATE TABLE {{table}}_peers (
 -- has: {{table}}_peers {"route":"acme","most":10,"fee":2}
 -- case: trust('acme', 10, 0) by ben  refuses only the minter
 CREATE FUNCTION trust(ledger TEXT, credit INTEGER, offer INTEGER) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter says whom to trust';
-  REQUIRE ledger <> '' AND ledger NOT IN ('contract', 'key') ELSE 'a ledger has a route';
-  REQUIRE credit >= 0 AND offer >= 0 ELSE 'a credit and a fee are zero or more';
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can choose whom to trust';
+  REQUIRE ledger <> '' AND ledger NOT IN ('contract', 'key') ELSE 'the route to a ledger must be given, and cannot be contract or key';
+  REQUIRE credit >= 0 AND offer >= 0 ELSE 'the credit and the fee must be zero or more';
 
   IF EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger) THEN
     UPDATE {{table}}_peers SET most = credit, fee = offer WHERE route = ledger;
@@ -32,8 +32,8 @@ END;
 -- emits: send('market', 'split', 2, 5, 3)
 -- case: split('market', 2, 5, 3) by ben  refuses only the minter
 CREATE FUNCTION split(ledger TEXT, carriers INTEGER, keepers INTEGER, owner INTEGER) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter says whom to pay';
-  REQUIRE ledger <> '' AND carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'a hub has a route, and amounts are zero or more';
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can choose whom to pay';
+  REQUIRE ledger <> '' AND carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'a hub needs a route, and amounts of zero or more';
 
   LET offer = coalesce((SELECT max(fee) FROM {{table}}_peers), 0);
   SEND ledger.hub.split(carriers, keepers, owner) WITHIN 1 DAY IN ORDER FEE offer;
@@ -43,7 +43,7 @@ END;
 CREATE PRIVATE FUNCTION depart(ledger TEXT, receiver TEXT, amount INTEGER) RETURNS INTEGER AS
   LET offer = (SELECT fee FROM {{table}}_peers WHERE route = ledger);
   REQUIRE offer IS NOT NULL ELSE ledger || ' is not trusted here';
-  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+  REQUIRE receiver <> '' ELSE 'the receiver must be given';
 
   UPDATE {{table}}_peers SET away = away + amount WHERE route = ledger;
   RETURN offer;
@@ -60,7 +60,7 @@ END;
 
 CREATE PRIVATE FUNCTION useCredit(ledger TEXT, amount INTEGER) AS
   LET room = (SELECT most - difference FROM {{table}}_peers WHERE route = ledger);
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   REQUIRE amount <= room ELSE ledger || ' may bring in only ' || greatest(room, 0) || ' more';
   UPDATE {{table}}_peers SET difference = difference + amount WHERE route = ledger;
 END;

@@ -57,8 +57,8 @@ END;
 -- case: transfer('ada', 100) by ada
 -- then: balanceOf('ada')  answers 100
 -- case: transfer('ben', 101) by ada  refuses ada has less than 101
--- case: transfer('ada', -5) by ben  refuses an amount is above zero
--- case: transfer(NULL, 5) by ada  refuses a receiver has a name
+-- case: transfer('ada', -5) by ben  refuses the amount must be above zero
+-- case: transfer(NULL, 5) by ada  refuses the receiver must be given
 CREATE FUNCTION transfer(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   CALL debit(caller(), amount);
   CALL credit(receiver, amount);
@@ -71,10 +71,10 @@ END;
 -- emits: Approval('ada', 'ben', 30)
 -- then: approve('ben', 0) by ada
 -- then: allowance('ada', 'ben')  answers 0
--- case: approve('ben', -1) by ada  refuses an allowance is zero or more
+-- case: approve('ben', -1) by ada  refuses the allowance must be zero or more
 CREATE FUNCTION approve(spender TEXT, amount INTEGER) RETURNS BOOLEAN AS
-  REQUIRE spender <> '' ELSE 'a spender has a name';
-  REQUIRE amount >= 0 ELSE 'an allowance is zero or more';
+  REQUIRE spender <> '' ELSE 'the spender must be given';
+  REQUIRE amount >= 0 ELSE 'the allowance must be zero or more';
 
   DELETE FROM {{table}}_allowances WHERE holder = caller() AND agent = spender;
   INSERT INTO {{table}}_allowances (holder, agent, allowed) VALUES (caller(), spender, amount);
@@ -100,8 +100,8 @@ CREATE FUNCTION transferFrom(owner TEXT, receiver TEXT, amount INTEGER) RETURNS 
 END;
 
 CREATE PRIVATE FUNCTION debit(owner TEXT, amount INTEGER) AS
-  REQUIRE owner <> '' ELSE 'an owner has a name';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE owner <> '' ELSE 'the owner must be given';
+  REQUIRE amount > 0 ELSE 'the amount must be above zero';
   REQUIRE amount <= (SELECT balance FROM {{table}}_balances WHERE holder = owner)
     ELSE owner || ' has less than ' || amount;
 
@@ -109,7 +109,7 @@ CREATE PRIVATE FUNCTION debit(owner TEXT, amount INTEGER) AS
 END;
 
 CREATE PRIVATE FUNCTION credit(receiver TEXT, amount INTEGER) AS
-  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+  REQUIRE receiver <> '' ELSE 'the receiver must be given';
 
   IF EXISTS (SELECT 1 FROM {{table}}_balances WHERE holder = receiver) THEN
     UPDATE {{table}}_balances SET balance = balance + amount WHERE holder = receiver;
