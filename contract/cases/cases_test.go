@@ -70,7 +70,7 @@ func TestLines(t *testing.T) {
 			-- then: store.deliver('pen', 2)  answers 2`,
 		"self": `-- given: contract store from shop
 			-- case: store.deliver(self(), 2)
-			-- then: store.sell('self()', 1)  refuses there is no self
+			-- then: store.sell('self()', 1)  refuses no item named self
 			-- has: stock {"item":"contract:safe"}`,
 		"files": `-- case: size('four')  answers 4`,
 		"prose": "-- then: nothing happens\n-- case: size('')\n\n-- has: no meaning here",

@@ -15,7 +15,7 @@ CREATE UPGRADE FUNCTION harvest() AS INSERT INTO stock (item, sacks, sold) VALUE
 
 CREATE FUNCTION sell(wanted INTEGER) RETURNS TEXT AS
   LET paid = CALL coin.balanceOf(self());
-  REQUIRE caller() = 'market/bakery:orders' AND wanted > 0 ELSE 'only the bakery orders here';
+  REQUIRE caller() = 'market/bakery:orders' AND wanted > 0 ELSE 'only the bakery can order, and at least one sack';
   REQUIRE wanted <= (SELECT sacks FROM stock) ELSE 'the mill has only ' || (SELECT sacks FROM stock) || ' left';
   REQUIRE 10 * (wanted + (SELECT sold FROM stock)) <= paid ELSE 'pay first';
   UPDATE stock SET sacks = sacks - wanted, sold = sold + wanted;
