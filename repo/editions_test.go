@@ -138,6 +138,8 @@ func TestEdition3(t *testing.T) {
 	census.Require(t, "edition 3", "horizon", "opaque", "open cells", "waiting transaction", "governor")
 	census.Require(t, slices.Concat(kindsSince[:editions.Edition2]...)...)
 	census.Require(t, stored.Calls("aergo.links", "add quote freeze accept_split deliver settle")...)
+
+	stored.Execute(t, stored.Open(t, "../testdata/editions/3-clones.tar.gz")).Require(t, "edition 3", "Directory follows its source")
 }
 
 // rulesByEdition is the private table of package editions, which offers no way to change the rules.
@@ -149,6 +151,7 @@ var rulesByEdition [editions.Latest + 1]editions.Rules
 func TestEdition3BlocksUseEveryRule(t *testing.T) {
 	shown := slices.Concat(
 		stored.RequireInvalidWithout(t, "../testdata/editions/3.tar.gz", &rulesByEdition[editions.Edition3]),
+		stored.RequireInvalidWithout(t, "../testdata/editions/3-clones.tar.gz", &rulesByEdition[editions.Edition3]),
 		stored.RequireInvalidWith(t, "../testdata/editions/3-invalid.tar.gz", &rulesByEdition[editions.Edition3]),
 	)
 	for _, rule := range stored.NewRules(editions.Edition3) {

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -91,8 +92,19 @@ func (d *Directory) MayWrite(k Key, atMillis uint64) bool {
 
 // Administers reports whether a key belongs to an administrator in d or in a Directory upstream of d. Block
 // execution calls it without a time, so it is false for an identity whose validity is limited in time.
+//
+// A clone counts the administrators that its origin had when it was cloned. From edition 3 on it also counts
+// the administrators in the newest block of the origin that it knows.
 func (d *Directory) Administers(k Key) bool {
-	for at := d; at != nil; at = at.Upstream {
+	if d.administersAlong(k, func(at *Directory) *Directory { return at.Upstream }) {
+		return true
+	}
+	return d != nil && editions.Of(d.MadeBy).LaterAdministrators && d.administersAlong(k, (*Directory).Source)
+}
+
+// administersAlong looks for an administrator's key in d, and in the Directories to which next leads.
+func (d *Directory) administersAlong(k Key, next func(*Directory) *Directory) bool {
+	for at := d; at != nil; at = next(at) {
 		switch {
 		case at.KeyState(k) == Revoked:
 			return false

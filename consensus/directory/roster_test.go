@@ -176,3 +176,30 @@ func TestACloneHasTheLimitsOfItsSource(t *testing.T) {
 		t.Errorf("limits in edition 1: error is %v", err)
 	}
 }
+
+func TestCloneCountsLaterAdministrators(t *testing.T) {
+	const founder, later, writer = 7, 8, 9
+	origin := foundedBy(founder, "olga", nil)
+	newer := foundedBy(founder, "olga", nil, keyRecord(later, "pia", Current), keyRecord(writer, "quin", Current))
+	newer.grants = []Grant{{Subject: "pia", Pattern: everyBranch, May: Admin}, {Subject: "quin", Pattern: everyBranch, May: Write}}
+
+	for _, test := range []struct {
+		name    string
+		edition uint64
+		own     []KeyRecord
+		key     byte
+		want    bool
+	}{
+		{"the origin's owner", editions.Edition2, nil, founder, true},
+		{"a later administrator in edition 2", editions.Edition2, nil, later, false},
+		{"a later administrator", editions.Edition3, nil, later, true},
+		{"a later writer", editions.Edition3, nil, writer, false},
+		{"revoked in the clone", editions.Edition3, []KeyRecord{keyRecord(later, "pia", Revoked)}, later, false},
+	} {
+		clone := foundedBy(1, "ada", origin, test.own...)
+		clone.followed, clone.MadeBy = newer, test.edition
+		if got := clone.Administers(keyOf(test.key)); got != test.want {
+			t.Errorf("%s: Administers is %t, want %t", test.name, got, test.want)
+		}
+	}
+}

@@ -215,6 +215,9 @@ type Rules struct {
 	// FollowsUpstream lets a clone's Directory adopt names and limits from the Directory that it was forked
 	// from.
 	FollowsUpstream bool
+	// LaterAdministrators makes a clone count the administrators that its origin has appointed, or has given a
+	// new key, since the clone was made.
+	LaterAdministrators bool
 	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
 	Amendments bool
 	// SeatedVoters changes who votes on a network's settings: the delegates that the governing contract has
@@ -354,7 +357,8 @@ var table = [Latest + 1]Rules{
 		LargeNetworks:    true,
 		SeatedVoters:     true,
 
-		KeepsUnseenWrites: true,
+		KeepsUnseenWrites:   true,
+		LaterAdministrators: true,
 
 		KeepsEthereumFailures: true,
 		BankQueries:           true,

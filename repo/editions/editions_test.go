@@ -27,7 +27,7 @@ var introduced = [Latest + 1][]string{
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
 		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
 		"CallsByName", "RevisedGrammar",
-		"SeatedVoters",
+		"SeatedVoters", "LaterAdministrators",
 		"CountsHolders", "PrivateFiles", "KeepsEthereumFailures", "BankQueries", "CompleteQuotes", "ContinuousHeads", "SignedRows",
 		"GuardedReferences", "GuardedRoutes", "GuardedSplits", "LinksTrustWriters", "WitnessedChains", "SystemCalls", "FoundingFiles",
 		"LargeNetworks",
