@@ -340,7 +340,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		w.names = n
 	}
 	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // such changes may require an administrator
-		if k, err := w.callWriter().caller(); err == nil {
+		if k, err := w.callWriter().signer(); err == nil {
 			w.overlay.WithAuthor(k, l.Directory)
 		}
 	}

@@ -157,6 +157,15 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 	if w.callerKey != nil {
 		return *w.callerKey, nil
 	}
+	k, err = w.signer()
+	if err == nil && w.Pending != nil && w.Pending.Calls != nil && w.Pending.Calls.Key != k {
+		err = fmt.Errorf("%w, and a commit can have only one author", branch.ErrCaller)
+	}
+	return k, err
+}
+
+// signer returns the key of the identity that is making the change.
+func (w *CallWriter) signer() (k [object.PublicSize]byte, err error) {
 	if w.signerKey == nil {
 		signer, err := w.Repo.Signer(w.Ctx, cmp.Or(w.As, w.Repo.Opts.Identity))
 		if err != nil {
@@ -164,12 +173,7 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 		}
 		w.signerKey = &signer.Identity.Key
 	}
-
-	k = *w.signerKey
-	if w.Pending != nil && w.Pending.Calls != nil && w.Pending.Calls.Key != k {
-		return k, fmt.Errorf("%w, and a commit can have only one author", branch.ErrCaller)
-	}
-	return k, nil
+	return *w.signerKey, nil
 }
 
 // signedAt returns the time that a call carries: w.SignedAt if set, else the time of the next block, else the
