@@ -68,6 +68,11 @@ func pushDeniedError(d *directory.Directory, name string, k directory.Key, cause
 			fmt.Errorf("%w: %s has not given you access", plumbing.ErrNotPermitted, owner),
 			fmt.Sprintf("ask %s to run aergo share add %s %s", owner, name, key.Public(k)),
 		)
+	case record.State != directory.Current && record.Identity == owner:
+		return hint.With(
+			fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State),
+			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show --of origin lists the current keys",
+		)
 	case record.State != directory.Current:
 		return hint.With(
 			fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State),
