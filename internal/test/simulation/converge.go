@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -114,11 +115,31 @@ func (a *actor) checkSameAsHub() *violation {
 		probe := fmt.Sprintf(`[ -z "$(%[1]s conflicts --json)$(%[1]s excluded --json)" ]`, a.name)
 		return violationf("undecidable", probe, "%s: %v and %v are still open", a.name, a.view.conflicts, a.view.excluded)
 	}
-	if a.view.content() != a.hub.view.content() {
-		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s",
-			a.name, a.view.content(), a.hub.view.content())
+	own, hub := a.view.contentWithout(a.keptTables...), a.hub.view.contentWithout(a.keptTables...)
+	if own != hub {
+		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s", a.name, own, hub)
 	}
 	return a.checkWorkingFile()
+}
+
+// writtenTables lists the tables that the calls of each contract write.
+var writtenTables = map[string][]string{
+	"bank": {accounts}, "gym": {rounds}, chaincode: {chaincodeState, chaincodeTransactions, chaincode + "_history"},
+}
+
+// noteKeptCalls records the contracts whose calls stay on a branch although somebody has dropped them,
+// according to the last command. A merge cannot undo a call below later commits, so these contracts' tables
+// need not end up the same everywhere. A merge must say so, and all other invariants hold for them.
+func (a *actor) noteKeptCalls() {
+	for _, rest := range strings.Split(a.last.output, `"staying":`)[1:] {
+		var claims json.RawMessage
+		a.check(json.NewDecoder(strings.NewReader(rest)).Decode(&claims))
+		for contract, tables := range writtenTables {
+			if strings.Contains(string(claims), `"call":"`+contract+".") {
+				a.keptTables = append(a.keptTables, tables...)
+			}
+		}
+	}
 }
 
 // checkWorkingFile checks that the working file of the table stock has the same cells as the table.

@@ -20,10 +20,12 @@
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.
 //
-// People also lose their access or change their keys, after which the old key must change nothing. In a sixth
-// of the histories, the hub is in an object store, and is extended to a second place on the way.
+// People lose their access, and they and the owner change their keys, after which the old key must change
+// nothing. The keys may get a passphrase. In a sixth of the histories, the hub is in an object store, and is
+// extended to a second place on the way.
 //
-// At the end everybody syncs and the owner decides what is open. Then all have the same tables and files.
+// At the end everybody syncs and the owner decides what is open. Then all have the same tables and files,
+// except for the tables of a dropped call that a merge has reported it cannot undo.
 //
 // # Linked ledgers
 //
@@ -77,8 +79,8 @@
 //
 // Commands run one at a time. The model does not predict which side of a conflict is shown:
 // internal/test/historycheck holds merges to their finer rules. Paid histories have a real clock, and no
-// crashes. Crashes spare submit, bundle, store, propose, drafts, changes of people, limits and links, and a
-// hub in an object store.
+// crashes. Crashes spare submit, bundle, store, propose, drafts, changes of people, keys, limits and links,
+// and a hub in an object store.
 //
 // The following are left out, because they need servers that take too long to start for each history. Other
 // tests cover them.
@@ -94,9 +96,7 @@
 //   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
 //   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
 //
-// A limit on the steps of a call, a listed volume, and a link's --depth, --delay and --max-age each last for
-// one operation, so other people's work does not meet them.
-//
-// No operation has been written yet for replacing the owner's key, directory limit --block-steps, or
-// encryption passphrase.
+// A limit on the steps of a call or a block, a listed volume, and a link's --depth, --delay and --max-age each
+// last for one operation, so other people's work does not meet them. The passphrase does not change while a
+// daemon runs.
 package simulation

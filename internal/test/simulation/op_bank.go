@@ -31,7 +31,8 @@ func bankFamily() family {
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
 		{"close-contract", 1, (*actor).closeOrOpenContract},
-		{"limit-steps", 1, (*actor).limitSteps},
+		{"limit-call-steps", 1, (*actor).limitCallSteps},
+		{"limit-block-steps", 1, (*actor).limitBlockSteps},
 	}}
 }
 
@@ -52,13 +53,13 @@ func (a *actor) newTransfer() edit {
 	}
 }
 
-func (a *actor) payByCall() bool {
-	if a.avoids(undoneCall) {
-		return false
-	}
-	e := a.newTransfer()
+func (a *actor) payByCall() bool { return !a.avoids(undoneCall) && a.change(a.newPayment()) }
+
+// newPayment returns a transfer, and the command that makes it by a call of the contract.
+func (a *actor) newPayment() (line string, e edit) {
+	e = a.newTransfer()
 	e.isCall = true
-	return a.change(fmt.Sprintf("call bank.pay %s %s %d", e.row, e.payee, e.amount), e)
+	return fmt.Sprintf("call bank.pay %s %s %d", e.row, e.payee, e.amount), e
 }
 
 func (a *actor) payByTransaction() bool {
@@ -101,32 +102,6 @@ func (a *actor) closeOrOpenContract() bool {
 	a.runAs(writer, "contract open bank") // changes nothing if the contract is open
 	if isRefused := strings.Contains(a.last.problem.Message, "is closed"); isRefused != (verb == "close") {
 		a.report(violationf("closed", "", "%s: after contract %s, a writer gets the error %q", a.name, verb, a.last.problem.Message))
-	}
-	return a.violation == nil
-}
-
-// limitSteps lowers the limit of a call until no call fits, in the actor's clone or in the hub, and then
-// resets it. Meanwhile a new call must be refused, and the earlier calls must still verify.
-func (a *actor) limitSteps() bool {
-	if a.view.pending > 0 || a.avoids(undoneCall) {
-		return false
-	}
-	defer a.suspendCrash()()
-	where := a.oneOf("", " --of origin")
-	setLimit := func(steps string) bool {
-		return a.must("directory limit --call-steps "+steps+where) && (where == "" || a.must("fetch origin:"+master))
-	}
-	if where != "" && !a.run("fetch origin:"+master) || !setLimit("1") {
-		return false
-	}
-
-	const refusal = "more than 1 steps"
-	if a.payByCall() || !strings.Contains(a.last.problem.Message, refusal) {
-		a.report(violationf("step limit", "", "%s: a call over the limit gets the error %q", a.name, a.last.problem.Message))
-	}
-	a.must("verify")
-	if setLimit("0") && !a.payByCall() && strings.Contains(a.last.problem.Message, refusal) {
-		a.report(violationf("step limit", "", "%s has reset the limit, which still refuses a call", a.name))
 	}
 	return a.violation == nil
 }

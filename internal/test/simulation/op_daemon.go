@@ -47,7 +47,7 @@ func (w *world) startDaemon() {
 		return
 	}
 	const line = "daemon --root .. --listen 127.0.0.1:0 --gateway 127.0.0.1:0"
-	w.script.add("AERGO_IDENTITY=" + w.hub.identity + " aergo -C " + hubFolder + " " + line + " --json >daemon.json & daemon=$!")
+	w.script.add("AERGO_IDENTITY=" + w.hub.signer() + " aergo -C " + hubFolder + " " + line + " --json >daemon.json & daemon=$!")
 	w.script.add("until [ -s daemon.json ]; do kill -0 $daemon; sleep 0.1; done")
 
 	ctx, stop := context.WithCancel(w.ctx)

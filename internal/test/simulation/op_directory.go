@@ -79,12 +79,7 @@ func (a *actor) adoptPermissions() bool {
 // accessIn returns the keys and the grants in a site's Directory, except for those of the owner and of
 // revoked identities. isUsed reports whether the Directory has any identity or grant.
 func (w *world) accessIn(s *site) (access map[string]bool, isUsed bool) {
-	var d repo.DirectoryInfo
-	w.check(w.inspect(s, func(r *repo.Repo) (err error) {
-		d, err = r.Directory(w.ctx)
-		return err
-	}))
-
+	d := w.directoryOf(s)
 	access = map[string]bool{}
 	isRevoked := map[string]bool{}
 	for _, i := range d.Identities {
@@ -99,4 +94,12 @@ func (w *world) accessIn(s *site) (access map[string]bool, isUsed bool) {
 		}
 	}
 	return access, len(d.Identities)+len(d.Grants) > 0
+}
+
+func (w *world) directoryOf(s *site) (d repo.DirectoryInfo) {
+	w.check(w.inspect(s, func(r *repo.Repo) (err error) {
+		d, err = r.Directory(w.ctx)
+		return err
+	}))
+	return d
 }

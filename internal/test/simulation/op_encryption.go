@@ -20,6 +20,7 @@ func encryptionFamily() family {
 		{"rotate-key", 2, func(a *actor) bool { return a.changeEncryption("on") && a.changeEncryption("rotate") }},
 		{"change-recipients", 1, (*actor).addAndRemoveRecipient},
 		{"new-encryption-key", 1, (*actor).replaceEncryptionKey},
+		{"passphrase", 1, (*actor).changePassphrase},
 	}}
 }
 
@@ -66,4 +67,7 @@ func (a *actor) changeEncryption(verb string) bool {
 }
 
 // keys returns the keyring that all sites share.
-func (w *world) keys() *key.Keyring { return local.User{Home: w.path("home")}.Keys() }
+func (w *world) keys() *key.Keyring {
+	passphrase := func() (string, error) { return local.ReadPassphrase(w.path(w.passphraseFile)) }
+	return local.User{Home: w.path("home"), Passphrase: passphrase}.Keys()
+}

@@ -7,11 +7,12 @@ import (
 )
 
 // peopleFamily returns the operations by which the owner removes a person from the hub, lets them in again,
-// and replaces their key. The work that the old key has signed must survive both.
+// and replaces their key or the owner's own. The work that the old key has signed must survive.
 func peopleFamily() family {
 	return family{operations: []operation{
 		{"remove-person", 2, (*actor).leaveAndReturn},
 		{"change-key", 2, (*actor).changeKey},
+		{"change-owner-key", 2, func(a *actor) bool { return a.actor(a.team[0], a.random.Uint64()).changeOwnerKey() }},
 	}}
 }
 
@@ -43,11 +44,68 @@ func (a *actor) changeKey() bool {
 
 	a.registerNewKey()
 	a.checkLockedOut()
-	if courier := a.colleague(); courier.pullBranchOf(a, "../"+a.folder) && a.chance(2) {
-		courier.push()
-	}
+	a.sendByCourier()
 	a.returnWithNewKey()
 	return a.violation == nil
+}
+
+// sendByCourier makes a colleague pull the actor's branch, and perhaps push it.
+func (a *actor) sendByCourier() {
+	if courier := a.colleague(); courier != nil && courier.pullBranchOf(a, "../"+a.folder) && a.chance(2) {
+		courier.push()
+	}
+}
+
+// changeOwnerKey is like changeKey for the owner, who must be the actor. The owner replaces the key in the
+// hub's folder, and then either does so in their clone too, or clones again. Only the new key may change the
+// hub from then on, and the blocks that the old key has signed must still verify.
+func (a *actor) changeOwnerKey() bool {
+	defer a.suspendCrash()()
+	hub, newKey := a.actor(a.hub, 0), a.newWord(a.identity)
+	if !a.commitWrite() || !hub.rotateOwnerTo(newKey) {
+		return false
+	}
+
+	a.checkLockedOut()
+	grant := "directory grant role:" + a.newWord("b") + " read"
+	if a.run(grant + " --of origin") {
+		a.report(violationf("locked out", "", "%s has changed the hub's Directory with a key that is no longer valid", a.name))
+	}
+	a.sendByCourier()
+
+	if a.chance(2) {
+		a.rotateOwnerTo(newKey)
+	} else {
+		a.signWith(newKey)
+		a.cloneAgain("")
+	}
+	a.backup, a.undoLog = nil, nil // both would give the clone back to the old key
+	if a.must(grant+" --of origin") && a.commitWrite() {
+		a.sync()
+	}
+	return hub.must("verify --all")
+}
+
+// rotateOwnerTo gives the actor's repository to the key named newKey, with which the actor then signs.
+func (a *actor) rotateOwnerTo(newKey string) bool {
+	if !a.must(fmt.Sprintf("directory rotate %s --to %s", a.directoryOf(a.site).Owner.Name, newKey)) {
+		return false
+	}
+	a.signWith(newKey)
+
+	want, err := a.keys().Public(a.ctx, newKey)
+	a.check(err)
+	if got := a.directoryOf(a.site).Owner.Key; got != want {
+		a.report(violationf("new key", "", "%s belongs to the key %x, want %x", a.name, got[:], want[:]))
+	}
+	return a.violation == nil
+}
+
+func (a *actor) signWith(newKey string) {
+	if a.violation == nil {
+		a.newKey = newKey
+		a.script.add(shellFunction(a.site, newKey))
+	}
 }
 
 // commitWrite commits a new value, together with all pending edits.

@@ -81,6 +81,9 @@ func (w *world) checkSearch(r *repo.Repo, v *view) error {
 
 	search := table.Call{Contract: "gym", Function: "holders"}
 	out, err := r.Call(w.ctx, repo.CallRequest{Call: search, DryRun: true, Caller: new([object.PublicSize]byte)})
+	if w.isOverLoweredLimit(r, err) {
+		return nil
+	}
 	if got := words(plain(out.Result)); err == nil && !slices.Equal(got, want) {
 		err = fmt.Errorf("gym.holders returns %q, but the rows have %q", strings.Join(got, " "), strings.Join(want, " "))
 	}

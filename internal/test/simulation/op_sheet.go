@@ -58,7 +58,7 @@ func (a *actor) withDraftOf(e edit, then func(*sheet.Session) error) error {
 // withSheet calls use with the actor's sheet of the branch that is checked out.
 func (a *actor) withSheet(use func(*sheet.Session) error) error {
 	return a.application(a.site).WithFolder(a.ctx, func(r *repo.Repo) error {
-		signer, err := r.Inside().Signer(a.ctx, a.identity)
+		signer, err := r.Inside().Signer(a.ctx, a.signer())
 		if err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
 		return outcome{}, false
 	}
 
-	serve := func(r *repo.Repo) error { return serveStatement(a.ctx, r, a.identity, strings.TrimSuffix(sql, `"`)) }
+	serve := func(r *repo.Repo) error { return serveStatement(a.ctx, r, a.signer(), strings.TrimSuffix(sql, `"`)) }
 	var err error
 	out = a.outcomeOf(func(api repo.API) error {
 		if r, ok := api.(*repo.Repo); ok {

@@ -79,14 +79,16 @@ func (a *actor) execute(line string) outcome {
 
 // executeAs is like execute, with another identity.
 func (a *actor) executeAs(identity, line string) outcome {
-	defer func(own string) { a.identity = own }(a.identity)
-	a.identity = identity
+	defer func(own string) { a.newKey = own }(a.newKey)
+	a.newKey = identity
 	return a.execute(line)
 }
 
 // environment returns the environment for the next command at a site, and advances the clock.
 func (w *world) environment(s *site) cli.Environment {
-	variables := map[string]string{"AERGO_HOME": w.path("home", s.home), "AERGO_IDENTITY": s.identity}
+	variables := map[string]string{
+		"AERGO_HOME": w.path("home", s.home), "AERGO_IDENTITY": s.signer(), passphraseVariable: w.variables[passphraseVariable],
+	}
 	number := uint64(w.commands.Add(1))
 	env := cli.Environment{
 		Getenv:     func(name string) string { return variables[name] },

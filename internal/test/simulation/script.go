@@ -20,7 +20,7 @@ func (s *script) add(line string) { s.lines = append(s.lines, line) }
 
 func (s *script) addCommand(at *site, line string, out outcome) {
 	if statements, ok := strings.CutPrefix(line, portCommand); ok {
-		line, s.usesPort = portCommand+at.identity+" "+at.folder+" "+statements, true
+		line, s.usesPort = portCommand+at.signer()+" "+at.folder+" "+statements, true
 	} else {
 		line = at.name + " " + line
 	}
@@ -67,11 +67,7 @@ func (s *script) render(w *world) string {
 		text.WriteString(portFunction)
 	}
 	for _, at := range w.sites() {
-		home := ""
-		if at.home != "" {
-			home = `AERGO_HOME="$PWD/home/` + at.home + `" `
-		}
-		fmt.Fprintf(&text, "%s() { %sAERGO_IDENTITY=%s aergo -C %s \"$@\"; }\n", at.name, home, at.identity, at.folder)
+		text.WriteString(shellFunction(at, at.identity) + "\n")
 	}
 	fmt.Fprintf(&text, "mkdir %s\n\n", strings.Join(w.plan.team(), " "))
 
@@ -94,6 +90,15 @@ func (s *script) render(w *world) string {
 		fmt.Fprintf(&text, "\nif %s; then status=0; else status=1; fi\n", w.violation.probe)
 	}
 	return text.String()
+}
+
+// shellFunction returns the definition of the function that runs aergo at a site.
+func shellFunction(at *site, identity string) string {
+	home := ""
+	if at.home != "" {
+		home = `AERGO_HOME="$PWD/home/` + at.home + `" `
+	}
+	return fmt.Sprintf(`%s() { %sAERGO_IDENTITY=%s aergo -C %s "$@"; }`, at.name, home, identity, at.folder)
 }
 
 // addBinaryFile adds a line that writes a file.

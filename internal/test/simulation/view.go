@@ -203,7 +203,11 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	if part, id, _ := table.SplitPartField(c.Field); part == table.DroppedPart && len(c.Key) == 0 {
 		open.drop = cell{table: originalName(c.Table), column: strings.TrimSuffix(originalName(id), "~")}
 	}
-	if table.IsColumnField(c.Field) && len(c.Key) == 0 { // a later rename can hide the name in the target's definition
+	// The branch normally shows its own side. But a later rename can hide the name in its definition, and a
+	// conflict stays open when its column is dropped.
+	t := v.table(originalName(c.Table))
+	isInDroppedColumn := len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(c.Field)] == ""
+	if isInDroppedColumn || table.IsColumnField(c.Field) && len(c.Key) == 0 {
 		v.addListed(c.Ours.Value)
 	}
 	for _, claim := range c.Others {
@@ -323,10 +327,15 @@ func (v *view) isHidden(c cell) bool {
 }
 
 // content returns the tables as text, for comparisons.
-func (v *view) content() string {
+func (v *view) content() string { return v.contentWithout() }
+
+// contentWithout is like content, but leaves out some tables.
+func (v *view) contentWithout(tables ...string) string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(v.tables)) {
-		fmt.Fprintln(&text, *v.tables[name])
+		if !slices.Contains(tables, name) {
+			fmt.Fprintln(&text, *v.tables[name])
+		}
 	}
 	return text.String()
 }

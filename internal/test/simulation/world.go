@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -53,7 +54,8 @@ type Result struct {
 // site is a folder with a repository, and the person who works there.
 type site struct {
 	name     string // also the name of the script's shell function that runs aergo there
-	identity string
+	identity string // the person's name in the hub, and at first also the name of their key
+	newKey   string // the name of the key that has replaced the first key, if the names differ
 	folder   string // relative to the world's root
 	remote   string // the remote for reaching the hub; in a linked history, the name of the origin
 	home     string // a private subfolder of the shared home, for the person's keys; usually empty
@@ -69,6 +71,9 @@ type site struct {
 	isRestored bool        // the repository was restored from an old backup
 	archives   []string    // backups of the full history, made before pruning
 }
+
+// signer returns the value of AERGO_IDENTITY for the site's commands.
+func (s *site) signer() string { return cmp.Or(s.newKey, s.identity) }
 
 // world is the state of one run of the simulation.
 type world struct {
@@ -88,8 +93,10 @@ type world struct {
 	store   *objectstore.Server // nil unless the hub is in an object store
 
 	ticketNumbers map[string]bool // the numbers that the sequence has issued
+	keptTables    []string        // the tables that may differ for good; see noteKeptCalls
 
-	hasErased bool // a value has been erased in the hub
+	hasErased      bool   // a value has been erased in the hub
+	passphraseFile string // holds the passphrase of the shared home, if it has one
 
 	writesLeft int         // writes until the power fails; 0 if no failure is scheduled
 	onDisk     []*site     // in a linked history, the sites that lose power in a crash
