@@ -29,8 +29,12 @@ var (
 	revertedCall = knownFault{editions.Edition3}
 )
 
+// A clone does not count a key as an administrator's if the hub registered it after the clone was made. So
+// its merges exclude that key's changes to a closed contract. No edition gets this right yet.
+var laterAdministrator = knownFault{editions.Latest + 1}
+
 // avoids reports whether the simulated history must avoid the actions that trigger fault, a known bug of
-// older editions.
+// its edition.
 func (w *world) avoids(fault knownFault) bool {
 	return w.plan.Edition < fault.fixedIn && !w.TryKnownFaults
 }

@@ -88,6 +88,9 @@ func (a *actor) extendContract(withMessage bool) bool {
 // closeOrOpenContract closes or opens the contract. A writer who is no administrator must then be refused if
 // and only if the contract is closed.
 func (a *actor) closeOrOpenContract() bool {
+	if a.plan.uses(peopleFamily()) && a.avoids(laterAdministrator) {
+		return false
+	}
 	verb := a.oneOf("close", "close", "open")
 	if !a.change("contract "+verb+" bank", edit{kind: remark, cell: bankContract}) {
 		return false
