@@ -24,9 +24,10 @@ func families() []family {
 		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
-		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
+		maintenanceFamily(), upgradeFamily(), eraseFamily(), pruneFamily(), // TestEveryChangingMethodIsCalled ends here
+		crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
-		encryptionFamily(), privateFileFamily(), pruneFamily(), searchFamily(), chaincodeFamily(),
+		encryptionFamily(), privateFileFamily(), searchFamily(), chaincodeFamily(),
 		peopleFamily(), directoryFamily(),
 	}
 }
