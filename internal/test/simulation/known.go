@@ -27,14 +27,13 @@ var (
 	// In older editions, a merge that brings both a contract call and the revert of that call loses the
 	// revert, and reports no conflict.
 	revertedCall = knownFault{editions.Edition3}
+	// A clone does not count a key as an administrator's if the hub registered it after the clone was made.
+	// So its merges exclude that key's changes to a closed contract.
+	laterAdministrator = knownFault{editions.Edition3}
 )
 
-// A clone does not count a key as an administrator's if the hub registered it after the clone was made. So
-// its merges exclude that key's changes to a closed contract. No edition gets this right yet.
-var laterAdministrator = knownFault{editions.Latest + 1}
-
 // avoids reports whether the simulated history must avoid the actions that trigger fault, a known bug of
-// its edition.
+// older editions.
 func (w *world) avoids(fault knownFault) bool {
 	return w.plan.Edition < fault.fixedIn && !w.TryKnownFaults
 }
