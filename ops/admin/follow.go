@@ -20,7 +20,15 @@ import (
 // certain, once that block has been fetched.
 func CanFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
-	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
+	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil &&
+		(d.Source().ID != shown || mustFollowAgain(l))
+}
+
+// mustFollowAgain reports whether an upgraded clone has last followed its source in an earlier edition. The
+// administrators that it learned of then count only once its Directory has a block of the new edition.
+func mustFollowAgain(l *branch.Ledger) bool {
+	d := l.Directory
+	return editions.Of(l.Edition).LaterAdministrators && !editions.Of(d.MadeBy).LaterAdministrators && d.Source().ID != d.Upstream.ID
 }
 
 // Follow lets a clone's contracts know the people who were added in the repository from which it was cloned
@@ -32,7 +40,7 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)
 	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) ||
-		source.IsSameToContracts(l.Directory.Source()) {
+		source.IsSameToContracts(l.Directory.Source()) && !mustFollowAgain(l) {
 		return err
 	}
 
@@ -44,7 +52,7 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 		}
 	}
 	head, known, newest := blocks[0], blocks[1], blocks[2]
-	if newest.TimeMillis <= known.TimeMillis { // the remote is a backup or a lagging node
+	if newest.ID != known.ID && newest.TimeMillis <= known.TimeMillis { // the remote is a backup or a lagging node
 		return nil
 	}
 

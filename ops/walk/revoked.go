@@ -12,11 +12,13 @@ import (
 )
 
 // bypassesRevocation reports whether b, which cites the Directory cited, was made in a clone of this
-// repository and applies new transactions of a key that this repository has revoked.
+// repository and applies new transactions of a key that this repository has revoked, or of an administrator
+// whom it has demoted.
 //
 // A clone has a Directory of its own, which does not learn of revocations. The blocks that the owner makes
 // there are valid, and may join this repository's branches as they are. Without this check, the owner's next
-// push would bring in whatever their clone has merged or replayed of a removed person's work.
+// push would bring in whatever their clone has merged or replayed of a removed person's work, or a former
+// administrator's change to a closed contract.
 func (v *Validator) bypassesRevocation(ctx context.Context, b branch.Block, cited *directory.Directory) (bool, error) {
 	local := v.Ledger.Directory
 	if cited.Genesis == local.Genesis || cited.Answers(local.Genesis) == nil {
@@ -25,15 +27,16 @@ func (v *Validator) bypassesRevocation(ctx context.Context, b branch.Block, cite
 	if bypasses, ok := v.checked[b.ID]; ok {
 		return bypasses, nil
 	}
-	bypasses, err := v.appliesRevoked(ctx, b)
+	bypasses, err := v.appliesRevoked(ctx, b, cited)
 	if err == nil {
 		v.checked[b.ID] = bypasses
 	}
 	return bypasses, err
 }
 
-// appliesRevoked reports whether b applies a transaction of a revoked key that no local branch has applied.
-func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block) (bool, error) {
+// appliesRevoked reports whether b applies a transaction that no local branch has applied, and whose signer
+// has lost rights that the clone still grants.
+func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block, cited *directory.Directory) (bool, error) {
 	body, err := v.Ledger.Body(ctx, b)
 	if plumbing.IsLacking(err) { // pruned history cannot be merged either
 		return false, nil
@@ -47,7 +50,9 @@ func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block) (bool, e
 		if err != nil {
 			return false, err
 		}
-		if v.Ledger.Directory.KeyState(batch.Actor()) != directory.Revoked {
+		local, author := v.Ledger.Directory, batch.Author.Key
+		isDemoted := (cited.Upstream.Administers(author) || cited.Source().Administers(author)) && !local.Administers(author)
+		if !isDemoted && local.KeyState(batch.Actor()) != directory.Revoked {
 			continue
 		}
 		if isNew, err := v.appliesNew(ctx, batch, e.Runs); err != nil || isNew {

@@ -61,3 +61,22 @@ func TestOwnersCloneMayMergeWorkFromBeforeARevocation(t *testing.T) {
 		t.Errorf("the hub has not taken the owner's commits as they are: %+v", pushed.Merged)
 	}
 }
+
+func TestOwnersCloneCannotVouchForADemotedAdministrator(t *testing.T) {
+	for _, may := range []directory.Permission{directory.Admin, directory.Write} {
+		t.Run(may.String(), func(t *testing.T) {
+			w, hub, own := newClones(t)
+			w.Change(hub, repotest.Granted("bob", "*", directory.Admin))
+			pull(t, own, "origin")
+			pull(t, own, "bob")
+			repotest.Put(t, own, "b", "n", 5)
+			w.Change(hub, repotest.Granted("bob", "*", directory.None), repotest.Granted("bob", "*", may))
+
+			pushed, err := own.Push(t.Context(), repo.PushRequest{})
+			must.Do(t, err)
+			if pushed.FastForward != (may == directory.Admin) || len(pushed.Excluded) > 0 {
+				t.Errorf("the hub must merge Bob's work if and only if he is demoted: %+v", pushed.Merged)
+			}
+		})
+	}
+}

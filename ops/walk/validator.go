@@ -168,7 +168,7 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 // [Validator]). Also, none of the blocks that this would add to the local branches may be sealed by a writer
 // who has since lost the right to seal. Such a block could have been made after the right was revoked, so its
 // transactions must enter through a merge. The same holds for a clone's block that applies the transactions
-// of a revoked key.
+// of a revoked key or of a demoted administrator.
 func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
