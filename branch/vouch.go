@@ -11,8 +11,8 @@ import (
 //
 // The signer may be an administrator according to the local version of a Directory, or according to the
 // version that the erasure cites, if that version is newer. If the cited version is not newer, it counts only
-// for a block that was made here or upstream, since the signer had to be an administrator there when the
-// erasure arrived. Without this limit a former administrator could vouch for any block of their own clone.
+// for a block that was made here, upstream, or by the owner, since the signer had to be an administrator when
+// the erasure arrived. Without this limit a former administrator could vouch for any block of their clone.
 func (l *Ledger) IsVouchedFor(ctx context.Context, b Block) bool {
 	tag := l.Erased.Now().Of(b.ID)
 	if tag == nil {
@@ -35,7 +35,7 @@ func (l *Ledger) IsVouchedFor(ctx context.Context, b Block) bool {
 	if err != nil {
 		return false
 	}
-	isOurBlock := l.Directory.Answers(cited.Genesis) != nil
+	isOurBlock := l.Directory.Answers(cited.Genesis) != nil || l.Directory.Native(cited, b.Header)
 	for theirs := signers; theirs != nil; theirs = theirs.Source() {
 		ours := l.Directory.Answers(theirs.Genesis)
 		if ours != nil && (isOurBlock || theirs.Height > ours.Height) && administers(theirs) {

@@ -56,6 +56,7 @@ const (
 	CodeNoSpace      Code = "no-space"  // the remote's disk is full
 	CodeReadOnly     Code = "read-only" // the remote's disk is read-only
 	CodeErased       Code = "erased"    // the pushed data holds an erased value
+	CodeNoEraser     Code = "no-eraser" // the signer of a pushed erasure is no administrator
 	CodeNoContent    Code = "no-content"
 	CodeNoFiles      Code = "no-files" // too many delegates do not support files
 	CodeUnmergeable  Code = "unmergeable"
@@ -71,6 +72,7 @@ const (
 	CodeNoFunds      Code = "no-funds"   // the payer cannot afford the network's fee
 	CodeOverLimit    Code = "over-limit" // the fee exceeds the author's signed offer
 	CodeNoPayer      Code = "no-payer"   // no payer has signed for the fee
+	CodeSteps        Code = "steps"      // the pushed calls exceed the step limit of a block
 )
 
 var (
@@ -114,6 +116,7 @@ func codeMappings() []codeMapping {
 		{CodeNoContent, blobstore.ErrNotHere, "run aergo file get to fetch the files' contents from a remote that has them, then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of the network's delegates run aergo 0.2 or later"},
 		{CodeErased, erase.ErrErased, "run aergo pull to erase it here too, then push again"},
+		{CodeNoEraser, erase.ErrNotYours, "ask an administrator of the remote to run aergo erase there, then pull"},
 		{CodeUpgrade, branch.ErrUpgrade, "the remote's owner, or each of its delegates, must run aergo upgrade there"},
 		{
 			CodeAhead, branch.ErrAhead,
@@ -146,6 +149,7 @@ func codeMappings() []codeMapping {
 		{CodeForeign, branch.ErrForeign, "only clones of the same repository can exchange commits"},
 		{CodeSignature, key.ErrBadSignature, ""},
 		{CodeInvalid, branch.ErrInvalid, ""},
+		{CodeSteps, branch.ErrSteps, "ask an administrator to raise the limit with aergo directory limit --block-steps STEPS"},
 		{
 			CodeNoRepository, repo.ErrNoRepository,
 			"check the name; if the repository is private, send the output of aergo directory key to its administrator",

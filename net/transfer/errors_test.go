@@ -7,6 +7,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"aergo/branch"
+	"aergo/ops/erase"
 )
 
 // TestFullDisksAreSaid checks that the remote side learns that a disk is full or read-only, but not the path
@@ -16,6 +19,15 @@ func TestFullDisksAreSaid(t *testing.T) {
 		err := refuse(fmt.Errorf("append: %w", &fs.PathError{Op: "write", Path: "/srv/ledger", Err: is})).err()
 		if !errors.Is(err, is) || strings.Contains(err.Error(), "/srv") {
 			t.Errorf("%v arrives as %v", is, err)
+		}
+	}
+}
+
+func TestPusherLearnsOfLimitsAndRights(t *testing.T) {
+	for _, reason := range []error{branch.ErrSteps, erase.ErrNotYours} {
+		sent := fmt.Errorf("push: %w", reason)
+		if err := refuse(sent).err(); !errors.Is(err, reason) || err.Error() != sent.Error() {
+			t.Errorf("%v arrives as %v", sent, err)
 		}
 	}
 }

@@ -311,7 +311,7 @@ func (cl *cloneJob) Abandon(fs billy.Filesystem) error {
 // Fill implements plumbing.Initializer. It receives and validates the history, and then sets the refs.
 func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
 	rc := NewReceiver(r, l, w, cl.remote.Objects())
-	rc.Transfer = cl.out.Transfer
+	rc.Transfer, rc.isCloning = cl.out.Transfer, true
 	verified, err := cl.checkFinality(ctx, rc.Ledger)
 	if err != nil {
 		return err

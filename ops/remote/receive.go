@@ -37,6 +37,8 @@ type Receiver struct {
 	// to it. It is nil unless the clone is shallow.
 	isWithin func(object.Hash) (bool, error)
 	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
+	// isCloning is set while the Receiver fills a new clone.
+	isCloning bool
 	// unverified, if not nil, collects signatures to be verified as a batch. The owner of the Receiver must
 	// verify them before it commits.
 	unverified *key.Verifier
