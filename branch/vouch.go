@@ -14,6 +14,12 @@ import (
 // for a block that was made here, upstream, or by the owner, since the signer had to be an administrator when
 // the erasure arrived. Without this limit a former administrator could vouch for any block of their clone.
 func (l *Ledger) IsVouchedFor(ctx context.Context, b Block) bool {
+	return l.isVouchedFor(ctx, b, false)
+}
+
+// isVouchedFor implements IsVouchedFor. isMerged says that a local branch has merged b before. The block was
+// checked then, so it counts like a block that was made here.
+func (l *Ledger) isVouchedFor(ctx context.Context, b Block, isMerged bool) bool {
 	tag := l.Erased.Now().Of(b.ID)
 	if tag == nil {
 		return false
@@ -35,7 +41,7 @@ func (l *Ledger) IsVouchedFor(ctx context.Context, b Block) bool {
 	if err != nil {
 		return false
 	}
-	isOurBlock := l.Directory.Answers(cited.Genesis) != nil || l.Directory.Native(cited, b.Header)
+	isOurBlock := isMerged || l.Directory.Answers(cited.Genesis) != nil || l.Directory.Native(cited, b.Header)
 	for theirs := signers; theirs != nil; theirs = theirs.Source() {
 		ours := l.Directory.Answers(theirs.Genesis)
 		if ours != nil && (isOurBlock || theirs.Height > ours.Height) && administers(theirs) {

@@ -27,7 +27,7 @@ func TestHistoryOutlivesTheAdministratorWhoErased(t *testing.T) {
 				repotest.Apply(t, clone, fmt.Sprintf(`{"op":"put","table":"t","key":"x","fields":{"note":%q}}`, note))
 				repotest.Commit(t, clone, "note")
 			}
-			_, err = clone.Push(ctx, repo.PushRequest{})
+			_, err = hub.Pull(ctx, repo.PullRequest{Remote: "clone"})
 			must.Do(t, err)
 
 			asBob, err := repo.Open(w.Paths["hub"], w.Options("bob", "hub"))
@@ -35,8 +35,12 @@ func TestHistoryOutlivesTheAdministratorWhoErased(t *testing.T) {
 			defer asBob.Close()
 			_, err = asBob.Erase(ctx, repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
 			must.Do(t, err)
-			w.Change(asBob, directory.Change{Revoke: "bob"})
+			w.Change(asBob, repotest.Granted("bob", "*", directory.Write))
 
+			repotest.Apply(t, clone, `{"op":"put","table":"t","key":"x","fields":{"note":"done"}}`)
+			repotest.Commit(t, clone, "note")
+			_, err = clone.Push(ctx, repo.PushRequest{})
+			must.Do(t, err)
 			repotest.Verify(t, asBob)
 			repotest.Verify(t, w.Clone("hub", "later", "carol"))
 		})
