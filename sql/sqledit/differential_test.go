@@ -25,6 +25,7 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 	plain, err := sqlite3.Open(":memory:")
 	must.Do(t, err)
 	defer plain.Close()
+	must.Do(t, statements.UseUnicodeCase(plain))
 	runOnBoth := func(script string) (sqliteErr, aergoErr error) {
 		if sqliteErr = plain.Exec("SAVEPOINT script; " + script); sqliteErr != nil {
 			must.Do(t, plain.Exec("ROLLBACK TO script"))

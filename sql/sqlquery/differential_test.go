@@ -25,6 +25,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 	plain, err := sqlite3.Open(":memory:")
 	must.Do(t, err)
 	defer plain.Close()
+	must.Do(t, statements.UseUnicodeCase(plain))
 	for name, rows := range map[string]int{"t": 60, "u": 25} {
 		script := "CREATE TABLE " + name + " (" + statements.Columns + ");\n"
 		for id := range rows {

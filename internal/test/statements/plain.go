@@ -55,3 +55,19 @@ func Answer(rows [][]string) string {
 	slices.Sort(lines)
 	return strings.Join(lines, "; ")
 }
+
+// UseUnicodeCase makes upper and lower on c change all letters, as they do in aergo sql. SQLite's own
+// functions change only A to Z.
+func UseUnicodeCase(c *sqlite3.Conn) error {
+	for name, change := range map[string]func(string) string{"upper": strings.ToUpper, "lower": strings.ToLower} {
+		err := c.CreateFunction(name, 1, sqlite3.DETERMINISTIC, func(to sqlite3.Context, args ...sqlite3.Value) {
+			if args[0].Type() != sqlite3.NULL {
+				to.ResultText(change(args[0].Text()))
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
