@@ -70,7 +70,7 @@ func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alon
 		}
 		if foreign[b.Parent] || home != nil {
 			foreign[b.ID] = true
-			if err := l.checkForeignBlock(ctx, b, false); err != nil {
+			if err := l.checkForeignBlock(ctx, b); err != nil {
 				return err
 			}
 		}
@@ -92,7 +92,7 @@ func (l *Ledger) loadWithForkDirectory(ctx context.Context, id object.Hash) (Blo
 	return b, home, nil
 }
 
-// checkFork validates the merge base with the given ID and its ancestors, which were made in a fork of this
+// checkFork validates the block with the given ID and its ancestors, which were made in a fork of this
 // repository. It stops at the first ancestor that belongs to this repository's own history or has already
 // been validated.
 func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[object.Hash]bool) error {
@@ -110,15 +110,14 @@ func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[obje
 	}
 	for _, b := range slices.Backward(chain) {
 		foreign[b.ID] = true
-		if err := l.checkForeignBlock(ctx, b, true); err != nil {
+		if err := l.checkForeignBlock(ctx, b); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkForeignBlock validates a fork's block. isMerged says that the target of the merge has it already.
-func (l *Ledger) checkForeignBlock(ctx context.Context, b Block, isMerged bool) error {
+func (l *Ledger) checkForeignBlock(ctx context.Context, b Block) error {
 	if l.Executed.has(b.ID) {
 		return nil
 	}
@@ -128,7 +127,7 @@ func (l *Ledger) checkForeignBlock(ctx context.Context, b Block, isMerged bool) 
 	}
 	forkLedger := *l
 	forkLedger.Directory = home
-	if err := forkLedger.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.isVouchedFor(ctx, b, isMerged) {
+	if err := forkLedger.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(ctx, b) {
 		return fmt.Errorf("%w: a block of the source is invalid according to its own Directory: %w", FaultSource, err)
 	}
 	l.Executed.Add(b.ID)

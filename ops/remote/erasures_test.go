@@ -1,9 +1,11 @@
 package remote_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
+	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -39,8 +41,13 @@ func TestHistoryOutlivesTheAdministratorWhoErased(t *testing.T) {
 
 			repotest.Apply(t, clone, `{"op":"put","table":"t","key":"x","fields":{"note":"done"}}`)
 			repotest.Commit(t, clone, "note")
+			// Bob must not vouch for his own clone, since he could still sign erasures there.
 			_, err = clone.Push(ctx, repo.PushRequest{})
-			must.Do(t, err)
+			if author != "bob" {
+				must.Do(t, err)
+			} else if !errors.Is(err, branch.FaultSource) {
+				t.Errorf("the push on top of Bob's erased commits ends with %v", err)
+			}
 			repotest.Verify(t, asBob)
 			repotest.Verify(t, w.Clone("hub", "later", "carol"))
 		})
