@@ -28,9 +28,11 @@ type Answer struct {
 	ForcedDone  int      // how many of Forced were applied; the rest are in Excluded
 }
 
-// LeavesOut reports whether any transaction of the source is excluded, by this merge or an earlier one. A
-// strict merge refuses that.
-func (a *Answer) LeavesOut() bool { return len(a.Excluded)+a.Inherited+len(a.Overruled) > 0 }
+// LeavesOut reports whether a strict merge is refused: if it brings a transaction that is excluded, or if it
+// brings nothing and an earlier merge has excluded a transaction of the source.
+func (a *Answer) LeavesOut() bool {
+	return len(a.Excluded)+a.Inherited > 0 || a.Applied+a.Dropped == 0 && len(a.Overruled) > 0
+}
 
 // count adds the verdict on one transaction, e, to the totals in the result a.
 func (a *Answer) count(e *Entry) {
