@@ -25,7 +25,17 @@ type TxTrace struct {
 
 // Trace executes the transactions of b again, serially, and calls fn for each transaction that changes rows,
 // emits events or returns a result. fn may retain its argument.
+//
+// A block of a clone is judged by that clone's Directory. Such a block can be on a branch of this repository
+// if the owner made it and has changed their key since.
 func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) error {
+	cited, err := l.DirectoryAt(ctx, b.Directory)
+	if err == nil && !l.Directory.Native(cited, b.Header) {
+		clone := *l
+		clone.Directory = cited
+		l = &clone
+	}
+
 	p, err := l.prepare(ctx, b)
 	if err != nil {
 		return err
