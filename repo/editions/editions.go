@@ -215,8 +215,8 @@ type Rules struct {
 	// FollowsUpstream lets a clone's Directory adopt names and limits from the Directory that it was forked
 	// from.
 	FollowsUpstream bool
-	// LaterAdministrators makes a clone count the administrators that its origin has appointed, or has given a
-	// new key, since the clone was made.
+	// LaterAdministrators makes a clone count the administrators that its origin has appointed, or has given
+	// a new key, since the clone was made.
 	LaterAdministrators bool
 	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
 	Amendments bool
