@@ -44,7 +44,7 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 			_, err = receiveTags(ctx, rc, &all)
 		}
 		if err == nil {
-			err = rc.DeferFiles(r)
+			err = rc.DeferFiles(ctx, r)
 		}
 		return err
 	})

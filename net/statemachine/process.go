@@ -35,14 +35,14 @@ func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree,
 		if err := rc.CheckTimes(ctx, s.home, heads...); err != nil {
 			return err
 		}
-		return rc.CheckFiles(s.home)
+		return rc.CheckFiles(ctx, s.home)
 	})
 }
 
 // ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It
 // ignores the local clock, and the contents of files may be fetched later: see Machine.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
-	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.DeferFiles(s.home) })
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.DeferFiles(ctx, s.home) })
 }
 
 // process checks a proposal. ready is called with the received blocks and their heads, and returns an error

@@ -192,7 +192,7 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 		return err
 	}
 	if keepsAllFiles(f.repo) {
-		if err := rc.DeferFiles(f.repo); err != nil {
+		if err := rc.DeferFiles(ctx, f.repo); err != nil {
 			return err
 		}
 	}

@@ -275,9 +275,15 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 }
 
 // CheckFiles fails with an *AbsentFilesError if the received blocks refer to file contents that are absent.
-func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
+// If a node lacks only the content of a private file, CheckFiles marks it as incomplete instead.
+func (rc *Receiver) CheckFiles(ctx context.Context, r *plumbing.Repository) error {
 	for _, ref := range rc.unavailable {
 		delete(rc.files, ref)
+	}
+	if deferPrivate(ctx, baseRepository(r), rc.files) != nil { // no fault of the blocks, so look again later
+		if err := blobstore.SetIncomplete(baseRepository(r), true); err != nil {
+			return err
+		}
 	}
 	absent, err := blobstore.FindAbsent(baseRepository(r), rc.files)
 	if err == nil && len(absent) > 0 {
@@ -288,8 +294,8 @@ func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
 
 // DeferFiles marks the repository as incomplete if the received blocks refer to absent file contents, so that
 // they are fetched later.
-func (rc *Receiver) DeferFiles(r *plumbing.Repository) error {
-	err := rc.CheckFiles(r)
+func (rc *Receiver) DeferFiles(ctx context.Context, r *plumbing.Repository) error {
+	err := rc.CheckFiles(ctx, r)
 	if absent := new(AbsentFilesError); errors.As(err, &absent) {
 		err = blobstore.Defer(baseRepository(r), absent.Files)
 	}

@@ -69,8 +69,8 @@ func (l localRemote) bindRecipient(ctx context.Context, from exchange.Source) ex
 // files that the source lacks, and the private files for which the source has sent only the public part (the
 // head), and withheld the content.
 //
-// A clone fetches withheld content later, when a user reads the file. No user reads files on a node of a
-// network, so a node is marked as incomplete instead, and keeps asking the other nodes.
+// A clone fetches withheld content later, when a user reads the file. For a node of a network, see
+// deferPrivate.
 func fetchContents(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set,
 ) (missing, private []object.FileRef, err error) {
@@ -78,16 +78,21 @@ func fetchContents(
 	if err == nil {
 		private, err = blobstore.FetchPrivate(ctx, r, from, files, readers.NodeGate(ctx, r))
 	}
-	if r.Config().Network && (err != nil || len(private) > 0) {
+	if err != nil || len(private) > 0 {
 		err = errors.Join(err, deferPrivate(context.WithoutCancel(ctx), r, files))
 	}
 	return missing, private, err
 }
 
-// deferPrivate leaves the missing contents of private files to a later fetch. That is necessary after a
-// failed or cancelled transfer too: a file counts as present once its head is stored, so the next attempt
-// accepts the block without asking for the content.
+// deferPrivate marks a node of a network as incomplete if it lacks the content of a private file that it may
+// hold. No user reads files on a node, so the node itself must keep asking the other nodes.
+//
+// A file counts as present once its head is stored, so after a cancelled transfer or a crash the node accepts
+// the file's block without asking for the content. It must therefore call deferPrivate for each block too.
 func deferPrivate(ctx context.Context, r *plumbing.Repository, files blobstore.Set) error {
+	if !r.Config().Network {
+		return nil
+	}
 	lacking, err := blobstore.FindLackingPrivate(ctx, r, files, readers.NodeGate(ctx, r))
 	if err != nil || len(lacking) == 0 {
 		return err

@@ -249,7 +249,7 @@ func fetchPushResult(
 			return err
 		}
 		if keepsAllFiles(r) {
-			if err := rc.DeferFiles(r); err != nil {
+			if err := rc.DeferFiles(ctx, r); err != nil {
 				return err
 			}
 		}

@@ -126,7 +126,7 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 		return err
 	}
 	if r.Lower != nil || keepsAllFiles(r) {
-		if err := rc.CheckFiles(r); err != nil {
+		if err := rc.CheckFiles(ctx, r); err != nil {
 			return err
 		}
 	}
