@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/erasure"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -31,9 +32,14 @@ func concatPending(w store.Writer, first, second *branch.PendingBatch) (*branch.
 	return out, nil
 }
 
-// pendingFromBatch returns a pending batch with the transactions of b.
-func pendingFromBatch(b branch.Batch) *branch.PendingBatch {
-	return &branch.PendingBatch{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
+// pendingFromBatch returns a pending batch with the transactions of b. It names erased chunks by their
+// replacements, so that the next commit does not depend on the erasure.
+func pendingFromBatch(b branch.Batch, erased *erasure.Set) *branch.PendingBatch {
+	chunks := slices.Clone(b.Chunks)
+	for i := range chunks {
+		chunks[i].Hash = erased.Resolve(chunks[i].Hash)
+	}
+	return &branch.PendingBatch{Closed: chunks, Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }
 
 // setPending makes p, on top of head, the pending transactions of the checked out branch. The error wraps
