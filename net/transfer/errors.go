@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"syscall"
@@ -273,7 +274,18 @@ func refuse(err error) *refusal {
 		}
 		return &refusal{Code: m.code, Fault: branch.FaultOf(err), Text: err.Error()}
 	}
-	return &refusal{Code: CodeInternal, Text: "internal error on the remote; its log has the details"}
+	return &refusal{Code: CodeInternal, Text: describeUncoded(err)}
+}
+
+// describeUncoded returns the text of a refusal for which the protocol has no code. If the request was
+// declined, the text gives the reason in the fixed words of the sentinel error, which reveal no details.
+func describeUncoded(err error) string {
+	kind := problem.Of(context.Background(), err)
+	isDeclined := kind.Exit == problem.ExitNo || kind.Exit == problem.ExitRejected
+	if isDeclined && kind.Sentinel != nil {
+		return "the remote refused: " + kind.Sentinel.Error()
+	}
+	return "internal error on the remote; its log has the details"
 }
 
 // refusalOf converts err to the [refusal] that a reply carries in its field Failed. A nil error gives the

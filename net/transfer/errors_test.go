@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/problem"
 	"aergo/ops/erase"
 )
 
@@ -29,5 +30,21 @@ func TestPusherLearnsOfLimitsAndRights(t *testing.T) {
 		if err := refuse(sent).err(); !errors.Is(err, reason) || err.Error() != sent.Error() {
 			t.Errorf("%v arrives as %v", sent, err)
 		}
+	}
+}
+
+// The list of codes is written by hand, so a refusal that it misses must not look like a bug of the remote.
+func TestEveryRefusalGivesItsReason(t *testing.T) {
+	for _, kind := range problem.Kinds() {
+		if kind.Sentinel == nil || kind.Exit != problem.ExitNo && kind.Exit != problem.ExitRejected {
+			continue
+		}
+		got := refuse(fmt.Errorf("/srv/ledger: %w", kind.Sentinel))
+		if !strings.Contains(got.Text, kind.Sentinel.Error()) || got.Code == CodeInternal && strings.Contains(got.Text, "/srv") {
+			t.Errorf("%s arrives as %q", kind.ID, got.Text)
+		}
+	}
+	if got := refuse(errors.New("/srv/ledger is odd")); got.Code != CodeInternal || strings.Contains(got.Text, "/srv") {
+		t.Errorf("an unexpected error arrives as %+v", got)
 	}
 }
