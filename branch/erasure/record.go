@@ -150,13 +150,16 @@ func (r *Record) Split() []Record {
 	}
 }
 
-// Join is the inverse of Split: it combines the erasures with the same signer, time and reason.
+// IsJoinedWith reports whether two tags are parts of one erasure: they have the same signer, time and reason.
+func (e SignedRecord) IsJoinedWith(other SignedRecord) bool {
+	return e.Tagger.Key == other.Tagger.Key && e.TimeMillis == other.TimeMillis && e.Message == other.Message
+}
+
+// Join is the inverse of Split: it combines the parts of each erasure.
 func Join(all []SignedRecord) []SignedRecord {
 	var out []SignedRecord
 	for _, e := range all {
-		at := slices.IndexFunc(out, func(o SignedRecord) bool {
-			return o.Tagger.Key == e.Tagger.Key && o.TimeMillis == e.TimeMillis && o.Message == e.Message
-		})
+		at := slices.IndexFunc(out, e.IsJoinedWith)
 		if at < 0 {
 			out = append(out, e)
 			continue

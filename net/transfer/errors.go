@@ -117,7 +117,7 @@ func codeMappings() []codeMapping {
 		{CodeNoContent, blobstore.ErrNotHere, "run aergo file get to fetch the files' contents from a remote that has them, then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of the network's delegates run aergo 0.2 or later"},
 		{CodeErased, erase.ErrErased, "run aergo pull to erase it here too, then push again"},
-		{CodeNoEraser, erase.ErrNotYours, "the remote has not taken the erasure; ask one of its administrators to run aergo erase there"},
+		{CodeNoEraser, erase.ErrNotYours, erase.HintUnsanctioned},
 		{CodeUpgrade, branch.ErrUpgrade, "the remote's owner, or each of its delegates, must run aergo upgrade there"},
 		{
 			CodeAhead, branch.ErrAhead,

@@ -40,12 +40,12 @@ type incomingErasures struct {
 // isErasure reports whether t has the name of an erasure tag.
 func isErasure(t ref.Tag) bool { return strings.HasPrefix(string(t.Name), erasure.Prefix) }
 
-// readIncomingErasures reads the new erasures among another repository's tags, and checks their signatures.
-// The caller must call finish when the exchange ends.
-func readIncomingErasures(
+// readFreshErasures returns the erasures among another repository's tags that r does not have, and checks
+// their signatures.
+func readFreshErasures(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag,
-) (*incomingErasures, error) {
-	e := &incomingErasures{repo: r}
+) ([]erasure.SignedRecord, error) {
+	var fresh []erasure.SignedRecord
 	rc := Receiver{Ledger: l, From: CheckedSource{From: from}}
 	for _, t := range tags {
 		if !isErasure(t) || t.Object.IsZero() || r.Erasures().Contains(t.Object) {
@@ -61,14 +61,26 @@ func readIncomingErasures(
 		if _, err := rc.fetchSeal(ctx, object.KindTag, t.Object, signed.Encode()); err != nil {
 			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
 		}
-		e.fresh = append(e.fresh, signed)
+		fresh = append(fresh, signed)
 	}
+	return fresh, nil
+}
+
+// readIncomingErasures reads the new erasures among another repository's tags, and starts their first stage.
+// The caller must call finish when the exchange ends.
+func readIncomingErasures(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag,
+) (*incomingErasures, error) {
+	fresh, err := readFreshErasures(ctx, r, l, from, tags)
+	if err != nil {
+		return nil, err
+	}
+	e := &incomingErasures{repo: r, fresh: fresh}
 	if len(e.fresh) == 0 {
 		return e, nil
 	}
 
 	erasure.Sort(e.fresh)
-	var err error
 	e.final, err = erase.Combine(ctx, r, e.fresh)
 	if err != nil {
 		return nil, err
@@ -119,7 +131,7 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 			return nil
 		}
 		missing := fetch(ctx, p.By)
-		if !errors.Is(missing, branch.FaultMissing) && !errors.Is(missing, plumbing.ErrRemotePartial) {
+		if branch.FaultOf(missing) != branch.FaultMissing && !errors.Is(missing, plumbing.ErrRemotePartial) {
 			return missing
 		}
 		if err := reproduce(); err != nil && !plumbing.IsLacking(err) { // a filtered clone may lack the erased row

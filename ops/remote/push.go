@@ -14,6 +14,7 @@ import (
 	"aergo/merge"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/fees"
@@ -209,6 +210,7 @@ func isRefusal(err error) bool {
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
 		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, fees.ErrFunds, fees.ErrLimit, fees.ErrUnsigned,
+		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }

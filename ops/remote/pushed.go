@@ -42,8 +42,13 @@ func Receive(
 	}
 
 	var left []exchange.TagConflict
-	if r.Lower != nil { // a network erases only by agreement, on a delegate's proposal
+	switch {
+	case r.Lower != nil: // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
+	case r.Opts.Daemon: // anybody else who gets here can write to the folder anyway
+		if req.Tags, left, err = withoutUnsanctioned(ctx, r, own, from, req); err != nil {
+			return out, err
+		}
 	}
 	erased, err := readIncomingErasures(ctx, r, own, from, req.Tags)
 	if err != nil {

@@ -1,0 +1,152 @@
+package remote_test
+
+import (
+	"errors"
+	"testing"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/erase"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// forgery is Ada's hub, which is open as in a daemon, and the clones of two writers. The row x has the note
+// "first" in all of them.
+type forgery struct {
+	*testing.T
+	world           *repotest.World
+	hub, bob, carol *repo.Repo
+}
+
+func newForgery(t *testing.T) forgery {
+	t.Helper()
+	w := repotest.NewWorld(t)
+	w.Opts.Daemon = true
+	hub := newTeamHub(t, w, directory.Write, "")
+	commitNotes(t, hub, "first")
+	return forgery{t, w, hub, w.Clone("hub", "bob", "bob"), w.Clone("hub", "carol", "carol")}
+}
+
+// commit sets the note in r, and returns the new block.
+func (f forgery) commit(r *repo.Repo, note string) branch.Block {
+	f.Helper()
+	commitNotes(f.T, r, note)
+	return f.block(r, repotest.Head(f, r))
+}
+
+func (f forgery) block(r *repo.Repo, id object.Hash) branch.Block {
+	f.Helper()
+	b, err := repotest.Chain(r).Block(f.Context(), id)
+	must.Do(f, err)
+	return b
+}
+
+// directoryState returns the state of r's Directory.
+func (f forgery) directoryState(r *repo.Repo) object.Hash {
+	f.Helper()
+	home, err := r.Home(f.Context())
+	must.Do(f, err)
+	return f.block(r, home.Directory).Header.State
+}
+
+// forge lets Bob sign a made-up erasure.
+func (f forgery) forge(record erasure.Record) {
+	f.Helper()
+	must.Do(f, f.bob.Inside().Update(f.Context(), "erase", func(c *plumbing.Change) error {
+		_, err := erase.Sign(f.Context(), c, nil, repotest.Signer("bob"), "forged", record)
+		return err
+	}))
+}
+
+// push pushes from a clone to the hub.
+func (f forgery) push(from *repo.Repo) (repo.PushResult, error) {
+	return from.Push(f.Context(), repo.PushRequest{})
+}
+
+// replacing returns a record that puts the state of by in the place of the state of b.
+func replacing(b, by branch.Block) erasure.Record {
+	return erasure.Record{States: []erasure.Replacement{{Object: b.Header.State, By: by.Header.State}}, Blocks: []object.Hash{b.ID}}
+}
+
+func TestWriterCannotChangeADaemonByAnErasure(t *testing.T) {
+	for name, record := range map[string]func(f forgery) erasure.Record{
+		"its state, which a block of his shares": func(f forgery) erasure.Record {
+			forged, same := f.commit(f.bob, "forged"), f.commit(f.bob, "first")
+			_, err := f.push(f.bob)
+			must.Do(f, err)
+			return replacing(same, forged)
+		},
+		"its Directory": func(f forgery) erasure.Record {
+			return erasure.Record{States: []erasure.Replacement{{Object: f.directoryState(f.hub), By: f.directoryState(f.bob)}}}
+		},
+		"one of its values": func(forgery) erasure.Record {
+			row := string(rowkey.Append(nil, rowkey.Text("x")))
+			return erasure.Record{Values: []erasure.Value{{Table: "t", Key: row, Field: "note", Hash: object.Sum(value.AppendText(nil, "first"))}}}
+		},
+		"a state that it will have": func(f forgery) erasure.Record {
+			return replacing(f.commit(f.carol, "second"), f.block(f.hub, repotest.Head(f, f.hub)))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newForgery(t)
+			f.forge(record(f))
+			pushed, err := f.push(f.bob)
+			must.Do(t, err)
+			if len(pushed.Conflicts) != 1 {
+				t.Errorf("the push reports the refused tags %v", pushed.Conflicts)
+			}
+
+			clone := f.world.Clone("hub", "later", "carol")
+			repotest.Verify(t, clone)
+			repotest.WantField(t, clone, "x", "note", `"first"`)
+			if n := clone.Inside().Erasures().Len(); n > 0 {
+				t.Errorf("the hub has %d erasures", n)
+			}
+		})
+	}
+}
+
+func TestWriterPushesAnErasedChangeAfterCommittingItAgain(t *testing.T) {
+	f := newForgery(t)
+	commitNotes(t, f.bob, "a secret", "first")
+	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	must.Do(t, err)
+	f.commit(f.bob, "last")
+	if _, err := f.push(f.bob); !errors.Is(err, erase.ErrNotYours) {
+		t.Fatalf("the push ends with %v, want %v", err, erase.ErrNotYours)
+	}
+
+	_, err = f.bob.Reset(t.Context(), repo.ResetRequest{To: "origin/master"})
+	must.Do(t, err)
+	repotest.Commit(t, f.bob, "again")
+	_, err = f.push(f.bob)
+	must.Do(t, err)
+	clone := f.world.Clone("hub", "later", "carol")
+	repotest.Verify(t, clone)
+	repotest.WantField(t, clone, "x", "note", `"last"`)
+}
+
+func TestDaemonTakesTheErasureThatAPullHasSigned(t *testing.T) {
+	f := newForgery(t)
+	f.commit(f.hub, "second")
+	repotest.Apply(t, f.bob, `{"op":"put","table":"t","key":"y","fields":{"note":"beside it"}}`)
+	repotest.Commit(t, f.bob, "note")
+	_, err := f.hub.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	must.Do(t, err)
+	_, err = f.bob.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+
+	pushed, err := f.push(f.bob)
+	must.Do(t, err)
+	if len(pushed.Tags) != 1 || len(pushed.Conflicts) > 0 {
+		t.Errorf("the hub takes the tags %v, and refuses %v", pushed.Tags, pushed.Conflicts)
+	}
+	repotest.Verify(t, f.world.Clone("hub", "later", "carol"))
+}
