@@ -57,7 +57,7 @@ const (
 	CodeNoSpace      Code = "no-space"  // the remote's disk is full
 	CodeReadOnly     Code = "read-only" // the remote's disk is read-only
 	CodeErased       Code = "erased"    // the pushed data holds an erased value
-	CodeNoEraser     Code = "no-eraser" // the signer of a pushed erasure is no administrator
+	CodeNoEraser     Code = "no-eraser" // an erasure's signer or pusher is no administrator
 	CodeNoContent    Code = "no-content"
 	CodeNoFiles      Code = "no-files" // too many delegates do not support files
 	CodeUnmergeable  Code = "unmergeable"
@@ -117,7 +117,7 @@ func codeMappings() []codeMapping {
 		{CodeNoContent, blobstore.ErrNotHere, "run aergo file get to fetch the files' contents from a remote that has them, then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of the network's delegates run aergo 0.2 or later"},
 		{CodeErased, erase.ErrErased, "run aergo pull to erase it here too, then push again"},
-		{CodeNoEraser, erase.ErrNotYours, erase.HintUnsanctioned},
+		{CodeNoEraser, erase.ErrNotYours, erase.HintAdministrator},
 		{CodeUpgrade, branch.ErrUpgrade, "the remote's owner, or each of its delegates, must run aergo upgrade there"},
 		{
 			CodeAhead, branch.ErrAhead,

@@ -45,8 +45,8 @@ func Receive(
 	switch {
 	case r.Lower != nil: // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
-	case r.Opts.Daemon: // anybody else who gets here can write to the folder anyway
-		if req.Tags, left, err = withoutUnsanctioned(ctx, r, own, from, req); err != nil {
+	case !isPusherTrusted(ctx, r, own):
+		if req.Tags, left, err = withoutIndependentErasures(ctx, r, own, from, req); err != nil {
 			return out, err
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -204,7 +205,11 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 func (s servedRepo) receive(
 	ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge,
 ) (out repo.RemoteMergeResult, err error) {
-	refused, err := s.dropForbiddenTags(ctx, r, pusher, &req)
+	who, err := pusher.Key()
+	if err != nil {
+		return out, err
+	}
+	refused, err := s.dropForbiddenTags(ctx, r, who, &req)
 	if err != nil {
 		return repo.RemoteMergeResult{}, err
 	}
@@ -212,21 +217,17 @@ func (s servedRepo) receive(
 	if m := s.d.networks.await(ctx, s.name); m != nil {
 		out, err = m.receive(ctx, r, from, req)
 	} else {
-		out, err = r.Receive(ctx, from, req)
+		out, err = r.Receive(remote.WithPusher(ctx, who), from, req)
 	}
 	return out, explainNodeError(err)
 }
 
 // dropForbiddenTags removes from a push the new tags that the pusher may not write. A tag's name is checked
-// against the permissions as if it were a branch's name. An erasure's tag is exempt, because the rights of
-// its signer are checked instead.
+// against the permissions as if it were a branch's name. An erasure's tag is exempt, because
+// remote.Receive has its own rules for erasures.
 func (s servedRepo) dropForbiddenTags(
-	ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge,
+	ctx context.Context, r *repo.Repo, who key.Public, req *repo.RemoteMerge,
 ) (refused []repo.TagConflict, err error) {
-	who, err := pusher.Key()
-	if err != nil {
-		return nil, err
-	}
 	here, err := r.Tags(ctx)
 	if err != nil {
 		return nil, err

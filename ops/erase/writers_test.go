@@ -5,15 +5,12 @@ import (
 	"testing"
 
 	"aergo/branch/erasure"
-	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/erase"
 	"aergo/repo/object"
 )
 
-func TestFindUnsanctioned(t *testing.T) {
-	l, err := repotest.New(t).Inside().Ledger(t.Context()) // ada administers it
-	must.Do(t, err)
+func TestFindIndependent(t *testing.T) {
 	tag := func(signer string, fields ...string) erasure.SignedRecord {
 		e := erasure.SignedRecord{Tag: &object.Tag{Tagger: repotest.Identity(signer)}, Record: &erasure.Record{}}
 		for _, field := range fields {
@@ -25,19 +22,17 @@ func TestFindUnsanctioned(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		known, fresh []erasure.SignedRecord
-		want         []string // the signers of the unsanctioned tags
+		want         []string // the signers of the independent tags
 	}{
-		"by an administrator":        {nil, tags(tag("ada", "a")), nil},
-		"by a writer":                {nil, tags(tag("bob", "a")), []string{"bob"}},
-		"by a writer, of no value":   {nil, tags(tag("bob")), []string{"bob"}},
+		"the first":                  {nil, tags(tag("bob", "a")), []string{"bob"}},
+		"the first, of no value":     {nil, tags(tag("bob")), []string{"bob"}},
 		"of an erased value":         {tags(tag("ada", "a", "b")), tags(tag("bob", "a")), nil},
-		"with the administrator's":   {nil, tags(tag("bob", "a"), tag("ada", "a")), nil},
 		"of a further value":         {tags(tag("ada", "a")), tags(tag("bob", "a", "b"), tag("carol", "a")), []string{"bob"}},
-		"of another writer's value":  {tags(tag("ada", "a")), tags(tag("bob", "b"), tag("carol", "b")), []string{"bob", "carol"}},
+		"of another's further value": {tags(tag("ada", "a")), tags(tag("bob", "b"), tag("carol", "b")), []string{"bob", "carol"}},
 		"in parts, one with a value": {tags(tag("ada", "a")), tags(tag("bob", "b"), tag("bob")), []string{"bob", "bob"}},
 	} {
 		var got []string
-		for _, e := range erase.FindUnsanctioned(l.Directory, test.known, test.fresh) {
+		for _, e := range erase.FindIndependent(test.known, test.fresh) {
 			got = append(got, e.Tagger.Name)
 		}
 		if !slices.Equal(got, test.want) {

@@ -6,19 +6,35 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
-// withoutUnsanctioned separates the other tags of a push from the erasures that no administrator of r stands
-// behind: see [erase.FindUnsanctioned]. It fails if a pushed block needs such an erasure, because the pusher
-// no longer has that block's original objects.
-func withoutUnsanctioned(
+type pusherKey struct{}
+
+// WithPusher returns a context in which [Receive] takes a push from the holder of a key. A daemon uses it for
+// its peers. Without it the pusher is trusted, as anybody is who can write to the repository's folder.
+func WithPusher(ctx context.Context, who key.Public) context.Context {
+	return context.WithValue(ctx, pusherKey{}, who)
+}
+
+// isPusherTrusted reports whether the pusher may bring any erasure that is validly signed.
+func isPusherTrusted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) bool {
+	who, isPeer := ctx.Value(pusherKey{}).(key.Public)
+	return !isPeer || l.Directory.Permission(who, directory.AnyBranch, r.Now()) >= directory.Admin
+}
+
+// withoutIndependentErasures separates the tags of a push from the erasures that only an administrator may
+// bring: see [erase.FindIndependent]. It fails if a pushed block needs such an erasure, because the pusher no
+// longer has that block's original objects.
+func withoutIndependentErasures(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, req exchange.RemoteMerge,
 ) (others []ref.Tag, refused []exchange.TagConflict, err error) {
 	fresh, err := readFreshErasures(ctx, r, l, from, req.Tags)
@@ -30,9 +46,9 @@ func withoutUnsanctioned(
 		return nil, nil, err
 	}
 
-	unsanctioned := new(erasure.Set).With(erase.FindUnsanctioned(l.Directory, known, fresh)...)
+	independent := new(erasure.Set).With(erase.FindIndependent(known, fresh)...)
 	for _, t := range req.Tags {
-		if unsanctioned.Contains(t.Object) {
+		if independent.Contains(t.Object) {
 			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
 		} else {
 			others = append(others, t)
@@ -41,7 +57,7 @@ func withoutUnsanctioned(
 	if len(refused) == 0 {
 		return others, nil, nil
 	}
-	return others, refused, checkNoneErased(ctx, l, from, req.Head, unsanctioned)
+	return others, refused, checkNoneErased(ctx, l, from, req.Head, independent)
 }
 
 // checkNoneErased fails with erase.ErrNotYours if one of the erasures lists a block that head leads to and
@@ -58,7 +74,7 @@ func checkNoneErased(ctx context.Context, l *branch.Ledger, from exchange.Source
 		},
 		Found: func(ctx context.Context, kind object.Kind, h object.Hash) error {
 			if tag := erasures.Of(h); tag != nil {
-				return hint.With(fmt.Errorf("commit %s needs the tag %s: %w", h.Short(), tag.Name, erase.ErrNotYours), erase.HintUnsanctioned)
+				return hint.With(fmt.Errorf("commit %s needs the tag %s: %w", h.Short(), tag.Name, erase.ErrNotYours), erase.HintAdministrator)
 			}
 			return seen.Add(ctx, kind, h)
 		},

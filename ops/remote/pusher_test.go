@@ -11,14 +11,14 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/value"
 )
 
-// forgery is Ada's hub, which is open as in a daemon, and the clones of two writers. The row x has the note
-// "first" in all of them.
+// forgery is Ada's hub and the clones of two writers. The row x has the note "first" in all of them.
 type forgery struct {
 	*testing.T
 	world           *repotest.World
@@ -28,7 +28,6 @@ type forgery struct {
 func newForgery(t *testing.T) forgery {
 	t.Helper()
 	w := repotest.NewWorld(t)
-	w.Opts.Daemon = true
 	hub := newTeamHub(t, w, directory.Write, "")
 	commitNotes(t, hub, "first")
 	return forgery{t, w, hub, w.Clone("hub", "bob", "bob"), w.Clone("hub", "carol", "carol")}
@@ -65,9 +64,10 @@ func (f forgery) forge(record erasure.Record) {
 	}))
 }
 
-// push pushes from a clone to the hub.
+// push pushes from a clone to the hub, as if to a daemon.
 func (f forgery) push(from *repo.Repo) (repo.PushResult, error) {
-	return from.Push(f.Context(), repo.PushRequest{})
+	who := repotest.Identity(from.Inside().Opts.Identity).Key
+	return from.Push(remote.WithPusher(f.Context(), who), repo.PushRequest{})
 }
 
 // replacing returns a record that puts the state of by in the place of the state of b.
@@ -149,4 +149,23 @@ func TestDaemonTakesTheErasureThatAPullHasSigned(t *testing.T) {
 		t.Errorf("the hub takes the tags %v, and refuses %v", pushed.Tags, pushed.Conflicts)
 	}
 	repotest.Verify(t, f.world.Clone("hub", "later", "carol"))
+}
+
+func TestAdministratorPushesAWritersErasure(t *testing.T) {
+	f := newForgery(t)
+	commitNotes(t, f.bob, "a secret", "first")
+	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	must.Do(t, err)
+	f.commit(f.bob, "last")
+
+	ada := f.world.Clone("hub", "ada", "ada")
+	_, err = ada.Pull(t.Context(), repo.PullRequest{Remote: "bob"})
+	must.Do(t, err)
+	_, err = f.push(ada)
+	must.Do(t, err)
+	repotest.WantField(t, f.world.Clone("hub", "later", "carol"), "x", "note", `"last"`)
+
+	f.commit(f.bob, "afterwards")
+	_, err = f.push(f.bob)
+	must.Do(t, err)
 }
