@@ -49,6 +49,10 @@ func (w *world) converge() {
 	}
 
 	for _, a := range team {
+		// A call that stays keeps excluding its rival, even after others have dropped the rival too.
+		if len(w.keptTables) > 0 && len(a.view.conflicts) == 0 && len(a.view.excluded) > 0 {
+			a.must("excluded drop --all", a.decide(everywhere))
+		}
 		w.report(a.checkSameAsHub())
 		w.report(a.checkSameFile(owner))
 		w.report(a.checkSameRegistry(owner))

@@ -26,7 +26,37 @@ func (a *actor) stash() bool {
 }
 
 func (a *actor) popStash() bool {
-	return len(a.repo.stashes) > 0 && a.run("stash pop", func() { a.model.stage(a.branch(), a.repo.popStash()) })
+	return len(a.repo.stashes) > 0 && a.run("stash pop", func() {
+		edits := a.repo.popStash()
+		a.model.stage(a.branch(), edits)
+		if a.last.problem.Code == "stale" {
+			a.keepInStash(a.model.list(edits))
+		}
+	})
+}
+
+// maxSplitEdits bounds the edits among which keepInStash searches.
+const maxSplitEdits = 12
+
+// keepInStash follows a stash pop that has applied only some of its edits. The command does not name all the
+// others, so keepInStash looks for a part of the edits whose return to the stash satisfies the invariants.
+func (a *actor) keepInStash(edits []*edit) {
+	b := a.branch()
+	staged := b.pending
+	for choice := 1; choice < 1<<min(len(edits), maxSplitEdits)-1; choice++ {
+		var kept set
+		for i, e := range edits {
+			if choice>>i&1 == 1 {
+				kept = kept.union(setOf(e))
+			}
+		}
+		b.pending = staged.minus(kept)
+		if checkInvariants(&a.model, a.site) == nil {
+			a.repo.stashes = append(a.repo.stashes, kept)
+			return
+		}
+	}
+	b.pending = staged
 }
 
 func (a *actor) dropStash() bool {
