@@ -8,6 +8,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -45,13 +46,21 @@ func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block, cited *d
 		return false, err
 	}
 
+	edition, err := branch.EditionOf(b)
+	if err != nil {
+		return false, err
+	}
+	// Without closed contracts, an administrator's transactions can do no more than a writer's.
+	ranksMatter := editions.Of(edition).GuardedContracts
+
 	for _, e := range body.Entries {
 		batch, err := v.Ledger.Batch(ctx, e.Batch)
 		if err != nil {
 			return false, err
 		}
 		local, author := v.Ledger.Directory, batch.Author.Key
-		isDemoted := (cited.Upstream.Administers(author) || cited.Source().Administers(author)) && !local.Administers(author)
+		wasAdministrator := cited.Upstream.Administers(author) || cited.Source().Administers(author)
+		isDemoted := ranksMatter && wasAdministrator && !local.Administers(author)
 		if !isDemoted && local.KeyState(batch.Actor()) != directory.Revoked {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 )
 
@@ -78,5 +79,26 @@ func TestOwnersCloneCannotVouchForADemotedAdministrator(t *testing.T) {
 				t.Errorf("the hub must merge Bob's work if and only if he is demoted: %+v", pushed.Merged)
 			}
 		})
+	}
+}
+
+// Ada has cloned Bob's clone, which he administers. So her clone grants him rights that the hub does not.
+func TestOwnersCloneOfACloneIsMergedOnlyIfContractsCanBeClosed(t *testing.T) {
+	for edition, isMerged := range map[uint64]bool{editions.Edition0: false, editions.Latest: true} {
+		w := repotest.NewWorld(t)
+		w.Opts.Edition = &edition
+		hub := w.Init("hub", "ada")
+		w.Change(hub, repotest.Added("bob"))
+		bob := w.Clone("hub", "bob", "bob")
+		own := w.Clone("bob", "own", "ada")
+		repotest.Put(t, own, "b", "n", 5)
+		repotest.Put(t, bob, "a", "n", 2)
+		pull(t, own, "bob")
+
+		pushed, err := own.Push(t.Context(), repo.PushRequest{Remote: "hub"})
+		must.Do(t, err)
+		if pushed.FastForward == isMerged {
+			t.Errorf("edition %d: the push gives %+v", edition, pushed.Merged)
+		}
 	}
 }
