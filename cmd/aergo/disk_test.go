@@ -85,7 +85,8 @@ func TestDiskRemounts(t *testing.T) {
 	}
 	for i := range 8 {
 		grow("work on a disk that can be written", &worked)
-		mount("-o", "remount,ro")
+		// The kernel refuses this while a command has a file open for writing.
+		must.Become(t, "a read-only disk", func() bool { return exec.Command("mount", "-o", "remount,ro", ledger).Run() == nil })
 		p.run(ledger, "get", "t", "first")
 		p.run(ledger, "log")
 		p.run(clone, "fetch")
