@@ -42,7 +42,8 @@ func FindIndependent(known, fresh []erasure.SignedRecord) []erasure.SignedRecord
 	})
 }
 
-// identityOf clears the field of v that only says how the value was replaced.
+// identityOf returns v with Empty cleared. Two erasures then compare equal on a value even if one replaced it
+// with text and the other removed it.
 func identityOf(v erasure.Value) erasure.Value {
 	v.Empty = false
 	return v

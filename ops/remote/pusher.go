@@ -25,7 +25,8 @@ func WithPusher(ctx context.Context, who key.Public) context.Context {
 	return context.WithValue(ctx, pusherKey{}, who)
 }
 
-// isPusherTrusted reports whether the pusher may bring any erasure that is validly signed.
+// isPusherTrusted reports whether a push comes from an administrator, or from a local user: see [WithPusher].
+// The erasures in other pushes are restricted.
 func isPusherTrusted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) bool {
 	who, isPeer := ctx.Value(pusherKey{}).(key.Public)
 	return !isPeer || l.Directory.Permission(who, directory.AnyBranch, r.Now()) >= directory.Admin
