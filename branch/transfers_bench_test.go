@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -307,7 +308,7 @@ func (k *bank) measureBound(b *testing.B) (both, signatures time.Duration) {
 	b.Helper()
 	disk := openDisk(b, k.folder)
 	defer func() { must.Do(b, disk.Close()) }()
-	keys, cache := key.NewCache(1<<15), state.NewCache(disk, 8<<30) // large enough to evict nothing
+	keys, cache := key.NewCache(1<<15), state.NewCache(disk, min(8<<30, math.MaxInt)) // large enough to evict nothing
 	tree := state.New(cache, k.parent.Header.State)
 	must.Do(b, tree.Range(b.Context(), nil, nil, func(_, _ []byte) error { return nil }))
 	for i, objects := range k.blocks {

@@ -47,7 +47,7 @@ func fixBitFlip(data []byte) []byte {
 		}
 	}
 	n := int(binary.BigEndian.Uint32(data))
-	if n == 0 || n > len(data)-HeadBytes {
+	if n <= 0 || n > len(data)-HeadBytes {
 		return nil
 	}
 	frame := bytes.Clone(data[:HeadBytes+n])

@@ -64,7 +64,7 @@ func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]inboundMessa
 
 	var found []inboundMessage
 	for _, envelope := range envelopes {
-		envelope.Source, envelope.Target, envelope.LastTime = e.link.Lineage.String(), e.lineage.String(), math.MaxInt
+		envelope.Source, envelope.Target, envelope.LastTime = e.link.Lineage.String(), e.lineage.String(), math.MaxInt64
 		id, err := envelope.ID()
 		if err != nil { // the arguments are nested too deep for a message
 			continue
@@ -96,7 +96,7 @@ func (e *ethereumChain) readDeposits(ctx context.Context, b link.Block) (all []m
 			return nil, err
 		}
 		coin := e.gateway.Coin
-		all = append(all, message.Envelope{Number: int(d.Number), Sender: coin, Contract: coin, Function: receiveFunction, Arguments: args})
+		all = append(all, message.Envelope{Number: int64(d.Number), Sender: coin, Contract: coin, Function: receiveFunction, Arguments: args})
 	}
 	return all, err
 }
@@ -105,11 +105,11 @@ func (e *ethereumChain) readDeposits(ctx context.Context, b link.Block) (all []m
 // for this ledger.
 func (e *ethereumChain) readRouting(tx ethereumnode.Transaction) (m message.Envelope, ok bool) {
 	routing, ok := ethereumnode.ParseRouting(tx.Input, e.lineage)
-	if !ok || tx.To == nil || tx.Nonce >= math.MaxInt || !isName(routing.Function) || len(routing.Arguments) > message.MaxBytes {
+	if !ok || tx.To == nil || tx.Nonce >= math.MaxInt64 || !isName(routing.Function) || len(routing.Arguments) > message.MaxBytes {
 		return m, false
 	}
 
-	m = message.Envelope{Number: int(tx.Nonce) + 1, Sender: tx.From.String()}
+	m = message.Envelope{Number: int64(tx.Nonce) + 1, Sender: tx.From.String()}
 	function := routing.Function
 	if route, rest, hasRoute := strings.Cut(function, ":"); hasRoute {
 		m.Route, function = route, rest

@@ -137,7 +137,7 @@ func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 		Contract: r.Text("contract"), Function: r.Text("function"), LastTime: r.Int("deadline"),
 	}
 	if row["deadline"].Kind() == lang.Null {
-		e.LastTime = math.MaxInt
+		e.LastTime = math.MaxInt64
 	}
 
 	var err error

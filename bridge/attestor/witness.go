@@ -8,6 +8,7 @@ package attestor
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -190,7 +191,7 @@ func (r *round) openBallots(ctx context.Context) (all []*witness.Ballot, err err
 			all = append(all, b)
 		}
 	}
-	slices.SortFunc(all, func(a, b *witness.Ballot) int { return int(a.Number) - int(b.Number) })
+	slices.SortFunc(all, func(a, b *witness.Ballot) int { return cmp.Compare(a.Number, b.Number) })
 	return all, nil
 }
 

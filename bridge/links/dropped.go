@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -74,7 +75,7 @@ func (c *Client) selectMessages(ctx context.Context, name, column string, l *lin
 			rows = append(rows, row)
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b message.Row) int { return a.Int("number") - b.Int("number") })
+	slices.SortStableFunc(rows, func(a, b message.Row) int { return cmp.Compare(a.Int("number"), b.Int("number")) })
 	return rows, err
 }
 

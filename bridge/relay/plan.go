@@ -195,7 +195,7 @@ func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row me
 
 // explainUndelivered records in s why the target does not have a message yet. lastTime is the message's
 // deadline.
-func (p *plan) explainUndelivered(ctx context.Context, from Reader, s *step, lastTime int) error {
+func (p *plan) explainUndelivered(ctx context.Context, from Reader, s *step, lastTime int64) error {
 	if p.c.NowMillis() > uint64(lastTime) {
 		s.Trouble = ErrTargetIdle
 		return nil
@@ -261,7 +261,7 @@ func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, i
 		return err
 	}
 
-	if !e.IsLate(int(head.Height)+1, int(p.c.NowMillis())) {
+	if !e.IsLate(int64(head.Height)+1, int64(p.c.NowMillis())) {
 		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: inboxRow, IsIncoming: true, Waits: "the hub to decide"}})
 		return nil
 	}

@@ -75,7 +75,7 @@ func (w *benchEnv) runUpTo(t tool, worst int, folder string, args ...string) cos
 	}
 	c := cost{wall: wall, cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
 	if usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
-		c.rssBytes = usage.Maxrss << 10
+		c.rssBytes = int64(usage.Maxrss) << 10 //nolint:unconvert // Maxrss has 32 bits on some processors
 	}
 	return c
 }

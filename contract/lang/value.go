@@ -107,13 +107,20 @@ func (v *Value) SetBool(b bool) {
 	}
 }
 
-// Int returns v as an int, and whether v is an integer in the range [least, most].
-func (v Value) Int(least, most int) (int, bool) {
+// Int64 returns v as an int64, and whether v is an integer in the range [least, most].
+func (v Value) Int64(least, most int64) (int64, bool) {
 	if v.kind != Number {
 		return 0, false
 	}
 	n, ok := v.number.Int64()
-	return int(n), ok && n >= int64(least) && n <= int64(most)
+	return n, ok && n >= least && n <= most
+}
+
+// Int is [Value.Int64] for sizes and positions. The bounds must not depend on the size of int, or a call would
+// have different results on 32-bit and 64-bit processors.
+func (v Value) Int(least, most int) (int, bool) {
+	n, ok := v.Int64(int64(least), int64(most))
+	return int(n), ok
 }
 
 // IsKnown reports whether v has a definite value. During prediction most values are unknown.

@@ -138,7 +138,7 @@ func TestQuoteRefuses(t *testing.T) {
 		f.kind.Facts.Table.Columns = link.Columns("id text", "note text")
 		f.kind.Facts.Height = 4
 	})
-	for age, want := range map[int]string{999: "is not yet 1000 ms old", 1000: ""} {
+	for age, want := range map[int64]string{999: "is not yet 1000 ms old", 1000: ""} {
 		check(fmt.Sprint("block of age ", age), want, func(f *fixture) {
 			f.Do("change", "acme", nil, 0, 1000)
 			f.kind.Facts.Height = 6
@@ -190,7 +190,7 @@ func TestContractsCannotReadUnreliableQuotes(t *testing.T) {
 		f.kind.Show("orders", nil, "7")
 		f.Do("quote", "acme")
 	})
-	for age, want := range map[int]string{1000: "", 1001: link.TooOld} {
+	for age, want := range map[int64]string{1000: "", 1001: link.TooOld} {
 		check(fmt.Sprint("quote of age ", age), want, func(f *fixture) {
 			f.Do("change", "acme", nil, 0, 0, 1000)
 			f.Millis += age

@@ -110,7 +110,7 @@ func TestFollowRefusesBlocksOfWriters(t *testing.T) {
 	check("a server", noWriter, func(f *writerFixture) { f.ben()["kind"] = "server" })
 	check("revoked", noWriter, func(f *writerFixture) { f.rows[directoryKey("keys", rowkey.Bytes(public[:]))]["state"] = "revoked" })
 	check("expired since", noWriter, func(f *writerFixture) {
-		f.ben()["until"], f.Millis = int(f.head.TimeMillis), int(f.head.TimeMillis)+1
+		f.ben()["until"], f.Millis = int64(f.head.TimeMillis), int64(f.head.TimeMillis)+1
 	})
 	check("a network", noWriter, func(f *writerFixture) { f.rows[directoryKey("settings", rowkey.Text("founded"))] = cells{"value": 1} })
 	check("no rows", noWriter, func(f *writerFixture) { f.tamper = func(s *link.Sealers) { s.Rows = state.Proof{} } })

@@ -97,7 +97,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 
 	// The conviction has made room for one more candidate. The next has to outbid the weakest.
 	for _, name := range []string{"ben", "cy"} {
-		e.do("ada", "treasury.mint", name, 1<<40)
+		e.do("ada", "treasury.mint", name, int64(1<<40))
 	}
 	e.do("ben", "stake.nominate", 1000, 0)
 	if _, err := e.Call("cy", "stake.nominate", 1000, 0); err == nil || !strings.Contains(err.Error(), "200 candidates run already") {
@@ -125,7 +125,7 @@ func fillEconomy(e economy) (report []reportLine) {
 	e.do("ada", "treasury.configure", "bridges", bridges)
 
 	var work []any
-	e.do("ada", "treasury.mint", "ada", 1<<50)
+	e.do("ada", "treasury.mint", "ada", int64(1<<50))
 	for i := range 200 {
 		name := candidateName(i)
 		e.do("ada", "treasury.mint", name, 1<<30)

@@ -1,6 +1,7 @@
 package cellwise
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/branch"
@@ -24,7 +25,7 @@ type txOps struct {
 // within returns the batch's transactions whose indexes lie in the range run.
 func (b *batchOps) within(run object.Run) []txOps {
 	find := func(index uint64) int {
-		at, _ := slices.BinarySearchFunc(b.txs, index, func(t txOps, index uint64) int { return int(int64(t.Index - index)) })
+		at, _ := slices.BinarySearchFunc(b.txs, index, func(t txOps, index uint64) int { return cmp.Compare(t.Index, index) })
 		return at
 	}
 	return b.txs[find(run.First):find(runset.End(run))]

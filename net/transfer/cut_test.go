@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"sync"
 	"testing"
 
@@ -52,7 +53,7 @@ func (c *cutter) Write(b []byte) (int, error) {
 	return c.Stream.Write(b)
 }
 
-const plenty = 1 << 40
+const plenty = min(1<<40, math.MaxInt)
 
 // cutAfter makes every new stream break after the numbers of bytes that reads and writes return.
 func (w *world) cutAfter(reads, writes func() int) {

@@ -3,6 +3,7 @@ package object_test
 import (
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"strings"
 	"testing"
@@ -90,7 +91,7 @@ func TestLongArraysAllocateByTheirInput(t *testing.T) {
 func TestRefusalAllocatesLittle(t *testing.T) {
 	hostile := []byte{0x9b, 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 	reads := map[string]func(*object.Reader){
-		"array": func(r *object.Reader) { r.Array(1 << 40) },
+		"array": func(r *object.Reader) { r.Array(min(1<<40, math.MaxInt)) },
 		"skip":  func(r *object.Reader) { r.Skip(8) },
 		"runs":  func(r *object.Reader) { r.Runs() },
 	}

@@ -119,7 +119,7 @@ func (f *windowFrame) evaluateOffsets() {
 		if n < 0 || b.isNegative != nil && isTrue(b.isNegative.eval()) {
 			panic(errorf(codeFrameOffset, "frame offset must not be negative"))
 		}
-		b.count = int(min(n, 1<<31))
+		b.count = int(min(n, 1<<30)) // more rows than a partition has, and no overflow in locate
 		if b.kind == pgparse.Preceding {
 			b.count = -b.count
 		}

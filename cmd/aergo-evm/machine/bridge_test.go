@@ -2,6 +2,7 @@ package machine_test
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -153,7 +154,7 @@ func TestStepsAreCountedOnce(t *testing.T) {
 		t.Errorf("steps %v alone, and %v with gas %v through Solidity", direct, bridged, gas)
 	}
 
-	sent := p.send(p.signed(ann, 2, p.address, callData(t, "around(string,bytes)", "notes.work(uint256)", word(1<<40))))
+	sent := p.send(p.signed(ann, 2, p.address, callData(t, "around(string,bytes)", "notes.work(uint256)", word(min(1<<40, math.MaxInt)))))
 	if sent.status != "0" || sent.called.Steps > 100+3_000_000/evm.GasPerStep {
 		t.Errorf("status %s after %d steps", sent.status, sent.called.Steps)
 	}

@@ -19,7 +19,7 @@ func TestNoMessageComesFromTheBridge(t *testing.T) {
 	c := newChain(t)
 	c.set("notes", notes)
 
-	withMoreGas := append(callData(t, "(uint256,address)", 1<<40, walletOf("ann")),
+	withMoreGas := append(callData(t, "(uint256,address)", int64(1<<40), walletOf("ann")),
 		callData(t, "run(string,bytes)", "notes.work(uint256)", word(1))...)
 	for _, data := range [][]byte{{}, withMoreGas} {
 		c.wantRefusal("sender not an eoa", "aergo.evm.simulate", bridge, gate, data, nil, nil)

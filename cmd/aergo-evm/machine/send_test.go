@@ -107,10 +107,10 @@ func TestSettingsAndFees(t *testing.T) {
 	}
 	c.wantRefusal("is not a valid fork", "aergo.evm.configure", "fork", "latest")
 	c.wantRefusal("not one of the settings", "aergo.evm.configure", "colour", 1)
-	c.wantRefusal("is not a valid gas limit", "aergo.evm.configure", "gas_limit", 3_000_000_001)
+	c.wantRefusal("is not a valid gas limit", "aergo.evm.configure", "gas_limit", int64(3_000_000_001))
 
 	c.do("aergo.evm.configure", "chain_id", 31337)
-	c.do("aergo.evm.warp", 4_000_000_000)
+	c.do("aergo.evm.warp", int64(4_000_000_000))
 	c.do("aergo.evm.fund", c.do("aergo.evm.address", "ada"), 5)
 	seen := c.do("aergo.evm.pay", probe, "context()(address,uint256,uint256,uint256,uint256)", nil, 5)
 	if !strings.Contains(seen, ",5,31337,") || !strings.Contains(seen, ",40000000") {

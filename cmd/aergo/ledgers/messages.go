@@ -24,14 +24,14 @@ type MessageJSON struct {
 	ID         string          `json:"id"`
 	Incoming   bool            `json:"incoming"`
 	Link       string          `json:"link"`
-	Number     int             `json:"number"`
+	Number     int64           `json:"number"`
 	From       string          `json:"from"`
 	To         string          `json:"to"`
 	Function   string          `json:"function"`
 	Arguments  json.RawMessage `json:"arguments"`
 	Time       time.Time       `json:"time,omitzero"`
 	Deadline   time.Time       `json:"deadline"`
-	LastHeight int             `json:"last_height,omitempty"`
+	LastHeight int64           `json:"last_height,omitempty"`
 	State      string          `json:"state"`
 	Answer     json.RawMessage `json:"answer,omitempty"`
 	Words      string          `json:"words,omitempty"`
@@ -146,7 +146,7 @@ func messagesOf(ctx context.Context, c *links.Client) (all []MessageJSON, err er
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b MessageJSON) int { return cmp.Or(a.Time.Compare(b.Time), a.Number-b.Number) })
+	slices.SortStableFunc(all, func(a, b MessageJSON) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Number, b.Number)) })
 	return all, nil
 }
 

@@ -13,7 +13,7 @@ import (
 // Envelope is a message on its way between two ledgers.
 type Envelope struct {
 	Source, Target string // lineages, in hexadecimal digits
-	Number         int    // 1-based sequence number among messages from Source to Target
+	Number         int64  // 1-based sequence number among messages from Source to Target
 
 	Origin string     // path of links from Source back to the sender's ledger; empty if that is Source
 	Sender string     // the sending contract
@@ -22,11 +22,11 @@ type Envelope struct {
 
 	Contract, Function string
 	Arguments          lang.Value // a list
-	Fee                int        // the most that a hub may charge
+	Fee                int64      // the most that a hub may charge
 
-	Blocks     int // blocks allowed per hop; 0 for no limit
-	LastHeight int // last height at which Target accepts the message; 0 for no limit
-	LastTime   int // last block time, in milliseconds since the Unix epoch
+	Blocks     int64 // blocks allowed per hop; 0 for no limit
+	LastHeight int64 // last height at which Target accepts the message; 0 for no limit
+	LastTime   int64 // last block time, in milliseconds since the Unix epoch
 
 	InOrder bool
 	After   string // ID of the message that Target must decide first; may be empty
@@ -38,7 +38,7 @@ const envelopeMark = "aergo/message/1"
 // field pairs a column's name with a pointer to the field of an [Envelope] that the column stores.
 type field struct {
 	name string
-	at   any // *string, *int, *bool, or *lang.Value for a list
+	at   any // *string, *int64, *bool, or *lang.Value for a list
 }
 
 // fields returns the columns in the order of the encoding.
@@ -57,8 +57,8 @@ func (f field) get() (v lang.Value, typ string) {
 	switch at := f.at.(type) {
 	case *string:
 		return lang.OfText(*at), "text"
-	case *int:
-		return lang.OfInt(int64(*at)), "integer"
+	case *int64:
+		return lang.OfInt(*at), "integer"
 	case *bool:
 		return lang.OfBool(*at), "bool"
 	}
@@ -78,7 +78,7 @@ func EnvelopeOf(r Row) Envelope {
 		switch at := f.at.(type) {
 		case *string:
 			*at = r.Text(f.name)
-		case *int:
+		case *int64:
 			*at = r.Int(f.name)
 		case *bool:
 			*at = r[f.name].IsTrue()
@@ -137,14 +137,14 @@ func (e *Envelope) ID() (string, error) {
 
 // IsLate reports whether a block of the target with the given height and time is past the message's deadline.
 // If so, all later blocks are too.
-func (e *Envelope) IsLate(height, timeMillis int) bool {
+func (e *Envelope) IsLate(height, timeMillis int64) bool {
 	return e.LastHeight > 0 && height > e.LastHeight || timeMillis > e.LastTime
 }
 
 // IsOver reports whether the message can no longer arrive in time: every block after b in the receiving
 // ledger is past the message's deadline.
 func (e *Envelope) IsOver(b link.Block) bool {
-	return e.IsLate(int(min(b.Height, math.MaxInt-1))+1, int(b.TimeMillis))
+	return e.IsLate(int64(min(b.Height, math.MaxInt64-1))+1, int64(b.TimeMillis))
 }
 
 // Caller returns the value of caller() for the message when it arrives over the named link.

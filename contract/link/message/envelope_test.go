@@ -75,7 +75,7 @@ func TestEveryBitCounts(t *testing.T) {
 func TestDeadlines(t *testing.T) {
 	e := &Envelope{LastHeight: 10, LastTime: 1000}
 	for _, c := range []struct {
-		height, time   int
+		height, time   int64
 		isLate, isOver bool
 	}{{9, 1000, false, false}, {10, 1000, false, true}, {11, 5, true, true}, {1, 1001, true, true}} {
 		b := link.Block{Height: uint64(c.height), TimeMillis: uint64(c.time)}

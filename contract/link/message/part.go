@@ -79,10 +79,10 @@ func Part(kinds link.Kinds) builtin.Part {
 }
 
 // now returns the height and the time of the call's block.
-func (c call) now() (height, timeMillis int) {
+func (c call) now() (height, timeMillis int64) {
 	h, t := c.Block()
-	height, _ = h.Int(0, math.MaxInt)
-	timeMillis, _ = t.Int(0, math.MaxInt)
+	height, _ = h.Int64(0, math.MaxInt64)
+	timeMillis, _ = t.Int64(0, math.MaxInt64)
 	return height, timeMillis
 }
 

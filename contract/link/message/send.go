@@ -45,7 +45,7 @@ func checkSendArguments(args Row) error {
 	if links := strings.Split(args.Text("route"), "/"); len(links) > MaxHops || slices.Contains(links, "") {
 		return lang.Refuse("a route must be 1 to %d link names separated by slashes, not %s", MaxHops, args["route"])
 	}
-	if _, ok := args["fee"].Int(0, math.MaxInt); !ok {
+	if _, ok := args["fee"].Int64(0, math.MaxInt64); !ok {
 		return lang.Refuse("a fee must be a whole number of 0 or more, not %.40s", args["fee"])
 	}
 
@@ -65,9 +65,9 @@ func checkSendArguments(args Row) error {
 
 // parseDeadline converts a WITHIN clause to a message's two limits: the number of blocks within which it must
 // arrive (0 for no limit), and the latest time of its arrival.
-func parseDeadline(now int, within lang.Value, unit string) (blocks, lastTime int, err error) {
+func parseDeadline(now int64, within lang.Value, unit string) (blocks, lastTime int64, err error) {
 	if unit == "blocks" {
-		blocks, ok := within.Int(1, math.MaxInt32)
+		blocks, ok := within.Int64(1, math.MaxInt32)
 		if !ok {
 			return 0, 0, lang.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
 		}
@@ -77,11 +77,11 @@ func parseDeadline(now int, within lang.Value, unit string) (blocks, lastTime in
 		return blocks, (now/dayMillis+MaxDays+1)*dayMillis - 1, nil
 	}
 
-	millis := map[string]int{"seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": dayMillis}[unit]
+	millis := map[string]int64{"seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": dayMillis}[unit]
 	if millis == 0 {
 		return 0, 0, lang.Refuse("a deadline must be in blocks, seconds, minutes, hours or days")
 	}
-	n, ok := within.Int(1, MaxDays*dayMillis/millis)
+	n, ok := within.Int64(1, MaxDays*dayMillis/millis)
 	if !ok {
 		return 0, 0, lang.Refuse("a deadline must be 1 to %d %s, not %.40s", MaxDays*dayMillis/millis, unit, within)
 	}
@@ -112,7 +112,7 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	e.Source, e.Target, e.Route, e.Number = c.lineage(), target, rest, channel.Int("sent")+1
 	e.LastHeight = 0
 	if e.Blocks > 0 {
-		e.LastHeight = int(min(to.Height, math.MaxInt/2)) + e.Blocks
+		e.LastHeight = int64(min(to.Height, math.MaxInt64/2)) + e.Blocks
 	}
 	if e.After, err = c.predecessor(name, &e); err != nil {
 		return "", err

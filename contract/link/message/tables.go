@@ -67,8 +67,8 @@ func (r Row) Text(column string) string {
 }
 
 // Int returns a column's value if it is a non-negative integer, and otherwise 0.
-func (r Row) Int(column string) int {
-	if n, ok := r[column].Int(0, math.MaxInt); ok {
+func (r Row) Int(column string) int64 {
+	if n, ok := r[column].Int64(0, math.MaxInt64); ok {
 		return n
 	}
 	return 0
@@ -114,4 +114,4 @@ const bytesPerStep = 64
 
 func text(s string) lang.Value { return lang.OfText(s) }
 
-func integer(n int) lang.Value { return lang.OfInt(int64(n)) }
+func integer(n int64) lang.Value { return lang.OfInt(n) }

@@ -313,7 +313,7 @@ func (s *simulation) drainMessages() {
 // checkSums checks that the final blocks conserve the minted tokens and prepaid fees. Each token is either in
 // a balance or in an undelivered message.
 func (s *simulation) checkSums() {
-	sum, hasArrived := 0, map[string]bool{}
+	sum, hasArrived := int64(0), map[string]bool{}
 	for _, c := range s.chains[:3] {
 		for _, r := range c.final.all("coin_balances") {
 			sum, hasArrived[r.Text("holder")] = sum+r.Int("balance"), true
@@ -322,14 +322,14 @@ func (s *simulation) checkSums() {
 	for _, c := range s.chains[:3] {
 		for _, m := range c.final.all(message.Outbox) {
 			var receiver string
-			var amount int
+			var amount int64
 			if _, err := fmt.Sscanf(m["arguments"].Plain(), "[%q,%d]", &receiver, &amount); err == nil && !hasArrived[receiver] {
 				sum += amount
 			}
 		}
 	}
 
-	fees, hub := 0, s.chain("h").final
+	fees, hub := int64(0), s.chain("h").final
 	for table, column := range map[string]string{"hub_credits": "credit", "hub_open": "locked", "hub_debts": "due"} {
 		for _, r := range hub.all(table) {
 			fees += r.Int(column)

@@ -22,16 +22,17 @@ var Lineage = object.Hash{0xaa}
 type Ledger struct {
 	builtin.Host // nil; supplies the methods that no built-in contract calls
 
-	T              *testing.T
-	Edition        uint64 // the edition of the current block
-	CallerName     string
-	IsAdmin        bool
-	Height, Millis int // of the block; the call is signed at the same time
-	Steps, Depth   int
-	Moved          bool
-	KeyReplaced    bool
-	OpenContract   string // the one contract that is not closed
-	Members        map[string]lang.Member
+	T            *testing.T
+	Edition      uint64 // the edition of the current block
+	CallerName   string
+	IsAdmin      bool
+	Height       int   // of the block
+	Millis       int64 // of the block; the call is signed at the same time
+	Steps, Depth int
+	Moved        bool
+	KeyReplaced  bool
+	OpenContract string // the one contract that is not closed
+	Members      map[string]lang.Member
 
 	// Answer and Failure are the result of any call of another contract. Calls lists those calls, each as
 	// CONTRACT.FUNCTION.
@@ -119,6 +120,8 @@ func Value(v any) lang.Value {
 		return lang.OfBool(v)
 	case int:
 		return lang.OfInt(int64(v))
+	case int64:
+		return lang.OfInt(v)
 	case string:
 		return lang.OfText(v)
 	case []byte:

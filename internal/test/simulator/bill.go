@@ -122,7 +122,7 @@ func (e *economy) findUnpaid(w *world, b *contractState, groups []fees.Group, it
 // amount. If the call fails, it returns the default value given in the parameter otherwise.
 func askAmount(b *contractState, otherwise uint64, question string, args ...any) uint64 {
 	answer, err := b.ledger.Clone().Call(network, "governor."+question, args...)
-	if n, ok := answer.Value.Int(0, math.MaxInt); ok && err == nil {
+	if n, ok := answer.Value.Int64(0, math.MaxInt64); ok && err == nil {
 		return uint64(n)
 	}
 	return otherwise

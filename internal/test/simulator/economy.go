@@ -103,8 +103,8 @@ func (e *economy) askGovernor(b *contractState) *term.Election {
 	l, election := b.ledger.Clone(), e.directory
 	election.Ranking = election.Rank(askNames(l, "governor.delegates"))
 	if answer, err := l.Call(network, "governor.seats"); err == nil {
-		if seats, ok := answer.Value.Int(1, 1<<40); ok {
-			election.Seats = min(seats, election.MaxSeats)
+		if seats, ok := answer.Value.Int64(1, 1<<40); ok {
+			election.Seats = int(min(seats, int64(election.MaxSeats)))
 		}
 	}
 	return &election

@@ -173,9 +173,10 @@ func DecodeFrameHeader(b []byte) (FrameHeader, error) {
 		return FrameHeader{}, fmt.Errorf("frame has the unknown codec %d", binary.BigEndian.Uint16(b[4:]))
 	case f.Count == 0 || f.Count > MaxFrameObjects:
 		return FrameHeader{}, fmt.Errorf("frame of %d objects, want 1 to %d", f.Count, MaxFrameObjects)
-	case f.PlainBytes == 0 || f.PlainBytes > MaxFramePlainBytes:
+	case f.PlainBytes <= 0 || f.PlainBytes > MaxFramePlainBytes:
 		return FrameHeader{}, fmt.Errorf("frame of %d plain bytes, want 1 to %d", f.PlainBytes, MaxFramePlainBytes)
-	case f.Codec == CodecRaw && f.StoredBytes != f.PlainBytes, f.Codec != CodecRaw && f.StoredBytes >= f.PlainBytes:
+	case f.StoredBytes < 0, // where int has 32 bits
+		f.Codec == CodecRaw && f.StoredBytes != f.PlainBytes, f.Codec != CodecRaw && f.StoredBytes >= f.PlainBytes:
 		return FrameHeader{}, fmt.Errorf("frame stores %d bytes for %d plain bytes", f.StoredBytes, f.PlainBytes)
 	}
 	return f, nil
