@@ -309,6 +309,83 @@ func TestResolversNeedAMergeOrder(t *testing.T) {
 	wantFault(t, "pick", m.Validate(t.Context(), pick), FaultResolver, "but has no merge order")
 }
 
+// A block without a parent has no merge logic to run, so it is refused with or without an order.
+func TestFirstBlockCannotUseMergeLogic(t *testing.T) {
+	b := newTestLedger(t, 1)
+	order := b.signOrder(b.root, object.OrderMerge, b.ada, func(o *object.Order) { o.Source, o.Mode = b.root.ID, object.ModeResolve })
+	resolving := func(orders ...object.Hash) Block {
+		return b.altered(b.root, func(d *blockParts) {
+			d.header.MergeMode, d.header.Resolver = object.ModeResolve, object.Hash{9}
+			d.body.Orders = orders
+		})
+	}
+
+	b.validateCases(t, []faultCase{
+		{"without an order", resolving(), FaultOrderMissing, "no merge order"},
+		{"with an order", resolving(order), FaultOrderWindow, ""},
+	})
+}
+
+// newNetworkOfEdition3 returns a ledger with a network whose edition has system calls.
+func newNetworkOfEdition3(t *testing.T) *directoryLedger {
+	t.Helper()
+	w, _ := newNetwork(t)
+	w.commitChanges(directory.KnownEdition("ada", editions.Edition3))
+	w.Edition = editions.Edition3
+	return w
+}
+
+// markAsSystem turns a batch into a system batch.
+func markAsSystem(r *object.Batch) {
+	r.Extensions = []object.Extension{{ID: object.ExtensionSystem, Critical: true}}
+}
+
+func TestSystemBatchesCannotBeSubmitted(t *testing.T) {
+	w := newNetworkOfEdition3(t)
+	r := w.Rehearse(t.Context(), w.branch, w.root)
+
+	_, err := r.Admit(t.Context(), w.newBatch(w.ada, w.root, nil, put("a", num("n", 1))))
+	wantFault(t, "ordinary batch", err, "", "")
+	_, err = r.Admit(t.Context(), w.newBatch(w.ada, w.root, markAsSystem, put("a", num("n", 1))))
+	wantFault(t, "system batch", err, FaultSystem, "only the network makes system calls")
+}
+
+func TestSystemBatchesEnterOnlyBranchesOfANetwork(t *testing.T) {
+	const says = "only a branch of a network has system calls"
+	blockOn := func(b *testLedger) Block {
+		batch := b.newBatch(b.ada, b.root, markAsSystem, put("a", num("n", 1)))
+		return b.makeBlock(blockPlan{parent: &b.root, spans: []Span{{Batch: batch, Count: 1}}})
+	}
+	alone := newTestLedger(t, 1)
+	alone.Edition = editions.Edition3
+	wantFault(t, "no network", alone.Validate(t.Context(), blockOn(alone)), FaultSystem, says)
+
+	w := newNetworkOfEdition3(t)
+	wantFault(t, "branch of a network", w.Validate(t.Context(), blockOn(w.testLedger)), "", "")
+
+	specs, err := w.Directory.Specs(grant("cleo", directory.Write))
+	must.Do(t, err)
+	change := w.newBatch(w.ada, w.head, func(r *object.Batch) {
+		markAsSystem(r)
+		r.Scope = w.Directory.Genesis
+	}, specs...)
+	wantFault(t, "Directory of a network", w.Validate(t.Context(), w.blockOf(change)), FaultSystem, says)
+}
+
+func TestSystemBatchesCannotBePicked(t *testing.T) {
+	w := newNetworkOfEdition3(t)
+	pick := func(change func(*object.Batch)) Block {
+		batch := w.newBatch(w.ada, w.root, change, put("a", num("n", 1)))
+		order := w.signOrder(w.root, object.OrderPick, w.ada, withItems(object.Selection{Batch: batch.ID, Count: 1}))
+		return w.makeBlock(blockPlan{parent: &w.root, orders: []object.Hash{order}, spans: []Span{{Batch: batch, Order: 1, Count: 1}}})
+	}
+
+	w.validateCases(t, []faultCase{
+		{"ordinary batch", pick(nil), "", ""},
+		{"system batch", pick(markAsSystem), FaultSystem, "covers system calls"},
+	})
+}
+
 func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
 	b := newTestLedger(t, 1)
 	fork, ledger := *b, *b.Ledger
@@ -398,6 +475,21 @@ func TestLongLeavesCanBeCancelled(t *testing.T) {
 	err := b.executor(b.root, 1).Follow(ctx, []Span{{Batch: batch, Count: count}}, dtt.Serial(count))
 	if !errors.Is(err, context.Canceled) || runtime.runs == count {
 		t.Errorf("%d of %d transactions ran, error is %v", runtime.runs, count, err)
+	}
+}
+
+func TestLongLeavesOnTheShortPathCanBeCancelled(t *testing.T) {
+	const count = 1025 // a leaf checks its context every 1024 transactions
+	w := newPathComparer(t, editions.Latest)
+	spans := w.batchOf(insertRows("free", 0, count))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	w.Runtime = &cancellingRuntime{Runtime: w.counter, cancel: cancel}
+	w.counter.short.Store(0)
+
+	err := w.newExecutor(false).Follow(ctx, spans, dtt.Serial(count))
+	if runs := w.counter.short.Load(); !errors.Is(err, context.Canceled) || runs == 0 || runs == count {
+		t.Errorf("%d of %d transactions ran on the short path, error is %v", runs, count, err)
 	}
 }
 

@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/contract/vm"
 	"aergo/internal/test/must"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -21,6 +24,16 @@ func defineColumn(change func(*table.Column)) []table.Spec {
 	c := table.Column{Name: "n", Type: value.TypeInteger}
 	change(&c)
 	return []table.Spec{{Code: table.Define, Table: "t", Fields: []value.Field{c.Cell()}}}
+}
+
+// defineTable returns a transaction that sets fields of a table's schema.
+func defineTable(name string, fields ...value.Field) []table.Spec {
+	return []table.Spec{{Code: table.Define, Table: name, Fields: fields}}
+}
+
+// dropTable returns a transaction that marks a table as dropped, but leaves its rows.
+func dropTable(name string) []table.Spec {
+	return defineTable(name, value.Field{Name: table.DroppedField, Enc: value.AppendBool(nil, true)})
 }
 
 // newSides returns two branches of edition 2 that share a table t with a column n and a row r.
@@ -87,5 +100,40 @@ func TestMergeDropsAColumnWithAnOpenCell(t *testing.T) {
 	theirs.commit(defineColumn(func(c *table.Column) { c.Dropped = true }))
 	if _, res := ours.merge(theirs.head, object.ModeExclude); res.Applied == 0 {
 		t.Error("the drop was not applied")
+	}
+}
+
+// Table t refers to table p. Our drop of t conflicts with their new row, and --theirs can restore t only as
+// long as p exists.
+func TestMergeRefusesToRestoreATableWithoutItsParent(t *testing.T) {
+	b := newTestLedger(t)
+	b.Edition = editions.Edition3
+	b.Runtime = vm.Of(b.Edition)
+	withRule := func(name string, r rule.Rule) []table.Spec {
+		columns := []table.Column{{Name: "id", Type: value.TypeText}, {Name: "n", Type: value.TypeInteger, Position: 1}}
+		schema := table.Schema{Key: []string{"id"}, Columns: columns, Rules: []value.Field{r.Field()}}
+		return defineTable(name, schema.Fields()...)
+	}
+	ours := b.newBranch(1, b.root)
+	ours.commit(
+		withRule("p", rule.Rule{ID: "referenced", Kind: rule.Referenced}),
+		withRule("t", rule.Rule{ID: "parent", Kind: lang.RuleReferences, Columns: []string{"n"}, Table: "p"}))
+	theirs := b.newBranch(2, ours.head)
+	theirs.commit(put("r"))
+	ours.commit(dropTable("t"))
+	ours.merge(theirs.head, object.ModeExclude)
+
+	takeTheirs := func() error {
+		plan, err := NewPlan(t.Context(), b.Chain, b.Edition, ours.head, theirs.head)
+		must.Do(t, err)
+		plan.Reopen()
+		b.write(func(w store.Writer) { _, err = Merge(t.Context(), b.Ledger, w, plan, ours.request(object.ModeTheirs)) })
+		return err
+	}
+	must.Do(t, takeTheirs())
+
+	ours.commit(dropTable("p"))
+	if err := takeTheirs(); !errors.Is(err, ErrSchemaConflict) || !strings.Contains(err.Error(), "table t: it cannot be restored") {
+		t.Errorf("merge: %v; want a conflict because table t cannot be restored", err)
 	}
 }
