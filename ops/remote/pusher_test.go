@@ -2,6 +2,7 @@ package remote_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"aergo/branch"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -131,6 +133,62 @@ func TestWriterPushesAnErasedChangeAfterCommittingItAgain(t *testing.T) {
 	clone := f.world.Clone("hub", "later", "carol")
 	repotest.Verify(t, clone)
 	repotest.WantField(t, clone, "x", "note", `"last"`)
+}
+
+func TestWriterPushesAnErasedChangeAfterAmendingIt(t *testing.T) {
+	f := newForgery(t)
+	for _, note := range []string{"a secret", "first"} {
+		repotest.Apply(t, f.bob, fmt.Sprintf(`{"op":"put","table":"t","key":"x","fields":{"note":%q}}`, note))
+	}
+	repotest.Commit(t, f.bob, "notes")
+	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	must.Do(t, err)
+	if _, err := f.push(f.bob); !errors.Is(err, erase.ErrNotYours) {
+		t.Fatalf("the push ends with %v, want %v", err, erase.ErrNotYours)
+	}
+
+	repotest.Apply(t, f.bob, `{"op":"put","table":"t","key":"x","fields":{"note":"last"}}`)
+	_, err = f.bob.Amend(t.Context(), repo.CommitRequest{Message: "again"}, false)
+	must.Do(t, err)
+	_, err = f.push(f.bob)
+	must.Do(t, err)
+	clone := f.world.Clone("hub", "later", "carol")
+	repotest.Verify(t, clone)
+	repotest.WantField(t, clone, "x", "note", `"last"`)
+}
+
+// wantUnpublishedAfter checks that the hub refuses Bob's push with the given error, and that Bob can then
+// drop his commits, since they do not count as published.
+func (f forgery) wantUnpublishedAfter(refusal error) {
+	f.Helper()
+	if _, err := f.push(f.bob); !errors.Is(err, refusal) {
+		f.Fatalf("the push ends with %v, want %v", err, refusal)
+	}
+	_, err := f.bob.Reset(f.Context(), repo.ResetRequest{To: "origin/master"})
+	must.Do(f, err)
+}
+
+func TestPushRefusedForAnErasedValuePublishesNothing(t *testing.T) {
+	f := newForgery(t)
+	repotest.Apply(t, f.bob, `{"op":"put","table":"t","key":"y","fields":{"note":"beside it"}}`)
+	repotest.Commit(t, f.bob, "note")
+	f.commit(f.hub, "second")
+	_, err := f.hub.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	must.Do(t, err)
+
+	f.wantUnpublishedAfter(erase.ErrErased)
+}
+
+func TestPushRefusedForTooManyStepsPublishesNothing(t *testing.T) {
+	f := newForgery(t)
+	_, err := f.bob.SetContract(t.Context(), "bell", []byte("CREATE FUNCTION ring() AS EMIT ding(1); END;"))
+	must.Do(t, err)
+	_, err = f.bob.Call(t.Context(), repo.CallRequest{Call: table.Call{Contract: "bell", Function: "ring"}})
+	must.Do(t, err)
+	repotest.Commit(t, f.bob, "ring")
+	f.world.Change(f.hub, directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1}})
+
+	f.wantUnpublishedAfter(branch.ErrSteps)
 }
 
 func TestDaemonTakesTheErasureThatAPullHasSigned(t *testing.T) {
