@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 
 	"aergo/branch/conflicts"
@@ -26,12 +27,12 @@ func manyOpen(t *testing.T, n int) snapshot {
 // meteredNodes counts the nodes that are read, and fails every read once err is set.
 type meteredNodes struct {
 	state.NodeReader
-	reads int
+	reads atomic.Int64 // a cursor reads ahead in other goroutines
 	err   error
 }
 
 func (m *meteredNodes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	m.reads++
+	m.reads.Add(1)
 	if m.err != nil {
 		return nil, m.err
 	}
@@ -50,8 +51,8 @@ func TestALargeSetReadsOnlyTheRowsThatItIsAskedAbout(t *testing.T) {
 	k.SetRow("9", cellmerge.Row{})
 	wantEqual(t, "a decided row", [2]bool{k.Watches([]byte("9")), k.Row("9").Open != nil}, [2]bool{})
 	wantEqual(t, "edits", summarizeEdits(k.Edits()), "-cell-cell")
-	if nodes.reads > 40 {
-		t.Errorf("%d nodes were read", nodes.reads)
+	if n := nodes.reads.Load(); n > 40 {
+		t.Errorf("%d nodes were read", n)
 	}
 
 	wantEqual(t, "open rows, without the decided one", len(k.Rows()), 5000)
