@@ -103,6 +103,8 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil || s.Left == 0 {
 			return err
 		}
+		// The files must show the changes that did apply, although the command fails.
+		tables.New(a.App).WriteFiles(ctx, r)
 		return cli.WithHint(mergeStashHint(s), &partialStashError{s})
 	})
 }

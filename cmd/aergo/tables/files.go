@@ -197,8 +197,8 @@ var writesFiles = map[string]bool{
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
-// WriteFiles brings the working files up to date after a command. The command has succeeded, so a failure
-// here is only a note.
+// WriteFiles brings the working files up to date after a command. The command has made its changes, so a
+// failure here is only a note.
 func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 	if !writesFiles[a.CommandName] {
 		return
