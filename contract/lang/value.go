@@ -116,8 +116,8 @@ func (v Value) Int64(least, most int64) (int64, bool) {
 	return n, ok && n >= least && n <= most
 }
 
-// Int is [Value.Int64] for sizes and positions. The bounds must not depend on the size of int, or a call would
-// have different results on 32-bit and 64-bit processors.
+// Int is [Value.Int64] for sizes and positions. The bounds must not depend on the size of int, or a call
+// would have different results on 32-bit and 64-bit processors.
 func (v Value) Int(least, most int) (int, bool) {
 	n, ok := v.Int64(int64(least), int64(most))
 	return int(n), ok
