@@ -103,7 +103,9 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil || s.Left == 0 {
 			return err
 		}
-		// The files must show the changes that did apply, although the command fails.
+		// The files must show the changes that did apply, although the command fails. With --json, the error
+		// stays alone on standard error.
+		a.UI.Quiet = a.UI.Quiet || a.UI.JSON
 		tables.New(a.App).WriteFiles(ctx, r)
 		return cli.WithHint(mergeStashHint(s), &partialStashError{s})
 	})
