@@ -196,7 +196,8 @@ func trimBuiltin(fn func(s, set string) string) builtin {
 		set := " "
 		if len(args) > 1 {
 			set = args[1].Text()
-			if err := m.charge(len(args[0].Text()) * len(set) / bytesPerStep); err != nil {
+			steps := int64(len(args[0].Text())) * int64(len(set)) / bytesPerStep
+			if err := m.charge(int(min(steps, math.MaxInt/2))); err != nil {
 				return lang.Value{}, err
 			}
 		}
@@ -222,7 +223,7 @@ func replace(m *machine, args []lang.Value) (lang.Value, error) {
 	if err != nil || s[1] == "" {
 		return args[0], err
 	}
-	if n := strings.Count(s[0], s[1]); len(s[0])+n*(len(s[2])-len(s[1])) > maxTextBytes {
+	if n := int64(strings.Count(s[0], s[1])); int64(len(s[0]))+n*int64(len(s[2])-len(s[1])) > maxTextBytes {
 		return args[0], lang.Refuse("a text is longer than %d bytes", maxTextBytes)
 	}
 	return m.chargeLongText(lang.OfText(strings.ReplaceAll(s[0], s[1], s[2])))

@@ -155,7 +155,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	if err != nil {
 		return nil, err
 	}
-	if len(tuples)*len(remote.Columns) > MaxCells {
+	if int64(len(tuples))*int64(len(remote.Columns)) > MaxCells {
 		return nil, lang.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 

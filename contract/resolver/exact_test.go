@@ -198,3 +198,21 @@ func TestUnknownRulesAreRefused(t *testing.T) {
 		t.Errorf("a language of the future: %v", err)
 	}
 }
+
+// The product of two of these lengths does not fit into 32 bits.
+func TestRulesOnLongTextsReachTheLimits(t *testing.T) {
+	long := `{"v":"` + strings.Repeat("a", 50_000) + `"}`
+	for _, language := range []uint64{LanguageSQLite, LanguageExact} {
+		for source, want := range map[string]string{"trim(ours, ours)": "steps", "replace(ours, 'a', ours)": " bytes"} {
+			r, err := CompileIn(language, []byte(source))
+			if err != nil {
+				t.Fatalf("%s: %v", source, err)
+			}
+			s := r.NewSession()
+			got := formatAnswer(s.Resolve(t.Context(), cell(t, `{"v":"x"}`, long, `{"v":"z"}`)))
+			if err := s.Close(); err != nil || !strings.Contains(got, want) {
+				t.Errorf("%s in %v gives %.100s, %v; want a limit of %s", source, language, got, err, want)
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"bytes"
+	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -37,8 +38,8 @@ func runReplace(s *Session, ctx sqlite3.Context, args []datum) {
 		ctx.ResultText(text)
 		return
 	}
-	grown := len(text) + strings.Count(text, from)*(len(to)-len(from))
-	if grown > s.lengthBytes {
+	grown := int64(len(text)) + int64(strings.Count(text, from))*int64(len(to)-len(from))
+	if grown > int64(s.lengthBytes) {
 		ctx.ResultError(sqlite3.TOOBIG)
 		return
 	}
@@ -55,7 +56,8 @@ func trim(cut func(s, set string) string) func(*Session, sqlite3.Context, []datu
 			set = args[1].text()
 		}
 		text := args[0].text()
-		if len(set) > 1 && !s.charge(ctx, len(text)*len(set)/bytesPerStep) {
+		steps := int64(len(text)) * int64(len(set)) / bytesPerStep
+		if len(set) > 1 && !s.charge(ctx, int(min(steps, math.MaxInt/2))) {
 			return
 		}
 		ctx.ResultText(cut(text, set))

@@ -33,6 +33,16 @@ func TestGrowthAddsUpRowsAndTakesTheGreatestOfAField(t *testing.T) {
 	}
 }
 
+func TestGrowthDoesNotWrapAround(t *testing.T) {
+	var g execution.Growth
+	for range 4 {
+		g.Add(&execution.Access{Part: execution.PartRow, GrowBytes: 1 << 30})
+	}
+	if g.Bytes() < 1<<29 {
+		t.Errorf("the bound of 4 GiB is %d", g.Bytes())
+	}
+}
+
 func TestToldComesBackOrIsMalformed(t *testing.T) {
 	told := &execution.CallOutput{Answer: []byte{1}, Events: []execution.Event{{Contract: "c", Name: "paid", Values: [][]byte{{2}, {3}}}}}
 	data := told.Encode()

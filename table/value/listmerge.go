@@ -57,7 +57,7 @@ func diffLists(from, to [][]byte) (listChange, bool) {
 		tail++
 	}
 	a, b := from[head:len(from)-tail], to[head:len(to)-tail]
-	if len(a)*len(b) > maxListProduct {
+	if int64(len(a))*int64(len(b)) > maxListProduct {
 		return c, false
 	}
 	// common[i][j] is the length of the longest common subsequence of a[i:] and b[j:].

@@ -78,3 +78,11 @@ func TestMergeListsOfOneSide(t *testing.T) {
 		}
 	}
 }
+
+// The product of the lists' lengths does not fit into 32 bits.
+func TestMergeListsRefusesToAlignLongLists(t *testing.T) {
+	middle := strings.Repeat("m ", 50_000)
+	if _, ok := value.MergeLists(listOf("a "+middle+"z"), listOf("b "+middle+"y"), listOf("a "+middle+"z z")); ok {
+		t.Error("the lists were merged")
+	}
+}
