@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"math"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -45,6 +46,7 @@ func TestHeadsAreTheShortest(t *testing.T) {
 }
 
 func TestReaderRefuses(t *testing.T) {
+	longest := map[int]string{32: "5a7fffffff", 64: "5b7fffffffffffffff"}[strconv.IntSize]
 	uint := func(r *object.Reader) { r.Uint() }
 	bytes4 := func(r *object.Reader) { r.Bytes(4) }
 	text4 := func(r *object.Reader) { r.Text(4) }
@@ -83,7 +85,7 @@ func TestReaderRefuses(t *testing.T) {
 		{"bytes above the limit", "450000000000", bytes4, "5 bytes is above the limit of 4"},
 		{"bytes past the end", "42aa", bytes4, "runs past the end"},
 		{"endless bytes", "5bffffffffffffffff", func(r *object.Reader) { r.Bytes(math.MaxInt) }, "above the limit"},
-		{"longest bytes", "5b7fffffffffffffff", func(r *object.Reader) { r.Bytes(math.MaxInt) }, "runs past the end"},
+		{"longest bytes", longest, func(r *object.Reader) { r.Bytes(math.MaxInt) }, "runs past the end"},
 		{"text above the limit", "656161616161", text4, "5 bytes is above the limit of 4"},
 		{"lone continuation byte", "6180", text4, "not valid UTF-8"},
 		{"overlong slash", "62c0af", text4, "not valid UTF-8"},
