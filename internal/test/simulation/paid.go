@@ -101,10 +101,19 @@ func (w *world) readNetwork() networkView {
 	}
 
 	owner := w.actor(w.hub, 0)
-	branches := owner.execute("branch").output
+	// A term may end at any time, with a block on master. So the branches belong to a term only if it is the
+	// same before and after they are read.
+	readTerm := func() string { return owner.execute("get treasury_about 1 term").output }
+	var branches string
+	for b.term = readTerm(); ; {
+		before := b.term
+		branches, b.term = owner.execute("branch").output, readTerm()
+		if b.term == before {
+			break
+		}
+	}
 	b.master = regexp.MustCompile(`\{"name":"master"[^}]*}`).FindString(branches)
 	b.others = strings.Replace(branches, b.master, "", 1) + owner.execute("tag").output
-	b.term = owner.execute("get treasury_about 1 term").output
 	for _, name := range payers() {
 		var err error
 		b.tokens[name], err = strconv.Atoi(owner.execute("call treasury.funds " + name).field("result"))
