@@ -73,7 +73,7 @@ func (p *plan) findStuck(ctx context.Context, name string) (why, fix string) {
 
 	overdue := int64(p.c.NowMillis()) - maxUnrelayed.Milliseconds()
 	for _, s := range p.steps {
-		if sent := int64(s.Message.Int("sent_at")); sent == 0 || sent > overdue {
+		if sent := s.Message.Int("sent_at"); sent == 0 || sent > overdue {
 			continue
 		}
 		why = fmt.Sprintf("message %.8s is more than %.0f minutes old, and waits for ", s.Message.Text("id"), maxUnrelayed.Minutes())

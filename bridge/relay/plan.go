@@ -282,7 +282,7 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 	}
 
 	for n := row.Int("number") - 1; n > max(row.Int("number")-maxLookBack, 0); n-- {
-		found, err := readRows(ctx, from, message.Sent, row["link"], lang.OfInt(int64(n)))
+		found, err := readRows(ctx, from, message.Sent, row["link"], lang.OfInt(n))
 		if err != nil {
 			return err
 		}

@@ -122,8 +122,8 @@ func TestFollowRefusesHeaders(t *testing.T) {
 	check("another target", "not the expected one", func(f *fixture) { f.mine(1, miner.Easy-1) })
 	check("above the median", "", func(f *fixture) { f.mine(-4, miner.Easy) })
 	check("at the median", "not above the median", func(f *fixture) { f.mine(-5, miner.Easy) })
-	check("two hours ahead", "", func(f *fixture) { f.Millis = int64(block.Header(f.proof.Headers).Time()-7200) * 1000 })
-	check("further ahead", "two hours ahead", func(f *fixture) { f.Millis = int64(block.Header(f.proof.Headers).Time()-7201) * 1000 })
+	check("two hours ahead", "", func(f *fixture) { f.Millis = (block.Header(f.proof.Headers).Time() - 7200) * 1000 })
+	check("further ahead", "two hours ahead", func(f *fixture) { f.Millis = (block.Header(f.proof.Headers).Time() - 7201) * 1000 })
 	check("not witnessed", "have not passed", func(f *fixture) {
 		f.Do("appoint", "btc", []any{[]any{key.FromSeed([key.SeedSize]byte{1}).Public(), 1}})
 	})
