@@ -1,6 +1,7 @@
 package wal_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"slices"
 	"strings"
@@ -82,5 +83,18 @@ func TestOnlyDamageIsRepaired(t *testing.T) {
 	report, err := log.Repair(object.ErrLater, func(uint64, []byte) error { return nil })
 	if report != nil || !errors.Is(err, object.ErrLater) {
 		t.Errorf("report is %+v, error is %v, want %v", report, err, object.ErrLater)
+	}
+}
+
+// A length of 2 GiB or more is negative where int has 32 bits.
+func TestSalvageSkipsAnImpossibleLength(t *testing.T) {
+	frame := wal.Append(nil, wal.Record(1, 1))
+	for _, length := range []uint32{0x7fffffff, 0xffff0000} {
+		damaged := slices.Clone(frame)
+		binary.BigEndian.PutUint32(damaged, length)
+		frames, bits, lostBytes := wal.Salvage(slices.Concat(damaged, frame))
+		if len(frames) != 1 || !slices.Equal(frames[0], frame) || bits != 0 || lostBytes != int64(len(damaged)) {
+			t.Errorf("length %#x: frames are %x, with %d bits fixed and %d bytes lost", length, frames, bits, lostBytes)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"testing"
@@ -42,6 +43,14 @@ func TestMissingFeaturesAreRefused(t *testing.T) {
 		"SELECT DISTINCT id FROM people WHERE id = 1 GROUP BY CUBE (id, name)",
 	} {
 		s.check(t, sql, "ERROR 0A000")
+	}
+}
+
+func TestLargestFrameOffsetCoversThePartition(t *testing.T) {
+	s := newStore(t)
+	for _, unit := range []string{"ROWS", "GROUPS"} {
+		frame := fmt.Sprintf("%s BETWEEN %d PRECEDING AND %[2]d FOLLOWING", unit, int64(math.MaxInt64))
+		s.check(t, "SELECT sum(n) OVER (ORDER BY n "+frame+") FROM generate_series(1, 3) n", "6; 6; 6")
 	}
 }
 
