@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -69,6 +70,30 @@ func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
 	err := b.Validate(t.Context(), b.makeBlock(merge(first, second)))
 	if err == nil || !strings.Contains(err.Error(), "no merger of edition 2") {
 		t.Errorf("without a merger: error is %v", err)
+	}
+}
+
+// From edition 3 on, a merge may give up a revert that its source has never seen.
+func TestMergeDropsATransactionOfItsTarget(t *testing.T) {
+	for edition, fault := range map[uint64]Fault{editions.Edition2: FaultOrderItems, editions.Edition3: ""} {
+		b := newTestLedger(t, 1)
+		b.Edition = edition
+		target, ours := b.commitOn(object.Hash{1}, b.root, b.ada, put("a", num("n", 1)))
+		source, theirs := b.commitOn(object.Hash{2}, b.root, b.ada, put("b", num("n", 1)))
+		_, other := b.commitOn(object.Hash{3}, b.root, b.ada, put("c", num("n", 1)))
+		order := b.signOrder(target, object.OrderMerge, b.ada, withSource(source))
+		incoming := Span{Batch: theirs, Order: 1, Count: 1, Merged: true}
+		dropping := func(batch Batch) []Span {
+			return []Span{incoming, {Batch: batch, Order: 1, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped}}
+		}
+		merge := func(spans []Span) blockPlan {
+			return blockPlan{parent: &target, orders: []object.Hash{order}, spans: spans}
+		}
+		b.validateMerges(t, []mergerCase{
+			{"as the merger says", merge(dropping(ours)), fixedMerger{Spans: dropping(ours)}, fault, ""},
+			{"against the merger", merge(dropping(ours)), fixedMerger{Spans: []Span{incoming}}, cmp.Or(fault, FaultDecided), ""},
+			{"of neither side", merge(dropping(other)), fixedMerger{Spans: dropping(other)}, FaultOrderItems, "not covered"},
+		})
 	}
 }
 

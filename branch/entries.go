@@ -205,11 +205,18 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 // coveredByOrder returns the transactions of batch that one of the block's signed orders lets in, as
 // ascending runs. Orders are numbered from 1. A pick, replay or drop names its transactions. A merge covers
 // the transactions that have a verdict on its source, and the runs carry these verdicts.
+//
+// From edition 3 on, a merge may drop a repeated revert that only its target has, so it also covers the
+// target's transactions. reconcileAndCheck later refuses all but the transactions that the Merger lists.
 func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object.Run {
-	if a.orders[number-1].Kind == object.OrderMerge {
+	switch {
+	case a.orders[number-1].Kind != object.OrderMerge:
+		return a.orderRuns[number-1][batch.ID]
+	case len(batch.decided) > 0 && editions.Of(a.edition).MarkedReverts:
+		return runset.Merge(batch.decided, batch.source)
+	default:
 		return batch.source
 	}
-	return a.orderRuns[number-1][batch.ID]
 }
 
 // checkUndecided fails if a transaction of runs already has a verdict in have. Both lists must be ascending.

@@ -40,13 +40,7 @@ func (b revertBranch) isInEffect(t *testing.T) bool {
 func TestHistoriesOfReverts(t *testing.T) {
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
 		r, p := rand.New(rand.NewPCG(seed, 0)), newRepoSubject(t)
-		add := func(row, n int) historycheck.Act {
-			return historycheck.Act{Kind: historycheck.Add, Row: row, Field: historycheck.Number, Value: n}
-		}
-		start := revertBranch{View: p.Do(p.Start(), 1, []historycheck.Act{add(0, 1), add(1, -1)})}
-		for tx := range p.txs {
-			start.reverts = append(start.reverts, tx.Batch)
-		}
+		start := p.startReverts()
 		heads := []revertBranch{start, start, start}
 
 		for step := range 24 {
@@ -55,7 +49,7 @@ func TestHistoriesOfReverts(t *testing.T) {
 			case what < 4:
 				*b = p.mergeReverts(*b, heads[r.IntN(len(heads))])
 			case what < 5:
-				b.View, b.others = p.Do(b.View, 2+step, []historycheck.Act{add(0, 2<<step)}), b.others|2<<step
+				b.View, b.others = p.Do(b.View, 2+step, []historycheck.Act{addition(0, 2<<step)}), b.others|2<<step
 			default:
 				*b = p.revertOne(*b, r.IntN(len(b.reverts)))
 			}
@@ -70,6 +64,37 @@ func TestHistoriesOfReverts(t *testing.T) {
 		_, err := p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
 		p.must(err)
 	})
+}
+
+// The last merge finds the transfer restored twice. The source brings no restoring revert, so the merge gives
+// up a revert that the source has never seen. Validators must accept its block.
+func TestMergeGivesUpARevertOfItsTarget(t *testing.T) {
+	p := newRepoSubject(t)
+	start := p.startReverts()
+	ann, ben := p.revertOne(start, 0), p.revertOne(start, 0)
+	cyd := p.revertOne(ann, 1)
+	ann = p.mergeReverts(ann, ben)
+	ben = p.revertOne(p.mergeReverts(ben, cyd), 1)
+	cyd = p.mergeReverts(cyd, ann)
+
+	if !p.mergeReverts(ben, cyd).isInEffect(t) {
+		t.Error("the transfer is not in effect, although both of its reverts were reverted")
+	}
+	_, err := p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+	p.must(err)
+}
+
+func addition(row, n int) historycheck.Act {
+	return historycheck.Act{Kind: historycheck.Add, Row: row, Field: historycheck.Number, Value: n}
+}
+
+// startReverts returns a branch that has the original transfer.
+func (p *repoSubject) startReverts() revertBranch {
+	start := revertBranch{View: p.Do(p.Start(), 1, []historycheck.Act{addition(0, 1), addition(1, -1)})}
+	for tx := range p.txs {
+		start.reverts = append(start.reverts, tx.Batch)
+	}
+	return start
 }
 
 func (p *repoSubject) mergeReverts(ours, theirs revertBranch) revertBranch {
