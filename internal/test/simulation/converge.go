@@ -37,13 +37,16 @@ func (w *world) converge() {
 	}
 	owner.catchUp()
 	owner.catchUp() // merging the push at the hub may have opened more conflicts than the pull did
+	wasListOpen := owner.view.isOpen(keyList)
 	owner.decideForAll(team)
 
 	// Two kinds of conflict can outlive the owner's decisions. A dropped call stays applied on a branch where
-	// it has run, and a schema cell is reopened by a conflicting edit that the owner did not have.
+	// it has run, and a schema cell is reopened by a conflicting edit that the owner did not have. A third
+	// kind can be new: a merge does not copy a joined list that a call may have written.
 	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
 	for _, a := range team {
-		if a.view.hasWaitingCall() || slices.ContainsFunc(a.view.conflicts, ofSchema) {
+		isListSplit := !wasListOpen && a.view.isOpen(keyList)
+		if a.view.hasWaitingCall() || slices.ContainsFunc(a.view.conflicts, ofSchema) || isListSplit {
 			a.decideForAll(append([]*actor{a}, team...))
 		}
 	}
