@@ -280,13 +280,18 @@ func TestHistoriesBesideAnIndexOfWaitingTransactions(t *testing.T) {
 }
 
 // describeView formats a view as text. It sorts the listed values of each cell, because their order depends
-// on hashes.
+// on hashes. So does the first value in a hidden row, if neither side of a merge had the row.
 func describeView(v *historycheck.View) string {
 	var cells [][]int
 	for _, row := range v.Cells {
-		for _, cell := range row {
+		isHidden := row[0][0] == historycheck.Absent // the first cell is the row's existence
+		for i, cell := range row {
 			sorted := slices.Clone(cell)
-			slices.Sort(sorted[min(1, len(sorted)):])
+			if isHidden && i > 0 {
+				slices.Sort(sorted)
+			} else {
+				slices.Sort(sorted[min(1, len(sorted)):])
+			}
 			cells = append(cells, sorted)
 		}
 	}
