@@ -135,7 +135,9 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 			return err
 		}
 	}
-	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); errors.Is(err, erase.ErrNotYours) {
+		return hint.With(err, "every push from this clone sends that tag; run aergo clone again, and make your changes there")
+	} else if err != nil {
 		return err
 	}
 	if err := erase.CheckPushed(ctx, r, rc.Ledger, rc.blocks, req.Tags); err != nil {
