@@ -34,6 +34,8 @@ import (
 var (
 	// ErrIncomplete is returned for a file that is not an archive, or is a truncated archive.
 	ErrIncomplete = problem.New("archive.incomplete", "not a complete backup or bundle")
+	// ErrNoManifest is the ErrIncomplete of a valid tar file, which another program may have written.
+	ErrNoManifest = fmt.Errorf("%w: it has no manifest", ErrIncomplete)
 	// ErrDamaged is returned if a file in an archive does not match the manifest.
 	ErrDamaged = problem.New("archive.damaged", "damaged archive")
 	// ErrTaken is returned if writing an archive would overwrite a file that is not an archive.
@@ -56,7 +58,28 @@ type Manifest struct {
 	Kind    string    `json:"kind"` // backup or bundle
 	Made    time.Time `json:"made"`
 	Files   []Entry   `json:"files"`
-	IsNode  bool      `json:"node,omitempty"` // the archive is of a network node; unset by earlier releases
+	IsNode  bool      `json:"node,omitempty"`  // the archive is of a network node; unset by earlier releases
+	Origin  Origin    `json:"origin,omitzero"` // unset before version 0.5
+}
+
+// Origin identifies the repository or host of which an archive is a backup.
+type Origin struct {
+	ID   string `json:"id"`             // survives moving, copying and restoring
+	Path string `json:"path,omitempty"` // tells copies apart
+}
+
+// Continues reports whether o is a later state of earlier, so that its backups may replace those of earlier.
+// A folder that has moved continues its old self, but a copy does not while the original exists.
+func (o Origin) Continues(earlier Origin) bool {
+	if o.ID != earlier.ID {
+		return false
+	}
+	original, err := os.Stat(earlier.Path)
+	if o.Path == earlier.Path || errors.Is(err, os.ErrNotExist) {
+		return true
+	}
+	own, err := os.Stat(o.Path)
+	return err == nil && os.SameFile(own, original)
 }
 
 // Entry is a file of the repository.
@@ -152,11 +175,18 @@ func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes
 // MarkAsNode records that the archive is of a network's node, by setting Manifest.IsNode.
 func (w *Writer) MarkAsNode() { w.manifest.IsNode = true }
 
+// SetOrigin sets Manifest.Origin.
+func (w *Writer) SetOrigin(o Origin) { w.manifest.Origin = o }
+
 // AddReference adds to the manifest a file that is stored outside the archive.
 func (w *Writer) AddReference(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
 
 // Close writes the manifest, syncs the archive and gives it its final name.
-func (w *Writer) Close() error {
+func (w *Writer) Close() error { return w.CloseChecked(func(string) error { return nil }) }
+
+// CloseChecked is like Close, but first calls check with the archive's temporary name. If check fails, the
+// archive is discarded, and an earlier archive of the same name stays.
+func (w *Writer) CloseChecked(check func(name string) error) error {
 	data, err := json.Marshal(w.manifest)
 	if err != nil {
 		return err
@@ -168,7 +198,10 @@ func (w *Writer) Close() error {
 	if err == nil {
 		err = w.tar.Close()
 	}
-	return durable.Install(w.fs, w.name+partSuffix, w.name, durable.Close(w.file, err))
+	if err = durable.Close(w.file, err); err == nil {
+		err = check(w.name + partSuffix)
+	}
+	return durable.Install(w.fs, w.name+partSuffix, w.name, err)
 }
 
 // Abort removes an archive that is not complete.
@@ -206,7 +239,7 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 		}
 	}
 	if manifest == nil {
-		return nil, fmt.Errorf("%s: %w: it has no manifest", name, ErrIncomplete)
+		return nil, fmt.Errorf("%s: %w", name, ErrNoManifest)
 	}
 	if err := json.NewDecoder(bytes.NewReader(manifest)).Decode(&out.Manifest); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", name, ErrDamaged, err)

@@ -56,7 +56,7 @@ func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 
 // ToFolder adds a backup of a repository to a folder of earlier backups. It copies only the packs that are
 // missing or damaged there. keep is the number of intact backups to retain: ToFolder keeps that many of the
-// newest, and removes all older backups. If keep is 0, it removes none.
+// newest, and removes the repository's older backups. If keep is 0, it removes none.
 func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Result, error) {
 	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
@@ -72,6 +72,10 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 		if err != nil {
 			return Result{}, err
 		}
+		if kind := before.Manifest.Kind; kind != Kind && n == numbers[len(numbers)-1] {
+			return Result{}, hint.With(fmt.Errorf("the folder holds a %s: %w", kind, archive.ErrTaken),
+				"give the repository a folder of its own: aergo backup DIR/")
+		}
 		for _, e := range before.Manifest.Files {
 			if e.Beside != "" {
 				c.earlier[e.Beside] = sharedPack{before, e}
@@ -82,7 +86,7 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 		return c.out, err
 	}
 	if keep > 0 {
-		c.out.Removed, err = prune(fs, keep, &c.verifier)
+		c.out.Removed, err = c.prune(keep)
 	}
 	return c.out, err
 }
@@ -120,6 +124,7 @@ func (j *backupJob) run(ctx context.Context) error {
 	if j.to, err = archive.Create(j.fs, j.out.Archive, Kind, j.repo.Opts.Clock()); err != nil {
 		return err
 	}
+	j.to.SetOrigin(j.origin())
 	if j.repo.Config().Network {
 		j.to.MarkAsNode()
 	}
@@ -136,13 +141,7 @@ func (j *backupJob) run(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, j.to.Abort())
 	}
-	if err := j.to.Close(); err != nil {
-		return err
-	}
-	if err := j.verify(ctx); err != nil {
-		return errors.Join(err, j.fs.Remove(j.out.Archive))
-	}
-	return nil
+	return j.to.CloseChecked(func(name string) error { return j.verify(ctx, name) })
 }
 
 // snapshot locks the repository, and copies the small files and the pack that is still growing. It opens the
@@ -360,8 +359,8 @@ func (j *backupJob) copyPack(p openPack) error {
 
 // verify reads the backup back, checks the hash of every object in the newly copied packs, and checks that no
 // object is missing.
-func (j *backupJob) verify(ctx context.Context) error {
-	all, err := archive.Open(j.fs, j.out.Archive)
+func (j *backupJob) verify(ctx context.Context, name string) error {
+	all, err := archive.Open(j.fs, name)
 	if err != nil {
 		return err
 	}
@@ -413,8 +412,16 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 	var out []string
 	for _, info := range infos {
 		name := path.Join(folder, info.Name())
+		if isExcluded(name) {
+			continue
+		}
+		if info.Mode()&os.ModeSymlink != 0 {
+			if info, err = fs.Stat(name); err != nil {
+				return nil, err
+			}
+		}
+
 		switch {
-		case isExcluded(name):
 		case info.IsDir():
 			below, err := listFiles(fs, name)
 			if err != nil {

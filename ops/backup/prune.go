@@ -1,57 +1,86 @@
 package backup
 
 import (
+	"errors"
 	"os"
 	"path"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/object"
 )
 
-// prune retains the newest intact backups in a folder, as many as keep says, and removes all older backups. A
-// damaged backup does not count, so that it never takes the place of a backup that can be restored.
-func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed int, err error) {
-	numbers, err := archive.SeriesNumbers(fs)
+// OriginID returns the archive.Origin.ID of a repository. Each clone has its own. It is hashed because the
+// manifest is not encrypted.
+func OriginID(c plumbing.Config) string { return object.Sum(c.Directory[:]).String() }
+
+func (j *backupJob) origin() archive.Origin {
+	return archive.Origin{ID: OriginID(j.repo.Config()), Path: j.repo.FS.Root()}
+}
+
+// ReadOrigin returns the origin of a repository's backup, which is zero if it is unknown. keys are needed
+// only for encrypted backups from before version 0.5.
+func ReadOrigin(a *archive.Folder, keys *key.Keyring) archive.Origin {
+	if a.Manifest.Origin.ID != "" || a.Manifest.Kind != Kind {
+		return a.Manifest.Origin
+	}
+	_, config, err := plumbing.Unlock(a, keys)
+	if err != nil {
+		return archive.Origin{}
+	}
+	return archive.Origin{ID: OriginID(config)}
+}
+
+// prune retains the repository's newest intact backups, as many as keep says, and removes its older backups.
+// A damaged backup does not count, so that it never takes the place of a backup that can be restored.
+func (j *backupJob) prune(keep int) (removed int, err error) {
+	numbers, err := archive.SeriesNumbers(j.fs)
 	if err != nil {
 		return 0, err
 	}
-	if len(numbers) <= keep {
-		return RemoveBefore(fs, "")
+
+	var obsolete, foreign []string
+	for _, n := range slices.Backward(numbers) {
+		name := archive.SeriesName(n)
+		a, err := archive.Open(j.fs, name)
+		switch {
+		case err != nil && !archive.IsBroken(err):
+			return 0, err
+		case errors.Is(err, archive.ErrNoManifest), err == nil && !j.origin().Continues(ReadOrigin(a, j.repo.Opts.Keys)):
+			foreign = append(foreign, name)
+		case keep == 0:
+			obsolete = append(obsolete, name)
+		case err == nil && len(numbers) > keep:
+			if err := j.verifier.Verify(a); err == nil {
+				keep--
+			} else if !archive.IsBroken(err) {
+				return 0, err
+			}
+		}
 	}
 
-	for _, n := range slices.Backward(numbers) {
-		a, err := archive.Open(fs, archive.SeriesName(n))
-		if err == nil {
-			err = verifier.Verify(a)
-		}
-		if archive.IsBroken(err) {
-			continue
-		}
-		if err != nil {
-			return 0, err
-		}
-		keep--
-		if keep == 0 {
-			return RemoveBefore(fs, archive.SeriesName(n))
-		}
+	if len(foreign) > 0 {
+		j.repo.Opts.Note("kept the files that are not backups of this repository: " + strings.Join(foreign, ", "))
 	}
-	return RemoveBefore(fs, "")
+	return Remove(j.fs, func(name string) bool { return slices.Contains(obsolete, name) })
 }
 
-// RemoveBefore removes the backups in a folder that are older than the archive named oldest, and the packs
-// that the remaining backups do not need.
-func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
+// Remove removes the obsolete backups in a folder, and the packs that the remaining backups do not need.
+func Remove(fs billy.Filesystem, isObsolete func(name string) bool) (removed int, err error) {
 	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
 		return 0, err
 	}
 	needed := map[string]bool{}
 	for _, n := range numbers {
-		if archive.SeriesName(n) < oldest {
+		if isObsolete(archive.SeriesName(n)) {
 			if err := fs.Remove(archive.SeriesName(n)); err != nil {
 				return removed, err
 			}
@@ -74,6 +103,7 @@ func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
 
 // removePacks removes the packs of a folder of backups that are not needed.
 func removePacks(fs billy.Filesystem, needed map[string]bool) error {
+	packName := regexp.MustCompile(`-[0-9a-f]{16}-[0-9]+(\.part)?$`) // see copyPack; other files are the user's
 	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
 		infos, err := durable.List(fs, folder)
 		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
@@ -81,7 +111,7 @@ func removePacks(fs billy.Filesystem, needed map[string]bool) error {
 		}
 		for _, info := range infos {
 			name := path.Join(folder, info.Name())
-			if needed[name] {
+			if needed[name] || !packName.MatchString(name) {
 				continue
 			}
 			if err := fs.Remove(name); err != nil {

@@ -134,7 +134,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 		err = d.start(ctx)
 	}
 	if err == nil {
-		names, err = d.repositories.Names()
+		names, err = d.repositories.Scan(func(line string) { d.log.Warn(line) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.close(context.WithoutCancel(ctx)))

@@ -15,7 +15,11 @@ import (
 
 // HostAt returns the hostcrypt.Host for a root, from which the state of its encryption can be read.
 func HostAt(root string, options func(folder string) (repo.Options, error)) (hostcrypt.Host, error) {
-	names, err := NewRepositories(root, 1, options).Names()
+	names, err := NewRepositories(root, 1, options).Scan(func(line string) {
+		if opts, err := options(root); err == nil && opts.Note != nil {
+			opts.Note(line)
+		}
+	})
 	return hostcrypt.Host{Root: root, Names: names, Options: options}, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/transfer"
+	"aergo/ops/plumbing"
 	"aergo/ops/remotebranch"
 	"aergo/ops/rewrite"
 	"aergo/repo"
@@ -24,6 +25,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
 	"aergo/server/daemon/service"
+	"aergo/server/hostbackup"
 	"aergo/server/provision"
 )
 
@@ -72,6 +74,12 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 	trash = filepath.Join(trash, rand.Text())
 	defer func() { _ = os.RemoveAll(trash) }()
 
+	keys, err := h.Keys()
+	if err != nil {
+		return err
+	}
+	_, config, _ := plumbing.Unlock(durable.Disk(folder), keys) // if it is unreadable, the last backup stays
+
 	err = repositories.whileClosed(ctx, name, func() error {
 		if err := announce(); err != nil {
 			return err
@@ -90,6 +98,9 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 
 	for at := name; at != "."; at = path.Dir(at) {
 		_ = os.Remove(filepath.Join(h.Root(), filepath.FromSlash(at))) // fails harmlessly if the folder is not empty
+	}
+	if err := hostbackup.RecordRemoval(h.Root(), name, config); err != nil {
+		h.Log().Warn("the repository's last backup will not expire", "repository", name, "error", err.Error())
 	}
 	service.ReportMove(ctx, h, name, newName)
 	return nil

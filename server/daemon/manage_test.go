@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
@@ -18,6 +19,7 @@ import (
 	"aergo/repo/lock"
 	"aergo/server/audit"
 	"aergo/server/daemon/service"
+	"aergo/server/hostbackup"
 	"aergo/server/notify/outbox"
 	"aergo/server/retention"
 )
@@ -202,4 +204,22 @@ func TestPrunedDelegates(t *testing.T) {
 		repotest.Sound(t, at(name))
 	}
 	l.push(l.names...)
+}
+
+func TestBackupsOfDeletedRepositoryExpire(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.start(nil)
+	host, backups := hostbackup.Host{Root: w.root, Home: t.TempDir(), Repositories: d.hosting}, t.TempDir()
+	must.Do(t, hostbackup.RecordDaemon(t.Context(), host))
+	_, err := hostbackup.Make(t.Context(), host, backups, 1, time.Now())
+	must.Do(t, err)
+
+	must.Do(t, d.hosting.Move(t.Context(), "shop", "", func() error { return nil }))
+	_, err = hostbackup.Make(t.Context(), host, backups, 1, time.Now())
+	must.Do(t, err)
+	if _, err := os.Stat(filepath.Join(backups, "repositories", "shop", ".backups")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the backups stay: %v", err)
+	}
 }

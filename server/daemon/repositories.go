@@ -62,31 +62,44 @@ func NewRepositories(root string, limit int, options func(folder string) (repo.O
 	return &Repositories{root: root, options: options, limit: limit, open: map[string]*openRepo{}, closing: map[string]bool{}}
 }
 
-// Names returns the names of all repositories, sorted. Unreadable folders are skipped.
-func (r *Repositories) Names() ([]string, error) {
+// Names returns the names of all repositories, sorted.
+func (r *Repositories) Names() ([]string, error) { return r.Scan(nil) }
+
+// Scan is like Names, and calls warn, unless it is nil, for each place that may hide repositories: an
+// unreadable folder, or a symbolic link below the root. The root itself may be a link.
+func (r *Repositories) Scan(warn func(string)) ([]string, error) {
 	var names []string
-	err := filepath.WalkDir(r.root, func(at string, d fs.DirEntry, err error) error {
-		if at == r.root {
+	root := os.DirFS(r.root)
+	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
+		if name == "." {
 			return err
 		}
-		if err != nil || !d.IsDir() {
-			return nil // unreadable, or removed meanwhile
-		}
-		name, err := filepath.Rel(r.root, at)
-		if err != nil {
-			return err
-		}
-		name = filepath.ToSlash(name)
-		if transfer.CheckRepository(name) != nil {
-			return filepath.SkipDir
-		}
-		if _, err := r.folder(name); err == nil {
-			names = append(names, name)
+
+		isValid := transfer.CheckRepository(name) == nil
+		switch {
+		case err != nil:
+			if warn != nil && !errors.Is(err, fs.ErrNotExist) {
+				warn(fmt.Sprintf("skipped the folder %s: %v", name, err))
+			}
+		case d.Type() == fs.ModeSymlink && warn != nil && (isValid || d.Name() == repositoryFolder):
+			if target, err := fs.Stat(root, name); err != nil || target.IsDir() {
+				warn(fmt.Sprintf("skipped %s: symbolic links below the root are not followed", name))
+			}
+		case !d.IsDir():
+		case !isValid:
+			return fs.SkipDir
+		default:
+			if _, err := r.folder(name); err == nil {
+				names = append(names, name)
+			}
 		}
 		return nil
 	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.root, err)
+	}
 	slices.Sort(names)
-	return names, err
+	return names, nil
 }
 
 // folder returns the path of a repository's folder. The error wraps repo.ErrNoRepository if there is no such

@@ -79,7 +79,8 @@ func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Regist
 // keySet is the keys in a backup.
 type keySet struct {
 	home    map[string]key.Public // by name; unreadable keys are omitted
-	peerErr error                 // error from reading the daemon's peer key
+	peer    peer.Identity
+	peerErr error // error from reading the daemon's peer key
 }
 
 // readKeys checks the files in a host's archive, and returns the keys that a restored host would find.
@@ -98,7 +99,7 @@ func (c *backupJob) readKeys(ctx context.Context, hostArchive *archive.Folder) (
 	}
 
 	set := keySet{home: map[string]key.Public{}}
-	_, set.peerErr = peer.ReadIdentity(c.cipher.WrapMixed(daemonKeys), peerKeyFile)
+	set.peer, set.peerErr = peer.ReadIdentity(c.cipher.WrapMixed(daemonKeys), peerKeyFile)
 	ring := key.NewKeyring(homeKeys)
 	names, err := ring.List(ctx)
 	for _, name := range names {

@@ -49,7 +49,7 @@ type Backup struct {
 }
 
 // Make adds a backup of a host to a folder, which it creates if needed. keep is the number of restorable
-// backups to retain: Make removes all older backups, unless keep is 0. It fails rather than make a backup
+// backups to retain: Make prunes older backups, unless keep is 0. It fails rather than make a backup
 // from which the host could not be restored with its keys.
 //
 // If a repository cannot be copied, the other repositories are still copied. The backup then refers to that
@@ -82,19 +82,18 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 		return Backup{}, err
 	}
 
-	// Until it is checked, the archive has a temporary name instead of the next backup number, so that no
-	// restore uses it.
-	disk := durable.Disk(into)
-	if c.writer, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
+	if c.writer, err = archive.Create(durable.Disk(into), name, Kind, now); err != nil {
 		return Backup{}, err
 	}
 	if err := c.run(ctx); err != nil {
 		return Backup{}, errors.Join(err, c.writer.Abort())
 	}
-	if err := c.writer.Close(); err != nil {
-		return Backup{}, err
+	c.origin.Path = h.Root
+	if id, err := peer.ReadIdentity(c.cipher.WrapMixed(durable.Disk(filepath.Join(h.Root, daemonFolder))), peerKeyFile); err == nil {
+		c.origin.ID = id.String() // checkKeys reports an unreadable key
 	}
-	if err := durable.Install(disk, uncheckedFile, name, c.check(ctx, earlier)); err != nil {
+	c.writer.SetOrigin(c.origin)
+	if err := c.writer.CloseChecked(func(name string) error { return c.check(ctx, name, earlier) }); err != nil {
 		return Backup{}, err
 	}
 
@@ -108,12 +107,9 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 	return c.result, durable.Replace(durable.Disk(filepath.Join(h.Root, daemonFolder)), doneFile, []byte(now.UTC().Format(doneLayout)), 0o600)
 }
 
-// uncheckedFile is the temporary name of a new host archive until it has been checked.
-const uncheckedFile = "unchecked"
-
 // check reads the new archive back, and checks its keys.
-func (c *backupJob) check(ctx context.Context, earlier keySet) error {
-	hostArchive, _, err := openArchive(c.dest, uncheckedFile)
+func (c *backupJob) check(ctx context.Context, name string, earlier keySet) error {
+	hostArchive, _, err := openArchive(c.dest, name)
 	if err != nil {
 		return err
 	}
@@ -165,6 +161,7 @@ type backupJob struct {
 	Host
 	dest     string
 	writer   *archive.Writer
+	origin   archive.Origin // its ID is the daemon's peer ID, and empty before the first start
 	index    index
 	result   Backup
 	repoErrs error // errors of the repositories that could not be copied
@@ -233,8 +230,14 @@ func (c *backupJob) add(name string, data []byte) error {
 func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) error {
 	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		at := filepath.Join(top, filepath.FromSlash(name))
-		if err == nil && d.IsDir() && name != "." && skip != nil && skip(at) {
+		isSkipped := name != "." && skip != nil && skip(at)
+		if err == nil && d.IsDir() && isSkipped {
 			return fs.SkipDir
+		}
+		if err == nil && d.Type() == fs.ModeSymlink && !isSkipped {
+			if target, err := os.Stat(at); err == nil && target.IsDir() {
+				return c.copyTree(path.Join(part, name), at, skip)
+			}
 		}
 		if err == nil && path.Base(name) != "lock" {
 			err = c.copyFile(path.Join(part, name), at)
@@ -344,6 +347,10 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (entry Repo
 	}
 	err = c.Repositories.Peek(ctx, name, func(r *repo.Repo) error {
 		if err := requireKey(r); err != nil {
+			return err
+		}
+		// The repository may have been deleted and brought back.
+		if err := os.Remove(removalFile(c.Root, source{name, backup.OriginID(r.Inside().Config())})); ignoreBroken(err) != nil {
 			return err
 		}
 		made, err := backup.ToFolder(ctx, r.Inside(), durable.Disk(series), 0)

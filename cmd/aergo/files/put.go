@@ -147,7 +147,8 @@ func (a Commands) pack(ctx context.Context, p *filetable.Packer, sources []sourc
 			}
 			continue
 		}
-		err := filepath.WalkDir(s.from, func(name string, entry fs.DirEntry, err error) error {
+		// With the separator, the folder itself may be a symbolic link.
+		err := filepath.WalkDir(s.from+string(filepath.Separator), func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}

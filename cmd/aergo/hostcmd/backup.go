@@ -54,15 +54,14 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 	if err != nil {
 		return err
 	}
-	if below, err := filepath.Rel(h.Root, into); err == nil && filepath.IsLocal(below) {
+	if below, err := filepath.Rel(resolveLinks(h.Root), resolveLinks(into)); err == nil && filepath.IsLocal(below) {
 		return cli.Usagef("choose a place outside it, as in aergo daemon backup /var/backups/aergo",
 			"backup: %s is inside the folder that the daemon serves, and would be lost with it", typed)
 	}
 
 	what := hostbackup.Host{
-		Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Keys: h.user.Keys(), Settings: h.Settings, Repositories: h,
+		Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Keys: h.user.Keys(), Settings: h.Settings, Repositories: h, Note: h.note,
 	}
-	what.Note = func(text string) { a.UI.Note("%s", ui.Clean(text)) }
 	made, err := hostbackup.Make(ctx, what, filepath.Clean(into), keep, a.Now())
 	count := cli.Count(made.Repositories, "repository", "repositories")
 	if err != nil {
@@ -73,6 +72,18 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 	}
 	return a.UI.Result(made, "Copied and checked the host and %s, %s, %s of it new, into %s\n",
 		count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
+}
+
+// resolveLinks follows the symbolic links in the part of a path that exists.
+func resolveLinks(path string) string {
+	path = filepath.Clean(path)
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if filepath.Dir(path) == path {
+		return path
+	}
+	return filepath.Join(resolveLinks(filepath.Dir(path)), filepath.Base(path))
 }
 
 func (a *commands) restore() *cobra.Command {

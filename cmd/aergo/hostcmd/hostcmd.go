@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/server/daemon"
@@ -48,7 +49,11 @@ type host struct {
 	HostLocation
 	*daemon.Repositories
 	user local.User
+	note func(string)
 }
+
+// Names returns the names of the repositories, and warns of the folders that it cannot search.
+func (h host) Names() ([]string, error) { return h.Scan(h.note) }
 
 // Peek runs fn with the named repository.
 func (h host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) error {
@@ -77,5 +82,6 @@ func (a *commands) open() (host, error) {
 	user.Waiting, user.Progress = nil, nil
 
 	options := func(folder string) (repo.Options, error) { return user.Options(folder), nil }
-	return host{location, daemon.NewRepositories(location.Root, 0, options), user}, nil
+	note := func(text string) { a.UI.Note("%s", ui.Clean(text)) }
+	return host{location, daemon.NewRepositories(location.Root, 0, options), user, note}, nil
 }

@@ -18,6 +18,7 @@ import (
 	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
+	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/server/hostbackup"
 )
@@ -78,10 +79,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		var made backup.Result
 		folder := path
 		if isFolder {
-			if err := os.MkdirAll(path, 0o700); err != nil {
-				return err
-			}
-			made, err = backup.ToFolder(ctx, r.Inside(), cli.OpenFolder(path), keep)
+			made, err = backUpToFolder(ctx, r, path, keep)
 		} else {
 			folder = filepath.Dir(path)
 			made, err = backup.ToFile(ctx, r.Inside(), cli.OpenFolder(folder), filepath.Base(path))
@@ -94,6 +92,20 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes),
 			cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
 	})
+}
+
+// backUpToFolder holds the folder's lock, since two backups at once would take the same number and remove
+// each other's new packs.
+func backUpToFolder(ctx context.Context, r *repo.Repo, path string, keep int) (backup.Result, error) {
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return backup.Result{}, err
+	}
+	unlock, err := lock.NewFile(filepath.Join(path, "lock"), "aergo backup").Acquire(ctx, nil)
+	if err != nil {
+		return backup.Result{}, err
+	}
+	defer unlock()
+	return backup.ToFolder(ctx, r.Inside(), cli.OpenFolder(path), keep)
 }
 
 // RestoredJSON is a repository that was restored from a backup.
