@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm/engine"
 	"aergo/contract/wasm/meter"
 	"aergo/internal/test/modules"
 )
@@ -23,7 +22,7 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	b.ReportMetric(float64(b.Elapsed())/float64(steps), "ns/step")
 }
 
-// dense returns a contract close to the limit on instructions. It has count functions that are never called
+// dense rearithmetic a contract close to the limit on instructions. It has count functions that are never called
 // and that repeat code, where one repetition counts as price instructions.
 func dense(code string, price, count int) string {
 	m := minimalModule("")
@@ -37,7 +36,7 @@ func dense(code string, price, count int) string {
 // BenchmarkHostile measures hostile contracts, to find the operations that take the most time per step.
 func BenchmarkHostile(b *testing.B) {
 	b.Run("AERGOSQL", func(b *testing.B) {
-		w := newWorld(b, engine.Compiled)
+		w := newWorld(b)
 		w.set("a", `CREATE FUNCTION execute(msg TEXT) AS LET n = 0; FOR i IN 1..100000000 LOOP LET n = n + i; END LOOP; END;`)
 		timeOfSteps(b, w, "", "a")
 	})
@@ -56,14 +55,13 @@ func BenchmarkHostile(b *testing.B) {
 	elements := minimalModule("")
 	elements.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	elements.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 50)
-	// This loop switches between machine code and the interpreter as often as possible.
-	turns := minimalModule("\x03\x40" + modules.Const(1) + strings.Repeat("\x45\x45\x45\x45\x67", 100) + "\x1a\x0c\x00\x0b")
+	arithmetic := minimalModule("\x03\x40" + modules.Const(1) + strings.Repeat("\x45\x45\x45\x45\x67", 100) + "\x1a\x0c\x00\x0b")
 	for name, m := range map[string]string{
-		"turns": turns.String(),
-		"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
+		"arithmetic": arithmetic.String(),
+		"calls":      calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
 	} {
 		b.Run(name, func(b *testing.B) {
-			w := newWorld(b, engine.Compiled)
+			w := newWorld(b)
 			w.set("a", m)
 			timeOfSteps(b, w, "", "a")
 		})
@@ -73,7 +71,7 @@ func BenchmarkHostile(b *testing.B) {
 	loads := "\x20\x00" + strings.Repeat("\x28\x00\x00", 8) + "\x1a"
 	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6, loads: 15} {
 		b.Run(fmt.Sprintf("loading %.5x", code), func(b *testing.B) {
-			w, names := newWorld(b, engine.Compiled), []string{}
+			w, names := newWorld(b), []string{}
 			w.steps = 2_000_000
 			for i := range 4 {
 				names = append(names, fmt.Sprint("a", i))

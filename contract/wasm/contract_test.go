@@ -11,7 +11,6 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
-	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -97,7 +96,7 @@ func TestPacking(t *testing.T) {
 }
 
 func TestEntryPoints(t *testing.T) {
-	w := newWorld(t, engine.Compiled)
+	w := newWorld(t)
 	w.set("a", modules.Puppet)
 	w.refuses("a.instantiate has to run first", "a.execute", "")
 	w.caller = "ben"
@@ -126,32 +125,30 @@ func TestEntryPoints(t *testing.T) {
 
 // Step counts are part of a block's meaning, so they must never change.
 func TestStepsAreFixed(t *testing.T) {
-	for _, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
-		w := newWorld(t, mode)
-		m := minimalModule("").String()
-		w.set("bare", m)
-		w.set("a", modules.Puppet)
-		// The expected steps pay for loading four functions with 26 entries, creating an instance with three
-		// pages, calling allocate three times and execute once, passing in the environment and the sender,
-		// and reading nine bytes of JSON.
-		want := 4000 + 36 + 34 + 33 + 32 + 26 + len(m)/32 + (8000+len(m)/8+8*26+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
-		got := []uint64{w.call("bare.execute", "").CostUnits}
-		for _, c := range [][2]string{
-			{"instantiate", "put a 1;put b 2"}, {"execute", "inc a;del b;back _ _;check ben"},
-			{"execute", modules.Send(modules.Execute("a", "get a", "always", ""))}, {"execute", "recurse"}, {"execute", "more"},
-		} {
-			got = append(got, w.call("a."+c[0], c[1]).CostUnits)
-		}
-		if !slices.Equal(got, []uint64{uint64(want), 7930, 8986, 12726, 241125, 139929}) {
-			t.Errorf("mode %d takes %v steps, and the first are %d", mode, got, want)
-		}
+	w := newWorld(t)
+	m := minimalModule("").String()
+	w.set("bare", m)
+	w.set("a", modules.Puppet)
+	// The expected steps pay for loading four functions with 26 entries, creating an instance with three
+	// pages, calling allocate three times and execute once, passing in the environment and the sender,
+	// and reading nine bytes of JSON.
+	want := 4000 + 36 + 34 + 33 + 32 + 26 + len(m)/32 + (8000+len(m)/8+8*26+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
+	got := []uint64{w.call("bare.execute", "").CostUnits}
+	for _, c := range [][2]string{
+		{"instantiate", "put a 1;put b 2"}, {"execute", "inc a;del b;back _ _;check ben"},
+		{"execute", modules.Send(modules.Execute("a", "get a", "always", ""))}, {"execute", "recurse"}, {"execute", "more"},
+	} {
+		got = append(got, w.call("a."+c[0], c[1]).CostUnits)
+	}
+	if !slices.Equal(got, []uint64{uint64(want), 7930, 8986, 12726, 241125, 139929}) {
+		t.Errorf("the calls take %v steps, and the first should take %d", got, want)
 	}
 }
 
 // An engine initializes every table element again for each instance. That takes about as long as a step, so
 // each element must be charged.
 func TestElementsArePaid(t *testing.T) {
-	w, m := newWorld(t, engine.Compiled), minimalModule("")
+	w, m := newWorld(t), minimalModule("")
 	m.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	m.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 4)
 	w.set("a", m.String())
@@ -234,7 +231,7 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 		"BLS12-381": minimalModule(c(0)+c(0)+"\x10\x00\x1a",
 			modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {
-		w := newWorld(t, engine.Compiled)
+		w := newWorld(t)
 		w.set("a", m.String())
 		w.refuses(words, "a.execute", "")
 	}

@@ -3,8 +3,8 @@
 // the tokens of such contracts. SPECIFICATION.md defines which modules are accepted and what they cost; both
 // are frozen.
 //
-// Package meter validates and instruments the instructions, package bytecode translates them, package native
-// compiles them, and package engine executes them.
+// Package meter validates and instruments the instructions, package bytecode translates them, and package
+// engine executes them.
 package wasm
 
 import (

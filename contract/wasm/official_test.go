@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/table/execution"
@@ -28,32 +27,28 @@ func readOfficialModule(t testing.TB, name string) string {
 	return string(module)
 }
 
-// TestOfficial runs wasmvm's test contracts both interpreted and compiled, and checks a digest of all
-// outcomes.
+// TestOfficial runs wasmvm's test contracts, and checks a digest of all outcomes.
 func TestOfficial(t *testing.T) {
 	const want = "203ab6119524b370d1c90d063a399e5faea5e0660a5954d6f7500a31fe4d1910" // same as with wazero's interpreter
-	var digests [2]string
-	for i, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
-		w, all := newWorld(t, mode), sha256.New()
-		w.onOutcome = func(out *execution.Outcome) {
-			_, _ = fmt.Fprintln(all, answerText(out), out.CostUnits, eventsOf(out), len(out.Effects))
-		}
-		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
-			w.set(name, readOfficialModule(t, name))
-		}
-		w.mint("gold")
-		useQueue(w)
-		useHackatom(w)
-		useReflect(w)
-		useCyberpunk(w)
-		useFloaty(w, 5)
-		w.answers("null", "ibc_reflect.instantiate", `{"reflect_code_id":1}`)
-		w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
-		digests[i] = sumOf(all)
+	w, all := newWorld(t), sha256.New()
+	w.onOutcome = func(out *execution.Outcome) {
+		_, _ = fmt.Fprintln(all, answerText(out), out.CostUnits, eventsOf(out), len(out.Effects))
 	}
-	t.Logf("digest of wasmvm's contracts: %s", digests[0])
-	if digests != [2]string{want, want} {
-		t.Errorf("the digests are %s", digests)
+	for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
+		w.set(name, readOfficialModule(t, name))
+	}
+	w.mint("gold")
+	useQueue(w)
+	useHackatom(w)
+	useReflect(w)
+	useCyberpunk(w)
+	useFloaty(w, 5)
+	w.answers("null", "ibc_reflect.instantiate", `{"reflect_code_id":1}`)
+	w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
+	digest := sumOf(all)
+	t.Logf("digest of wasmvm's contracts: %s", digest)
+	if digest != want {
+		t.Errorf("the digest should be %s", want)
 	}
 }
 
@@ -119,7 +114,7 @@ func useCyberpunk(w *world) {
 // TestOfficialFloats checks that floating-point instructions yield the hash that wasmvm's own test expects
 // from Wasmer.
 func TestOfficialFloats(t *testing.T) {
-	if got := useFloaty(newWorld(t, engine.Compiled), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
+	if got := useFloaty(newWorld(t), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
 		t.Errorf("floats come to %s", got)
 	}
 }
@@ -181,26 +176,24 @@ func wasmersTrap(t testing.TB, args string) string {
 // after that.
 func BenchmarkQueue(b *testing.B) {
 	module := readOfficialModule(b, "queue")
-	for name, mode := range map[string]engine.Mode{"interpreter": engine.Interpreted, "compiler": engine.Compiled} {
-		start := func(b *testing.B) *world {
-			b.StopTimer()
-			w := newWorld(b, mode)
-			w.set("queue", module)
-			b.StartTimer()
-			w.answers("null", "queue.instantiate", "{}")
-			return w
-		}
-		b.Run("first/"+name, func(b *testing.B) {
-			for range b.N {
-				start(b)
-			}
-		})
-		b.Run("again/"+name, func(b *testing.B) {
-			w := start(b)
-			for b.Loop() {
-				b.ReportMetric(float64(w.call("queue.execute", `{"enqueue":{"value":5}}`).CostUnits), "steps")
-				w.call("queue.execute", `{"dequeue":{}}`)
-			}
-		})
+	start := func(b *testing.B) *world {
+		b.StopTimer()
+		w := newWorld(b)
+		w.set("queue", module)
+		b.StartTimer()
+		w.answers("null", "queue.instantiate", "{}")
+		return w
 	}
+	b.Run("first", func(b *testing.B) {
+		for range b.N {
+			start(b)
+		}
+	})
+	b.Run("again", func(b *testing.B) {
+		w := start(b)
+		for b.Loop() {
+			b.ReportMetric(float64(w.call("queue.execute", `{"enqueue":{"value":5}}`).CostUnits), "steps")
+			w.call("queue.execute", `{"dequeue":{}}`)
+		}
+	})
 }

@@ -8,11 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/languages"
 	"aergo/contract/templates"
 	"aergo/contract/vm"
-	"aergo/contract/wasm"
-	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
@@ -32,16 +29,13 @@ type world struct {
 	onOutcome func(*execution.Outcome)
 }
 
-func newWorld(t testing.TB, mode engine.Mode) *world {
-	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", onOutcome: func(*execution.Outcome) {}}
-	language, _ := w.rt.Languages().ByNumber(languages.WebAssembly)
-	language.Language.(*wasm.Language).Machine.Mode = mode
-	return w
+func newWorld(t testing.TB) *world {
+	return &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", onOutcome: func(*execution.Outcome) {}}
 }
 
 // withPuppets returns a world with an instantiated copy of the module modules.Puppet under each of the names.
 func withPuppets(t testing.TB, names ...string) *world {
-	w := newWorld(t, engine.Compiled)
+	w := newWorld(t)
 	for _, name := range names {
 		w.set(name, modules.Puppet)
 		w.answers("null", name+".instantiate", "")

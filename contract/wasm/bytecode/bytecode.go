@@ -1,5 +1,5 @@
 // Package bytecode translates a metered WebAssembly module from stack code to register code. Package engine
-// interprets the register code, and package native compiles it.
+// interprets the register code.
 //
 // The registers are the 64-bit slots of a function's frame:
 //

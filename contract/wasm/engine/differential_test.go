@@ -19,44 +19,36 @@ import (
 
 const f32, f64 = modules.F32, modules.F64
 
-// trio holds three instances of one module: an interpreted one, a compiled one and the oracle.
-type trio struct {
-	t         *testing.T
-	oracle    *oracle
-	instances [len(machines)]*Instance
+// pair holds two instances of one module: the engine's and the oracle's.
+type pair struct {
+	t        *testing.T
+	oracle   *oracle
+	instance *Instance
 }
 
-func newTrio(t *testing.T, m *meter.Module) *trio {
-	all := &trio{t: t, oracle: newOracle(t, m)}
-	for i, machine := range machines {
-		all.instances[i], _ = start(t, machine, m)
-	}
-	return all
+func newPair(t *testing.T, m *meter.Module) *pair {
+	in, _ := start(t, sharedMachine, m)
+	return &pair{t, newOracle(t, m), in}
 }
 
-// call calls a function on all three instances, and checks that the results, the error and the remaining fuel
-// are equal.
-func (all *trio) call(name string, args ...uint64) {
+// call calls a function on both instances, and compares the results, the error and the remaining fuel.
+func (p *pair) call(name string, args ...uint64) {
 	const fuel = 1 << 24
-	want, wantLeft, wantErr := all.oracle.call(name, fuel, args...)
-	for i, in := range all.instances {
-		*in.ownerFuel = fuel
-		got, err := in.Call(name, args...)
-		if !slices.Equal(got, want) || !errors.Is(err, wantErr) || *in.ownerFuel != wantLeft && !errors.Is(err, ErrFuel) {
-			all.t.Fatalf("%s%x gives %x, %v and leaves %d in mode %d; the oracle has %x, %v, %d",
-				name, args, got, err, *in.ownerFuel, machines[i].Mode, want, wantErr, wantLeft)
-		}
+	want, wantLeft, wantErr := p.oracle.call(name, fuel, args...)
+	left := p.instance.ownerFuel
+	*left = fuel
+	got, err := p.instance.Call(name, args...)
+	if !slices.Equal(got, want) || !errors.Is(err, wantErr) || *left != wantLeft && !errors.Is(err, ErrFuel) {
+		p.t.Fatalf("%s%x gives %x, %v and leaves %d; the oracle has %x, %v, %d", name, args, got, err, *left, want, wantErr, wantLeft)
 	}
 }
 
-// close checks that all three instances have the same memory, and closes the engine's two.
-func (all *trio) close() {
-	for i, in := range all.instances {
-		if !bytes.Equal(in.Memory(), all.oracle.memory()) {
-			all.t.Fatalf("mode %d leaves another memory than the oracle", machines[i].Mode)
-		}
-		in.Close()
+// close compares the memories, and closes the engine's instance.
+func (p *pair) close() {
+	if !bytes.Equal(p.instance.Memory(), p.oracle.memory()) {
+		p.t.Fatal("the engine leaves another memory than the oracle")
 	}
+	p.instance.Close()
 }
 
 // edgeValues returns the bit patterns of a type's boundary values, at which instructions change their
@@ -145,7 +137,7 @@ func TestEveryNumericInstructionAtItsEdges(t *testing.T) {
 			m.Functions = append(m.Functions, function(fmt.Sprint(name, " constant ", i), constant(from, y)))
 		}
 
-		all := newTrio(t, rewrite(t, m.String()))
+		all := newPair(t, rewrite(t, m.String()))
 		for _, x := range values {
 			all.call(name, x, x)
 			for i, y := range seconds {
@@ -183,7 +175,7 @@ func TestEveryAccessAtTheEndOfMemory(t *testing.T) {
 			m.Functions = append(m.Functions, f)
 		}
 
-		all := newTrio(t, rewrite(t, m.String()))
+		all := newPair(t, rewrite(t, m.String()))
 		for range 3 { // the third grow fails at the maximum
 			for _, f := range m.Functions[1:] {
 				for _, address := range addresses {
@@ -198,7 +190,7 @@ func TestEveryAccessAtTheEndOfMemory(t *testing.T) {
 
 func TestCopyingAndFillingAtTheEndOfMemory(t *testing.T) {
 	const end, arguments = meter.PageBytes, "\x20\x00\x20\x01\x20\x02"
-	all := newTrio(t, rewrite(t, modules.Module{Memory: "\x00\x01", Functions: functions{
+	all := newPair(t, rewrite(t, modules.Module{Memory: "\x00\x01", Functions: functions{
 		{Name: "copy", Parameters: i32 + i32 + i32, Code: arguments + "\xfc\x0a\x00\x00"},
 		{Name: "fill", Parameters: i32 + i32 + i32, Code: arguments + "\xfc\x0b\x00"},
 	}}.String()))
@@ -215,7 +207,7 @@ func TestCopyingAndFillingAtTheEndOfMemory(t *testing.T) {
 }
 
 func TestIndirectCallsCheckTheElementAndItsType(t *testing.T) {
-	all := newTrio(t, rewrite(t, modules.Module{
+	all := newPair(t, rewrite(t, modules.Module{
 		Imports: functions{{Name: "host", Results: i32}},
 		Functions: functions{
 			{Results: i32, Code: modules.Const(7)}, {Results: i64, Code: modules.Const64(8)},
@@ -239,7 +231,7 @@ func TestARemainderAmongManyLiveValues(t *testing.T) {
 		before += "\x20\x00" + modules.Const64(int64(1+i)) + "\x7c\x21" + modules.Number(2+i)
 		after += "\x20" + modules.Number(2+i) + "\x7e"
 	}
-	all := newTrio(t, rewrite(t, modules.Module{Functions: functions{{
+	all := newPair(t, rewrite(t, modules.Module{Functions: functions{{
 		Name: "f", Parameters: i64 + i64, Results: i64, Locals: strings.Repeat(i64, alive),
 		Code: before + "\x20\x00\x20\x01\x82" + modules.Const64(0) + after + "\x7c",
 	}}}.String()))
@@ -422,15 +414,13 @@ func TestRandomStackCode(t *testing.T) {
 	}
 }
 
-// The engine hands out fuel in loans of at most maxLoan. When a loan runs out in the middle of a loop or a
-// recursion, the total fuel that the call uses must not be affected.
 func TestLongCallsBurnTheSameFuel(t *testing.T) {
 	c := modules.Const
 	countDown := modules.Function{Parameters: i32, Code: "\x20\x00\x04\x40\x20\x00" + c(1) + "\x6b\x10\x01\x0b"}
 	m := rewrite(t, moduleWithCode("\x03\x40"+c(300)+"\x10\x01\x20\x00"+c(1)+"\x6a\x22\x00"+c(100)+"\x48\x0d\x00\x0b", countDown))
 	needed := runOnAll(t, m, 1<<30).fuel
 	exact, short := runOnAll(t, m, needed), runOnAll(t, m, needed-1)
-	if needed < 4*maxLoan || exact.err != nil || !errors.Is(short.err, ErrFuel) {
+	if needed < 1<<20 || exact.err != nil || !errors.Is(short.err, ErrFuel) {
 		t.Errorf("it needs %d; with that it gives %v, and with less %v", needed, exact.err, short.err)
 	}
 }
@@ -456,20 +446,18 @@ func TestTheHostCallsBack(t *testing.T) {
 		{Name: "inner", Parameters: i32, Results: i32, Code: c(200) + "\x40\x00\x1a" + c(1<<20) + "\x20\x00\x36\x00\x00" + c(1<<20)},
 	}}.String())
 
-	for _, mode := range []Mode{Interpreted, Compiled} {
-		var in *Instance
-		in, err := (&Machine{Mode: mode}).Start(&Session{}, m, new(int64(1<<30)), func(_ int, stack []uint64) error {
-			results, err := in.Call("inner", 2*stack[0])
-			must.Do(t, err)
-			stack[0] += results[0] - 5 + 1<<40 // the module must not see the high bits
-			return nil
-		})
+	var in *Instance
+	in, err := new(Machine).Start(&Session{}, m, new(int64(1<<30)), func(_ int, stack []uint64) error {
+		results, err := in.Call("inner", 2*stack[0])
 		must.Do(t, err)
-		if got, err := in.Call("f", 1<<40+100); err != nil || got[0] != 210 {
-			t.Errorf("mode %d gives %v, %v", mode, got, err)
-		}
-		if _, err := in.Call("f"); err == nil {
-			t.Errorf("mode %d calls a function without its argument", mode)
-		}
+		stack[0] += results[0] - 5 + 1<<40 // the module must not see the high bits
+		return nil
+	})
+	must.Do(t, err)
+	if got, err := in.Call("f", 1<<40+100); err != nil || got[0] != 210 {
+		t.Errorf("the call gives %v, %v", got, err)
+	}
+	if _, err := in.Call("f"); err == nil {
+		t.Error("a function is called without its argument")
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"aergo/contract/wasm/bytecode"
 	"aergo/contract/wasm/meter"
-	"aergo/contract/wasm/native"
 )
 
 // Errors that end a call without a result. Blocks do not record the kind of a trap.
@@ -39,9 +38,12 @@ const (
 	entryFuel    = 8 // for each of the module's entries
 )
 
-// maxLoan is the most fuel that a module gets at a time. Machine code blocks the garbage collector until it
-// returns for more fuel, which it does within a fraction of a millisecond.
-const maxLoan = 1 << 18
+// storage is the part of an instance that its code reads and writes.
+type storage struct {
+	Stack   []uint64
+	Globals []uint64
+	Memory  []byte
+}
 
 // Host runs the module's import with the given index. The arguments are at the start of stack, and the
 // results must be written there. An error ends the call.
@@ -49,10 +51,10 @@ type Host func(imported int, stack []uint64) error
 
 // Instance is a module with its own memory. It is not safe for concurrent use.
 type Instance struct {
-	code    *executable
+	code    *bytecode.Program
 	imports []meter.Import
 	host    Host
-	state   *native.State
+	state   *storage
 	pool    *sync.Pool // receives the state on Close
 
 	ownerFuel   *int64  // the owner's fuel, excluding the loan to the module
@@ -79,9 +81,9 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 	}
 
 	// A used stack needs no clearing: a function clears its locals, and reads no operand that it has not set.
-	state, ok := m.states.Get().(*native.State)
+	state, ok := m.states.Get().(*storage)
 	if !ok {
-		state = &native.State{Stack: make([]uint64, stackSlots)}
+		state = &storage{Stack: make([]uint64, stackSlots)}
 	}
 	state.Globals, state.Memory = slices.Clone(code.Globals), state.Memory[:0]
 	in := &Instance{
@@ -141,13 +143,8 @@ func clearHighBits(values []uint64, types []meter.Type) {
 	}
 }
 
-// lendFuel moves up to maxLoan fuel from the caller's counter, *in.ownerFuel, to the global that the module
-// counts down.
-func (in *Instance) lendFuel() {
-	loan := min(*in.ownerFuel, maxLoan)
-	*in.fuel = uint64(loan)
-	*in.ownerFuel -= loan
-}
+// lendFuel moves the owner's fuel to the global that the module counts down.
+func (in *Instance) lendFuel() { *in.fuel, *in.ownerFuel = uint64(*in.ownerFuel), 0 }
 
 // reclaimFuel adds the fuel that is left in the module's global, which is negative if the module has
 // overspent, back to *in.ownerFuel. It reports whether *in.ownerFuel is still non-negative.
@@ -183,8 +180,8 @@ func (in *Instance) serveImport(imported, base, link int) error {
 	return err
 }
 
-// refill handles a module that has used up the fuel from lendFuel or the stack slots that are paid for, and
-// grants more if the limits allow.
+// refill handles a module that has used up its fuel or its paid stack slots. It grants more slots if the
+// limits allow.
 func (in *Instance) refill() error {
 	if !in.reclaimFuel() {
 		return ErrFuel

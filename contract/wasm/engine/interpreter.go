@@ -11,12 +11,8 @@ func (f *frame) at(slot uint16) *uint64 { return &f[slot%bytecode.MaxFrame] }
 // run runs a function until it returns. pc is the index of the function's first instruction, and base is the
 // offset of its frame on the stack.
 func (in *Instance) run(pc, base int) (err error) {
-	code, compiled, state := in.code.Code, in.code.native, in.state
+	code, state := in.code.Code, in.state
 	for err == nil {
-		if compiled.CanRun(pc) {
-			pc, base = compiled.Run(state, pc, base)
-		}
-
 		i, f := &code[pc], (*frame)(state.Stack[base:])
 		x, y := *f.at(i.A), *f.at(i.B)
 		if i.IsConstant {

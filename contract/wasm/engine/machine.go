@@ -1,6 +1,5 @@
-// Package engine runs metered modules. It interprets their bytecode, and lets machine code take over where
-// package native has compiled it. Results, traps, fuel and the depth of the stack are the same either way,
-// because the metered module counts for itself and only the interpreter decides how a call ends.
+// Package engine runs metered modules by interpreting their bytecode. A metered module counts its own fuel
+// and the depth of its stack.
 //
 // The caller implements a module's imports, and sets the price of fuel.
 package engine
@@ -12,16 +11,6 @@ import (
 
 	"aergo/contract/wasm/bytecode"
 	"aergo/contract/wasm/meter"
-	"aergo/contract/wasm/native"
-)
-
-// Mode says how modules run.
-type Mode uint8
-
-// The ways to execute a module.
-const (
-	Compiled    Mode = iota // machine code where the system supports it, otherwise the interpreter
-	Interpreted             // always the interpreter
 )
 
 // cacheWeight limits the total loading cost of the modules in a Machine's cache, as weightOf estimates it in
@@ -31,22 +20,15 @@ const cacheWeight = 4 * meter.MaxInstructions
 // Machine caches the most recently used modules by hash. The zero Machine is ready to use, and is safe for
 // concurrent use.
 type Machine struct {
-	Mode Mode
-
 	mu     sync.Mutex
 	cache  []*loadedModule // the most recently used last
-	states sync.Pool       // of *native.State; clearing used memory is ten times faster than getting new pages
+	states sync.Pool       // of *storage; clearing used memory is ten times faster than getting new pages
 }
 
 // loadedModule is a module that is translated at its first use.
 type loadedModule struct {
 	*meter.Module
-	ready func() (*executable, error)
-}
-
-type executable struct {
-	*bytecode.Program
-	native *native.Code // nil if the program is only interpreted
+	ready func() (*bytecode.Program, error)
 }
 
 // load returns the cache entry of a module. If the module is new, load adds it and evicts the least recently
@@ -60,7 +42,7 @@ func (m *Machine) load(module *meter.Module) *loadedModule {
 		return l
 	}
 
-	l := &loadedModule{Module: module, ready: sync.OnceValues(func() (*executable, error) { return prepare(module, m.Mode) })}
+	l := &loadedModule{Module: module, ready: sync.OnceValues(func() (*bytecode.Program, error) { return prepare(module) })}
 	m.cache = append(m.cache, l)
 
 	total := 0
@@ -74,15 +56,10 @@ func (m *Machine) load(module *meter.Module) *loadedModule {
 	return l
 }
 
-// prepare translates and compiles a module. Both take linear time, which the price of loading covers.
-func prepare(module *meter.Module, mode Mode) (e *executable, err error) {
+// prepare translates a module. That takes linear time, which the price of loading covers.
+func prepare(module *meter.Module) (_ *bytecode.Program, err error) {
 	defer recoverFailure(&err)
-
-	e = &executable{Program: bytecode.Translate(module)}
-	if mode == Compiled {
-		e.native = native.Compile(e.Program)
-	}
-	return e, nil
+	return bytecode.Translate(module), nil
 }
 
 // recoverFailure turns a panic into an error, so that a bug in the engine gives the call no verdict and does

@@ -47,9 +47,8 @@ func outcomeOf(results []uint64, err error, fuel int64, memory []byte) outcome {
 	return outcome{fmt.Sprint(results), err, fuel, sha256.Sum256(memory)}
 }
 
-// machines holds one machine for each mode. Tests share them, so that instances reuse the stacks and memories
-// of earlier instances.
-var machines = [...]*Machine{{Mode: Interpreted}, {Mode: Compiled}}
+// sharedMachine lets the instances of tests reuse the stacks and memories of earlier instances.
+var sharedMachine = &Machine{}
 
 // start returns a new instance of m, and a pointer to its remaining fuel. All its imports trap.
 func start(t testing.TB, machine *Machine, m *meter.Module) (*Instance, *int64) {
@@ -73,15 +72,12 @@ func run(t testing.TB, machine *Machine, m *meter.Module, fuel int64) outcome {
 	return outcomeOf(results, err, fuel-*left, in.Memory())
 }
 
-// runOnAll calls the function f of m in the interpreter, as compiled code and on the oracle. It checks that
-// the three outcomes are equal, and returns the outcome.
+// runOnAll calls the function f of m in the engine and on the oracle, and returns their common outcome.
 func runOnAll(t testing.TB, m *meter.Module, fuel int64) outcome {
 	t.Helper()
 	want := newOracle(t, m).run(fuel)
-	for _, machine := range machines {
-		if got := run(t, machine, m, fuel); got != want {
-			t.Fatalf("mode %d gives %v, and the oracle %v, for %x", machine.Mode, got, want, m.Code)
-		}
+	if got := run(t, sharedMachine, m, fuel); got != want {
+		t.Fatalf("the engine gives %v, and the oracle %v, for %x", got, want, m.Code)
 	}
 	return want
 }
@@ -233,7 +229,7 @@ func compareWithPlain(t *testing.T, plain []byte, m *meter.Module) bool {
 	if errors.Is(got.err, ErrFuel) || errors.Is(got.err, ErrStack) {
 		return false
 	}
-	if short := run(t, machines[0], m, got.fuel-1); !errors.Is(short.err, ErrFuel) {
+	if short := run(t, sharedMachine, m, got.fuel-1); !errors.Is(short.err, ErrFuel) {
 		t.Fatalf("with less than its %d fuel it comes to %v", got.fuel, short)
 	}
 	if bytes.Contains(m.Code, []byte("\x00\x00\xc0\x7f\x20")) || bytes.Contains(m.Code, []byte("\x00\x00\xf8\x7f\x20")) {
@@ -298,7 +294,7 @@ func FuzzRewrite(f *testing.F) {
 		}
 		if s, has := m.Exports["f"]; has && len(s.Parameters) == 0 {
 			compareWithPlain(t, plain, m)
-		} else if _, err := prepare(m, Compiled); err != nil {
+		} else if _, err := prepare(m); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -327,15 +323,13 @@ func BenchmarkLoop(b *testing.B) {
 			newOracle(b, m).run(1 << 30)
 		}
 	})
-	for name, machine := range map[string]*Machine{"interpreter": machines[0], "compiler": machines[1]} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if got := run(b, machine, m, 1<<30); want != "" && got.results != want {
-					b.Fatal(got)
-				}
+	b.Run("engine", func(b *testing.B) {
+		for b.Loop() {
+			if got := run(b, sharedMachine, m, 1<<30); want != "" && got.results != want {
+				b.Fatal(got)
 			}
-		})
-	}
+		}
+	})
 }
 
 func xorshift(rounds int) uint64 {

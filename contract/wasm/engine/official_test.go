@@ -69,32 +69,25 @@ func TestOfficial(t *testing.T) {
 		t.Fatal("there are no tests: make interop SUITE=wasm finds them")
 	}
 
-	var traces [2][]string
-	for i, mode := range []Mode{Interpreted, Compiled} {
-		counts := map[string]int{}
-		for _, file := range files {
-			var all struct{ Commands []command }
-			text, err := os.ReadFile(file)
-			must.Do(t, err)
-			must.Do(t, json.Unmarshal(text, &all))
-			s := &script{t, file, &Machine{Mode: mode}, 0, map[string]*Instance{}, counts, &traces[i]}
-			for _, c := range all.Commands {
-				counts[s.do(c)]++
-			}
+	var trace []string
+	counts := map[string]int{}
+	for _, file := range files {
+		var all struct{ Commands []command }
+		text, err := os.ReadFile(file)
+		must.Do(t, err)
+		must.Do(t, json.Unmarshal(text, &all))
+		s := &script{t, file, &Machine{}, 0, map[string]*Instance{}, counts, &trace}
+		for _, c := range all.Commands {
+			counts[s.do(c)]++
 		}
-		for _, what := range slices.Sorted(maps.Keys(counts)) {
-			t.Logf("mode %d: %6d %s", mode, counts[what], what)
-		}
+	}
+	for _, what := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%6d %s", counts[what], what)
 	}
 
-	for i, line := range traces[0] {
-		if traces[1][i] != line {
-			t.Errorf("the interpreter has %s, and the compiler %s", line, traces[1][i])
-		}
-	}
 	const want = "e71e8c3fd4b2f59c6719ade491eaac1d8f7a4a9336eb45eb11b0b87030ddc35b" // same as with wazero's interpreter
-	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(traces[0], "\n"))))
-	t.Logf("digest of %d calls: %s", len(traces[0]), digest)
+	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(trace, "\n"))))
+	t.Logf("digest of %d calls: %s", len(trace), digest)
 	if digest != want {
 		t.Errorf("the digest should be %s", want)
 	}
