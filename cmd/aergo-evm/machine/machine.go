@@ -20,16 +20,15 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
 // Serve reads requests to run Ethereum messages ([ipc.Job]) from the reader in, and writes their results to
 // out, until the input ends.
 func Serve(in io.Reader, out io.Writer) error {
-	cache, curve := newCodeCache(), secp256k1.NewCurve()
+	cache := newCodeCache()
 	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
-		return run(job, newState(host, cache), curve)
+		return run(job, newState(host, cache))
 	})
 }
 
@@ -55,7 +54,7 @@ func invalidf(format string, args ...any) error {
 	return invalidMessageError(fmt.Sprintf(format, args...))
 }
 
-func run(job *ipc.Job, s *state, curve *secp256k1.Curve) (result *ipc.Result, err error) {
+func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
@@ -78,7 +77,7 @@ func run(job *ipc.Job, s *state, curve *secp256k1.Curve) (result *ipc.Result, er
 	precompiled[gateAddress] = gate
 	evm.SetPrecompiles(precompiled)
 
-	result, err = transact(evm, s, job, curve)
+	result, err = transact(evm, s, job)
 	if invalid, ok := errors.AsType[invalidMessageError](err); ok {
 		return &ipc.Result{Refusal: string(invalid)}, nil
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
@@ -25,7 +24,7 @@ type message struct {
 
 // decodeMessage returns the Ethereum message that an [ipc.Job] asks to run. It refuses a transaction that is
 // invalid regardless of the state of any account.
-func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message, error) {
+func decodeMessage(evm *vm.EVM, job *ipc.Job) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil
 	}
@@ -37,7 +36,7 @@ func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message,
 	if err := checkForm(evm, &tx); err != nil {
 		return nil, err
 	}
-	sender, ok := recoverSender(curve, &tx)
+	sender, ok := recoverSender(&tx)
 	if !ok {
 		return nil, invalidf("invalid sender: the transaction has no valid signature")
 	}
@@ -62,6 +61,16 @@ func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message,
 	m.feeCap.SetFromBig(tx.GasFeeCap())
 	m.price.AddUint64(uint256.MustFromBig(tip), job.BaseFee)
 	return m, nil
+}
+
+// recoverSender returns the address that has signed a transaction, whose form must have been checked.
+func recoverSender(tx *types.Transaction) (common.Address, bool) {
+	var signer types.Signer = types.HomesteadSigner{}
+	if tx.Protected() {
+		signer = types.NewPragueSigner(tx.ChainId())
+	}
+	sender, err := types.Sender(signer, tx)
+	return sender, err == nil
 }
 
 func checkForm(evm *vm.EVM, tx *types.Transaction) error {

@@ -10,7 +10,6 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 
-	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
@@ -19,7 +18,7 @@ import (
 func TestSendersAreThoseOfGoEthereum(t *testing.T) {
 	const chain = 1337
 	id, order := big.NewInt(chain), crypto.S256().Params().N
-	signer, curve := types.NewPragueSigner(id), secp256k1.NewCurve()
+	signer := types.NewPragueSigner(id)
 	config := must(chainConfig(&ipc.Chain{Fork: "prague", ID: chain}))
 	evm := vm.NewEVM(blockContext(&ipc.Chain{}, nil), nil, config, vm.Config{})
 
@@ -48,7 +47,7 @@ func TestSendersAreThoseOfGoEthereum(t *testing.T) {
 					continue
 				}
 				want, err := types.Sender(signer, tx)
-				if got, ok := recoverSender(curve, tx); ok != (err == nil) || ok && got != want {
+				if got, ok := recoverSender(tx); ok != (err == nil) || ok && got != want {
 					t.Fatalf("type %d with v %d, r %x, s %x is from %s (%t), want %s (%v)", tx.Type(), v, r, s, got, ok, want, err)
 				}
 				if err == nil {
@@ -82,7 +81,7 @@ func TestAnalysedCodeIsKeptBetweenJobs(t *testing.T) {
 			h.code = append(h.code, byte(op))
 		}
 		job := &ipc.Job{Chain: ipc.Chain{Fork: "prague", ID: 1}, Message: ipc.Message{Route: ipc.Route{To: ipc.Address{1}}, Gas: 50_000}}
-		return must(run(job, newState(h, known), nil)).Failure
+		return must(run(job, newState(h, known))).Failure
 	}
 
 	// At the same address, the same byte is first an instruction, and then the operand of a push.

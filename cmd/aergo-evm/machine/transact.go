@@ -12,7 +12,6 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
@@ -27,8 +26,8 @@ type transition struct {
 
 // transact runs the Ethereum message in job as Ethereum runs a transaction, except that the ledger (the host)
 // decides which nonces are valid.
-func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc.Result, error) {
-	m, err := decodeMessage(evm, job, curve)
+func transact(evm *vm.EVM, s *state, job *ipc.Job) (*ipc.Result, error) {
+	m, err := decodeMessage(evm, job)
 	if err != nil {
 		return nil, err
 	}
