@@ -2,13 +2,12 @@ package key
 
 import (
 	"context"
-	"encoding/binary"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
@@ -37,32 +36,16 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 	return nil
 }
 
-// Cache speeds up verification. It holds recently used public keys as curve points: in expanded form (about
-// 1.5 KiB each) for single verification, and in plain form (250 bytes each) for batch verification. Only keys
-// that are points of the curve are added. It also remembers recently verified signatures, because a network
-// node sees the same signature repeatedly. It is bounded and safe for concurrent use.
+// Cache speeds up verification. It holds recently used public keys in expanded form, about 1.5 KiB each. It
+// also remembers recently verified signatures, because a network node sees the same signature repeatedly. It
+// is bounded and safe for concurrent use.
 type Cache struct {
-	keys   cache.Cache
-	points lruCache[Public, *curve.EdwardsPoint]
-	good   signatureSet
+	keys cache.Cache
+	good signatureSet
 }
 
-// lruCache is an *lru.Cache. It is declared as an interface so that the generic code is compiled once, and
-// not again in each of the many packages whose types refer to Cache, directly or indirectly.
-type lruCache[K comparable, V any] interface {
-	Get(K) (V, bool)
-	Add(K, V) (evicted bool)
-}
-
-// NewCache returns a [Cache] that holds up to the given number of public keys in the expanded form for
-// verifying single signatures. It holds twice as many keys in the smaller form for verifying batches. A
-// number below 1 counts as 1.
-func NewCache(keys int) *Cache {
-	keys = max(keys, 1)
-	c := &Cache{keys: cache.NewLRUCache(keys)}
-	c.points, _ = lru.New[Public, *curve.EdwardsPoint](2 * keys) // fails only for a size below 1
-	return c
-}
+// NewCache returns a [Cache] that holds up to the given number of public keys. A number below 1 counts as 1.
+func NewCache(keys int) *Cache { return &Cache{keys: cache.NewLRUCache(max(keys, 1))} }
 
 // expanded returns pub with the precomputed data that speeds up verification, or nil if pub is not a point of
 // the curve.
@@ -99,6 +82,19 @@ func (c *Cache) verify(s *signedMessage) bool {
 	return key != nil && ed25519.VerifyExpandedWithOptions(key, s.domain.appendMessage(buf[:0], s.lineage, s.id), s.sig[:], options())
 }
 
+// verifyGroup reports whether all signatures of a group are valid. It reuses the memory of batch.
+func (c *Cache) verifyGroup(batch *ed25519.BatchVerifier, group []signedMessage) bool {
+	var buf [messageCap]byte
+	rules := options()
+	batch.Reset()
+	for i := range group {
+		s := &group[i]
+		// The batch counts a nil key as invalid.
+		batch.AddExpandedWithOptions(c.expanded(s.pub), s.domain.appendMessage(buf[:0], s.lineage, s.id), s.sig[:], rules)
+	}
+	return batch.VerifyBatchOnly(rand.Reader)
+}
+
 // BatchError says which signature of a Verifier is the first bad one. It wraps
 // ErrBadSignature.
 type BatchError struct {
@@ -114,10 +110,9 @@ func (e *BatchError) Error() string {
 
 func (e *BatchError) Unwrap() error { return ErrBadSignature }
 
-// Verifier checks signatures in batches, about three times as fast as one by one, and faster still if they
-// come from a few keys. It accepts exactly the signatures that Verify accepts. If a group contains a bad
-// signature, its members are checked individually. A Verifier is not safe for concurrent use, but its shared
-// Cache is.
+// Verifier checks signatures in batches, which is faster than one by one. It accepts exactly the signatures
+// that Verify accepts. If a group contains a bad signature, its members are checked individually. A Verifier
+// is not safe for concurrent use, but its shared Cache is.
 type Verifier struct {
 	cache *Cache
 	items []signedMessage
@@ -169,22 +164,21 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	size := min(max((len(v.items)+workers-1)/workers, minGroup), maxGroup)
 	groups := (len(v.items) + size - 1) / size
 
-	order := v.byAuthor()
 	var next atomic.Int64 // the next group to take
 	var bad atomic.Int64  // the lowest bad index so far
 	bad.Store(int64(len(v.items)))
 	work := func() {
-		var group batchVerifier
+		batch := ed25519.NewBatchVerifierWithCapacity(min(size, len(v.items)))
 		for ctx.Err() == nil {
 			start := int(next.Add(1)-1) * size
 			if start >= len(v.items) {
 				return
 			}
-			members := order[start:min(start+size, len(order))]
-			if group.verify(v.cache, v.items, members) {
+			end := min(start+size, len(v.items))
+			if v.cache.verifyGroup(batch, v.items[start:end]) {
 				continue
 			}
-			for _, i := range members {
+			for i := start; i < end; i++ {
 				if int64(i) < bad.Load() && !v.cache.verify(&v.items[i]) {
 					storeMin(&bad, int64(i))
 				}
@@ -208,34 +202,6 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	}
 	v.cache.good.add(v.items[max(0, len(v.items)-maxGood):]...)
 	return nil
-}
-
-// byAuthor returns the indices of the signatures in v.items. If there are too many to verify as one group, it
-// orders the indices so that signatures by the same key are adjacent, or nearly so, since they are cheaper to
-// verify together.
-func (v *Verifier) byAuthor() []int32 {
-	order := make([]int32, len(v.items))
-	if len(v.items) <= maxGroup {
-		for i := range order {
-			order[i] = int32(i)
-		}
-		return order
-	}
-	var offsets [1 << 12]int32 // a counting sort by the first 12 bits of the key
-	offsetOf := func(i int) *int32 { return &offsets[binary.BigEndian.Uint16(v.items[i].pub[:])>>4] }
-	for i := range v.items {
-		*offsetOf(i)++
-	}
-	sum := int32(0)
-	for i, n := range offsets {
-		offsets[i], sum = sum, sum+n
-	}
-	for i := range v.items {
-		at := offsetOf(i)
-		order[*at] = int32(i)
-		*at++
-	}
-	return order
 }
 
 // storeMin sets a to n if n is less.
