@@ -468,3 +468,19 @@ func mayBeginIf(init ast.Stmt) bool {
 		return ok && (id.Name == "ok" || strings.HasSuffix(strings.ToLower(id.Name), "err"))
 	})
 }
+
+// TestProgramsHaveNoUnsafeOrAssembly also rules out go:linkname, which needs the import of unsafe.
+func TestProgramsHaveNoUnsafeOrAssembly(t *testing.T) {
+	for _, s := range sources(t) {
+		for _, imported := range s.file.Imports {
+			if imported.Path.Value == `"unsafe"` && !s.isTest() {
+				t.Errorf("%s imports unsafe", s.at(imported.Pos()))
+			}
+		}
+		for _, declared := range s.file.Decls {
+			if f, ok := declared.(*ast.FuncDecl); ok && f.Body == nil {
+				t.Errorf("%s: %s is not written in Go", s.at(f.Pos()), f.Name)
+			}
+		}
+	}
+}

@@ -1,14 +1,10 @@
 package cli
 
 import (
-	"io"
 	"math"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"sync"
-	"sync/atomic"
 )
 
 // GC percentages for App.SetGCPercent.
@@ -24,42 +20,20 @@ const (
 
 // Memory tunes the garbage collector and the memory limit of this process. Programs that manage memory
 // themselves, such as tests, use a nil Memory.
-type Memory struct {
-	gcMu           sync.Mutex   // held while setting the GC percentage
-	tuneForLarge   func()       // tunes, once, for a process that needs much memory
-	largeThreshold atomic.Int64 // the size in bytes that triggers tuneForLarge
-}
+type Memory struct{}
 
-func (m *Memory) setGCPercent(percent int) {
-	m.gcMu.Lock()
-	defer m.gcMu.Unlock()
-	debug.SetGCPercent(percent)
+// WatchMemory bounds the memory of the process.
+func WatchMemory() *Memory {
+	boundMemory()
+	return &Memory{}
 }
 
 // SetGCPercent sets the garbage collection target percentage, unless the user has set GOGC.
 func (a *App) SetGCPercent(percent int) {
 	if a.Env.Memory != nil && a.Env.Getenv("GOGC") == "" {
-		a.Env.Memory.setGCPercent(percent)
+		debug.SetGCPercent(percent)
 	}
 }
-
-// ExpectInput tunes the memory for a large process in advance, if in is a file of at least largeInputBytes.
-func (a *App) ExpectInput(in io.Reader) {
-	f, ok := in.(*os.File)
-	if !ok || a.Env.Memory == nil {
-		return
-	}
-	if info, err := f.Stat(); err == nil && info.Size() >= largeInputBytes {
-		a.Env.Memory.tuneForLarge()
-	}
-}
-
-// largeInputBytes is the input size from which a command needs more memory than it starts with.
-const largeInputBytes = 32 << 10
-
-// largeServerBytes replaces largeBytes for servers: it is the private memory above which a server counts as
-// large.
-const largeServerBytes = 24 << 20
 
 // steadyBytes is the heap size at which a server collects garbage, as long as the live heap is less than half
 // of it.
@@ -69,18 +43,14 @@ const steadyBytes = 32 << 20
 // GOGC. The default target is proportional to the live heap, which is small at first, so the server would
 // collect constantly, and its memory would keep growing while caches fill.
 func (a *App) CollectSteadily() {
-	if a.Env.Memory == nil {
-		return
-	}
-	a.Env.Memory.largeThreshold.Store(largeServerBytes)
-	if a.Env.Getenv("GOGC") != "" {
+	if a.Env.Memory == nil || a.Env.Getenv("GOGC") != "" {
 		return
 	}
 	percent := 0
 	adapt := func() {
 		if next := steadyPercent(liveBytes(), rootBytes()); next != percent { // setting the percentage stops the world
 			percent = next
-			a.Env.Memory.setGCPercent(percent)
+			debug.SetGCPercent(percent)
 		}
 	}
 	adapt()

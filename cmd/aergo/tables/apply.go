@@ -40,7 +40,6 @@ func (a Commands) apply(ctx context.Context, file string) error {
 		}
 		defer in.Close()
 		a.SetGCPercent(cli.LavishGCPercent)
-		a.ExpectInput(in)
 		p, err := r.ApplyLines(ctx, in)
 		if err != nil {
 			return cli.InFile(file, err)

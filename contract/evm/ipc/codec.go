@@ -35,7 +35,6 @@ type conn struct {
 }
 
 func newConn(in io.Reader, out io.Writer) conn {
-	in, out = bypassScheduler(in, out)
 	return conn{in: bufio.NewReader(in), out: out}
 }
 
