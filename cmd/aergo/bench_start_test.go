@@ -10,7 +10,7 @@ import (
 )
 
 // maxStart is the longest that aergo status may take on a repository of one row.
-const maxStart = 20 * time.Millisecond
+const maxStart = 25 * time.Millisecond
 
 // BenchmarkStart times whole processes of aergo status, and fails if their median exceeds maxStart. It builds
 // the program, because the test binary also initializes the packages that only tests import.

@@ -59,7 +59,9 @@ conditional writes.
   aergo clone s3://BUCKET/PATH              clone it
 
 Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from
-~/.aws/credentials. The server comes from AWS_ENDPOINT_URL, such as
+a profile in ~/.aws, a web identity or the container. The machine's metadata
+service is asked with AWS_EC2_METADATA_DISABLED=false.
+The server comes from AWS_ENDPOINT_URL, such as
 https://s3.example:9000, or from the address: s3://BUCKET/PATH?endpoint=URL.
 With -v, each command reports how many requests it made.`
 

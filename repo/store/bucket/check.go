@@ -48,7 +48,11 @@ func Check(ctx context.Context, objects Objects, rounds int) (out CheckResult, e
 		}
 		out.Rounds++
 	}
-	out.Added, err = incrementConcurrently(ctx, objects, name, rounds)
+	writers := checkWriters
+	if store, ok := objects.(interface{ IsThrottled() bool }); ok && store.IsThrottled() {
+		writers = 2 // each increment may take a second
+	}
+	out.Added, err = incrementConcurrently(ctx, objects, name, writers, rounds)
 	return out, err
 }
 
@@ -63,9 +67,9 @@ func conditionError(err error, what string) error {
 
 func numbered(n int, by string) []byte { return []byte(strconv.Itoa(n) + " " + by) }
 
-// forEachWriter runs fn in checkWriters goroutines at once, and passes each its number.
-func forEachWriter(fn func(writer int) error) error {
-	errs := make([]error, checkWriters)
+// forEachWriter runs fn in n goroutines at once, and passes each its number.
+func forEachWriter(n int, fn func(writer int) error) error {
+	errs := make([]error, n)
 	var writing sync.WaitGroup
 	for i := range errs {
 		writing.Go(func() { errs[i] = fn(i) })
@@ -79,10 +83,13 @@ func forEachWriter(fn func(writer int) error) error {
 func race(ctx context.Context, objects Objects, name, tag string) (string, error) {
 	round := randomName()
 	var won atomic.Int32
-	err := forEachWriter(func(writer int) error {
+	err := forEachWriter(checkWriters, func(writer int) error {
 		_, err := objects.Replace(ctx, name, tag, numbered(writer, round))
 		if err == nil {
 			won.Add(1)
+		}
+		if errors.Is(err, ErrBusy) && won.Load() > 0 {
+			return nil // the server has turned this writer away for the winner
 		}
 		return ignore(err, ErrRaced)
 	})
@@ -119,7 +126,7 @@ func loadConsistent(ctx context.Context, objects Objects, name string) (data []b
 
 // incrementConcurrently makes each writer increment a shared counter the given number of times, and returns
 // the counter's final value.
-func incrementConcurrently(ctx context.Context, objects Objects, name string, times int) (int, error) {
+func incrementConcurrently(ctx context.Context, objects Objects, name string, writers, times int) (int, error) {
 	_, tag, err := loadConsistent(ctx, objects, name)
 	if err == nil {
 		_, err = objects.Replace(ctx, name, tag, numbered(0, "count"))
@@ -127,8 +134,8 @@ func incrementConcurrently(ctx context.Context, objects Objects, name string, ti
 	if err != nil {
 		return 0, err
 	}
-	err = forEachWriter(func(writer int) error {
-		for added := 0; added < times; {
+	err = forEachWriter(writers, func(writer int) error {
+		for added, busyAt := 0, ""; added < times; {
 			data, tag, err := loadConsistent(ctx, objects, name)
 			if err != nil {
 				return err
@@ -138,9 +145,12 @@ func incrementConcurrently(ctx context.Context, objects Objects, name string, ti
 				return err
 			}
 			_, err = objects.Replace(ctx, name, tag, numbered(n+1, fmt.Sprint(writer, added)))
-			if err == nil {
+			switch {
+			case err == nil:
 				added++
-			} else if !errors.Is(err, ErrRaced) {
+			case errors.Is(err, ErrBusy) && tag != busyAt: // try again as long as others get through
+				busyAt = tag
+			case !errors.Is(err, ErrRaced):
 				return err
 			}
 		}
@@ -154,7 +164,7 @@ func incrementConcurrently(ctx context.Context, objects Objects, name string, ti
 		return 0, err
 	}
 	n, err := parseNumbered(data)
-	if want := checkWriters * times; err == nil && n < want { // n may exceed want if a response was lost
+	if want := writers * times; err == nil && n < want { // n may exceed want if a response was lost
 		err = fmt.Errorf("%w: %d of %d changes were lost", ErrUnreliable, want-n, want)
 	}
 	return n, err

@@ -1,29 +1,27 @@
-// Package s3 implements bucket.Objects over the Amazon S3 protocol, which most object stores support. It has
-// only the requests that package bucket needs; a full SDK would add 5 ms to the start of every command.
+// Package s3 implements bucket.Objects over the Amazon S3 protocol, which most object stores support.
+// minio-go builds and signs the requests. This package decides when to repeat them, and what their failures
+// mean. No field has a type of that library, whose generic code importers would compile again.
 //
-// Credentials come from the AWS environment variables and profile (profile.go). The package never stores
-// them, and its errors quote only the code and message of a server's response. It does not query cloud
-// metadata services or follow redirects.
+// The package never stores credentials (keys.go), and its errors quote only the code and message of a
+// server's response. It follows no redirects.
 package s3
 
 import (
+	"bytes"
 	"context"
 	"crypto/md5"
+	"crypto/sha256"
 	"encoding/base64"
-	"encoding/binary"
-	"encoding/xml"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"net/http"
-	"net/url"
-	"os"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"aergo/internal/hint"
+	"github.com/minio/minio-go/v7"
+
 	"aergo/repo/store/bucket"
 )
 
@@ -32,21 +30,25 @@ type Client struct {
 	at        bucket.Address
 	keys      credentialSource
 	transport *http.Transport
+	unusable  error // why there can be no requests over TLS
 
-	pause    time.Duration // delay before the first retry of a request
-	patience time.Duration // how long a request may make no progress
+	pause time.Duration // delay before the first retry of a request
 
 	requests, sent, received atomic.Int64
 	// comparesCRC is set once the server has been seen to verify the CRC-32C of a large object, and
 	// refusesCRC once it has rejected such a checksum.
 	comparesCRC, refusesCRC atomic.Bool
+	// takesQuoted and takesBare are set once a write has succeeded with an entity tag in that spelling.
+	takesQuoted, takesBare atomic.Bool
+	isThrottled            atomic.Bool
 }
 
 var _ bucket.Objects = (*Client)(nil)
 
 // Open returns the client for a location in an object store. It makes no request.
 func Open(at bucket.Address) *Client {
-	return &Client{at: at, keys: credentialSource{getenv: os.Getenv}, transport: newTransport(), pause: firstPause, patience: patience}
+	transport, err := newTransport()
+	return &Client{at: at, keys: credentialSource{transport: transport}, transport: transport, unusable: err, pause: firstPause}
 }
 
 // Close closes the connections. No request may be in flight.
@@ -57,6 +59,9 @@ func (c *Client) Usage() bucket.Usage {
 	return bucket.Usage{Requests: c.requests.Load(), Sent: c.sent.Load(), Received: c.received.Load()}
 }
 
+// IsThrottled reports whether the server has limited the rate of requests.
+func (c *Client) IsThrottled() bool { return c.isThrottled.Load() }
+
 func (c *Client) key(name string) string { return c.at.Path + "/" + name }
 
 // maxLoadBytes bounds the size of a response that is read into memory whole.
@@ -64,20 +69,23 @@ const maxLoadBytes = 1 << 30
 
 // Load implements bucket.Objects.
 func (c *Client) Load(ctx context.Context, name, tag string) (data []byte, now string, err error) {
-	r := request{method: http.MethodGet, key: c.key(name), headers: http.Header{}}
+	var opts minio.GetObjectOptions
 	if tag != "" {
-		r.headers.Set("If-None-Match", `"`+tag+`"`)
+		opts.Set("If-None-Match", `"`+tag+`"`)
 	}
 
-	err = c.do(ctx, r, func(answer *http.Response) (err error) {
-		data, err = io.ReadAll(http.MaxBytesReader(nil, answer.Body, maxLoadBytes))
-		now = tagOf(answer)
+	err = c.do(ctx, request{key: c.key(name)}, func(ctx context.Context, api *minio.Core) error {
+		body, info, _, err := api.GetObject(ctx, c.at.Bucket, c.key(name), opts)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		data, err = io.ReadAll(http.MaxBytesReader(nil, body, maxLoadBytes))
+		now = info.ETag
 		return err
 	})
 	return data, now, err
 }
-
-func tagOf(answer *http.Response) string { return strings.Trim(answer.Header.Get("ETag"), `"`) }
 
 // Range implements bucket.Objects.
 func (c *Client) Range(ctx context.Context, name string, at, sizeBytes int64) ([]byte, error) {
@@ -90,28 +98,55 @@ func (c *Client) Range(ctx context.Context, name string, at, sizeBytes int64) ([
 
 // Fill is like Range, but reads into the buffer to. It fails if the object is too short.
 func (c *Client) Fill(ctx context.Context, name string, at int64, to []byte) error {
-	r := request{method: http.MethodGet, key: c.key(name), headers: http.Header{}}
-	r.headers.Set("Range", fmt.Sprintf("bytes=%d-%d", at, at+int64(len(to))-1))
+	var opts minio.GetObjectOptions
+	opts.Set("Range", fmt.Sprintf("bytes=%d-%d", at, at+int64(len(to))-1))
 
-	return c.do(ctx, r, func(answer *http.Response) error {
-		if answer.StatusCode != http.StatusPartialContent { // the server ignored the range, and sends the whole object
-			if _, err := io.CopyN(io.Discard, answer.Body, at); err != nil {
-				return err
-			}
+	return c.do(ctx, request{key: c.key(name), rangeStart: at}, func(ctx context.Context, api *minio.Core) error {
+		body, _, _, err := api.GetObject(ctx, c.at.Bucket, c.key(name), opts)
+		if err != nil {
+			return err
 		}
-		_, err := io.ReadFull(answer.Body, to)
+		defer body.Close()
+		_, err = io.ReadFull(body, to)
 		return err
 	})
 }
 
 // Create implements bucket.Objects.
 func (c *Client) Create(ctx context.Context, name string, data []byte) (string, error) {
-	return c.put(ctx, name, data, http.Header{"If-None-Match": {"*"}})
+	var condition minio.PutObjectOptions
+	condition.SetMatchETagExcept("*")
+	return c.put(ctx, request{key: c.key(name)}, data, condition)
 }
 
 // Replace implements bucket.Objects.
+//
+// Some servers match a tag only without its quotes. Others might ignore such a condition as malformed, so it
+// is sent only after the server has rejected the quoted tag of the version that it still has.
 func (c *Client) Replace(ctx context.Context, name, tag string, data []byte) (string, error) {
-	return c.put(ctx, name, data, http.Header{"If-Match": {`"` + tag + `"`}})
+	if !c.takesBare.Load() || tag == "" {
+		var condition minio.PutObjectOptions
+		condition.SetMatchETag(tag)
+		now, err := c.put(ctx, request{key: c.key(name)}, data, condition)
+		if err == nil {
+			c.takesQuoted.Store(true)
+		}
+		if !errors.Is(err, bucket.ErrRaced) || c.takesQuoted.Load() || !c.hasTag(ctx, name, tag) {
+			return now, err
+		}
+	}
+
+	now, err := c.put(ctx, request{key: c.key(name), bareTag: tag}, data, minio.PutObjectOptions{})
+	if err == nil {
+		c.takesBare.Store(true)
+	}
+	return now, err
+}
+
+// hasTag reports whether an object is known to have an entity tag.
+func (c *Client) hasTag(ctx context.Context, name, tag string) bool {
+	_, now, err := c.Load(ctx, name, tag)
+	return tag != "" && (errors.Is(err, bucket.ErrUnchanged) || err == nil && now == tag)
 }
 
 // Every upload carries a checksum, because buckets with Object Lock require one. All servers support MD5. For
@@ -121,73 +156,68 @@ const (
 	crcHeader  = "X-Amz-Checksum-Crc32c"
 )
 
-// put writes an object, provided that the HTTP preconditions hold. The argument condition has their headers.
-func (c *Client) put(ctx context.Context, name string, data []byte, condition http.Header) (tag string, err error) {
-	r := request{method: http.MethodPut, key: c.key(name), headers: condition.Clone(), body: data}
-	crc := ""
+// put writes an object in one request, provided that the condition holds.
+func (c *Client) put(ctx context.Context, r request, data []byte, condition minio.PutObjectOptions) (tag string, err error) {
+	opts := condition
+	opts.DisableContentSha256 = true // turns off signatures in chunks, which not all servers read
+	var md5Sum, crc, signedSum string
 	if len(data) < largeBytes || c.refusesCRC.Load() {
 		sum := md5.Sum(data)
-		r.headers.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum[:]))
+		md5Sum = base64.StdEncoding.EncodeToString(sum[:])
 	} else {
-		crc = base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))))
-		r.headers.Set(crcHeader, crc)
-		r.isUnhashed = c.comparesCRC.Load() // the signature covers the checksum
+		crc = minio.ChecksumCRC32C.ChecksumBytes(data).Encoded()
+		opts.UserMetadata = map[string]string{crcHeader: crc}
+	}
+	if crc == "" || !c.comparesCRC.Load() { // otherwise it is enough that the signature covers the checksum
+		signedSum = fmt.Sprintf("%x", sha256.Sum256(data))
 	}
 
-	err = c.do(ctx, r, func(answer *http.Response) error {
-		tag = tagOf(answer)
-		if crc != "" && answer.Header.Get(crcHeader) == crc {
+	err = c.do(ctx, r, func(ctx context.Context, api *minio.Core) error {
+		info, err := api.PutObject(ctx, c.at.Bucket, r.key, bytes.NewReader(data), int64(len(data)), md5Sum, signedSum, opts)
+		tag = info.ETag
+		if crc != "" && info.ChecksumCRC32C == crc {
 			c.comparesCRC.Store(true)
 		}
-		return nil
+		return err
 	})
 	if statusErr := new(statusError); crc != "" && errors.As(err, &statusErr) && statusErr.isNotUnderstood() {
 		c.refusesCRC.Store(true)
-		return c.put(ctx, name, data, condition)
+		return c.put(ctx, r, data, condition)
 	}
 	return tag, err
 }
 
 // List implements bucket.Objects.
 func (c *Client) List(ctx context.Context, prefix string, fn func(name string) error) error {
-	r := request{method: http.MethodGet, query: url.Values{"list-type": {"2"}, "prefix": {c.key(prefix)}}}
-	for {
-		var page listing
-		err := c.do(ctx, r, func(answer *http.Response) error {
-			page = listing{}
-			return xml.NewDecoder(http.MaxBytesReader(nil, answer.Body, maxLoadBytes)).Decode(&page)
-		})
-		if err != nil {
+	var names []string
+	opts := minio.ListObjectsOptions{Prefix: c.key(prefix), Recursive: true, FetchOwner: new(false)}
+	err := c.do(ctx, request{key: opts.Prefix}, func(ctx context.Context, api *minio.Core) error {
+		names = nil
+		for object := range api.ListObjectsIter(ctx, c.at.Bucket, opts) {
+			if object.Err != nil {
+				return object.Err
+			}
+			names = append(names, strings.TrimPrefix(object.Key, c.key("")))
+		}
+		return ctx.Err() // the library ends a cancelled listing as if it were complete
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		if err := fn(name); err != nil {
 			return err
 		}
-
-		for _, object := range page.Contents {
-			if err := fn(strings.TrimPrefix(object.Key, c.key(""))); err != nil {
-				return err
-			}
-		}
-		if !page.IsTruncated {
-			return nil
-		}
-		if page.NextContinuationToken == "" || page.NextContinuationToken == r.query.Get("continuation-token") {
-			return hint.With(
-				fmt.Errorf("%s: the server returned a partial listing without a continuation token", c.addressOf(c.key(prefix))),
-				"test the server with aergo store check ADDRESS")
-		}
-		r.query.Set("continuation-token", page.NextContinuationToken)
 	}
-}
-
-// listing is a page of the names in a bucket.
-type listing struct {
-	Contents              []struct{ Key string }
-	IsTruncated           bool
-	NextContinuationToken string
+	return nil
 }
 
 // Delete implements bucket.Objects.
 func (c *Client) Delete(ctx context.Context, name string) error {
-	err := c.do(ctx, request{method: http.MethodDelete, key: c.key(name)}, func(*http.Response) error { return nil })
+	err := c.do(ctx, request{key: c.key(name)}, func(ctx context.Context, api *minio.Core) error {
+		return api.RemoveObject(ctx, c.at.Bucket, c.key(name), minio.RemoveObjectOptions{})
+	})
 	if errors.Is(err, bucket.ErrNotExist) {
 		return nil
 	}

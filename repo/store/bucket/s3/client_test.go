@@ -3,12 +3,14 @@ package s3
 import (
 	"bufio"
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -112,8 +114,8 @@ func TestAllRequests(t *testing.T) {
 func newClientFor(t *testing.T, answer http.HandlerFunc) *Client {
 	server := httptest.NewServer(answer)
 	t.Cleanup(server.Close)
-	c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: server.URL})
-	c.keys.found, c.pause = accessKeys{ID: "id"}, 0
+	c := Open(bucket.Address{Bucket: "bin", Path: "p", Endpoint: server.URL})
+	c.keys.found, c.pause = accessKeys{ID: "id", Secret: "secret"}, 0
 	return c
 }
 
@@ -149,8 +151,8 @@ func TestASlowLineIsNoSilentOne(t *testing.T) {
 	for pause, want := range map[time.Duration]error{patience - time.Second: nil, patience + time.Second: bucket.ErrNoResponse} {
 		synctest.Test(t, func(t *testing.T) {
 			here, there := net.Pipe()
-			c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: "http://store.invalid"})
-			c.keys.found = accessKeys{ID: "id"}
+			c := Open(bucket.Address{Bucket: "bin", Path: "p", Endpoint: "http://store.invalid"})
+			c.keys.found = accessKeys{ID: "id", Secret: "secret"}
 			c.transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return here, nil }}
 
 			var server sync.WaitGroup
@@ -173,12 +175,20 @@ func TestASlowLineIsNoSilentOne(t *testing.T) {
 
 func TestWhereRequestsGo(t *testing.T) {
 	for want, at := range map[string]bucket.Address{
-		"https://b.s3.dualstack.us-east-1.amazonaws.com/p/o":     {Bucket: "b"},
-		"https://s3.dualstack.eu-west-1.amazonaws.com/b.c/p/o":   {Bucket: "b.c", Region: "eu-west-1"},
-		"https://b.s3.dualstack.cn-north-1.amazonaws.com.cn/p/o": {Bucket: "b", Region: "cn-north-1"},
-		"http://s3.example:9000/b/p/o":                           {Bucket: "b", Endpoint: "http://s3.example:9000"},
+		"https://bin.s3.dualstack.us-east-1.amazonaws.com/p/o":     {Bucket: "bin"},
+		"https://s3.dualstack.eu-west-1.amazonaws.com/bin.c/p/o":   {Bucket: "bin.c", Region: "eu-west-1"},
+		"https://bin.s3.dualstack.cn-north-1.amazonaws.com.cn/p/o": {Bucket: "bin", Region: "cn-north-1"},
+		"http://s3.example:9000/bin/p/o":                           {Bucket: "bin", Endpoint: "http://s3.example:9000"},
 	} {
-		if got := Open(at).urlOf(request{key: "p/o"}).String(); got != want {
+		at.Path = "p"
+		c, got := Open(at), ""
+		c.keys.found, c.pause = accessKeys{ID: "id", Secret: "secret"}, 0
+		c.transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+		c.transport.Proxy = func(r *http.Request) (*url.URL, error) { // ends the request before it leaves the process
+			got = r.URL.String()
+			return nil, net.ErrClosed
+		}
+		if err := c.Delete(t.Context(), "o"); err == nil || got != want {
 			t.Errorf("%+v: %s", at, got)
 		}
 	}
@@ -197,6 +207,100 @@ func TestHintsForTheClockAndTheRegion(t *testing.T) {
 		var hinted interface{ Hint() string }
 		if _, _, err := c.Load(t.Context(), "o", ""); !errors.As(err, &hinted) || !strings.Contains(hinted.Hint(), want) {
 			t.Errorf("%s: error is %v", answer, err)
+		}
+	}
+}
+
+// handlerTransport answers requests without a connection.
+type handlerTransport http.HandlerFunc
+
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Body == nil {
+		r.Body = http.NoBody
+	}
+	w := httptest.NewRecorder()
+	h(w, r)
+	return w.Result(), nil
+}
+
+func TestCheckPassesWithOneWriteASecondAndOtherSpellingsOfTags(t *testing.T) {
+	store := objectstore.New(t)
+	for _, quirk := range []string{"slow", "bare", "weak", "ignores bare"} {
+		synctest.Test(t, func(t *testing.T) {
+			c := Open(bucket.Address{Bucket: objectstore.Bucket, Path: "p", Endpoint: store.URL})
+			c.keys.found = accessKeys{ID: objectstore.KeyID, Secret: objectstore.Secret}
+			var mu sync.Mutex
+			var written time.Time
+			c.transport.RegisterProtocol("http", handlerTransport(func(w http.ResponseWriter, r *http.Request) {
+				mu.Lock()
+				defer mu.Unlock()
+				switch isQuoted := strings.HasPrefix(r.Header.Get("If-Match"), `"`); {
+				case quirk == "slow" && r.Method == http.MethodPut && time.Since(written) < time.Second:
+					w.WriteHeader(http.StatusTooManyRequests)
+					return
+				case quirk == "bare" && isQuoted:
+					r.Header.Set("If-Match", "another")
+				case quirk == "ignores bare" && !isQuoted:
+					r.Header.Del("If-Match")
+				}
+				store.ServeHTTP(w, r)
+				if tag := w.Header().Get("ETag"); r.Method == http.MethodPut && tag != "" {
+					written = time.Now()
+					if quirk == "weak" {
+						w.Header().Set("ETag", "W/"+tag)
+					}
+				}
+			}))
+
+			_, err := c.Create(t.Context(), quirk, nil)
+			must.Do(t, err)
+			if _, err := c.Replace(t.Context(), quirk, "outdated", nil); !errors.Is(err, bucket.ErrRaced) {
+				t.Errorf("%s: an outdated write gives %v", quirk, err)
+			}
+			if _, err := bucket.Check(t.Context(), c, 5); err != nil {
+				t.Errorf("%s: %v", quirk, err)
+			}
+		})
+	}
+}
+
+func TestClientAcceptsMinimalAnswers(t *testing.T) {
+	c := newClientFor(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Expires", "0")
+		fmt.Fprint(w, "0123456789")
+	})
+	must.Do(t, c.Delete(t.Context(), "o"))
+	if got, err := c.Range(t.Context(), "o", 3, 2); err != nil || string(got) != "34" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	c.at.Bucket = "a..b"
+	if err := c.Delete(t.Context(), "o"); !errors.Is(err, bucket.ErrAddress) {
+		t.Errorf("an invalid bucket gives %v", err)
+	}
+}
+
+func TestListFailsUnlessComplete(t *testing.T) {
+	for _, token := range []string{"", "same"} {
+		c := newClientFor(t, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>%s</NextContinuationToken></ListBucketResult>", token)
+		})
+		cancelled, cancel := context.WithCancel(t.Context())
+		cancel()
+		if c.List(t.Context(), "", nil) == nil || c.List(cancelled, "", nil) == nil {
+			t.Errorf("with the token %q, a partial listing succeeds", token)
+		}
+	}
+}
+
+func TestClientTrustsCABundle(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	good := writeFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	for bundle, want := range map[string]error{good: nil, "": bucket.ErrNoResponse, writeFile(t, "text"): bucket.ErrRefused} {
+		setEnvironment(t, "AWS_CA_BUNDLE", bundle)
+		c := Open(bucket.Address{Bucket: "bin", Path: "p", Endpoint: server.URL})
+		if err := c.Delete(t.Context(), "o"); !errors.Is(err, want) {
+			t.Errorf("with %q: %v", bundle, err)
 		}
 	}
 }

@@ -2,19 +2,11 @@ package s3
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
-	"time"
 
-	"aergo/internal/hint"
 	"aergo/repo/store/bucket"
 )
 
@@ -27,10 +19,15 @@ func Complete(at bucket.Address, getenv func(string) string) bucket.Address {
 	return at
 }
 
-// profileOf returns the settings of the profile that AWS_PROFILE names, from ~/.aws/config and
-// ~/.aws/credentials.
-func profileOf(getenv func(string) string) map[string]string {
-	name := cmp.Or(getenv("AWS_PROFILE"), "default")
+// profile holds the settings of one name in ~/.aws/config and ~/.aws/credentials. The library does not read
+// their regions, servers or roles.
+type profile map[string]string
+
+func profileName(getenv func(string) string) string { return cmp.Or(getenv("AWS_PROFILE"), "default") }
+
+func profileOf(getenv func(string) string) profile { return readProfile(getenv, profileName(getenv)) }
+
+func readProfile(getenv func(string) string, name string) profile {
 	read := func(variable, file string, sections ...string) map[string]string {
 		path := getenv(variable)
 		if home := cmp.Or(getenv("HOME"), getenv("USERPROFILE")); path == "" && home != "" {
@@ -60,7 +57,10 @@ func sectionOf(text, section string) map[string]string {
 		}
 
 		name, value, isSetting := strings.Cut(line, "=")
-		name, value = strings.TrimSpace(name), strings.Trim(strings.TrimSpace(value), `"`)
+		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+		if name != "credential_process" {
+			value = strings.Trim(value, `"`)
+		}
 		switch {
 		case strings.HasPrefix(name, "["):
 			isInside, group = strings.Join(strings.Fields(strings.Trim(name, "[]")), " ") == section, ""
@@ -74,61 +74,4 @@ func sectionOf(text, section string) map[string]string {
 		}
 	}
 	return settings
-}
-
-// accessKeys are the credentials with which requests are signed. The JSON tags match the output of a
-// credential_process.
-type accessKeys struct {
-	ID     string    `json:"AccessKeyId"` // empty for no keys
-	Secret string    `json:"SecretAccessKey"`
-	Token  string    `json:"SessionToken"`
-	Until  time.Time `json:"Expiration"` // zero if the keys do not expire
-}
-
-// credentialSource finds keys when they are first needed, and again when they are about to expire.
-type credentialSource struct {
-	getenv func(string) string
-
-	mu    sync.Mutex
-	found accessKeys
-}
-
-func (r *credentialSource) get(ctx context.Context) (_ accessKeys, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	if r.found.ID == "" || !r.found.Until.IsZero() && time.Until(r.found.Until) < 5*time.Minute {
-		r.found, err = r.find(ctx)
-	}
-	return r.found, err
-}
-
-// find returns the keys from the environment, or else from the profile.
-func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
-	k := accessKeys{
-		ID:     cmp.Or(r.getenv("AWS_ACCESS_KEY_ID"), r.getenv("AWS_ACCESS_KEY")),
-		Secret: cmp.Or(r.getenv("AWS_SECRET_ACCESS_KEY"), r.getenv("AWS_SECRET_KEY")),
-		Token:  r.getenv("AWS_SESSION_TOKEN"),
-	}
-	if k.ID != "" && k.Secret != "" {
-		return k, nil
-	}
-
-	p := profileOf(r.getenv)
-	command := strings.Fields(p["credential_process"])
-	if len(command) == 0 {
-		return accessKeys{ID: p["aws_access_key_id"], Secret: p["aws_secret_access_key"], Token: p["aws_session_token"]}, nil
-	}
-
-	printed, err := exec.CommandContext(ctx, command[0], command[1:]...).Output()
-	if err != nil {
-		return accessKeys{}, hint.With(fmt.Errorf("the profile's credential_process failed: %w", err),
-			"run that command from your AWS configuration by hand to see why it fails")
-	}
-	k = (accessKeys{})
-	if json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
-		return accessKeys{}, hint.With(errors.New("the profile's credential_process printed no credentials"),
-			"run that command from your AWS configuration by hand to see why it fails")
-	}
-	return k, nil
 }

@@ -1,12 +1,9 @@
 package s3
 
 import (
-	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
 	"aergo/internal/test/must"
 	"aergo/repo/store/bucket"
@@ -53,39 +50,5 @@ func TestRegionAndServerOfTheProfile(t *testing.T) {
 		if got := Complete(c.typed, fakeEnv(t, config, "", c.variables...)); got != c.want {
 			t.Errorf("with %q: %+v", c.variables, got)
 		}
-	}
-}
-
-func TestKeys(t *testing.T) {
-	const credentials = "[default]\naws_access_key_id=first\n[work]\naws_access_key_id = second\naws_secret_access_key = a/b+c=\n"
-	for want, variables := range map[string][]string{
-		"first ":        nil,
-		"second a/b+c=": {"AWS_PROFILE", "work"},
-		"id secret":     {"AWS_PROFILE", "work", "AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "secret"},
-		"made s":        {"AWS_PROFILE", "tool"},
-		" ":             {"AWS_PROFILE", "nobody"},
-	} {
-		ring := credentialSource{getenv: fakeEnv(t, config, credentials, variables...)}
-		if k, err := ring.get(t.Context()); err != nil || k.ID+" "+k.Secret != want {
-			t.Errorf("with %q: %+v, %v", variables, k, err)
-		}
-	}
-
-	ring := credentialSource{getenv: fakeEnv(t, config, "", "AWS_PROFILE", "broken"), found: accessKeys{ID: "expired", Until: time.Now()}}
-	if _, err := ring.get(t.Context()); err == nil || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("a process that prints no keys: %v", err)
-	}
-}
-
-// The values come from the "GET Object" example in Amazon's documentation of the signature scheme.
-func TestSignature(t *testing.T) {
-	r, err := http.NewRequest(http.MethodGet, "https://examplebucket.s3.amazonaws.com/test.txt", nil)
-	must.Do(t, err)
-	r.Header.Set("Range", "bytes=0-9")
-
-	k := accessKeys{ID: "example", Secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}
-	k.sign(r, hashOf(nil), "us-east-1", time.Date(2013, 5, 24, 0, 0, 0, 0, time.UTC))
-	if got := r.Header.Get("Authorization"); !strings.HasSuffix(got, "=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41") {
-		t.Errorf("the header is %s", got)
 	}
 }
