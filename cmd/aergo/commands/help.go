@@ -159,7 +159,7 @@ func printSections(parent *cobra.Command, sections []helpSection) {
 			fmt.Fprintf(w, "\n%s\n", section.title)
 		}
 		for _, name := range section.names {
-			fmt.Fprintln(w, ui.Hang(fmt.Sprintf("  %-*s  ", width, name), summaries[name], helpColumns))
+			fmt.Fprintln(w, ui.Hang("  "+ui.Pad(name, width+2), summaries[name], helpColumns))
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/charmbracelet/lipgloss"
 )
 
 func TestProgress(t *testing.T) {
@@ -42,7 +44,7 @@ func TestProgress(t *testing.T) {
 	p = s.Progress("fetching\x1b", "objects", 0)
 	now = now.Add(2 * time.Second)
 	p.Add(3_000_000)
-	if got := strings.TrimPrefix(err.String(), eraseLine); displayWidth(got) > 19 || !strings.HasPrefix(got, `fetching\x1b  3,00`) {
+	if got := strings.TrimPrefix(err.String(), eraseLine); lipgloss.Width(got) > 19 || !strings.HasPrefix(got, `fetching\x1b  3,00`) {
 		t.Errorf("line is %q", got)
 	}
 }

@@ -40,16 +40,24 @@ func paint(hasColor bool, style Style, text string) string {
 		return text
 	}
 
-	r := lipgloss.NewRenderer(io.Discard)
-	// Set the profile and background explicitly, or the library would query the terminal and wait for its
-	// reply.
-	r.SetColorProfile(termenv.ANSI)
-	r.SetHasDarkBackground(true)
-
+	look := NewStyle(true).Inline(true)
 	if style == Bold {
-		return r.NewStyle().Inline(true).Bold(true).Render(text)
+		return look.Bold(true).Render(text)
 	}
-	return r.NewStyle().Inline(true).Foreground(lipgloss.Color(style)).Render(text)
+	return look.Foreground(lipgloss.Color(style)).Render(text)
+}
+
+// NewStyle returns an empty style of lipgloss. Unlike the library's default, it never queries the terminal.
+func NewStyle(hasColor bool) lipgloss.Style { return newRenderer(hasColor).NewStyle() }
+
+func newRenderer(hasColor bool) *lipgloss.Renderer {
+	r := lipgloss.NewRenderer(io.Discard, termenv.WithProfile(termenv.Ascii))
+	r.SetHasDarkBackground(true)
+	r.SetColorProfile(termenv.Ascii)
+	if hasColor {
+		r.SetColorProfile(termenv.ANSI)
+	}
+	return r
 }
 
 // Columns returns the width that results have to fit, or 0 if they do not go to a terminal of known width.
@@ -63,7 +71,7 @@ func (s *Streams) Columns() int {
 // Advise prints a fact, and the command that deals with it: "2 commits behind origin/master; run aergo pull".
 // If that is too wide for the terminal, the advice gets a line of its own.
 func (s *Streams) Advise(style Style, fact, advice string) {
-	if width := s.Columns(); width > 0 && displayWidth(fact+"; "+advice) > width {
+	if width := s.Columns(); width > 0 && lipgloss.Width(fact+"; "+advice) > width {
 		s.PrintWrapped("", style, fact)
 		s.PrintWrapped("  ", Faint, advice)
 		return
@@ -74,10 +82,10 @@ func (s *Streams) Advise(style Style, fact, advice string) {
 // PrintWrapped prints a prefix and a text. On a terminal, a long text is wrapped, with further lines indented
 // by the prefix's width.
 func (s *Streams) PrintWrapped(prefix Styled, style Style, text string) {
-	indent := displayWidth(string(prefix))
+	indent := lipgloss.Width(string(prefix))
 	for _, line := range wrap(Clean(text), s.Columns()-indent) {
 		s.Printf("%s%s\n", prefix, paint(s.Color, style, line))
-		prefix = Styled(strings.Repeat(" ", indent))
+		prefix = Styled(Pad("", indent))
 	}
 }
 
@@ -91,8 +99,8 @@ func (s *Streams) PrintCut(line Styled) {
 
 // Hang wraps a prefix and a text to the given width, with a hanging indent as wide as the prefix.
 func Hang(prefix, text string, width int) string {
-	indent := displayWidth(prefix)
-	return prefix + strings.Join(wrap(text, width-indent), "\n"+strings.Repeat(" ", indent))
+	indent := lipgloss.Width(prefix)
+	return prefix + strings.Join(wrap(text, width-indent), "\n"+Pad("", indent))
 }
 
 // wrapMinWidth is the least width for which wrapping makes a text easier to read.
@@ -100,23 +108,24 @@ const wrapMinWidth = 10
 
 // wrap breaks a clean text into lines of a width. It breaks only at spaces, so that options stay whole,
 // unless a word is wider than a line.
-func wrap(text string, width int) (lines []string) {
-	for width >= wrapMinWidth && displayWidth(text) > width {
-		line := ansi.Truncate(text, width, "")
-		rest := text[len(line):]
-		if space := strings.LastIndexByte(line, ' '); space > 0 && rest[0] != ' ' {
-			line, rest = text[:space], text[space:]
-		}
-		lines = append(lines, line)
-		text = strings.TrimPrefix(rest, " ")
+func wrap(text string, width int) []string {
+	if width < wrapMinWidth || lipgloss.Width(text) <= width {
+		return []string{text}
 	}
-	return append(lines, text)
+
+	// lipgloss also breaks at hyphens. This stand-in is as wide, and occurs in no clean text.
+	const hyphen = "_\x1f"
+	lines := strings.Split(NewStyle(false).Width(width).Render(strings.ReplaceAll(text, "-", hyphen)), "\n")
+	for i, line := range lines {
+		lines[i] = strings.ReplaceAll(strings.TrimRight(line, " "), hyphen, "-")
+	}
+	return lines
 }
 
 // Pad appends spaces to text until it has the given display width.
 func Pad(text string, width int) string {
-	return text + strings.Repeat(" ", max(0, width-displayWidth(text)))
+	return newRenderer(false).PlaceHorizontal(width, lipgloss.Left, text)
 }
 
 // Width returns the columns that a text takes on a terminal, once it is cleaned.
-func Width(text string) int { return displayWidth(Clean(text)) }
+func Width(text string) int { return lipgloss.Width(Clean(text)) }

@@ -4,19 +4,21 @@ import (
 	"bufio"
 	"strings"
 
+	"github.com/charmbracelet/lipgloss"
 	"github.com/charmbracelet/x/ansi"
 )
 
 // Table writes rows in aligned columns. The widths are fixed by the first rows, up to tableSampleRows of
 // them, so that a table of any length takes bounded memory; a later cell that is wider than its column moves
 // the rest of its row. On a terminal, columns that do not fit are cut, the widest first; elsewhere nothing is
-// cut.
+// cut. lipgloss lays out the cells; its own table would need all rows at once.
 type Table struct {
 	streams *Streams
 	columns []Column
 	sample  [][]string // rows buffered until the widths are fixed
 	widths  []int      // nil until they are fixed
 	out     *bufio.Writer
+	layout  *lipgloss.Renderer
 }
 
 // Column is one column of a Table.
@@ -36,7 +38,7 @@ const (
 // Table returns a table that writes to Out. If no column has a title there is no header.
 func (s *Streams) Table(columns ...Column) *Table {
 	s.bar.hide()
-	return &Table{streams: s, columns: columns, out: bufio.NewWriter(s.Out)}
+	return &Table{streams: s, columns: columns, out: bufio.NewWriter(s.Out), layout: newRenderer(false)}
 }
 
 // Row adds a row. Missing cells are empty; cells beyond the columns are not shown.
@@ -96,7 +98,7 @@ func (t *Table) fixWidths() {
 	t.widths = make([]int, len(t.columns))
 	for _, row := range append(t.sample, header) {
 		for i, cell := range row {
-			t.widths[i] = max(t.widths[i], displayWidth(cell))
+			t.widths[i] = max(t.widths[i], lipgloss.Width(cell))
 		}
 	}
 	if width := t.streams.Columns(); width > 0 {
@@ -160,40 +162,21 @@ func (t *Table) write(row []string, style Style) {
 	if t.streams.failed != nil || t.streams.muted {
 		return
 	}
-	var line strings.Builder
-	pending := 0 // spaces that are due before the next visible cell
-	for i, cell := range row {
-		width := displayWidth(cell)
-		if t.streams.Columns() > 0 && !t.columns[i].Whole && width > t.widths[i] {
-			cell = ansi.Truncate(cell, t.widths[i], "…")
-			width = displayWidth(cell)
-		}
-		if i > 0 {
-			pending += len(columnGap)
-		}
-		pad := max(t.widths[i]-width, 0)
-		if t.columns[i].Right {
-			pending += pad
-			pad = 0
-		}
-		if cell != "" {
-			line.WriteString(strings.Repeat(" ", pending))
-			pending = 0
-			line.WriteString(paint(t.streams.Color, style, cell))
-		}
-		pending += pad
+	for len(row) > 0 && row[len(row)-1] == "" {
+		row = row[:len(row)-1]
 	}
-	line.WriteByte('\n')
-	_, err := t.out.WriteString(line.String())
-	t.streams.recordError(err)
-}
 
-// displayWidth returns the columns that a cleaned cell takes on a terminal.
-func displayWidth(s string) int {
-	for i := range len(s) {
-		if s[i] >= 0x80 || s[i] == ansi.ESC {
-			return ansi.StringWidth(s)
+	for i, cell := range row {
+		if t.streams.Columns() > 0 && !t.columns[i].Whole {
+			cell = ansi.Truncate(cell, t.widths[i], "…")
+		}
+		row[i] = paint(t.streams.Color, style, cell)
+		if t.columns[i].Right {
+			row[i] = t.layout.PlaceHorizontal(t.widths[i], lipgloss.Right, row[i])
+		} else if i < len(row)-1 {
+			row[i] = t.layout.PlaceHorizontal(t.widths[i], lipgloss.Left, row[i])
 		}
 	}
-	return len(s)
+	_, err := t.out.WriteString(strings.Join(row, columnGap) + "\n")
+	t.streams.recordError(err)
 }

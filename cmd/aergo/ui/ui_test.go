@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+
+	"github.com/charmbracelet/lipgloss"
 )
 
 // capture returns streams whose output is in the two buffers.
@@ -155,7 +157,7 @@ func TestTables(t *testing.T) {
 	s, out, _ = terminal(24)
 	fill(s.Table(columns...))
 	for line := range strings.SplitSeq(strings.TrimSuffix(out.String(), "\n"), "\n") {
-		if w := displayWidth(line); w > 24 || strings.HasSuffix(line, " ") {
+		if w := lipgloss.Width(line); w > 24 || strings.HasSuffix(line, " ") {
 			t.Errorf("line of %d columns: %q", w, line)
 		}
 	}
@@ -302,6 +304,17 @@ func TestLive(t *testing.T) {
 		}
 		if out.String() != c.want {
 			t.Errorf("%q, want %q", out.String(), c.want)
+		}
+	}
+}
+
+func TestWrapKeepsOptionsWholeAndLosesNothing(t *testing.T) {
+	const text = "run aergo import --add-columns a_b 日本語の長い名前の表です e\u0301 2024-01-02-and-a-very-long-word ------------------------"
+	for width := len("--add-columns"); width < len(text); width++ {
+		got := strings.Join(wrap(text, width), "\n")
+		if lipgloss.Width(got) > width || !strings.Contains(got, "--add-columns") || strings.Contains(got, "\n\n") ||
+			strings.Join(strings.Fields(got), "") != strings.ReplaceAll(text, " ", "") {
+			t.Errorf("width %d gives %q", width, got)
 		}
 	}
 }

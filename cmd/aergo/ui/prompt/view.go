@@ -2,12 +2,10 @@ package prompt
 
 import (
 	"cmp"
-	"io"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/lipgloss"
-	"github.com/muesli/termenv"
 
 	"aergo/cmd/aergo/ui"
 )
@@ -15,15 +13,7 @@ import (
 type styles struct{ plain, strong, faint, chosen, problem lipgloss.Style }
 
 func newStyles(color bool) styles {
-	// Set the profile and background explicitly, or the library would query the terminal and wait for its
-	// reply.
-	r := lipgloss.NewRenderer(io.Discard)
-	r.SetHasDarkBackground(true)
-	r.SetColorProfile(termenv.Ascii)
-	if color {
-		r.SetColorProfile(termenv.ANSI)
-	}
-	plain := r.NewStyle()
+	plain := ui.NewStyle(color)
 	return styles{
 		plain: plain, strong: plain.Bold(true), faint: plain.Faint(true),
 		chosen: plain.Foreground(lipgloss.Color("6")), problem: plain.Foreground(lipgloss.Color("1")),
