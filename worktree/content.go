@@ -18,6 +18,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/pieces"
 	"aergo/ops/importer"
+	"aergo/repo/crypt"
 )
 
 // The stored copies of working files, the records of aergo's writes to them ([step]) and similar data are
@@ -163,7 +164,7 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 
 func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
 	packed, err := t.readOwn(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, crypt.ErrSegment) && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	if err == nil {
@@ -187,10 +188,16 @@ func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
 	}
 	defer f.Close()
 	head, err := io.ReadAll(io.LimitReader(f, int64(len(listMagic))))
+	if errors.Is(err, crypt.ErrSegment) {
+		return nil, damagedError(name)
+	}
 	if err != nil || string(head) != listMagic {
 		return nil, err
 	}
 	rest, err := io.ReadAll(f)
+	if errors.Is(err, crypt.ErrSegment) {
+		return nil, damagedError(name)
+	}
 	if err != nil {
 		return nil, err
 	}

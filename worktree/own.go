@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"fmt"
 	"io"
 
 	"aergo/repo/crypt"
@@ -31,7 +32,10 @@ func (t *Tree) readOwn(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cipher.Decrypt(data)
+	if data, err = cipher.Decrypt(data); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return data, nil
 }
 
 func (t *Tree) openOwn(name string) (io.ReadCloser, error) {

@@ -11,6 +11,7 @@ import (
 
 	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -46,15 +47,8 @@ func (l Log) Current() (uint64, error) {
 	return files[len(files)-1], nil
 }
 
-// Read returns the contents of file n.
-func (l Log) Read(n uint64) ([]byte, error) {
-	f, err := l.fs.Open(l.Name(n))
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(f)
-}
+// Read returns the contents of file n, with any torn tail or damage. EachFrame tells them apart.
+func (l Log) Read(n uint64) ([]byte, error) { return crypt.SalvageFile(l.fs, l.Name(n)) }
 
 // Newest returns the number and contents of the newest file, or 0 if there is none. It retries if another
 // process replaces the file meanwhile.

@@ -312,6 +312,7 @@ func integrityKinds() []Kind {
 		{ID: "witness.unproven", Exit: ExitIntegrity, Code: "unproven", Summary: "the proof is invalid, so do not rely on what it claims",
 			Hint: "ask its sender for a new proof, and confirm with the repository's owner that you trust the right key or repository ID (lineage)"},
 		{ID: "crypt.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair; if your own encryption key is damaged, restore it from your copy"},
+		{ID: "crypt.segment", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair, or restore the file from a backup"},
 		{ID: "key.bad-key-file", Exit: ExitIntegrity, Code: "damaged", Hint: "restore the key file from a backup"},
 		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/master master shows your own changes, so that you can redo them there"},
 		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Summary: "a signature is forged or damaged", Hint: verify},

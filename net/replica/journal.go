@@ -15,6 +15,7 @@ import (
 	"aergo/consensus/epoch"
 	"aergo/consensus/term"
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -221,7 +222,7 @@ func openJournal(fs billy.Filesystem) (*journal, *journalBase, []journalEntry, e
 }
 
 func (j *journal) read() (*journalBase, []journalEntry, error) {
-	data, err := io.ReadAll(j.file)
+	data, err := crypt.SalvageFile(j.fs, journalFile)
 	if err != nil {
 		return nil, nil, err
 	}

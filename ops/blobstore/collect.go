@@ -9,6 +9,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -42,6 +43,9 @@ const collectedFile = plumbing.ContentsFolder + "/collected"
 
 func readGCMarker(r *plumbing.Repository) (string, error) {
 	text, err := plumbing.ReadFile(r.FS, collectedFile, 64)
+	if errors.Is(err, crypt.ErrSegment) {
+		return "damaged", nil // only a change matters, and the next collection replaces the file
+	}
 	return string(text), plumbing.Ignore(err, os.ErrNotExist)
 }
 

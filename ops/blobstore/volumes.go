@@ -415,7 +415,7 @@ func (v *volume) recordLastObject(h object.Hash) error {
 func namedIn(fs billy.Filesystem) func(context.Context, *store.Tail) (string, error) {
 	return func(_ context.Context, t *store.Tail) (string, error) {
 		text, err := plumbing.ReadFile(fs, lastFile, 2*object.HashSize)
-		if err != nil {
+		if err != nil && !errors.Is(err, crypt.ErrSegment) { // a torn note names nothing
 			return "", plumbing.Ignore(err, os.ErrNotExist)
 		}
 		if h, err := object.ParseHash(string(text)); err == nil && t.MayHold(h) {

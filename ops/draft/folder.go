@@ -71,6 +71,9 @@ func (f Folder) Names(branch object.Hash) (names []Name, err error) {
 // commit.
 func (f Folder) Bytes(name Name) ([]byte, error) {
 	data, err := util.ReadFile(f.fs, string(name))
+	if errors.Is(err, crypt.ErrSegment) {
+		return nil, damagedError(name)
+	}
 	return data, plumbing.Ignore(err, fs.ErrNotExist)
 }
 

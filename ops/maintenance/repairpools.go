@@ -15,6 +15,7 @@ import (
 	"aergo/branch/journal"
 	"aergo/branch/wal"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
 	"aergo/repo/words"
@@ -169,9 +170,9 @@ const damagedSuffix = ".damaged"
 func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
 	at := steps[0].after
 	name := rj.repo.PendingJournal(t.name).Name(at.File)
-	local, err := util.ReadFile(rj.repo.FS, name)
+	local, err := crypt.SalvageFile(rj.repo.FS, name)
 	if errors.Is(err, os.ErrNotExist) {
-		local, err = util.ReadFile(rj.repo.FS, name+damagedSuffix)
+		local, err = crypt.SalvageFile(rj.repo.FS, name+damagedSuffix)
 	}
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return best, err

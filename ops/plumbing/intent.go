@@ -12,6 +12,7 @@ import (
 
 	"aergo/branch/wal"
 	"aergo/internal/hint"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -77,7 +78,7 @@ func (r *Repository) unfinishedOperation(ctx context.Context) (*oplog.Entry, err
 	}
 	data, err := ReadFile(r.FS, IntentFile, maxIntentBytes)
 	if err != nil {
-		return nil, err
+		return nil, Ignore(err, crypt.ErrSegment) // a torn write, as below
 	}
 	sum, text, _ := strings.Cut(string(data), " ")
 	var entry oplog.Entry

@@ -105,7 +105,7 @@ func (d *Session) Stamp(ctx context.Context) (string, error) {
 	sum.Write(d.head.ID[:])
 	for _, name := range names {
 		data, err := d.folder.Bytes(name)
-		if err != nil {
+		if plumbing.Ignore(err, object.ErrMalformed) != nil { // reading the draft reports its damage
 			return "", err
 		}
 		sum.Write(data)

@@ -153,6 +153,8 @@ func (c *Cipher) Decrypt(stored []byte) ([]byte, error) {
 		return nil, err
 	}
 	data := make([]byte, end.size())
-	_, err = c.readAt(from, data, 0)
-	return data, err
+	if _, err := c.readAt(from, data, 0); err != nil {
+		return nil, err
+	}
+	return data, nil
 }

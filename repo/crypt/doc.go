@@ -5,8 +5,8 @@
 // file, encrypted with age to the public keys of its readers, the recipients.
 //
 // A write only ever adds stored bytes, so a crash cannot harm what was synced before, and the layers above
-// need no other recovery than on a plain disk. Bytes that fail authentication read as zeros, like a lost
-// sector: the checksums of those layers then tell a torn tail from damage, as they do without encryption.
+// need no other recovery than on a plain disk. Reading bytes that fail authentication is an error, ErrSegment.
+// Only code that recovers a torn tail or repairs a file passes over them, with [SalvageAt].
 //
 // Names, sizes and times of files are not hidden. Nor does the package notice that a file was replaced by
 // another file, or by an older version of itself. Files can be appended to, truncated and replaced, but not
@@ -24,6 +24,8 @@ var (
 	ErrRecipient = problem.New("crypt.recipient", "invalid recipient")
 	// ErrDamaged means that a file with keys cannot be parsed.
 	ErrDamaged = problem.New("crypt.damaged", "damaged encryption keys")
+	// ErrSegment means that a part of a file is missing or fails authentication.
+	ErrSegment = problem.New("crypt.segment", "encrypted data is damaged or was altered")
 	// ErrChanged means that a folder was encrypted, or its key rotated, after it had been opened.
 	ErrChanged = problem.New("crypt.changed", "the repository's encryption has changed since it was opened")
 )

@@ -69,7 +69,7 @@ func (f *file) ReadAt(b []byte, offset int64) (int, error) {
 		return 0, f.pathError("read", fs.ErrInvalid)
 	}
 	n, err := f.cipher.readAt(f.storedFile(), b, offset)
-	if errors.Is(err, ErrChanged) {
+	if errors.Is(err, ErrChanged) || errors.Is(err, ErrSegment) {
 		err = f.pathError("read", err)
 	}
 	return n, err
@@ -135,7 +135,7 @@ func (f *file) Write(b []byte) (int, error) {
 	case f.offset == 0 && f.end.storedBytes <= int64(len(b)+overheadBytes):
 		f.end = fileEnd{} // the new bytes cover all old ones, and truncating to 0 is slow on ext4
 	default:
-		if err := f.resize(f.offset); err != nil {
+		if err := f.resize(f.offset, f); err != nil {
 			return 0, err
 		}
 	}
@@ -184,15 +184,16 @@ func (f *file) Truncate(size int64) error {
 	if err := f.refreshEnd(); err != nil {
 		return err
 	}
-	return f.resize(size)
+	return f.resize(size, salvager{f}) // the caller has judged the bytes before a torn tail
 }
 
-// resize makes the file end with a complete segment at the plain offset size.
+// resize makes the file end with a complete segment at the plain offset size. It reads the bytes that it
+// writes again from content.
 //
 // Usually an earlier write ended at that offset, and the stored file is just truncated. Otherwise the last
 // segment must be rewritten, shorter. If that segment may already be durable, it must not be rewritten in
 // place: a crash would lose bytes before the offset.
-func (f *file) resize(size int64) error {
+func (f *file) resize(size int64, content io.ReaderAt) error {
 	if f.end.lastBoundary == (position{f.end.storedBytes, size}) {
 		return nil
 	}
@@ -201,7 +202,7 @@ func (f *file) resize(size int64) error {
 		return err
 	}
 	rest := make([]byte, size-cut.plain)
-	if _, err := f.ReadAt(rest, cut.plain); err != nil && !errors.Is(err, io.EOF) {
+	if _, err := content.ReadAt(rest, cut.plain); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 

@@ -19,7 +19,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// noise returns n random bytes. None is zero, because damaged data reads as zeros.
+// noise returns n random bytes. None is zero, because damaged data is salvaged as zeros.
 func noise(rng *rand.Rand, n int) []byte {
 	data := make([]byte, n)
 	for i := range data {
@@ -41,6 +41,13 @@ func randomWriteSize(rng *rand.Rand) int {
 func read(t *testing.T, fs billy.Filesystem, name string) []byte {
 	t.Helper()
 	data, err := util.ReadFile(fs, name)
+	must.Do(t, err)
+	return data
+}
+
+func salvage(t *testing.T, fs billy.Filesystem, name string) []byte {
+	t.Helper()
+	data, err := SalvageFile(fs, name)
 	must.Do(t, err)
 	return data
 }
@@ -130,14 +137,14 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 			}
 
 			disk = disk.CrashClone(rng)
-			if got := read(t, cipher.Wrap(disk), "log"); !bytes.HasPrefix(got, durablePart) {
+			if got := salvage(t, cipher.Wrap(disk), "log"); !bytes.HasPrefix(got, durablePart) {
 				t.Fatalf("%d bytes were durable, and the %d after the crash do not begin with them", len(durablePart), len(got))
 			}
 		}
 	}
 }
 
-func TestDamageReadsAsZerosAndStaysLocal(t *testing.T) {
+func TestDamageIsAnErrorAndStaysLocal(t *testing.T) {
 	rng, cipher := random.New(t), New()
 	disk := faultfs.New()
 	f, want := openFile(t, cipher.Wrap(disk), "f"), []byte{}
@@ -152,7 +159,17 @@ func TestDamageReadsAsZerosAndStaysLocal(t *testing.T) {
 		corrupted := slices.Clone(stored)
 		corrupted[at] ^= 1 << rng.IntN(8)
 		must.Do(t, util.WriteFile(disk, "f", corrupted, 0o644))
-		got := read(t, cipher.Wrap(disk), "f")
+		got := salvage(t, cipher.Wrap(disk), "f")
+		_, err := cipher.copyFile(openFile(t, disk, "copy"), openFile(t, cipher.Wrap(disk), "f"))
+		if err != nil || !bytes.Equal(salvage(t, cipher.Wrap(disk), "copy"), got) {
+			t.Fatalf("damage at %d: the copy differs: %v", at, err)
+		}
+		for _, name := range []string{"f", "copy"} {
+			if start, err := io.ReadAll(openFile(t, cipher.Wrap(disk), name)); !errors.Is(err, ErrSegment) || !bytes.HasPrefix(want, start) {
+				t.Fatalf("damage at %d: reading %s gives %d bytes and %v", at, name, len(start), err)
+			}
+		}
+		must.Do(t, disk.Remove("copy"))
 		if len(got) != len(want) {
 			t.Fatalf("damage at %d: %d bytes, want %d", at, len(got), len(want))
 		}
@@ -174,8 +191,16 @@ func TestMovedSegmentIsNotAuthentic(t *testing.T) {
 	cipher := New()
 	first, second := cipher.Encrypt([]byte("0123456789")), cipher.appendSegments(nil, []byte("abcdefghij"), position{72, 10})
 	forged := slices.Concat(first, second[:headerBytes], first[headerBytes:])
-	if got, err := cipher.Decrypt(forged); err != nil || string(got) != "0123456789"+string(make([]byte, 10)) {
+	if got, err := cipher.Decrypt(forged); !errors.Is(err, ErrSegment) || got != nil {
 		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestWriteRefusesToAuthenticateATornTail(t *testing.T) {
+	disk, cipher := faultfs.New(), New()
+	must.Do(t, util.WriteFile(disk, "f", cipher.Encrypt(make([]byte, 100))[:overheadBytes+50], 0o644))
+	if err := writeAt(openFile(t, cipher.Wrap(disk), "f"), []byte("x"), 50); !errors.Is(err, ErrSegment) {
+		t.Errorf("error is %v", err)
 	}
 }
 
@@ -218,7 +243,7 @@ func TestOnlyMixedFoldersReadPlainFiles(t *testing.T) {
 	disk, cipher := faultfs.New(), New()
 	text := bytes.Repeat([]byte("plain"), 100)
 	must.Do(t, util.WriteFile(disk, "f", text, 0o644))
-	if !bytes.Equal(read(t, cipher.WrapMixed(disk), "f"), text) || bytes.Contains(read(t, cipher.Wrap(disk), "f"), []byte("plain")) {
+	if !bytes.Equal(read(t, cipher.WrapMixed(disk), "f"), text) || bytes.Contains(salvage(t, cipher.Wrap(disk), "f"), []byte("plain")) {
 		t.Error("a plain file is read wrongly")
 	}
 }

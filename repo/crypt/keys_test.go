@@ -130,7 +130,7 @@ func TestRewriteSurvivesACrashAtEveryWrite(t *testing.T) {
 			must.Do(t, w.Rewrite(t.Context(), disk, "."))
 		}
 		for name, want := range files {
-			if !bytes.Equal(read(t, newest.Wrap(disk.SyncedClone()), name), want) {
+			if !bytes.Equal(salvage(t, newest.Wrap(disk.SyncedClone()), name), want) {
 				t.Fatalf("crash at write %d: %s has changed", n, name)
 			}
 		}

@@ -112,8 +112,7 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 	if err != nil {
 		return errors.Join(err, old.Close())
 	}
-	// The struct hides the WriteTo method of an os.File, which would copy in small pieces.
-	n, err := io.CopyBuffer(w.Cipher.WrapFile(to), struct{ io.Reader }{old}, make([]byte, (batchPages-1)*pageDataBytes))
+	n, err := w.Cipher.copyFile(to, old)
 	err = errors.Join(durable.Close(to, err), old.Close())
 	if err := atomicfile.Commit(stored, temp, name, err); err != nil {
 		return fmt.Errorf("encrypt %s: %w", name, err)
@@ -123,6 +122,32 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 		w.Done(n)
 	}
 	return nil
+}
+
+// copyFile encrypts from into the empty file stored, and returns the plain size. Unreadable ranges, such as a
+// torn tail, stay unreadable: they are written under a key that has the right ID, and is then forgotten.
+func (c *Cipher) copyFile(stored billy.File, from io.ReaderAt) (int64, error) {
+	to, buf := c.newFile(stored, stored.Name()), make([]byte, (batchPages-1)*pageDataBytes)
+	for {
+		n, readErr := from.ReadAt(buf, to.offset)
+		if _, err := to.Write(buf[:n]); err != nil || errors.Is(readErr, io.EOF) {
+			return to.offset, err
+		}
+		if readErr == nil {
+			continue
+		}
+		gap, ok := errors.AsType[*gapError](readErr)
+		if !ok {
+			return to.offset, readErr
+		}
+
+		to.cipher = New()
+		to.cipher.keys[0].id = c.keys[0].id
+		if _, err := to.Write(make([]byte, gap.end-gap.start)); err != nil {
+			return to.offset, err
+		}
+		to.cipher = c
+	}
 }
 
 // firstKey returns the ID of the key that encrypts the first segment of a stored file. It also looks at the

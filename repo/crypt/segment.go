@@ -131,8 +131,8 @@ func (c *Cipher) appendSegments(out, data []byte, at position) []byte {
 	return out
 }
 
-// decryptInto fills out with the plain bytes of a segment from an offset on, or with zeros if the segment is
-// not authentic. It may overwrite the segment in pages.
+// decryptInto fills out with the plain bytes of a segment from an offset on. It may overwrite the segment in
+// pages.
 func (c *Cipher) decryptInto(out, pages []byte, s segment, offset int64) error {
 	aead := c.find(s.key)
 	if aead == nil {
@@ -148,7 +148,7 @@ func (c *Cipher) decryptInto(out, pages []byte, s segment, offset int64) error {
 	plain, err := aead.Open(into, nonce, sealed, header)
 	switch {
 	case err != nil:
-		clear(out)
+		return &gapError{offset, offset + int64(len(out))}
 	case !isWhole:
 		copy(out, plain[offset-s.offset:])
 	}
@@ -179,7 +179,7 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 		for s := range segmentsIn(pages[:n], stored) {
 			last = s
 			if s.offset > done { // the segments in the gap are damaged
-				clear(advance(min(s.offset, want)))
+				return int(done - offset), &gapError{done, min(s.offset, want)}
 			}
 			if start := done; done < min(s.plainEnd(), want) {
 				if err := c.decryptInto(advance(min(s.plainEnd(), want)), pages, s, start); err != nil {
@@ -207,7 +207,9 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 			if err != nil {
 				return int(done - offset), err
 			}
-			clear(advance(max(done, min(end.size(), want))))
+			if done < end.size() {
+				return int(done - offset), &gapError{done, min(end.size(), want)}
+			}
 		}
 		if done < want {
 			return int(done - offset), io.EOF
@@ -223,7 +225,7 @@ type fileEnd struct {
 }
 
 // size returns the length of the decrypted file. Stored bytes after the last complete segment are counted
-// too, as the amount of data that they could hold, and read as zeros. If they were left out, a file with a
+// too, as the amount of data that they could hold, but unreadable. If they were left out, a file with a
 // damaged end would merely appear shorter, and the damage would go unnoticed.
 func (e fileEnd) size() int64 {
 	size := e.lastBoundary.plain

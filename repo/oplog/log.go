@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/hint"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -275,7 +276,7 @@ func (b *reverseReader) next() (line []byte, offset int64, err error) {
 		}
 		n := min(chunk, b.at)
 		grown := make([]byte, n, n+int64(len(b.buf)))
-		if _, err := b.f.ReadAt(grown, b.at-n); err != nil && !errors.Is(err, io.EOF) {
+		if _, err := crypt.SalvageAt(b.f, grown, b.at-n); err != nil && !errors.Is(err, io.EOF) {
 			return nil, b.at, err
 		}
 		b.buf = append(grown, b.buf...)

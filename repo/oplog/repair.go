@@ -8,9 +8,8 @@ import (
 	"errors"
 	"os"
 
-	"github.com/go-git/go-billy/v5/util"
-
 	"aergo/internal/bitrot"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -36,7 +35,7 @@ func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	data, err := util.ReadFile(l.fs, l.path)
+	data, err := crypt.SalvageFile(l.fs, l.path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}

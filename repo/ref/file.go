@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -31,7 +32,11 @@ func (s *Store) read(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, recordMaxBytes+1))
+	text, err := io.ReadAll(io.LimitReader(f, recordMaxBytes+1))
+	if errors.Is(err, crypt.ErrSegment) {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return text, err
 }
 
 func (s *Store) readDir(folder string) ([]os.FileInfo, error) {

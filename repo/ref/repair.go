@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 )
 
@@ -24,7 +25,7 @@ func (s *Store) Repair(ctx context.Context) (repaired, removed []string, err err
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, crypt.ErrSegment) { // such a file counts as empty
 			return repaired, removed, err
 		}
 		switch fault := check(file, text); {

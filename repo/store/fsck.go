@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -204,6 +205,9 @@ func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	raw, err := c.d.dir.ReadAll(name, maxIndexBytes)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
+	}
+	if errors.Is(err, crypt.ErrSegment) {
+		return nil, c.reportProblem(&CorruptError{File: name, Reason: crypt.ErrSegment.Error()})
 	}
 	if err != nil {
 		return nil, err

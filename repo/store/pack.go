@@ -87,7 +87,7 @@ func (p *pack) open(dir *packDir) (billy.File, error) {
 	if !p.checked {
 		head := make([]byte, packfile.PackHeaderBytes)
 		if err := dir.ReadAt(p.file, head, 0); err != nil {
-			return nil, p.corrupt(0, "pack is truncated in its header")
+			return nil, p.corrupt(0, "pack is truncated or unreadable in its header")
 		}
 		h, err := packfile.DecodePackHeader(head, p.number)
 		if errors.Is(err, object.ErrLater) {
@@ -211,7 +211,7 @@ func (p *pack) endUnchanged(dir *packDir, file billy.File) (bool, error) {
 		return p.end == packfile.PackHeaderBytes, nil
 	}
 	var last [packfile.CommitBytes]byte
-	err := dir.ReadAt(file, last[:], p.end-packfile.CommitBytes)
+	err := dir.SalvageAt(file, last[:], p.end-packfile.CommitBytes)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return false, nil
 	}

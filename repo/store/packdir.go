@@ -11,6 +11,7 @@ import (
 
 	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -99,8 +100,20 @@ func (d *packDir) ReadAt(f billy.File, b []byte, offset int64) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	n, err := f.ReadAt(b, offset)
+	return fullReadError(n, len(b), err)
+}
+
+// SalvageAt is ReadAt for scans, which tell a torn tail from damage: see crypt.SalvageAt.
+func (d *packDir) SalvageAt(f billy.File, b []byte, offset int64) error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	n, err := crypt.SalvageAt(f, b, offset)
+	return fullReadError(n, len(b), err)
+}
+
+func fullReadError(n, want int, err error) error {
 	switch {
-	case n == len(b):
+	case n == want:
 		return nil
 	case err == nil || errors.Is(err, io.EOF):
 		return io.ErrUnexpectedEOF

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/compress"
 	"aergo/repo/store/packfile"
@@ -110,6 +111,9 @@ func (d *Disk) readStoredInto(p *pack, s *slot, memory *[]byte) error {
 	if err := d.dir.ReadAt(file, *memory, s.offset); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			return p.corrupt(s.offset, "file ends inside a frame")
+		}
+		if errors.Is(err, crypt.ErrSegment) {
+			return p.corrupt(s.offset, crypt.ErrSegment.Error())
 		}
 		return fmt.Errorf("read %s: %w", p.name, err)
 	}

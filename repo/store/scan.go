@@ -81,7 +81,7 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 			w.buf = make([]byte, want)
 		}
 		w.start, w.buf = offset, w.buf[:want]
-		if err := w.dir.ReadAt(w.file, w.buf, offset); err != nil {
+		if err := w.dir.SalvageAt(w.file, w.buf, offset); err != nil {
 			w.buf = w.buf[:0]
 			return nil, err
 		}

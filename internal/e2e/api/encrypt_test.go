@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -18,6 +20,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/crypt"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 const secretCell = "Qx7-secret-cell-Zk9"
@@ -178,5 +181,41 @@ func TestDamagedRepositoryIsNotEncrypted(t *testing.T) {
 	}
 	if _, err := plumbing.ReadConfig(fs); err != nil {
 		t.Errorf("the folder has changed: %v", err)
+	}
+}
+
+func TestEncryptedRepositoryRecoversFromTornTails(t *testing.T) {
+	t.Parallel()
+	opts := repotest.Options(t)
+	opts.Encrypt = true
+	start, head := newFolderWithSecrets(t, opts)
+	for _, pattern := range []string{"oplog", plumbing.IntentFile, "packs/*.aergo", "pools/master/0*", "inboxes/master/0*"} {
+		fs := start.Clone()
+		names, err := util.Glob(fs, pattern)
+		must.Do(t, err)
+		name := slices.Max(names)
+		stored, err := util.ReadFile(fs, name)
+		must.Do(t, err)
+		must.Do(t, util.WriteFile(fs, name, append(stored, make([]byte, 200)...), 0o644))
+		checkSecrets(t, fs, opts, head)
+	}
+}
+
+func TestAlteredSegmentOfARefIsAnError(t *testing.T) {
+	t.Parallel()
+	opts := repotest.Options(t)
+	opts.Encrypt = true
+	fs, _ := newFolderWithSecrets(t, opts)
+	name := plumbing.RefFile("branches/master")
+	stored, err := util.ReadFile(fs, name)
+	must.Do(t, err)
+	stored[len(stored)-1] ^= 1
+	must.Do(t, util.WriteFile(fs, name, stored, 0o644))
+
+	r, err := repo.Open(fs, opts)
+	must.Do(t, err)
+	defer r.Close()
+	if _, err := r.Status(t.Context()); !errors.Is(err, crypt.ErrSegment) || !errors.Is(err, ref.ErrDamaged) {
+		t.Errorf("error is %v", err)
 	}
 }

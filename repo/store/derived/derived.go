@@ -120,7 +120,7 @@ func isDamage(err error) bool {
 	var corrupted *ldberrors.ErrCorrupted
 	var badStorage *storage.ErrCorrupted
 	return err != nil && (errors.As(err, &corrupted) || errors.As(err, &badStorage) ||
-		errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) ||
+		errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, crypt.ErrSegment) ||
 		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly) || errors.Is(err, crypt.ErrChanged))
 }
 

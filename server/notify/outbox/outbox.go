@@ -90,6 +90,9 @@ func (b *Box) readJSON(path string, into any) error {
 	if err == nil {
 		text, err = b.cipher.Decrypt(text)
 	}
+	if errors.Is(err, crypt.ErrSegment) {
+		return fmt.Errorf("%s: %w: %w", path, object.ErrMalformed, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,8 @@ func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, 
 	if err == nil {
 		c.secret, err = cipher.Decrypt(c.secret)
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) || len(c.secret) == secretBytes {
+	// A damaged secret is replaced like a lost one, which signs everybody out.
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, crypt.ErrSegment) || len(c.secret) == secretBytes {
 		return c, err
 	}
 
