@@ -5,7 +5,7 @@
 // file, encrypted with age to the public keys of its readers, the recipients.
 //
 // A write only ever adds stored bytes, so a crash cannot harm what was synced before, and the layers above
-// need no other recovery than on a plain disk. Reading bytes that fail authentication is an error, ErrSegment.
+// need no other recovery than on a plain disk. Reading bytes that fail authentication gives ErrSegment.
 // Only code that recovers a torn tail or repairs a file passes over them, with [SalvageAt].
 //
 // Names, sizes and times of files are not hidden. Nor does the package notice that a file was replaced by

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -47,8 +48,10 @@ var _ bucket.Objects = (*Client)(nil)
 
 // Open returns the client for a location in an object store. It makes no request.
 func Open(at bucket.Address) *Client {
-	transport, err := newTransport()
-	return &Client{at: at, keys: credentialSource{transport: transport}, transport: transport, unusable: err, pause: firstPause}
+	transport, err := newTransport(os.Getenv)
+	c := &Client{at: at, transport: transport, unusable: err, pause: firstPause}
+	c.keys = credentialSource{getenv: os.Getenv, transport: transport}
+	return c
 }
 
 // Close closes the connections. No request may be in flight.

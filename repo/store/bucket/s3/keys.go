@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +28,7 @@ type accessKeys struct {
 
 // credentialSource finds keys when they are first needed, and again when they are about to expire.
 type credentialSource struct {
+	getenv    func(string) string // must be the process's environment, which the library reads too
 	transport *http.Transport
 
 	mu    sync.Mutex
@@ -48,13 +48,13 @@ func (r *credentialSource) get(ctx context.Context) (_ accessKeys, err error) {
 // find returns the keys from the environment, the profile or the platform, or no keys. Unlike the library's
 // chain, it stops at a source that fails, and so never acts under another identity than the configured one.
 func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
-	if keys := environmentKeys(); keys.ID != "" && profileOf(os.Getenv)["credential_source"] != "Environment" {
+	if keys := environmentKeys(); keys.ID != "" && profileOf(r.getenv)["credential_source"] != "Environment" {
 		return keys, nil
 	}
-	if keys, err := r.profileKeys(ctx, profileName(os.Getenv), nil); err != nil || keys.ID != "" {
+	if keys, err := r.profileKeys(ctx, profileName(r.getenv), nil); err != nil || keys.ID != "" {
 		return keys, err
 	}
-	return r.platformKeys(ctx, strings.EqualFold(os.Getenv(metadataSwitch), "false"))
+	return r.platformKeys(ctx, strings.EqualFold(r.getenv(metadataSwitch), "false"))
 }
 
 // metadataSwitch is the variable that allows ("false") or forbids ("true") asking the metadata service.
@@ -77,7 +77,7 @@ func environmentKeys() accessKeys {
 // profileKeys returns the keys of a profile. via lists the profiles that have led to it by source_profile. A
 // profile that is reached again gives its own keys, without its role.
 func (r *credentialSource) profileKeys(ctx context.Context, name string, via []string) (accessKeys, error) {
-	p := readProfile(os.Getenv, name)
+	p := readProfile(r.getenv, name)
 	switch {
 	case p["role_arn"] != "" && p["web_identity_token_file"] != "":
 		return r.webIdentityKeys(ctx, p)
@@ -107,7 +107,7 @@ func (r *credentialSource) assumeRole(ctx context.Context, p profile, via []stri
 	case "EcsContainer":
 		source, err = r.platformKeys(ctx, false)
 	case "Ec2InstanceMetadata":
-		source, err = r.platformKeys(ctx, !strings.EqualFold(os.Getenv(metadataSwitch), "true"))
+		source, err = r.platformKeys(ctx, !strings.EqualFold(r.getenv(metadataSwitch), "true"))
 	}
 	if err != nil {
 		return accessKeys{}, err
@@ -116,7 +116,7 @@ func (r *credentialSource) assumeRole(ctx context.Context, p profile, via []stri
 		return accessKeys{}, hint.With(fmt.Errorf("%s: its source has no credentials", role), credentialsHint)
 	}
 
-	endpoint, region := findTokenService()
+	endpoint, region := r.findTokenService()
 	return retrieveKeys(ctx, role, &credentials.STSAssumeRole{STSEndpoint: endpoint, Options: credentials.STSAssumeRoleOptions{
 		AccessKey: source.ID, SecretKey: source.Secret, SessionToken: source.Token, Location: region, DurationSeconds: seconds,
 		RoleARN: p["role_arn"], RoleSessionName: cmp.Or(p["role_session_name"], "aergo"), ExternalID: p["external_id"],
@@ -126,7 +126,7 @@ func (r *credentialSource) assumeRole(ctx context.Context, p profile, via []stri
 // webIdentityKeys exchanges the token that the environment or p names. One of them must name a token.
 func (r *credentialSource) webIdentityKeys(ctx context.Context, p profile) (accessKeys, error) {
 	var iam credentials.IAM
-	iam.Endpoint, _ = findTokenService()
+	iam.Endpoint, _ = r.findTokenService()
 	iam.EKSIdentity.TokenFile = p["web_identity_token_file"]
 	iam.EKSIdentity.RoleARN, iam.EKSIdentity.RoleSessionName = p["role_arn"], p["role_session_name"]
 	return retrieveKeys(ctx, "the web identity", &iam, r.transport)
@@ -139,12 +139,12 @@ func (r *credentialSource) platformKeys(ctx context.Context, mayAskMetadata bool
 	direct.Proxy, direct.DisableKeepAlives = nil, true // the services are local, and send keys in clear
 
 	switch {
-	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
+	case r.getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		return r.webIdentityKeys(ctx, nil)
-	case os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "", os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
+	case r.getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "", r.getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
 		return retrieveKeys(ctx, "the container", &credentials.IAM{}, direct)
 	case mayAskMetadata:
-		endpoint := cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), profileOf(os.Getenv)["ec2_metadata_service_endpoint"])
+		endpoint := cmp.Or(r.getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), profileOf(r.getenv)["ec2_metadata_service_endpoint"])
 		return retrieveKeys(ctx, "the metadata service", &credentials.IAM{Endpoint: strings.TrimSuffix(endpoint, "/")}, direct)
 	}
 	return accessKeys{}, nil
@@ -152,14 +152,14 @@ func (r *credentialSource) platformKeys(ctx context.Context, mayAskMetadata bool
 
 // findTokenService returns the service that grants roles (STS). A store's address has no say in that, since
 // it may come from somebody else.
-func findTokenService() (endpoint, region string) {
-	p := profileOf(os.Getenv)
-	region = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), p["region"], "us-east-1")
+func (r *credentialSource) findTokenService() (endpoint, region string) {
+	p := profileOf(r.getenv)
+	region = cmp.Or(r.getenv("AWS_REGION"), r.getenv("AWS_DEFAULT_REGION"), p["region"], "us-east-1")
 	amazon := "https://sts." + region + ".amazonaws.com"
 	if strings.HasPrefix(region, "cn-") {
 		amazon += ".cn"
 	}
-	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL"), p["endpoint_url"], amazon), region
+	return cmp.Or(r.getenv("AWS_ENDPOINT_URL_STS"), r.getenv("AWS_ENDPOINT_URL"), p["endpoint_url"], amazon), region
 }
 
 func retrieveKeys(ctx context.Context, source string, from credentials.Provider, transport *http.Transport) (accessKeys, error) {

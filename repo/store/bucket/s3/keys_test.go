@@ -93,7 +93,7 @@ func TestKeysComeFromTheConfiguredSource(t *testing.T) {
 		{"", "broken", metadataSwitch, "false"}, {"", "loop"}, {"", "long"}, {"", "absent"}, {"", "open"}, {"", "sso"},
 	} {
 		setEnvironment(t, slices.Concat(common, c[1:])...)
-		source := credentialSource{transport: transport, found: accessKeys{ID: "expired", Until: time.Now()}}
+		source := credentialSource{getenv: os.Getenv, transport: transport, found: accessKeys{ID: "expired", Until: time.Now()}}
 		keys, err := source.get(t.Context())
 		if err == nil && keys.ID+" "+keys.Secret != c[0] ||
 			err != nil && (c[0] != "" || errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), "hunter2")) {

@@ -32,14 +32,14 @@ var errStalled = hint.With(errors.New("the connection has stalled"), "check your
 
 // newTransport returns a transport that trusts the certificates in AWS_CA_BUNDLE and the system's. It
 // returns the transport even with an error.
-func newTransport() (*http.Transport, error) {
+func newTransport(getenv func(string) string) (*http.Transport, error) {
 	const bufferBytes = 256 << 10
 	t := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
 		MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second,
 		DisableCompression: true, WriteBufferSize: bufferBytes, ReadBufferSize: bufferBytes,
 	}
-	bundle := cmp.Or(os.Getenv("AWS_CA_BUNDLE"), profileOf(os.Getenv)["ca_bundle"])
+	bundle := cmp.Or(getenv("AWS_CA_BUNDLE"), profileOf(getenv)["ca_bundle"])
 	if bundle == "" {
 		return t, nil
 	}
