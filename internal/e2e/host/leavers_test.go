@@ -52,7 +52,8 @@ func TestWhatAProviderSaysAndLeavesOut(t *testing.T) {
 	h.Do(people.Request{Verb: people.SetMail, Person: "ben", Email: "ben@example.org"})
 	ben := withTokenOf(h, "ben")
 
-	signIn(403, accounts.Claims{"sub": "id of ben", "preferred_username": "ben"})
+	signIn(403, accounts.Claims{"sub": "id of ben", "preferred_username": "ben", "hasgroups": true})
+	signIn(403, accounts.Claims{"sub": "id of ben", "preferred_username": "ben", "_claim_names": map[string]string{"groups": "src1"}})
 	ben.Wants(200, "", shopStatus, nil)
 	if !strings.Contains(h.Logged(), "has sent no groups") {
 		t.Error("nothing warns of the missing claim")
@@ -66,6 +67,9 @@ func TestWhatAProviderSaysAndLeavesOut(t *testing.T) {
 	}
 	signIn(200, claimsOf("ben", "staff"))
 	ben.Wants(200, `"email":"ben@example.org","teams":["staff"]`, accountAPI, nil)
+
+	signIn(403, accounts.Claims{"sub": "id of ben", "preferred_username": "ben"}) // in no group
+	ben.Wants(401, "", shopStatus, nil)
 }
 
 func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
@@ -106,6 +110,11 @@ func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
 	ben.Wants(200, "", shopStatus, nil)
 	cyd.Wants(401, "", shopStatus, nil)
 	dan.Wants(404, "", shopStatus, nil)
+
+	// The directory's last group has lost its last member.
+	empty := accounts.Entry{"dn": {"cn=staff,ou=groups"}, "cn": {"staff"}, "objectClass": {"groupOfNames"}}
+	must.Do(t, serve(person("uid=ben,ou=new", "ben", "id-1"), empty).CheckDirectory(t.Context()))
+	ben.Wants(401, "", shopStatus, nil)
 }
 
 func TestSCIM(t *testing.T) {

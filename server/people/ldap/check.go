@@ -1,6 +1,7 @@
 package ldap
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -30,11 +31,14 @@ func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Accoun
 	}
 
 	// If the search account has lost its rights, the server answers as if the directory were empty.
-	anybody := strings.NewReplacer("{name}", "*", "{dn}", "*").Replace(s.Filter)
-	if !s.findsAny(conn, anybody) {
+	wildcards := strings.NewReplacer("{name}", "*", "{dn}", "*")
+	anybody := wildcards.Replace(s.Filter)
+	if !findsAny(conn, s.Base, anybody) {
 		return errors.New("the filter " + anybody + " finds nobody; check the search account's rights")
 	}
-	seesGroups := s.findsAny(conn, anyGroup)
+	groupBase := cmp.Or(s.GroupBase, s.Base)
+	seesGroups := s.GroupFilter == "" || findsAny(conn, s.Base, anyGroup) || findsAny(conn, groupBase, anyGroup) ||
+		findsAny(conn, groupBase, wildcards.Replace(s.GroupFilter))
 
 	namesakes := map[string][]string{}
 	for _, id := range ids {
@@ -58,9 +62,9 @@ func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Accoun
 	return nil
 }
 
-func (s Server) findsAny(conn *client.Conn, filter string) bool {
+func findsAny(conn *client.Conn, base, filter string) bool {
 	found, _ := conn.Search(&client.SearchRequest{ // the size limit causes an error if several entries match
-		BaseDN: s.Base, Scope: client.ScopeWholeSubtree, SizeLimit: 1, Filter: filter, Attributes: []string{"1.1"},
+		BaseDN: base, Scope: client.ScopeWholeSubtree, SizeLimit: 1, Filter: filter, Attributes: []string{"1.1"},
 	})
 	return found != nil && len(found.Entries) > 0
 }

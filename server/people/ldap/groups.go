@@ -10,7 +10,8 @@ import (
 )
 
 // anyGroup is a filter that matches all groups, including empty ones.
-const anyGroup = "(|(member=*)(uniqueMember=*)(memberUid=*)(objectClass=group)(objectClass=posixGroup))"
+const anyGroup = "(|(member=*)(uniqueMember=*)(memberUid=*)(objectClass=group)(objectClass=posixGroup)" +
+	"(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=groupOfMembers))"
 
 // readGroups fills in the groups of an account. Group names are unique only within a folder of the directory,
 // so a name counts only if the account is in every group with that name. namesakes caches the DNs of all

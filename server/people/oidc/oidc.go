@@ -218,8 +218,11 @@ func (p *Provider) account(subject string, claims map[string]any) (people.Accoun
 	}
 
 	switch groups := claims[p.config.GroupsClaim].(type) {
-	case nil: // Microsoft Entra omits the claim for users in more than 200 groups
-		a.GroupsUnknown = true
+	case nil:
+		// Providers omit the claim for a user in no group. If it is only too long, they say so.
+		elsewhere, _ := claims["_claim_names"].(map[string]any)
+		hasGroups := claims["hasgroups"] == any(true) || claims["hasgroups"] == any("true")
+		a.GroupsUnknown = elsewhere[p.config.GroupsClaim] != nil || hasGroups && p.config.GroupsClaim == "groups"
 	case string:
 		a.Groups = []string{groups}
 	case []any:
@@ -228,8 +231,6 @@ func (p *Provider) account(subject string, claims map[string]any) (people.Accoun
 				a.Groups = append(a.Groups, name)
 			}
 		}
-	default:
-		a.GroupsUnknown = true
 	}
 	return a, nil
 }
