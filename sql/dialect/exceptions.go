@@ -108,7 +108,7 @@ func (e *expr) readsText() bool {
 func (e *expr) comparesWithText(operand *expr) bool {
 	switch {
 	case e.op == opInfix && strings.HasPrefix(e.word, "is"):
-		return e.args[1].op != opLiteral || e.args[1].kind != Bool
+		return e.args[1].op != opLiteral || e.args[1].kind != Bool || e.args[1].isString()
 	case e.op == opInfix && !slices.Contains([]string{"=", "==", "!=", "<>"}, e.word):
 		return false
 	case e.op == opCase && operand != e.args[0]:
@@ -117,7 +117,7 @@ func (e *expr) comparesWithText(operand *expr) bool {
 		return false
 	}
 	return slices.ContainsFunc(e.args, func(other *expr) bool {
-		if !other.isString() {
+		if !other.isString() || operand.kind == Bool && other.isQuotedTruth() {
 			return false
 		}
 		text := []byte(other.token.Unquoted())

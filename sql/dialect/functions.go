@@ -24,7 +24,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		return
 	}
 	r.resolveTerms(e.call.order, sc, nil)
-	r.resolveValues(sc, e.call.filter)
+	r.resolveConditions(sc, e.call.filter)
 	if e.call.over != nil {
 		r.resolveWindow(e.call.over, sc)
 	}
@@ -59,12 +59,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		makeComparable(e.args...)
 		e.setResultKind(kindOf(e.args[:min(1, len(e.args))]...))
 	case "iif", "if":
-		var values []*expr
-		for i, a := range e.args {
-			if i%2 == 1 || i == len(e.args)-1 {
-				values = append(values, a)
-			}
-		}
+		_, values := splitBranches(e.args)
 		e.setResultKind(kindOf(values...))
 	case "lag", "lead", "first_value", "last_value", "nth_value":
 		values := e.args[:min(1, len(e.args))]

@@ -120,5 +120,6 @@ func (j *Join) addColumns(p *selectCore) bool {
 // joinColumn returns the column that e refers to, and false if e is not a plain column.
 func (p *selectCore) joinColumn(e *expr) (JoinColumn, bool) {
 	table := slices.Index(p.from, e.source)
-	return JoinColumn{table, e.as}, e.op == opColumn && table >= 0 && e.wrap == wrapNone && !e.odd && p.isUnambiguous(e)
+	isPlain := e.wrap == wrapNone && e.conversion == "" && !e.odd
+	return JoinColumn{table, e.as}, e.op == opColumn && table >= 0 && isPlain && p.isUnambiguous(e)
 }

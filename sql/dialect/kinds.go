@@ -52,12 +52,18 @@ func (r *resolver) resolveAll(list []*expr, sc *scope) {
 	}
 }
 
-// resolveValues resolves expressions that a clause uses as values, as WHERE does.
+// resolveValues resolves expressions that a clause uses as values, as LIMIT does.
 func (r *resolver) resolveValues(sc *scope, list ...*expr) {
 	r.resolveAll(list, sc)
 	for _, e := range list {
 		e.guardBy(guardValue)
 	}
+}
+
+// resolveConditions resolves expressions that a clause tests, as WHERE does.
+func (r *resolver) resolveConditions(sc *scope, list ...*expr) {
+	r.resolveValues(sc, list...)
+	convertConditions(list...)
 }
 
 // resolveTerms resolves the terms of ORDER BY. results are the columns that a term can refer to by name or
@@ -78,7 +84,7 @@ func (r *resolver) resolveWindow(w *window, sc *scope) {
 // resolveExpr infers the kind of an expression, and how it has to be written for that kind.
 func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
-	e.odd, e.guard, e.override = false, "", nil
+	e.odd, e.guard, e.conversion, e.override = false, "", "", nil
 	if e.isSearch() {
 		before := len(e.args)
 		e.expandSearchColumns(sc)
@@ -99,6 +105,7 @@ func (r *resolver) resolveExpr(e *expr, sc *scope) {
 		e.expectOperands()
 	}
 	r.mixesKinds = r.mixesKinds || e.op == opCollate || e.op == opIn && e.query != nil && !e.isInOwnKind()
+	e.convertOperands()
 	r.resolveOperation(e, sc)
 	e.guardOperands()
 	r.checkDates(e)
@@ -130,7 +137,7 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 	case opIn:
 		makeComparable(e.args...)
 		if e.query != nil && len(e.query.columns) == 1 {
-			if kind := e.query.columns[0].Kind; kind.isExact() {
+			if kind := e.query.outputs[0].kind; kind.isExact() {
 				e.args[0].makeExact()
 			} else if kind.isDate() {
 				e.args[0].collateAsDate()
@@ -142,15 +149,11 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 		}
 		e.kind = Bool
 	case opCase:
-		var results []*expr
-		when := e.args[:1:1]
-		for i := 1; i+1 < len(e.args); i += 2 {
-			when, results = append(when, e.args[i]), append(results, e.args[i+1])
-		}
+		when, results := splitBranches(e.args[1:])
 		if e.args[0] != nil {
-			makeComparable(when...)
+			makeComparable(append(e.args[:1:1], when...)...)
 		}
-		e.setResultKind(kindOf(append(results, e.args[len(e.args)-1])...))
+		e.setResultKind(kindOf(results...))
 	case opCast:
 		r.resolveCast(e)
 	case opCollate, opKept:

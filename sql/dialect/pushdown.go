@@ -178,7 +178,7 @@ func appendCondition(s *source, column *expr, operator string, value *expr, all 
 		minus, value = "-", value.args[0]
 	}
 	isText := value.token.Kind == lexer.String
-	if column.op != opColumn || column.source != s || value.op != opLiteral ||
+	if column.op != opColumn || column.source != s || value.op != opLiteral || column.conversion != "" || value.conversion != "" ||
 		!isText && value.token.Kind != lexer.Number || isText && minus != "" {
 		return all, false
 	}

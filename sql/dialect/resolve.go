@@ -126,9 +126,10 @@ func (r *resolver) resolveQuery(q *query, outer *scope, onFirstPart func([]Colum
 			q.columns[i].Odd = q.columns[i].Odd || columns[i].Odd
 		}
 	}
-	for i, c := range q.columns {
+	for i := range q.columns {
+		r.convertParts(q, i, all)
 		for _, p := range q.parts {
-			p.unify(i, c.Kind)
+			p.unify(i, q.columns[i].Kind)
 		}
 	}
 	r.resolveTerms(q.order, inner, q.columns)
@@ -152,14 +153,22 @@ func (p *selectCore) unify(column int, kind Kind) {
 	} else if !kind.isExact() {
 		return
 	}
+	for _, e := range p.valuesOf(column) {
+		unify(e)
+	}
+}
+
+// valuesOf returns the expressions of a result column, or nil if a star hides them.
+func (p *selectCore) valuesOf(column int) (all []*expr) {
 	for _, row := range p.values {
 		if column < len(row) {
-			unify(row[column])
+			all = append(all, row[column])
 		}
 	}
 	if column < len(p.items) && !slices.ContainsFunc(p.items[:column+1], func(i *item) bool { return i.star }) {
-		unify(p.items[column].value)
+		all = append(all, p.items[column].value)
 	}
+	return all
 }
 
 // makeExact makes an expression of integers comparable with exact numbers.
@@ -236,7 +245,7 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
-	r.resolveValues(sc, p.where, p.having)
+	r.resolveConditions(sc, p.where, p.having)
 	expectAll(Bool, p.where, p.having)
 	r.resolveAll(p.group, sc)
 	for _, w := range p.windows {
@@ -264,7 +273,7 @@ func (i *item) name() string {
 func (r *resolver) resolveSources(all []*source, sc *scope) {
 	for _, s := range all {
 		r.resolveSource(s, sc)
-		r.resolveValues(sc, s.on)
+		r.resolveConditions(sc, s.on)
 	}
 }
 
@@ -286,6 +295,7 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 		r.tables = append(r.tables, s)
 	}
 	r.chargeMemory(s.name.At, sourceBytes+columnBytes*len(s.columns))
+	r.checkJoinColumns(s, sc.sources)
 	sc.sources = append(sc.sources, s)
 }
 

@@ -47,6 +47,7 @@ type query struct {
 	order   []*term
 	limit   []*expr // the limit, and the offset if there is one
 	columns []Column
+	outputs []*expr // the columns as operands, if the query is compared with values
 }
 
 // commonTable is a query that WITH names.
@@ -169,7 +170,8 @@ type expr struct {
 	odd    bool  // its value may be an exception
 	guard  guard // written inside wrap
 
-	override func(*writer) // replaces the normal output, inside guard
+	conversion Conversion    // written around wrap
+	override   func(*writer) // replaces the normal output, inside guard
 }
 
 // isString reports whether the expression is a string literal, or a parameter that has a string as its value.

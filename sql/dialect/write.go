@@ -129,7 +129,7 @@ func (w *writer) writeItem(i *item, count string) {
 	default:
 		w.writeExpr(i.value)
 	}
-	if i.alias != nil || i.value.op != opColumn || i.value.wrap != wrapNone {
+	if i.alias != nil || i.value.op != opColumn || i.value.wrap != wrapNone || i.value.conversion != "" {
 		w.put("AS", lexer.Quote(i.name()))
 	}
 }
@@ -238,9 +238,15 @@ var wrappers = [...][2]string{
 }
 
 func (w *writer) writeExpr(e *expr) {
+	if e.conversion != "" {
+		w.put(string(e.conversion), "(")
+	}
 	w.put(wrappers[e.wrap][0])
 	w.writeGuarded(e)
 	w.put(wrappers[e.wrap][1])
+	if e.conversion != "" {
+		w.put(")")
+	}
 }
 
 // writeBare writes an expression without the SQL that may surround it: its [wrapper] and its [guard]
@@ -266,7 +272,7 @@ func (w *writer) writeBare(e *expr) {
 		w.put(")")
 	case opQuery:
 		w.writeToken(e.token, "(")
-		w.writeQuery(e.query)
+		w.writeConverted(e.query)
 		w.put(")")
 	case opList:
 		w.writeToken(e.token, "(")
@@ -333,7 +339,7 @@ func (w *writer) writeOperation(e *expr) {
 		w.writeExpr(e.args[0])
 		w.writeToken(e.token, e.word+" (")
 		if e.query != nil {
-			w.writeQuery(e.query)
+			w.writeConverted(e.query)
 		} else {
 			w.writeList(e.args[1:])
 		}

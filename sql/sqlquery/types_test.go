@@ -183,3 +183,60 @@ func TestEditionOneKeepsItsTypes(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
+	r := newRepoWithExceptions(t)
+	execute(t, r, `CREATE TABLE b (id INT PRIMARY KEY, paid BOOL, word TEXT, loose ANY, data BLOB);
+		INSERT INTO b VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'), (3, NULL, NULL, NULL, NULL);
+		CREATE TABLE k (paid BOOL PRIMARY KEY); INSERT INTO k VALUES (true), (false)`)
+	for _, condition := range []string{
+		"paid = 'true'", "'true' = paid", "paid <> 'false'",
+		"paid == ' TRUE '", "paid = 't'", "paid != ('no')",
+		"paid > 'false'", "paid IS 'true'", "'true' IS NOT DISTINCT FROM paid",
+		"paid BETWEEN 'true' AND 'true'", "paid IN ('true', 'maybe')", "paid NOT IN ('false')",
+		"'true' IN (paid)", "paid IN (SELECT 'true')", "paid IN (SELECT loose FROM b WHERE id = 1)",
+		"word IN (SELECT paid FROM b WHERE id = 1)", "loose IN (SELECT true)", "paid = (SELECT 'true')",
+		"(paid, 1) = ('true', 1)", "(paid, 1) IN (VALUES ('true', 1))", "(paid, 1) = (SELECT 'true', 1)",
+		"CASE paid WHEN 'true' THEN 1 END", "CASE 'true' WHEN paid THEN 1 END", "nullif(paid, 'false')",
+		"coalesce(paid, 'false') = 'true'", "coalesce(paid, 'n/a') = 'true'", "coalesce(loose, false) = true",
+		"iif(id > 0, paid, 'false') <> 'false'", "(id = 1) = 'true'", "paid = lower('TRUE')",
+		"paid LIKE 'tr%'", "upper(paid) = 'TRUE'", "CAST(paid AS TEXT) = 'true'",
+		"CAST(paid AS BOOL) = 'true'", "paid || '' = 'true'", "word = true",
+		"loose = true", "loose IS TRUE", "loose",
+		"NOT (NOT loose)", "loose = paid AND loose", "data = 'cafe'",
+		"data NOT IN ('00')", "id + 1 = '2'", "length(word) <> '5'",
+	} {
+		cases{
+			{"SELECT id FROM b WHERE " + condition, "1"},
+			{"SELECT count(*) FROM b WHERE " + condition, "1"},
+			{"SELECT sum(id) FROM (SELECT * FROM b) WHERE " + condition, "1"},
+		}.check(t, r, "")
+	}
+	cases{
+		{"SELECT paid AS p FROM b WHERE p = 'true'", "true"},
+		{"SELECT x.id, y.id FROM b x JOIN b y ON x.paid = y.word ORDER BY 1", "1|1; 2|2"},
+		{"SELECT count(*) FROM k WHERE paid = 'yes'", "1"},
+		{"SELECT paid FROM k WHERE paid > 'f'", "true"},
+		{"SELECT paid FROM k EXCEPT SELECT 'true'", "false"},
+		{"SELECT paid FROM k INTERSECT SELECT word FROM b WHERE id = 1", `"true"`},
+		{"SELECT id FROM t WHERE (id, day) = (1, '2024-03-01 00:00')", "1"},
+		{"SELECT id FROM t WHERE (1, n) IN (SELECT 1.00, 10)", "3"},
+		{"SELECT id FROM t WHERE paid <> 'true'", "3; 5"},
+		{"SELECT id FROM t WHERE paid IN ('maybe', 'true')", "1; 2; 4"},
+		{"SELECT id FROM t WHERE paid IS 'maybe'", "2"},
+	}.check(t, r, "")
+
+	for sql, want := range map[string]string{
+		"SELECT 1 FROM k JOIN (SELECT word AS paid FROM b) USING (paid)": "different types",
+		"SELECT 1 FROM k NATURAL JOIN (SELECT loose AS paid FROM b)":     "different types",
+		"SELECT * FROM k EXCEPT SELECT word FROM b":                      "both truth values and texts",
+	} {
+		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", sql, err, want)
+		}
+	}
+
+	execute(t, r, "DELETE FROM b WHERE paid <> 'true'")
+	cases{{"SELECT id FROM b", "1; 3"}}.check(t, r, "")
+}
