@@ -45,6 +45,8 @@ type savepoint struct {
 	locks    int    // number of locks taken before the savepoint
 }
 
+func (b *txBlock) hasChanges() bool { return b.tx != nil && b.tx.HasChanges() }
+
 // checkCommand returns an error if the transaction has failed, unless c ends the transaction or rolls back to
 // a savepoint.
 func (b *txBlock) checkCommand(c command.Command) error {

@@ -76,13 +76,16 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 	case command.Return:
 		err = s.rollbackTo(c.Name)
 	case command.Set:
+		if c.Name == "" {
+			return c.Tag, s.resetAll(ctx)
+		}
 		return c.Tag, s.set(c)
 	case command.SetModes:
 		err = s.setModes(c)
 	case command.Show:
 		err = s.show(p, c.Name)
 	case command.Discard:
-		return "DISCARD " + c.What, s.discard(c.What)
+		return "DISCARD " + c.What, s.discard(ctx, c.What)
 	case command.Prepare:
 		err = s.runPrepare(c)
 	case command.Deallocate:
@@ -149,17 +152,43 @@ func (s *session) show(p *portal, name string) error {
 	return nil
 }
 
-func (s *session) discard(what string) error {
+// resetAll restores the settings and the branch with which the connection began. Pools rely on that before
+// they hand a connection to its next user.
+func (s *session) resetAll(ctx context.Context) error {
+	s.settings.resetAll()
+	if !s.db.IsSwitched() {
+		return nil
+	}
+	if s.block.hasChanges() || len(s.block.savepoints) > 0 {
+		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first",
+			"RESET ALL cannot leave the branch in a transaction with changes or savepoints")
+	}
+	if _, err := s.commitSoFar(ctx, ""); err != nil {
+		return err
+	}
+	s.db.SwitchBack()
+	_, err := s.updateReadOnly()
+	return err
+}
+
+func (s *session) discard(ctx context.Context, what string) error {
+	if what == "SEQUENCES" {
+		s.catalog.DiscardSequences()
+	}
 	if what != "ALL" {
 		return nil
 	}
-	if s.block.isExplicit {
+	if s.block.isExplicit || s.block.hasChanges() {
 		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first", "DISCARD ALL is not allowed in a transaction")
 	}
+
 	s.closePortals()
 	s.releaseLocks(&s.locks, 0)
+	s.catalog.DiscardSequences()
 	_, _ = s.deallocateNamed("")
-	return s.set(command.Set{IsDefault: true})
+	err := s.resetAll(ctx)
+	s.settings.commit() // a later error in the same batch must not bring the old settings back
+	return err
 }
 
 // deallocateNamed drops a prepared statement, or all named ones if name is empty.

@@ -29,7 +29,10 @@ func (s *session) declare(ctx context.Context, p *portal, c command.Declare) err
 	if err != nil {
 		return err
 	}
-	if c.WithHold && (st.changes || st.lock != nil) {
+	if st.changes {
+		return errorf(codeUnsupported, "run the statement without DECLARE", "a cursor's query cannot change rows")
+	}
+	if c.WithHold && st.lock != nil {
 		return errorf(codeUnsupported, "", "a cursor WITH HOLD can only read")
 	}
 	return s.openPortal(c.Name, &portal{statement: st, values: p.values, cursor: cursor{isDeclared: true, withHold: c.WithHold}})

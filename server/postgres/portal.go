@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -195,6 +196,11 @@ func (s *session) fetchRows(ctx context.Context, p *portal, maxRows uint64, fn r
 		_, err := s.runSQL(ctx, p, fn)
 		return err
 	}
+	if p.next == nil && p.changes {
+		if err := s.runToBuffer(ctx, p); err != nil {
+			return err
+		}
+	}
 	if p.next == nil {
 		if err := s.start(p); err != nil {
 			return err
@@ -212,6 +218,31 @@ func (s *session) fetchRows(ctx context.Context, p *portal, maxRows uint64, fn r
 			p.close()
 			return err
 		}
+	}
+	return nil
+}
+
+// runToBuffer runs a portal's query to its end, and keeps the rows to be fetched. The changes inside a WITH
+// must happen even if the client never asks for the last row.
+func (s *session) runToBuffer(ctx context.Context, p *portal) error {
+	var rows [][]pgtype.Value
+	_, err := s.runSQL(ctx, p, func(values []pgtype.Value) error {
+		rows = append(rows, slices.Clone(values))
+		p.heldBytes += valueBytes + valuesBytes(values)
+		return s.reserveKept(0)
+	})
+	if err != nil {
+		p.close()
+		return err
+	}
+
+	p.stop, p.cancel = func() {}, func(error) {}
+	p.next = func() (row []pgtype.Value, _ error, ok bool) {
+		if len(rows) == 0 {
+			return nil, nil, false
+		}
+		row, rows = rows[0], rows[1:]
+		return row, nil, true
 	}
 	return nil
 }

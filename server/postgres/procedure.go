@@ -41,7 +41,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 		return "", errReadOnlyTransaction()
 	case len(b.savepoints) > 0:
 		return "", errorf(codeInTransaction, "release them first", "%s cannot run in a transaction with savepoints", c.Name())
-	case b.isExplicit && !isCommit && b.tx != nil && b.tx.HasChanges():
+	case b.isExplicit && !isCommit && b.hasChanges():
 		return "", errorf(codeInTransaction, "run COMMIT or call aergo_commit first", "%s cannot run in a transaction with changes", c.Name())
 	}
 

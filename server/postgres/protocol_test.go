@@ -191,6 +191,9 @@ func TestPortals(t *testing.T) {
 		send messages
 		want string
 	}{
+		{open("", "CREATE TABLE log (id int PRIMARY KEY)"), "CommandComplete I"},
+		{open("", "WITH x AS (INSERT INTO log VALUES (7)) VALUES (1), (2)"), "1 PortalSuspended I"},
+		{open("", "TABLE log"), "7 PortalSuspended I"},
 		{open("", "BEGIN"), "CommandComplete T"},
 		{open("a", endlessCTE+"SELECT i FROM n"), "1 PortalSuspended T"},
 		{open("b", "SELECT owner FROM accounts"), "Ada PortalSuspended T"},
@@ -413,4 +416,44 @@ func TestConnectionsAreEnded(t *testing.T) {
 	if _, err := other.PgConn().ReceiveMessage(t.Context()); code(err) != "57P01" {
 		t.Error(err)
 	}
+}
+
+func TestResetsRestoreTheSession(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.check("CREATE TABLE s (id serial PRIMARY KEY)", "CREATE TABLE")
+	run := func(sql string) {
+		t.Helper()
+		_, err := c.PgConn().Exec(t.Context(), sql).ReadAll()
+		must.Do(t, err)
+	}
+	run("SELECT aergo_commit('base'); SELECT aergo_branch('trial'); SELECT aergo_tag('frozen')")
+
+	for _, reset := range []string{"DISCARD ALL", "RESET ALL"} {
+		run("SELECT aergo_switch('trial'); INSERT INTO s DEFAULT VALUES")
+		c.check("INSERT INTO s DEFAULT VALUES; "+reset, "25001")
+		run("SELECT aergo_switch('frozen')")
+		run("SELECT 1 FROM s; " + reset + "; INSERT INTO s VALUES (100)")
+		c.check("SHOW transaction_read_only", "off", "DELETE FROM s", "DELETE 1")
+	}
+	for _, reset := range []string{"DISCARD ALL", "DISCARD SEQUENCES"} {
+		run("SELECT nextval('s_id_seq')")
+		c.check(reset, reset, "SELECT lastval()", "55000", "SELECT currval('s_id_seq')", "55000")
+	}
+	c.check(
+		"SET my.own = 1", "SET", "DISCARD ALL; SELECT 1 / 0", "22012", "SHOW my.own", "42704",
+		"SELECT set_config('', '', false)", "42704",
+		"BEGIN READ ONLY; RESET ALL; DELETE FROM s", "25006",
+	)
+}
+
+func TestChangesInWithRunOnce(t *testing.T) {
+	newWorld(t).connect("shop").check(
+		"CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id serial PRIMARY KEY, n int)", "CREATE TABLE; CREATE TABLE",
+		"WITH x AS (INSERT INTO b (n) VALUES (7) RETURNING id), y AS (INSERT INTO a SELECT id FROM x) SELECT 1", "1",
+		"TABLE a; TABLE b", "1; 1|7",
+		"WITH x AS (DELETE FROM a RETURNING id), v AS (TABLE x), y AS (INSERT INTO b (n) TABLE v) SELECT 1", "1",
+		"SELECT count(*) FROM a; TABLE b", "0; 1|7; 2|1",
+		"CREATE VIEW v AS WITH x AS (DELETE FROM b) SELECT 1", "0A000",
+		"BEGIN; DECLARE c CURSOR FOR WITH x AS (DELETE FROM b) SELECT 1", "0A000",
+	)
 }

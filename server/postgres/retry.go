@@ -81,6 +81,7 @@ func (s *session) rerun() error {
 	h := s.held
 	later := slices.Clone(s.out[h.to:])
 	s.out = s.out[:h.from]
+	h.portal.close() // drop the rows that were not fetched
 	h.portal.isDone = false
 	err := h.answer()
 	if err != nil {

@@ -227,11 +227,17 @@ func (s *settings) unreported() iter.Seq2[string, string] {
 	}
 }
 
+// resetAll restores the initial values, except for the modes of the current transaction.
+func (s *settings) resetAll() {
+	modes := maps.Clone(s.local)
+	maps.DeleteFunc(modes, func(name, _ string) bool { return !strings.HasPrefix(name, "transaction_") })
+	s.settingValues = settingValues{session: s.initial, local: modes}
+}
+
 // set changes a setting. It returns a warning if the setting is unknown and has no effect.
 func (s *settings) set(c command.Set) (warning, err error) {
 	if c.Name == "" {
-		s.settingValues = settingValues{session: s.initial}
-		return nil, nil
+		return nil, errorf(codeNoSetting, "SHOW ALL lists the settings", "a setting needs a name")
 	}
 	k := lookupSetting(c.Name)
 	if k != nil && k.isFixed {

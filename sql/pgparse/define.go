@@ -252,6 +252,9 @@ func (p *parser) createView(replaces bool) *CreateView {
 	from := p.Pos
 	v.Query = p.query()
 	v.Source = p.Since(from)
+	if p.result.Writes {
+		panic(Unsupported("changes inside the WITH of a view"))
+	}
 	if p.Is("with") {
 		panic(Unsupported("WITH CHECK OPTION"))
 	}

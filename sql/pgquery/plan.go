@@ -174,7 +174,8 @@ func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (co
 		check(fn(row))
 		return true
 	})
-	for _, inner := range c.changes {
+	// Last first, as in Postgres: a change may read the rows of an earlier change, and finish discards them.
+	for _, inner := range slices.Backward(c.changes) {
 		inner.finish()
 	}
 	if p.change != nil {

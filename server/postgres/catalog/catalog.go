@@ -46,6 +46,12 @@ type Catalog struct {
 // New returns the catalog of a connection. It reads nothing yet.
 func New(s Session) *Catalog { return &Catalog{session: s, current: map[string]int64{}} }
 
+// DiscardSequences forgets the values that currval and lastval return.
+func (c *Catalog) DiscardSequences() {
+	clear(c.current)
+	c.lastCounter = ""
+}
+
 // Database is the catalog as one statement sees it. It implements pgquery.Catalog and pgtype.Catalog.
 type Database struct {
 	*Catalog

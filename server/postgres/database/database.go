@@ -75,10 +75,21 @@ type Database struct {
 	// Reserve is passed on to transactions: see sqledit.Options.
 	Reserve func(moreBytes int64) error
 
-	spare sqlquery.SessionCache
-	// hasSwitched is set if the client has chosen the branch with the procedure aergo_switch. A user who owns
-	// the repository then works on that branch as if it were checked out.
-	hasSwitched bool
+	spare  sqlquery.SessionCache
+	opened *Name // the name before the first aergo_switch; nil if there was none
+}
+
+// IsSwitched reports whether aergo_switch has moved the connection.
+func (db *Database) IsSwitched() bool { return db.opened != nil }
+
+// SwitchBack returns a connection that IsSwitched to the branch or revision that it was opened on.
+func (db *Database) SwitchBack() { db.Name, db.opened = *db.opened, nil }
+
+func (db *Database) switchTo(name Name) {
+	if db.opened == nil {
+		db.opened = new(db.Name)
+	}
+	db.Name = name
 }
 
 // Close frees the resources that are cached between transactions.
@@ -117,7 +128,7 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	if db.Log == nil {
 		db.Log = new(WriteLog)
 	}
-	if db.IsOwn && db.hasSwitched && db.Branch != "" {
+	if db.IsOwn && db.IsSwitched() && db.Branch != "" { // the owner works there as if it were checked out
 		r = onBranch(r, db.Branch)
 	}
 	at := &revisionResolver{repo: r, isOwn: db.IsOwn}

@@ -101,8 +101,7 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 	db, refs := o.t.db, o.t.repo.Inside().Refs
 	b, err := refs.Branch(ctx, name)
 	if err == nil {
-		db.Name = Name{Repository: db.Repository, Branch: name}
-		db.hasSwitched = true
+		db.switchTo(Name{Repository: db.Repository, Branch: name})
 		return repo.Checkout{Branch: name, Block: b.Head}, nil
 	}
 	if !errors.Is(err, ref.ErrNotFound) {
@@ -116,7 +115,7 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 	if err != nil {
 		return repo.Checkout{}, err
 	}
-	db.Name = Name{Repository: db.Repository, Revision: string(name)}
+	db.switchTo(Name{Repository: db.Repository, Revision: string(name)})
 	return repo.Checkout{Tag: name, Block: tag.Block}, nil
 }
 
