@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -192,8 +193,29 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	g.opts.Report(report)
 	if writeErr != nil {
-		panic(http.ErrAbortHandler) // so that the client can tell that the response is incomplete
+		abort(w, r)
 	}
+}
+
+// abort ends a response in such a way that the client can tell that it is incomplete. In HTTP/1.0, which many
+// proxies speak, closing the connection is the normal end of a body, so the connection is reset instead.
+func abort(w http.ResponseWriter, r *http.Request) {
+	if !r.ProtoAtLeast(1, 1) {
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			resetConn(conn)
+		}
+	}
+	panic(http.ErrAbortHandler)
+}
+
+func resetConn(conn net.Conn) {
+	switch c := conn.(type) {
+	case *net.TCPConn:
+		_ = c.SetLinger(0)
+	case interface{ NetConn() net.Conn }:
+		resetConn(c.NetConn())
+	}
+	_ = conn.Close()
 }
 
 // answer routes and authenticates a request, and calls its handler.

@@ -139,7 +139,7 @@ func (v *visit) answerQuery(m *queryView) error {
 	m.Chart.IsCut = m.Chart.IsCut || hasMore
 	m.setWarnings(q.Warnings)
 
-	params := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}, "limit": {strconv.Itoa(limits.queryRows)}}
+	params := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}}
 	if m.At != "" {
 		params.Set("at", m.At)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"net/http"
 	"strconv"
 
 	"aergo/repo"
@@ -77,11 +78,6 @@ func (v *visit) currentBranch() ref.Name {
 // runQuery runs an SQL query, and streams its rows.
 func (v *visit) runQuery() (answer, error) {
 	sql := v.query["sql"]
-	limits := v.g.opts.limits
-	maxRows, err := v.numberParam("limit", min(limits.defaultRows, limits.queryRows), limits.queryRows)
-	if err != nil {
-		return answer{}, err
-	}
 	format := v.query["format"]
 	if format == "" && v.wantsLines() {
 		format = "jsonl"
@@ -93,10 +89,26 @@ func (v *visit) runQuery() (answer, error) {
 	if write == nil {
 		return answer{}, usageError("format must be json, jsonl, csv or spreadsheet")
 	}
+
+	limits := v.g.opts.limits
+	maxRows, err := v.numberParam("limit", min(limits.defaultRows, limits.queryRows), limits.queryRows)
+	if err != nil {
+		return answer{}, err
+	}
+	// Only JSON can say that rows are missing, so the other formats are whole unless the request has a limit.
+	isWhole := format != "" && format != "json" && v.query["limit"] == ""
+	if isWhole {
+		maxRows = limits.queryRows
+	}
 	q, err := v.beginQuery(sql, maxRows)
 	if err != nil {
 		return answer{}, err
 	}
+	if isWhole {
+		q.ErrMore = NewError(http.StatusRequestEntityTooLarge, "too-large",
+			"the answer has more than "+strconv.Itoa(maxRows)+" rows", "ask for it in parts, with WHERE or LIMIT")
+	}
+
 	a := answer{transient: true, contentType: jsonType, stream: func(w io.Writer) error { return write(w, q) }}
 	switch format {
 	case "jsonl":
@@ -108,8 +120,11 @@ func (v *visit) runQuery() (answer, error) {
 	if a.contentType == jsonType {
 		return a, nil
 	}
+	warnings, err := q.ReadAhead()
+	if err != nil {
+		return answer{}, err
+	}
 	var count uint64
-	warnings := q.ReadAhead()
 	for _, column := range warnings.LeftOut {
 		count += column.Count
 	}

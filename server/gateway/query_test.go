@@ -1,7 +1,12 @@
 package gateway
 
 import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -111,7 +116,7 @@ func TestQueriesAreBounded(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", c.sql, out.Code, out.Body, c.want)
 		}
 	}
-	const failsLate = endless + "CASE WHEN x < 9 THEN x ELSE length(hex(zeroblob(100000000 + x))) END FROM c"
+	const failsLate = endless + "CASE WHEN x < 9 THEN hex(zeroblob(50000)) ELSE length(hex(zeroblob(100000000 + x))) END FROM c"
 	for _, format := range []string{"json", "jsonl", "csv"} {
 		if status := statusUnlessBroken(t, small, queryURL("codecs", failsLate, "&format="+format)); status != 0 {
 			t.Errorf("%s: an answer that fails ends with %d, as if it were whole", format, status)
@@ -177,6 +182,40 @@ func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
 		out := tryGet(t, g, "ada", queryURL("odd", "SELECT n + 1 AS x FROM t", "")+"&format="+format)
 		if count := out.Header().Get("Aergo-Left-Out"); count != "1" || out.Body.String() != want {
 			t.Errorf("%s leaves out %q and answers %q, want 1 and %q", format, count, out.Body, want)
+		}
+	}
+}
+
+func TestQueryDownloadsAreWholeOrFail(t *testing.T) {
+	t.Parallel()
+	g := newWorld(t).gateway(func(o *Options) { o.limits.queryRows = 2000 })
+	numbers := func(last, value, more string) string {
+		return queryURL("codecs", "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < "+last+") SELECT "+value+" FROM n", more)
+	}
+	for more, want := range map[string]int{"&format=csv": 2001, "&format=spreadsheet": 2001, "&format=jsonl": 2000, "&format=csv&limit=5": 6} {
+		if got := strings.Count(get(t, g, "", numbers("2000", "i", more)).Body.String(), "\n"); got != want {
+			t.Errorf("%s: %d lines, want %d", more, got, want)
+		}
+	}
+	for path, want := range map[string]int{numbers("2001", "i", "&format=csv"): 413, numbers("9", "iif(i < 9, i, 'x') + 1", "&format=csv"): 400} {
+		if got := tryGet(t, g, "", path).Code; got != want {
+			t.Errorf("%s: status %d, want %d", path, got, want)
+		}
+	}
+
+	server := httptest.NewServer(g)
+	defer server.Close()
+	for _, version := range []string{"1.0", "1.1"} {
+		conn, err := net.Dial("tcp", server.Listener.Addr().String())
+		must.Do(t, err)
+		defer conn.Close()
+		fmt.Fprintf(conn, "GET %s HTTP/%s\r\nHost: localhost\r\n\r\n", numbers("2001", "printf('%500d', i)", "&format=csv"), version)
+		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err == nil {
+			_, err = io.Copy(io.Discard, response.Body)
+		}
+		if err == nil {
+			t.Errorf("HTTP/%s: a cut answer ends normally", version)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
 	})
 	if errors.Is(err, worktree.ErrKey) { // a table without declared columns has no file, but a query shows it
 		query := `SELECT * FROM "` + strings.ReplaceAll(name, `"`, `""`) + `"`
-		to := gateway.Link(v.Name(), "query", "sql", query, "at", at.ID, "format", "csv", "limit", maxDownloadRows)
+		to := gateway.Link(v.Name(), "query", "sql", query, "at", at.ID, "format", "csv")
 		return gateway.SeeOther("/api/v1/repositories/" + strings.TrimPrefix(to, "/r/")), nil
 	}
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 // demand.
 type Answer struct {
 	Columns   []repo.QueryColumn
+	ErrMore   error         // if not nil, the error for a result with more rows than the limit
 	row       [][]byte      // current row; nil after the last
 	remaining int           // number of rows that may still be returned, including the current one
 	Warnings  repo.QueryRow // holds LeftOut, Stale and Unproven once the last row has been read
@@ -41,11 +42,10 @@ func Begin(next func() (repo.QueryRow, error, bool), maxRows int) (*Answer, erro
 const aheadBytes = 256 << 10
 
 // ReadAhead buffers the first rows of the result before any is written. If the whole result fits in the
-// buffer, it returns the result's warnings.
-func (q *Answer) ReadAhead() repo.QueryRow {
+// buffer, it returns the result's warnings or its error.
+func (q *Answer) ReadAhead() (repo.QueryRow, error) {
 	type result struct {
 		row repo.QueryRow
-		err error
 		ok  bool
 	}
 	var ahead []result
@@ -60,9 +60,15 @@ func (q *Answer) ReadAhead() repo.QueryRow {
 	q.row = keep(q.row)
 	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.remaining; {
 		row, err, ok := next()
+		if err != nil {
+			return warnings, err
+		}
+		if q.ErrMore != nil && row.Values != nil && len(ahead)+1 == q.remaining {
+			return warnings, q.ErrMore
+		}
 		row.Values = keep(row.Values)
 		warnings = row
-		ahead, more = append(ahead, result{row, err, ok}), ok && err == nil && row.Values != nil
+		ahead, more = append(ahead, result{row, ok}), ok && row.Values != nil
 	}
 	q.next = func() (repo.QueryRow, error, bool) {
 		if len(ahead) == 0 {
@@ -70,9 +76,9 @@ func (q *Answer) ReadAhead() repo.QueryRow {
 		}
 		first := ahead[0]
 		ahead = ahead[1:]
-		return first.row, first.err, first.ok
+		return first.row, nil, first.ok
 	}
-	return warnings
+	return warnings, nil
 }
 
 // advance moves to the next row.
@@ -96,7 +102,10 @@ func (q *Answer) Each(fn func(row [][]byte) error) (more bool, err error) {
 			return false, err
 		}
 	}
-	return q.row != nil, nil
+	if q.row != nil {
+		return true, q.ErrMore
+	}
+	return false, nil
 }
 
 // columnJSON is a column of an answer.
