@@ -1,6 +1,7 @@
 package founding
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -84,7 +85,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.Dire
 }
 
 // keepRights adjusts the changes that found a network so that a delegate who is already in the Directory
-// keeps their roles, and any permission above read.
+// keeps their roles, their validity, and any permission above read.
 func keepRights(d *directory.Directory, changes []directory.Change) (kept []directory.Change) {
 	for _, c := range changes {
 		if g := c.Grant; g != nil && g.May == directory.Read && slices.ContainsFunc(d.Grants(), func(has directory.Grant) bool {
@@ -92,10 +93,13 @@ func keepRights(d *directory.Directory, changes []directory.Change) (kept []dire
 		}) {
 			continue
 		}
-		if c.Add != nil && len(c.Add.Roles) == 0 && d.Identity(c.Add.Name) != nil {
-			withRoles := *c.Add
-			withRoles.Roles = d.Identity(c.Add.Name).Roles
-			c.Add = &withRoles
+		if c.Add != nil && d.Identity(c.Add.Name) != nil {
+			next, known := *c.Add, d.Identity(c.Add.Name)
+			next.Since, next.Until = cmp.Or(next.Since, known.Since), cmp.Or(next.Until, known.Until)
+			if len(next.Roles) == 0 {
+				next.Roles = known.Roles
+			}
+			c.Add = &next
 		}
 		kept = append(kept, c)
 	}

@@ -12,7 +12,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -78,59 +77,6 @@ repository, which can be on another machine, and your key signs the change.`,
 		Use: "key [NAME]", Short: "Print your public key, to send to an administrator", Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), cli.Arg(args, 0)) },
 	})
-	return c
-}
-
-func newDirectoryAdd(a Commands) *cobra.Command {
-	var i directory.Identity
-	var publicKey, may, message string
-	var server bool
-	var since, until string
-	c := &cobra.Command{
-		Use: "add NAME", Short: "Add an identity, or change its roles, addresses and validity",
-		Example: "  aergo directory add ben --key 4f0c... --grant write\n  aergo directory add ci --key 90ab... --role jobs --until 2027-01-01",
-		Args:    cli.ExpectArgs(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			i.Name, i.Kind = args[0], directory.Client
-			if server {
-				i.Kind = directory.Server
-			}
-			for _, at := range i.Addresses {
-				if _, err := peer.ParseAddress(at); err != nil {
-					return err
-				}
-			}
-			var err error
-			if i.Key, err = a.publicKey(publicKey); err != nil {
-				return err
-			}
-			if i.Since, err = parseDateOrTime(since); err != nil {
-				return err
-			}
-			if i.Until, err = parseDateOrTime(until); err != nil {
-				return err
-			}
-			changes, done := []directory.Change{{Add: &i}}, "Added "+i.Name
-			if may != "" {
-				g, err := parseGrant(i.Name, may, "*")
-				if err != nil {
-					return err
-				}
-				changes = append(changes, directory.Change{Grant: &g})
-				done += " with " + may + " access"
-			}
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: changes, Message: message}, done)
-		},
-	}
-	f := c.Flags()
-	f.StringVar(&publicKey, "key", "", "the public `KEY`, from aergo directory key; optional for a known identity")
-	f.BoolVar(&server, "server", false, "register a server instead of a client")
-	f.StringSliceVar(&i.Roles, "role", nil, "assign `ROLE` (repeatable)")
-	f.StringSliceVar(&i.Addresses, "address", nil, "register a server's `ADDRESS` (repeatable)")
-	f.StringVar(&since, "since", "", "make the identity valid from `DATE`")
-	f.StringVar(&until, "until", "", "make the identity valid until `DATE`")
-	f.StringVar(&may, "grant", "", "grant `PERMISSION` on all branches: read, propose, write or admin")
-	f.StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 

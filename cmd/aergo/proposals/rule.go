@@ -24,7 +24,8 @@ owner. Everyone who clones, fetches or verifies the branch checks the approvals.
 You need the admin permission. Without options, show the rules.
 
 An approval counts if its signer may write to the branch or is named by --from,
-and wrote none of the merged changes. --approvals 0 removes the protection.`,
+and wrote none of the merged changes. --approvals 0 removes the protection.
+An option that you leave out keeps its value; --from= removes the names.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -33,20 +34,18 @@ and wrote none of the merged changes. --approvals 0 removes the protection.`,
 			if sets && req.Branch == "" {
 				return cli.Usagef("for example: aergo proposals rule master --approvals 1", "name the branch that gets the rule")
 			}
-			if !c.Flags().Changed("approvals") {
-				req.Approvals = uint64(len(req.From))
-			}
 
-			return a.withProposals(c.Context(), w, func(r repo.API, remote string) (err error) {
-				var rules []directory.Protection
+			return a.withProposals(c.Context(), w, func(r repo.API, remote string) error {
 				req.Remote = remote
-				if sets {
-					rules, err = r.SetRule(c.Context(), req)
-				} else {
-					rules, err = r.Rules(c.Context(), remote)
-				}
+				rules, err := r.Rules(c.Context(), remote)
 				if err != nil {
 					return err
+				}
+				if sets {
+					req = completeRule(req, rules, c.Flags().Changed)
+					if rules, err = r.SetRule(c.Context(), req); err != nil {
+						return err
+					}
 				}
 				return a.printRules(rules, req)
 			})
@@ -58,6 +57,24 @@ and wrote none of the merged changes. --approvals 0 removes the protection.`,
 	c.Flags().StringArrayVar(&req.From, "from", nil, "require an approval from `WHO`: a name, or a team such as @finance (repeatable)")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
+}
+
+// completeRule fills in the options that are not given from the branch's present rule.
+func completeRule(req proposal.RuleRequest, rules []directory.Protection, isGiven func(option string) bool) proposal.RuleRequest {
+	var known directory.Protection
+	if at := slices.IndexFunc(rules, func(p directory.Protection) bool { return p.Branch == req.Branch }); at >= 0 {
+		known = rules[at]
+	}
+	if slices.Equal(req.From, []string{""}) {
+		req.From = nil
+	}
+	if !isGiven("approvals") {
+		req.Approvals = max(known.Approvals, uint64(len(req.From)))
+	}
+	if !isGiven("from") && req.Approvals > 0 {
+		req.From = known.From
+	}
+	return req
 }
 
 func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequest) error {
