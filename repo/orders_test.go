@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/editions"
@@ -240,5 +241,26 @@ func TestScheduleShowsTheTree(t *testing.T) {
 	}
 	if total != 1000 || s.CriticalPath >= s.Work || s.Makespan[2]*3 > s.Work*2 {
 		t.Errorf("%d transactions below the root, critical path %d of %d, makespan %v", total, s.CriticalPath, s.Work, s.Makespan)
+	}
+}
+
+// Without marks, an old number may mean a revert or an opposite addition.
+func TestRevertRefusesUnmarkedAdditionWithOldValue(t *testing.T) {
+	r := initEdition(t, editions.Edition2)
+	const add = `{"op":"incr","table":"t","key":%q,"fields":{"n":%d}}`
+	repotest.Apply(t, r, fmt.Sprintf(add, "pen", 100), fmt.Sprintf(add, "ink", 100))
+	repotest.Commit(t, r, "start")
+	repotest.Apply(t, r, fmt.Sprintf(add, "pen", -5), fmt.Sprintf(add, "ink", -2))
+	sale := repotest.Commit(t, r, "sale").Block.String()
+	repotest.Apply(t, r, fmt.Sprintf(add, "pen", 5))
+	repotest.Commit(t, r, "delivery")
+
+	if _, err := r.Revert(t.Context(), sale, ""); !errors.Is(err, repo.ErrConflict) {
+		t.Errorf("in edition 2: %v", err)
+	}
+	_, err := r.Upgrade(t.Context(), repo.UpgradeRequest{})
+	must.Do(t, err)
+	if _, err := r.Revert(t.Context(), sale, ""); !errors.Is(err, repo.ErrConflict) {
+		t.Errorf("after the upgrade: %v", err)
 	}
 }

@@ -204,14 +204,14 @@ func retraceReverts(ctx context.Context, l *branch.Ledger, traces []branch.TxTra
 }
 
 // markOfInverse returns the record with which a revert of t names its original transaction. It also reports
-// whether the revert needs that record, because t added to a number or edited a list.
+// whether the revert needs that record, because the original added to a number or edited a list.
 func markOfInverse(t *branch.TxTrace) (object.Revert, bool) {
+	if t.Revert != nil {
+		return object.Revert{Original: t.Revert.Original, Restores: !t.Revert.Restores}, true
+	}
 	adds := slices.ContainsFunc(t.Effects, func(e execution.Effect) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Kind > execution.FieldUnset })
 	})
-	if t.Revert != nil {
-		return object.Revert{Original: t.Revert.Original, Restores: !t.Revert.Restores}, adds
-	}
 	return object.Revert{Original: object.Original{MarkHeight: t.Batch.Mark.Height, Batch: t.Batch.ID, Index: t.Index}}, adds
 }
 
