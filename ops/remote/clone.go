@@ -120,7 +120,7 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 	if err == nil && slices.Equal(ids, req.Tables) {
 		return r, out, nil
 	}
-	if err := errors.Join(err, r.Close(), durable.Touch(fs, plumbing.IncomingFile), removeContents(fs)); err != nil {
+	if err := errors.Join(err, discardClone(r, fs)); err != nil {
 		return nil, CloneResult{}, err
 	}
 	req.Tables = ids
@@ -159,9 +159,17 @@ func (cl *cloneJob) create(
 	_ = fs.Remove(plumbing.IncomingFile)
 
 	if blobstore.IsIncomplete(r) {
-		fetchCloneFiles(ctx, r, cl.remote.Objects(), cl.files)
+		if err := fetchCloneFiles(ctx, r, cl.remote.Objects(), cl.files); err != nil {
+			_ = discardClone(r, fs) // err says more
+			return nil, CloneResult{}, fmt.Errorf("download stored files: %w", err)
+		}
 	}
 	return r, cl.out, nil
+}
+
+// discardClone closes a new clone, and empties its folder.
+func discardClone(r *plumbing.Repository, fs billy.Filesystem) error {
+	return errors.Join(r.Close(), durable.Touch(fs, plumbing.IncomingFile), removeContents(fs))
 }
 
 // connect opens the repository to clone.

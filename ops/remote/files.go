@@ -19,6 +19,7 @@ import (
 	"aergo/ops/readers"
 	"aergo/ops/walk"
 	"aergo/repo/object"
+	"aergo/repo/words"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -202,19 +203,20 @@ func wantedFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, er
 
 func isFile(c table.Column) bool { return c.Type == value.TypeFile }
 
-// fetchCloneFiles fetches the file contents of a new clone. A failure is only a warning: the clone is valid
-// without them, and the next fetch gets the rest.
-func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) {
-	var err error
+// fetchCloneFiles fetches the file contents of a new clone. Contents that the source lacks too cause only a
+// note, since one lost file would otherwise prevent every clone.
+func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (err error) {
 	if r.Config().Files != "" {
 		files, err = wantedFiles(ctx, r)
+		if err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		_, err = completeFiles(ctx, r, from, files)
+	missing, err := completeFiles(ctx, r, from, files)
+	if err == nil && missing > 0 {
+		r.Opts.Note("the remote lacks the contents of " + words.Count(int64(missing), "stored file", "") + ", and so does this clone")
 	}
-	if err != nil {
-		r.Opts.Note(fmt.Sprintf("the clone is ready, but some files were not downloaded; run aergo fetch to get them: %v", err))
-	}
+	return err
 }
 
 // baseRepository returns the repository on which r is layered, following r.Lower to the bottom. It returns r

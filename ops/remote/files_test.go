@@ -2,26 +2,31 @@ package remote_test
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"strings"
+	"syscall"
 	"testing"
 
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/store"
 )
 
-func commitFile(t *testing.T, r *repo.Repo, name string) {
+func commitFile(t *testing.T, r *repo.Repo, content io.Reader) {
 	t.Helper()
 	var stream bytes.Buffer
 	packer := filetable.NewPacker(&stream)
-	must.Do(t, packer.Add(filetable.Header{Path: name}, strings.NewReader("the content of "+name)))
+	must.Do(t, packer.Add(filetable.Header{Path: "scan"}, content))
 	must.Do(t, packer.Close())
 	_, err := r.PutFiles(t.Context(), &stream, filetable.PutRequest{})
 	must.Do(t, err)
-	repotest.Put(t, r, name, "n", 1)
+	repotest.Put(t, r, "scan", "n", 1)
 }
 
 // The cleanup after an interrupted transfer removes all unreachable data, which includes the file contents
@@ -45,7 +50,7 @@ func TestFilesSurviveTheCleanupAfterAnInterruptedTransfer(t *testing.T) {
 			clone := w.Clone("hub", "clone", "ada")
 			repositories := map[string]*repo.Repo{"hub": hub, "clone": clone}
 			repotest.Put(t, clone, "x", "n", 1)
-			commitFile(t, repositories[test.author], "scan")
+			commitFile(t, repositories[test.author], strings.NewReader("a scan"))
 
 			folder := w.Paths[test.receiver]
 			if test.hasBlocks {
@@ -67,5 +72,31 @@ func TestFilesSurviveTheCleanupAfterAnInterruptedTransfer(t *testing.T) {
 				t.Errorf("the receiver has %d files, and the problems %v", report.Files, report.Problems)
 			}
 		})
+	}
+}
+
+func TestCloneFailsIfItsFilesDoNotFit(t *testing.T) {
+	w := repotest.NewWorld(t)
+	commitFile(t, w.Init("hub", "ada"), io.LimitReader(repotest.NewRandom(1), 64<<10))
+
+	failures := 0
+	for capacity := int64(8 << 10); ; capacity += 8 << 10 {
+		disk := faultfs.New()
+		disk.SetCapacity(capacity)
+		clone, _, err := repo.Clone(t.Context(), disk, w.Options("ada"), repo.CloneRequest{From: "hub"})
+		if err == nil {
+			defer clone.Close()
+			if blobstore.IsIncomplete(clone.Inside()) || failures == 0 {
+				t.Errorf("a clone into %d bytes succeeds, after %d failures for its files", capacity, failures)
+			}
+			return
+		}
+		if !errors.Is(err, syscall.ENOSPC) {
+			t.Fatal(err)
+		}
+		if strings.Contains(err.Error(), "stored files") {
+			failures++
+			must.Do(t, plumbing.CheckUnused(disk))
+		}
 	}
 }
