@@ -254,6 +254,7 @@ func addCommands(root *cobra.Command, a *cli.App) {
 		}
 		c := m.make()
 		c.GroupID = m.group
+		cli.GuardRepeatedFlags(c)
 		root.AddCommand(c)
 		for _, each := range append(c.Commands(), c) {
 			each.DisableFlagsInUseLine = true
