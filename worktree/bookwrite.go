@@ -323,7 +323,7 @@ func (t *Tree) putDraft(d *bookDraft, oldVersion, version string) error {
 	}
 	next := &intent{Then: main.state, File: id, Others: map[string]*fileState{}}
 	for _, table := range d.tables {
-		table.state.Copy, table.state.Bytes, table.state.Time = id, 0, 0
+		table.state.Copy, table.state.sighting = id, sighting{}
 		table.state.addAlias(oldVersion, version)
 		next.Others[table.name] = table.state
 	}

@@ -47,22 +47,6 @@ func (t *Tree) checkClosed(name string) error {
 	return nil
 }
 
-// Stamp is the size and the modification time of a file.
-type Stamp struct{ Bytes, Time int64 }
-
-// Touched returns the files whose size or time has changed since aergo last saw them. It reads none of them.
-// A result that keeps changing means that a file is being saved.
-func (t *Tree) Touched() map[string]Stamp {
-	out := map[string]Stamp{}
-	for name, w := range t.record.Files {
-		now, _ := t.stamp(name) // a file is missing for a moment while some programs save
-		if now != (Stamp{w.Bytes, w.Time}) {
-			out[name] = now
-		}
-	}
-	return out
-}
-
 // CheckWhole fails with ErrTruncated if an edited CSV or TSV file has lost both rows and its final line end.
 // Truncated files of other formats fail to parse anyway.
 func (t *Tree) CheckWhole(e *FileStatus) error {
@@ -139,30 +123,6 @@ func (t *Tree) writeFile(name string, data []byte) error {
 	return replaceFile(in, base, data)
 }
 
-// stamp returns the size and the modification time of a file.
-func (t *Tree) stamp(name string) (Stamp, error) {
-	info, err := t.stat(name)
-	if err != nil {
-		return Stamp{}, err
-	}
-	return Stamp{info.Size(), info.ModTime().UnixNano()}, nil
-}
-
-// readIfTouched reads a working file, and reports whether it differs from aergo's stored copy. If the file's
-// size and time are as recorded in w, it reads nothing and returns nil.
-func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited bool, err error) {
-	now, err := t.stamp(name)
-	if err != nil {
-		return nil, false, err
-	}
-	t.readStamps[pathOf(name)] = now
-	if now == (Stamp{w.Bytes, w.Time}) {
-		return nil, false, nil
-	}
-	data, err = t.read(name)
-	return data, err == nil && contentName(data) != w.Copy, err
-}
-
 // recordCopy stores data, which was just read from or written to a working file, as the copy against which
 // later edits are detected. If the file has been saved since it was read, it counts as edited.
 func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
@@ -175,17 +135,6 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 		*w = then
 	}
 	delete(t.editsCache, name)
-	return err
-}
-
-// recordStamp records in w the size and time that a file had when it was read, or its current ones if it was
-// not read.
-func (t *Tree) recordStamp(name string, w *fileState) (err error) {
-	now, wasRead := t.readStamps[pathOf(name)]
-	if !wasRead {
-		now, err = t.stamp(name)
-	}
-	w.Bytes, w.Time = now.Bytes, now.Time
 	return err
 }
 

@@ -4,3 +4,6 @@ package worktree
 func (t *Tree) HasExcerpts(name string) bool {
 	return t.editsCache[name] != nil && t.editsCache[name].Copy.IsExcerpt()
 }
+
+// PassTick pretends that a file's stamp was first seen long ago.
+func (t *Tree) PassTick(name string) { t.record.Files[name].FirstSeen = 1 }

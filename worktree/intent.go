@@ -30,7 +30,7 @@ func (t *Tree) logIntent(w *fileState, e *edits, next fileState, copied []byte, 
 	if !needsIntent(e) {
 		return nil
 	}
-	next.Shows, next.Bytes, next.Time, entry.Then = position{}, 0, 0, &next
+	next.Shows, next.sighting, entry.Then = position{}, sighting{}, &next
 	if next.Copy, err = t.storeContent(copied); err != nil {
 		return err
 	}

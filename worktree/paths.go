@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -45,6 +44,10 @@ func (t *Tree) checkPath(name string) error {
 		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are supported")
 	}
 	if isExternal(name) && t.record.Files[name] != nil {
+		if t.isMissing(name) {
+			m, _ := t.readMarker(name)
+			return &AbsentError{Path: name, isDeleted: m != nil}
+		}
 		return checkExternal(name)
 	}
 	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, forbiddenInPaths) {
@@ -120,17 +123,27 @@ func checkExternal(name string) error {
 	return err
 }
 
-// forgetDeleted untracks external files that have been removed. It spares files whose whole folder is
-// missing, as on a disconnected disk.
-func (t *Tree) forgetDeleted() {
-	maps.DeleteFunc(t.record.Files, func(name string, _ *fileState) bool {
-		if !isExternal(name) {
-			return false
-		}
-		_, gone := os.Lstat(name)
-		_, noFolder := os.Stat(filepath.Dir(name))
-		return errors.Is(gone, fs.ErrNotExist) && noFolder == nil
-	})
+// AbsentError means that a working file outside the clone's folder is not there. The file stays tracked, and
+// aergo does not write it again, because it may come back with edits. It matches fs.ErrNotExist.
+type AbsentError struct {
+	Path      string
+	isDeleted bool // its marker is there, so its drive is too
+}
+
+func (e *AbsentError) Error() string {
+	if e.isDeleted {
+		return "it is missing"
+	}
+	return "it is missing, or its drive is not connected"
+}
+
+// Unwrap returns fs.ErrNotExist.
+func (e *AbsentError) Unwrap() error { return fs.ErrNotExist }
+
+// IsDeleted reports whether err is an [AbsentError] for a file whose folder is within reach.
+func IsDeleted(err error) bool {
+	var absent *AbsentError
+	return errors.As(err, &absent) && absent.isDeleted
 }
 
 // FilesIn returns the files in a folder that have something to stage: edited working files at any depth, and

@@ -43,8 +43,7 @@ type fileState struct {
 	Table string   `json:"table"`
 	Copy  string   `json:"copy"`            // name of the content that was written or staged last
 	Since []string `json:"since,omitempty"` // names of the steps since the user's last save, newest first
-	Bytes int64    `json:"bytes"`           // the file's size when it matched Copy
-	Time  int64    `json:"time"`            // its modification time then, in Unix nanoseconds
+	sighting
 	importer.View
 	Disputed change.Cells `json:"disputed,omitempty"`
 	// Provisional are the cells of Disputed that aergo add found in changes of the table which the copy does
@@ -130,7 +129,6 @@ func (t *Tree) load() error {
 	if err == nil {
 		t.record, t.recordText, t.editsCache = r, data, map[string]*edits{}
 		clear(t.readStamps)
-		t.forgetDeleted()
 	}
 	return err
 }

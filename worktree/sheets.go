@@ -132,7 +132,7 @@ func (t *Tree) followWrite(name string, old, w *fileState, versions [][2]string)
 		if s.Layout.Copy == s.Copy {
 			s.Layout.Copy = w.Copy
 		}
-		s.Copy, s.Bytes, s.Time = w.Copy, w.Bytes, w.Time
+		s.Copy, s.sighting = w.Copy, w.sighting
 	}
 }
 

@@ -59,6 +59,9 @@ func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
 		out, err = t.status(ctx)
 		return len(out) == 0, err
 	})
+	if err == nil {
+		t.saveSettled(ctx)
+	}
 	return out, err
 }
 

@@ -63,6 +63,7 @@ type Tree struct {
 	editsCache    map[string]*edits   // cached comparisons, by path
 	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
 	readStamps    map[string]Stamp    // the size and time of files when they were read, by path
+	settledBytes  int64               // the size of the files whose sightings were settled, but not saved
 	trackingRows  map[string][]byte   // the rows of repo.TrackedFilesTable as last read, by path
 	externalRoots map[string]*os.Root // the folders of external files
 }

@@ -78,7 +78,7 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 	if w.Ahead, err = t.storeChanges(back.Inverse().Then(ahead), e.Table.Schema); err != nil {
 		return err
 	}
-	w.Bytes, w.Time = 0, 0
+	w.sighting = sighting{}
 	w.Copy, err = t.storeContent(data)
 	return err
 }

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"path"
 	"strings"
-	"time"
 	"unicode"
 
 	"aergo/format"
@@ -216,12 +215,7 @@ func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
 			return err
 		}
 	}
-	if err := t.root.WriteFile(p.path, p.Data, 0o600); err != nil {
-		return err
-	}
-	// Give the file an old modification time: if its size and time equalled the recorded size and time, it
-	// would count as unchanged.
-	return t.root.Chtimes(p.path, time.Time{}, time.Unix(1, 0))
+	return t.root.WriteFile(p.path, p.Data, 0o600)
 }
 
 func (p *UploadPlan) names(t *Tree) []string {

@@ -366,7 +366,7 @@ func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error
 		return err
 	}
 	w.Copy = id
-	w.Bytes, w.Time = 0, 0
+	w.sighting = sighting{}
 	if string(base) == string(file) {
 		err = t.recordStamp(name, w)
 	}

@@ -17,11 +17,14 @@ func explainFile(err error) error {
 }
 
 // fileAdvice returns a hint for an error that keeps aergo from using a working file: this clone may not use
-// the file, or the file has edits to a dropped table or column. It returns "" for other errors.
+// the file, it is absent, or it has edits to a dropped table or column. It returns "" for other errors.
 func fileAdvice(err error) string {
 	var refusal *worktree.OwnerError
 	var conflict *worktree.DroppedError
+	var absent *worktree.AbsentError
 	switch {
+	case errors.As(err, &absent):
+		return absentAdvice(absent.Path)
 	case errors.As(err, &refusal):
 		return ownerAdvice(refusal)
 	case errors.As(err, &conflict):
@@ -64,4 +67,9 @@ func InTheWayAdvice(path string) string {
 	file := ui.Clean(cli.ShellWord(path))
 	return "to give the table the file's rows, run aergo add --as-is " + file +
 		"; to get the table's rows, move the file away and run aergo restore " + file
+}
+
+// absentAdvice returns the hint for a missing file outside the clone's folder.
+func absentAdvice(path string) string {
+	return "if it is gone for good, run aergo add --untrack " + ui.Clean(cli.ShellWord(path))
 }

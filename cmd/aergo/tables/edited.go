@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -61,7 +62,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 		for i := range edited {
 			switch e := &edited[i]; {
 			case tableName != "" && e.Table != tableName:
-			case e.NotOwned != "", e.TableDropped:
+			case e.NotOwned != "", e.TableDropped, e.Missing && filepath.IsAbs(e.Path):
 			case e.Missing:
 				found.Anew = true
 			default:

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -138,7 +141,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 				return err
 			}
 			for i := range taken {
-				if err := a.printStageResult(&taken[i], taken[i+1:]); err != nil {
+				if err := a.printStageResult(&taken[i]); err != nil {
 					return err
 				}
 			}
@@ -213,6 +216,20 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 	if err != nil {
 		a.UI.Note("could not update the working files: %v", err)
 	}
+}
+
+// writeCloned writes the working files of a new clone. Unlike write, it fails if the disk refuses one.
+func (a Commands) writeCloned(ctx context.Context, t *worktree.Tree) error {
+	done, err := t.WriteAndMark(ctx)
+	for i := range done {
+		if f := &done[i]; err == nil && errors.As(f.Left, new(*fs.PathError)) {
+			err = cli.WithHint("the clone has the table; to write its file, run aergo restore "+ui.Clean(cli.ShellWord(f.Path))+" there",
+				fmt.Errorf("%s was not written: %w", f.Path, f.Left))
+		} else {
+			a.noteWritten(f)
+		}
+	}
+	return err
 }
 
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
@@ -300,6 +317,8 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 func describeEdits(e *worktree.FileStatus) ui.Item {
 	item := ui.Item{Name: e.Path, Text: rowsChanged(e.Added, e.Changed, e.Removed)}
 	switch {
+	case e.Missing && filepath.IsAbs(e.Path):
+		item.Text = "is missing; " + absentAdvice(e.Path)
 	case e.Missing:
 		item.Text = "is missing; to write it again, run aergo restore " + cli.ShellWord(e.Path)
 	case e.NotOwned != "":
@@ -416,7 +435,7 @@ func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error 
 		if none {
 			err = t.Forget()
 		} else {
-			err = a.write(ctx, t)
+			err = a.writeCloned(ctx, t)
 		}
 		err = errors.Join(err, t.Close())
 	}

@@ -1,8 +1,6 @@
 package tables
 
 import (
-	"strconv"
-
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format/keyless"
@@ -16,9 +14,8 @@ type TakenJSON struct {
 	Counters []shape.Counter `json:"counters,omitempty"`
 }
 
-// printStageResult prints the result of adding a file. later holds the results for the files that the command
-// added after it.
-func (a Commands) printStageResult(done *worktree.StageResult, later []worktree.StageResult) error {
+// printStageResult prints the result of adding a file.
+func (a Commands) printStageResult(done *worktree.StageResult) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}
@@ -31,7 +28,7 @@ func (a Commands) printStageResult(done *worktree.StageResult, later []worktree.
 		what = "new table " + done.Table + " with " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {
-		what += detectedKeyLine(done.Key[0], undoCommand(later)+", then aergo add FILE")
+		what += detectedKeyLine(done.Key[0], "aergo undo, then aergo add FILE")
 	}
 	for _, name := range done.MayCount {
 		what += "\n  to sum concurrent edits of \"" + ui.Clean(name) + "\", run " +
@@ -51,20 +48,4 @@ func detectedKeyLine(column, again string) string {
 		return "\n  no column is unique, so the rows get hidden keys; to choose key columns, run " + again + " --key COLUMN,..."
 	}
 	return "\n  its key is " + ui.Clean(column) + "; to choose another, run " + again + " --key COLUMN"
-}
-
-// undoCommand returns the command that undoes the addition of a new working file. The parameter later lists
-// the files that were added after that file. Each new file among them is a separate operation, and must be
-// undone too.
-func undoCommand(later []worktree.StageResult) string {
-	n := 1
-	for i := range later {
-		if later[i].Tied && later[i].Transactions > 0 {
-			n++
-		}
-	}
-	if n == 1 {
-		return "aergo undo"
-	}
-	return "aergo undo " + strconv.Itoa(n)
 }

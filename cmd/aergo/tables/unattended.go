@@ -15,7 +15,7 @@ func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) 
 }
 
 // PrintStaged prints the result of adding the edits of an existing working file.
-func (a Commands) PrintStaged(done *worktree.StageResult) error { return a.printStageResult(done, nil) }
+func (a Commands) PrintStaged(done *worktree.StageResult) error { return a.printStageResult(done) }
 
 // NoteWritten prints notes on the result of updating a working file from its table.
 func (a Commands) NoteWritten(f *worktree.WriteResult) { a.noteWritten(f) }
