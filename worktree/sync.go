@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/branch/erasure"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
@@ -40,6 +42,8 @@ type SyncListener interface {
 	// Pushed is also called if the pushed commits wait in a shared folder until an authorized user merges
 	// them; see PushResult.Left.
 	Pushed(done repo.PushResult) error
+	// TagDiffers is called for a tag that the remote has refused, or has for another commit.
+	TagDiffers(tag repo.TagConflict)
 	Written(file *WriteResult)
 }
 
@@ -154,8 +158,8 @@ func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {
 	return err
 }
 
-// exchange pulls, and then pushes if the remote lacks any commits. It does nothing in a repository that has
-// no remotes and only receives pushes from other clones.
+// exchange pulls, and then pushes if the remote lacks any commits or tags. It does nothing in a repository
+// that has no remotes and only receives pushes from other clones.
 func (s *SyncRound) exchange(ctx context.Context) error {
 	if s.IsOffline {
 		return nil
@@ -169,21 +173,50 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	case errors.Is(err, ref.ErrNotFound): // the push creates the branch there
 	case err != nil:
 		return err
-	case !pulled.UpToDate:
+	case !pulled.UpToDate || len(pulled.Fetched.Tags) > 0:
 		shape.NameFields(ctx, s.API, pulled.Excluded)
 		if err := s.Listener.Pulled(pulled); err != nil {
 			return err
 		}
 	}
-	if err == nil && pulled.Block == pulled.Source {
+	for _, c := range pulled.Fetched.Conflicts {
+		s.Listener.TagDiffers(c)
+	}
+	hasCommits := err != nil || pulled.Block != pulled.Source
+	if !hasCommits && len(pulled.UnsentTags) == 0 {
 		return nil
 	}
+	return s.push(ctx, &pulled, hasCommits)
+}
 
+// push sends the commits and tags that the remote lacked at the pull. It fails if the remote keeps values
+// that were erased here.
+func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommits bool) error {
 	pushed, err := s.API.Push(ctx, repo.PushRequest{Remote: s.Remote, Branch: s.Branch})
-	if err != nil || !pushed.Created && pushed.UpToDate {
+	switch {
+	case !hasCommits && errors.Is(err, repo.ErrNotPermitted): // a reader may have tags of their own
+		for _, t := range pulled.UnsentTags {
+			pushed.Conflicts = append(pushed.Conflicts, repo.TagConflict{Name: t.Name, Theirs: t.Block})
+		}
+	case err != nil:
 		return err
+	case pushed.Created || !pushed.UpToDate || len(pushed.Tags) > 0:
+		if err := s.Listener.Pushed(pushed); err != nil {
+			return err
+		}
 	}
-	return s.Listener.Pushed(pushed)
+	for _, c := range pushed.Conflicts {
+		if c.Ours.IsZero() { // the pull has reported the others
+			s.Listener.TagDiffers(c)
+		}
+	}
+	for _, t := range pulled.UnsentErasures {
+		if !slices.Contains(pushed.Tags, t) {
+			return hint.With(fmt.Errorf("%w: the remote has refused the erasure %s, and keeps its values", repo.ErrNotPermitted, t.Name),
+				"ask an administrator to run aergo erase in the remote repository; then run aergo clone again")
+		}
+	}
+	return nil
 }
 
 func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {

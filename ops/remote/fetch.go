@@ -47,6 +47,10 @@ type PullRequest struct {
 type PullResult struct {
 	exchange.Merged
 	Fetched FetchResult
+	// UnsentTags are the local tags, including erasures, that the remote lacks and a push would send.
+	UnsentTags []ref.Tag
+	// UnsentErasures are those of UnsentTags that erase from commits which the remote has.
+	UnsentErasures []ref.Tag
 }
 
 // Fetch receives a remote's tags and either all its branches or the named branch. No local branch moves. If a
@@ -314,7 +318,16 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		return out, err
 	}
 	req.Branch = cmp.Or(req.Branch, target.Name)
-	out.Fetched, err = Fetch(ctx, r, req.Remote, req.Branch)
+	fetch := &fetchJob{repo: r, only: req.Branch}
+	out.Fetched, err = fetch.run(ctx, req.Remote)
+	if err != nil {
+		return out, err
+	}
+	out.UnsentTags, _, err = previewTags(ctx, r, fetch.refs, target.Head)
+	if err != nil {
+		return out, err
+	}
+	out.UnsentErasures, err = selectErasuresOf(ctx, r, out.UnsentTags, headsOf(fetch.refs.Branches))
 	if err != nil {
 		return out, err
 	}

@@ -17,7 +17,7 @@ import (
 // PreviewPush returns the result that Push would have, and changes neither repository. It downloads the
 // remote's branch and tries the merge locally, so it does not learn whether the remote would permit the push.
 func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
-	b, err := r.CurrentBranch(ctx)
+	b, err := req.localBranch(ctx, r)
 	if err != nil {
 		return PushResult{}, err
 	}
@@ -66,16 +66,16 @@ func previewTags(
 	}
 
 	heads := append(headsOf(refs.Branches), head)
+	remoteBlocks := make(map[ref.Name]object.Hash, len(refs.Tags))
+	for _, t := range refs.Tags {
+		remoteBlocks[t.Name] = t.Block
+	}
 	for _, t := range tags {
-		at := slices.IndexFunc(refs.Tags, func(theirs ref.Tag) bool { return theirs.Name == t.Name })
-		leadsToTag := func(head object.Hash) bool {
-			is, _ := r.IsAncestor(ctx, t.Block, head) // a head that was never fetched cannot be searched
-			return is
-		}
+		block, isTaken := remoteBlocks[t.Name]
 		switch {
-		case at >= 0 && refs.Tags[at].Block == t.Block, !isErasure(t) && !slices.ContainsFunc(heads, leadsToTag):
-		case at >= 0:
-			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: refs.Tags[at].Block, Theirs: t.Block})
+		case block == t.Block, !isErasure(t) && !isBehind(ctx, r, t.Block, heads):
+		case isTaken:
+			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: block, Theirs: t.Block})
 		default:
 			created = append(created, t)
 		}
@@ -108,4 +108,29 @@ func tryMerge(
 		return cmp.Or(err, errDryRun)
 	})
 	return out, plumbing.Ignore(err, errDryRun)
+}
+
+// selectErasuresOf returns the tags that erase values from the history of heads.
+func selectErasuresOf(ctx context.Context, r *plumbing.Repository, tags []ref.Tag, heads []object.Hash) (found []ref.Tag, err error) {
+	for _, t := range tags {
+		if !isErasure(t) {
+			continue
+		}
+		e, err := plumbing.ReadErasure(ctx, r.Store, t.Object)
+		if err != nil {
+			return nil, err
+		}
+		if e.Record != nil && slices.ContainsFunc(e.Record.Blocks, func(b object.Hash) bool { return isBehind(ctx, r, b, heads) }) {
+			found = append(found, t)
+		}
+	}
+	return found, ctx.Err()
+}
+
+// isBehind reports whether one of heads leads to a block. It skips heads that were never fetched.
+func isBehind(ctx context.Context, r *plumbing.Repository, block object.Hash, heads []object.Hash) bool {
+	return slices.ContainsFunc(heads, func(head object.Hash) bool {
+		is, _ := r.IsAncestor(ctx, block, head)
+		return is
+	})
 }

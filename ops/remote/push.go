@@ -54,10 +54,19 @@ const (
 // PushRequest holds the options of a push.
 type PushRequest struct {
 	Remote  string   // a remote's name, or a path; empty for "origin"
-	Branch  ref.Name // the remote's branch; empty for the name of the checked-out branch
+	Branch  ref.Name // the remote's branch; empty for the name of the local branch
 	Mode    object.Mode
 	Strict  bool
 	Message string
+	From    ref.Name // the local branch to send; empty for the checked-out branch
+}
+
+// localBranch returns the branch that the push sends.
+func (req *PushRequest) localBranch(ctx context.Context, r *plumbing.Repository) (ref.Branch, error) {
+	if req.From == "" {
+		return r.CurrentBranch(ctx)
+	}
+	return r.Refs.Branch(ctx, req.From)
 }
 
 // PushResult is the result of a push. Merged describes the remote's merge: Target is the remote's branch, and
@@ -79,13 +88,13 @@ type PushResult struct {
 	Left string
 }
 
-// Push asks a remote to merge the checked-out branch into one of its branches. Only committed work is sent.
+// Push asks a remote to merge a local branch into one of its branches. Only committed work is sent.
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
 // see followRemote.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
-	b, err := r.CurrentBranch(ctx)
+	b, err := req.localBranch(ctx, r)
 	if err != nil {
 		return out, err
 	}
@@ -114,7 +123,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, err
 	}
 
-	b, withdraw, err := r.BeginPush(ctx)
+	b, withdraw, err := r.BeginPush(ctx, b.Name)
 	if err != nil {
 		return out, err
 	}

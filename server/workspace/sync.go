@@ -134,8 +134,13 @@ func (r *syncReport) Committed(done repo.CommitResult) {
 	r.add("Committed %s to %s.", countChanges(done.Transactions), done.Branch)
 }
 
-func (r *syncReport) Pulled(repo.PullResult) error {
-	r.add("Pulled the new commits from origin.")
+func (r *syncReport) Pulled(done repo.PullResult) error {
+	if !done.UpToDate {
+		r.add("Pulled the new commits from origin.")
+	}
+	for _, tag := range done.Fetched.Tags {
+		r.add("Pulled the tag %s.", tag.Name)
+	}
 	return nil
 }
 
@@ -143,8 +148,17 @@ func (r *syncReport) Pushed(done repo.PushResult) error {
 	if done.Left != "" {
 		return fmt.Errorf("%w %s: it waits in origin as %s, because you may not sign merges there", remote.ErrWaits, done.Branch, done.Left)
 	}
-	r.add("Pushed your commits to origin.")
+	if done.Created || !done.UpToDate {
+		r.add("Pushed your commits to origin.")
+	}
+	for _, tag := range done.Tags {
+		r.add("Pushed the tag %s.", tag.Name)
+	}
 	return nil
+}
+
+func (r *syncReport) TagDiffers(tag repo.TagConflict) {
+	r.add("The tag %s was not synced: origin has refused it, or has it for another commit.", tag.Name)
 }
 
 func (r *syncReport) Written(file *worktree.WriteResult) {

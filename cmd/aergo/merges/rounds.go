@@ -17,6 +17,8 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/backoff"
 	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
 	"aergo/worktree"
 )
 
@@ -30,6 +32,11 @@ type SyncedJSON struct {
 	Open      uint64                 `json:"open"`              // changes that wait for a decision
 	// Untracked lists new files and conflicted copies, which sync does not add.
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
+
+	PulledTags []shape.Name `json:"pulled_tags,omitempty"`
+	PushedTags []shape.Name `json:"pushed_tags,omitempty"`
+	// TagConflicts lists the tags that the remote has refused, or has for other commits.
+	TagConflicts []share.ConflictJSON `json:"tag_conflicts,omitempty"`
 }
 
 // syncer runs the rounds of aergo sync, and remembers which problems it has reported.
@@ -41,6 +48,7 @@ type syncer struct {
 	done     SyncedJSON // the result of this round
 	busy     bool       // this round has done something
 	problems []error    // the non-fatal errors of this round
+	warnings []string   // the tags that still differ after this round
 	reported []string   // the problems of the previous round
 
 	checkRemotes sync.Once
@@ -90,14 +98,16 @@ func (s *syncer) runOnce(ctx context.Context) error {
 	if err := s.runRound(ctx); err != nil {
 		return err
 	}
-	if len(s.problems) == 0 && !s.busy && !s.UI.JSON {
+	if len(s.problems)+len(s.warnings) == 0 && !s.busy && !s.UI.JSON {
 		s.UI.Printf("Already up to date\n")
 	}
 	if err := s.printRound(true, 0); err != nil {
 		return err
 	}
-	// A file that is open in another program is routine, and not a failure.
-	failed := slices.DeleteFunc(slices.Clone(s.problems), func(err error) bool { return errors.Is(err, worktree.ErrOpen) })
+	// A file that is open in another program is routine, and a deleted one has no edits that sync could miss.
+	failed := slices.DeleteFunc(slices.Clone(s.problems), func(err error) bool {
+		return errors.Is(err, worktree.ErrOpen) || worktree.IsDeleted(err)
+	})
 	var last error
 	if len(failed) > 0 {
 		last = failed[len(failed)-1]
@@ -153,7 +163,7 @@ func (s *syncer) filesAreStable(ctx context.Context, d time.Duration) bool {
 // runRound runs every step that is possible now. It fails only if the repository or its branch is
 // unavailable, and collects other errors in s.problems.
 func (s *syncer) runRound(ctx context.Context) error {
-	s.done, s.busy, s.problems = SyncedJSON{Open: s.done.Open}, false, nil
+	s.done, s.busy, s.problems, s.warnings = SyncedJSON{Open: s.done.Open}, false, nil, nil
 	folder, err := s.Find()
 	if err != nil {
 		return err
@@ -219,6 +229,10 @@ func (s *syncer) Committed(done repo.CommitResult) {
 
 // Pulled implements worktree.SyncListener.
 func (s *syncer) Pulled(pulled repo.PullResult) error {
+	s.done.PulledTags = s.reportTags("Pulled", s.done.PulledTags, pulled.Fetched.Tags)
+	if pulled.UpToDate {
+		return nil
+	}
 	merged := mergedShape(pulled.Merged)
 	s.done.Pulled, s.busy = &merged, true
 	if s.UI.JSON || s.UI.IsMuted() {
@@ -232,6 +246,10 @@ func (s *syncer) Pulled(pulled repo.PullResult) error {
 func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if pushed.Left != "" {
 		return pushWaitingError(pushed, formatTarget(s.args))
+	}
+	s.done.PushedTags = s.reportTags("Pushed", s.done.PushedTags, pushed.Tags)
+	if pushed.UpToDate && !pushed.Created {
+		return nil
 	}
 	merged := mergedShape(pushed.Merged)
 	s.done.Pushed, s.busy = &merged, true
@@ -248,6 +266,24 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 		return nil
 	}
 	return s.printPushed(pushed, formatTarget(s.args), false)
+}
+
+// reportTags prints the tags that were pulled or pushed, and returns list with them appended.
+func (s *syncer) reportTags(verb string, list []shape.Name, tags []ref.Tag) []shape.Name {
+	if len(tags) == 0 {
+		return list
+	}
+	s.busy = true
+	if !s.UI.JSON {
+		s.UI.Printf("%s %s\n", verb, formatTags(tags))
+	}
+	return append(list, cli.TagShapes(tags)...)
+}
+
+// TagDiffers implements worktree.SyncListener.
+func (s *syncer) TagDiffers(tag repo.TagConflict) {
+	s.done.TagConflicts = append(s.done.TagConflicts, share.ConflictShapes([]repo.TagConflict{tag})...)
+	s.warnings = append(s.warnings, describeTagConflict(tag))
 }
 
 // Written implements worktree.SyncListener.
@@ -278,11 +314,13 @@ func (s *syncer) reportNewProblems(ctx context.Context) {
 		case slices.Contains(s.reported, err.Error()):
 		case errors.Is(err, worktree.ErrOpen):
 			s.UI.Note("%v; aergo sync writes it once it is closed", err)
+		case worktree.IsDeleted(err):
+			s.UI.Note("%v; %s", err, cli.Classify(ctx, err).Problem.Hint)
 		default:
 			s.UI.Error(cli.Classify(ctx, err).Problem)
 		}
 	}
-	for _, paragraph := range tables.DescribeUntracked(s.done.Untracked) {
+	for _, paragraph := range slices.Concat(s.warnings, tables.DescribeUntracked(s.done.Untracked)) {
 		now = append(now, paragraph)
 		if slices.Contains(s.reported, paragraph) {
 			continue

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/shape"
 )
 
@@ -131,12 +133,24 @@ func (a Commands) noteRepaired(f repo.FetchResult) {
 // noteConflicts warns of tags that the two sides disagree on.
 func (a Commands) noteConflicts(list []repo.TagConflict) {
 	for _, c := range list {
-		if c.Ours.IsZero() {
-			a.UI.Note("the remote refused tag %s: you may not write it", c.Name)
-			continue
-		}
-		a.UI.Note("tag %s was not updated: it points to %s here and to %s on the remote", c.Name, c.Ours.Short(), c.Theirs.Short())
+		a.UI.Note("%s", describeTagConflict(c))
 	}
+}
+
+func describeTagConflict(c repo.TagConflict) string {
+	if c.Ours.IsZero() {
+		return fmt.Sprintf("the remote refused tag %s: you may not write it", c.Name)
+	}
+	return fmt.Sprintf("tag %s was not updated: it points to %s here and to %s on the remote", c.Name, c.Ours.Short(), c.Theirs.Short())
+}
+
+// formatTags returns the number and the names of tags, as in "2 tags: v1, v2".
+func formatTags(tags []ref.Tag) string {
+	names := make([]string, len(tags))
+	for i, t := range tags {
+		names[i] = string(t.Name)
+	}
+	return cli.Count(len(names), "tag", "") + ": " + strings.Join(names, ", ")
 }
 
 // PulledJSON is the report of a pull.
@@ -231,6 +245,10 @@ branch, or creates that branch. Unlike in git, you need not pull first.
 REPOSITORY is a remote, a path or an address, and defaults to origin. BRANCH
 defaults to the name of the current branch.
 
+With a space instead of the colon, as in git, aergo push origin master sends
+your branch master, whichever branch is checked out. If you have no branch of
+that name, it sends the current one.
+
 In a shared folder, you sign the merge yourself if you may write to every
 branch. Otherwise the push waits there for someone who may, and the command
 fails; see aergo share.
@@ -254,8 +272,14 @@ use --delete-anyway on a branch that is not their own.`,
 		if edit != nil {
 			return a.editRemoteBranch(ctx, r, remote, *edit)
 		}
-		return a.push(ctx, r, args, dryRun,
-			repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+		req := repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message}
+		if len(args) == 2 {
+			req.From, err = a.chooseBranchToPush(ctx, r, branch)
+			if err != nil {
+				return err
+			}
+		}
+		return a.push(ctx, r, args, dryRun, req)
 	})
 	flags.add(c)
 	edits.add(c)
@@ -263,6 +287,19 @@ use --delete-anyway on a branch that is not their own.`,
 	c.Flags().BoolP("set-upstream", "u", false, "ignored; accepted for compatibility with git")
 	_ = c.Flags().MarkHidden("set-upstream")
 	return c
+}
+
+// chooseBranchToPush returns the branch that "push REPOSITORY BRANCH" sends: as in git the local branch of
+// that name, or else the current branch.
+func (a Commands) chooseBranchToPush(ctx context.Context, r repo.API, named ref.Name) (ref.Name, error) {
+	all, current, err := r.Branches(ctx)
+	if err != nil || slices.ContainsFunc(all, func(b ref.Branch) bool { return b.Name == named }) {
+		return named, err
+	}
+	if current != "" {
+		a.UI.Note("you have no branch %s, so this sends your current branch, %s", ui.Clean(string(named)), current)
+	}
+	return current, nil
 }
 
 func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bool, req repo.PushRequest) error {
@@ -331,11 +368,7 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 		a.UI.Printf("%s %s at %s\n", created, where, p.Block.Short())
 		return nil
 	case p.UpToDate && len(p.Overruled) == 0 && len(p.Tags) > 0:
-		names := make([]string, len(p.Tags))
-		for i, t := range p.Tags {
-			names[i] = string(t.Name)
-		}
-		a.UI.Printf("%s %s: %s; %s has everything else\n", pushed, cli.Count(len(names), "tag", ""), strings.Join(names, ", "), where)
+		a.UI.Printf("%s %s; %s has everything else\n", pushed, formatTags(p.Tags), where)
 		return nil
 	case p.UpToDate && len(p.Overruled) == 0:
 		a.UI.Printf("Already up to date: %s has all your commits\n", where)
