@@ -3,7 +3,8 @@
 //	api     operations, through the Go API
 //	bridge  ledgers that are linked to other ledgers, chains and databases
 //	host    the services of a running daemon
+//	merges  merges of whole repositories, against a model of the rules
 //
-// A test program that contains a repository takes seconds to link, so these tests share three programs. A
+// A test program that contains a repository takes seconds to link, so these tests share a few programs. A
 // file's name starts with the package that it tests. A test that needs only its own package stays there.
 package e2e

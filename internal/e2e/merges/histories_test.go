@@ -1,4 +1,4 @@
-package cellwise_test
+package merges_test
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package cellwise_test
+package merges_test
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ import (
 // there, so a cell that a story resolves need not be in conflict. Every other step must succeed, and every
 // block must verify.
 func TestStoriesOfEdition1(t *testing.T) {
-	stories.Each(t, "../edition1/testdata", func(t *testing.T, steps []stories.Step) {
+	stories.Each(t, "../../../merge/edition1/testdata", func(t *testing.T, steps []stories.Step) {
 		p := stories.NewPlayer(t, 2)
 		for i, s := range steps {
 			if err := p.Do(s.Line); err != nil && !errors.Is(err, stories.ErrNotOpen) {

@@ -1,4 +1,4 @@
-package problem_test
+package host_test
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func TestKindsAreWhole(t *testing.T) {
 	}
 }
 
-func TestOf(t *testing.T) {
+func TestProblemOf(t *testing.T) {
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, test := range []struct {

@@ -8,6 +8,8 @@ import (
 	"aergo/table/cellmerge"
 )
 
+// With these functions, internal/e2e/merges compares the short paths of a merge with the general one.
+
 // PlainRows returns the results that cellmerge would give for the rows that a merge treats as uncontested,
 // and so does not pass to cellmerge.
 func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]cellmerge.Row, error) {
