@@ -5,8 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
+	"aergo/internal/cache"
 	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -28,18 +27,12 @@ const maxCachedDirectories = 256
 // It verifies the seal of a genesis. Later blocks were validated before they were stored
 // (branch.Ledger.Validate).
 type Set struct {
-	// cache is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each
-	// of the many packages whose types refer to Set.
-	cache interface {
-		Get(object.Hash) (*Directory, bool)
-		Add(object.Hash, *Directory) (evicted bool)
-	}
+	cache cache.LRU[object.Hash, *Directory]
 }
 
 // NewSet returns an empty Set.
 func NewSet() *Set {
-	known, _ := lru.New[object.Hash, *Directory](maxCachedDirectories) // fails only for a size below 1
-	return &Set{cache: known}
+	return &Set{cache: cache.NewLRU[object.Hash, *Directory](maxCachedDirectories)}
 }
 
 // Load returns the Directory at a block, without a cache.

@@ -50,8 +50,8 @@ func Diff(from, to *Tree) Change {
 			c.Removed = append(c.Removed, name)
 		}
 	}
-	from.branches.diff(to.branches, func(b ref.Branch) { c.Branches = append(c.Branches, b) }, gone)
-	from.tags.diff(to.tags, func(t ref.Tag) { c.Tags = append(c.Tags, t) }, gone)
+	from.branches.diff(to.branches, func(r record) { c.Branches = append(c.Branches, *r.branch) }, gone)
+	from.tags.diff(to.tags, func(r record) { c.Tags = append(c.Tags, *r.tag) }, gone)
 	slices.Sort(c.Removed)
 	return c
 }

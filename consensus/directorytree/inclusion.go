@@ -41,8 +41,8 @@ func (t *Tree) Prove(name ref.Name) (InclusionProof, bool) {
 
 // path returns the Merkle path of the named record: the hashes of the sibling nodes, from the record up to
 // the root. The record must exist.
-func (t *trie[T]) path(name ref.Name) []pathStep {
-	if t.record != nil {
+func (t *trie) path(name ref.Name) []pathStep {
+	if t.isLeaf() {
 		return nil
 	}
 	side := bitOf(name, t.bit)

@@ -30,8 +30,8 @@ type Tree struct {
 	Service object.Hash // newest block of the Directory
 	Default ref.Name    // branch that HEAD follows
 
-	branches *trie[ref.Branch]
-	tags     *trie[ref.Tag]
+	branches *trie
+	tags     *trie
 }
 
 // NewTree returns a tree of branches and tags. It keeps the slices and sorts them.
@@ -41,25 +41,55 @@ func NewTree(service object.Hash, defaultBranch ref.Name, branches []ref.Branch,
 	return &Tree{Service: service, Default: defaultBranch, branches: trieOfBranches(branches), tags: trieOfTags(tags)}
 }
 
-func trieOfBranches(sorted []ref.Branch) *trie[ref.Branch] {
-	return newTrie(sorted, func(b *ref.Branch) ref.Name { return b.Name }, appendBranch)
+func trieOfBranches(sorted []ref.Branch) *trie {
+	leaves := make([]*trie, len(sorted))
+	var data []byte
+	for i := range sorted {
+		data = appendBranch(data[:0], &sorted[i])
+		leaves[i] = newLeaf(sorted[i].Name, record{branch: &sorted[i]}, data)
+	}
+	return buildTrie(leaves)
 }
 
-func trieOfTags(sorted []ref.Tag) *trie[ref.Tag] {
-	return newTrie(sorted, func(t *ref.Tag) ref.Name { return t.Name }, appendTag)
+func trieOfTags(sorted []ref.Tag) *trie {
+	leaves := make([]*trie, len(sorted))
+	var data []byte
+	for i := range sorted {
+		data = appendTag(data[:0], &sorted[i])
+		leaves[i] = newLeaf(sorted[i].Name, record{tag: &sorted[i]}, data)
+	}
+	return buildTrie(leaves)
 }
 
 // Branches returns an iterator over the branches, sorted by name.
-func (t *Tree) Branches() iter.Seq[ref.Branch] { return t.branches.all() }
+func (t *Tree) Branches() iter.Seq[ref.Branch] {
+	return func(yield func(ref.Branch) bool) {
+		t.branches.each(func(leaf *trie) bool { return yield(*leaf.record.branch) })
+	}
+}
 
 // Tags returns an iterator over the tags, sorted by name.
-func (t *Tree) Tags() iter.Seq[ref.Tag] { return t.tags.all() }
+func (t *Tree) Tags() iter.Seq[ref.Tag] {
+	return func(yield func(ref.Tag) bool) {
+		t.tags.each(func(leaf *trie) bool { return yield(*leaf.record.tag) })
+	}
+}
 
 // Branch returns the branch of a name, and false if there is none.
-func (t *Tree) Branch(name ref.Name) (ref.Branch, bool) { return t.branches.get(name) }
+func (t *Tree) Branch(name ref.Name) (ref.Branch, bool) {
+	if r, ok := t.branches.get(name); ok {
+		return *r.branch, true
+	}
+	return ref.Branch{}, false
+}
 
 // Tag returns the tag of a name, and false if there is none.
-func (t *Tree) Tag(name ref.Name) (ref.Tag, bool) { return t.tags.get(name) }
+func (t *Tree) Tag(name ref.Name) (ref.Tag, bool) {
+	if r, ok := t.tags.get(name); ok {
+		return *r.tag, true
+	}
+	return ref.Tag{}, false
+}
 
 // Hash returns the Merkle root that covers all of t.
 func (t *Tree) Hash() object.Hash {

@@ -1,7 +1,6 @@
 package directorytree
 
 import (
-	"iter"
 	"math"
 	"math/bits"
 
@@ -9,10 +8,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// record is a branch or a tag.
-type record interface {
-	comparable
-	ref.Branch | ref.Tag
+// record is a branch or a tag. It is not a type parameter, because every package that can reach a Tree would
+// then compile the trie again.
+type record struct {
+	branch *ref.Branch
+	tag    *ref.Tag
 }
 
 // trie maps names to records. It is a binary Patricia trie over the bits of the names (Morrison,
@@ -22,34 +22,28 @@ type record interface {
 // changes of the block, and diff skips shared parts.
 //
 // A nil trie is empty.
-type trie[T record] struct {
+type trie struct {
 	hash   object.Hash
 	name   ref.Name // name of the record, or of the first record in the subtree
 	size   int      // number of records
-	record *T       // nil if there are several records
+	record record   // zero if there are several records
 
-	bit    int         // first bit at which two of the names differ; noBit for a single record
-	halves [2]*trie[T] // records with that bit 0 and 1; neither is empty unless there is a single record
+	bit    int      // first bit at which two of the names differ; noBit for a single record
+	halves [2]*trie // records with that bit 0 and 1; neither is empty unless there is a single record
 }
 
 // noBit is greater than the index of any bit in a name.
 const noBit = math.MaxInt
 
-// newTrie returns the trie of records sorted by name, and keeps the slice. encode appends the encoding of a
-// record.
-func newTrie[T record](sorted []T, name func(*T) ref.Name, encode func([]byte, *T) []byte) *trie[T] {
-	leaves := make([]*trie[T], len(sorted))
-	var data []byte
-	for i := range sorted {
-		r := &sorted[i]
-		data = encode(data[:0], r)
-		leaves[i] = &trie[T]{hash: leafHash(data), name: name(r), size: 1, record: r, bit: noBit}
-	}
-	return buildTrie(leaves)
+// newLeaf returns the trie of one record, given its encoding.
+func newLeaf(name ref.Name, r record, encoded []byte) *trie {
+	return &trie{hash: leafHash(encoded), name: name, size: 1, record: r, bit: noBit}
 }
 
+func (t *trie) isLeaf() bool { return t.bit == noBit }
+
 // buildTrie returns the trie of leaves sorted by name. If several leaves have the same name, the last wins.
-func buildTrie[T record](sorted []*trie[T]) *trie[T] {
+func buildTrie(sorted []*trie) *trie {
 	if len(sorted) == 0 {
 		return nil
 	}
@@ -70,14 +64,14 @@ func buildTrie[T record](sorted []*trie[T]) *trie[T] {
 }
 
 // joinTries returns the trie with the given halves, one of which may be empty.
-func joinTries[T record](bit int, zero, one *trie[T]) *trie[T] {
+func joinTries(bit int, zero, one *trie) *trie {
 	switch {
 	case zero == nil:
 		return one
 	case one == nil:
 		return zero
 	}
-	return &trie[T]{hash: nodeHash(zero.hash, one.hash), name: zero.name, size: zero.size + one.size, bit: bit, halves: [2]*trie[T]{zero, one}}
+	return &trie{hash: nodeHash(zero.hash, one.hash), name: zero.name, size: zero.size + one.size, bit: bit, halves: [2]*trie{zero, one}}
 }
 
 // firstDifferingBit returns the first bit at which two names differ. Names are padded with zero bytes, which
@@ -101,53 +95,45 @@ func byteOf(name ref.Name, i int) byte {
 func bitOf(name ref.Name, bit int) int { return int(byteOf(name, bit/8)>>(7-bit%8)) & 1 }
 
 // root returns the hash of all records, and zero for none.
-func (t *trie[T]) root() object.Hash {
+func (t *trie) root() object.Hash {
 	if t == nil {
 		return object.Hash{}
 	}
 	return t.hash
 }
 
-func (t *trie[T]) len() int {
+func (t *trie) len() int {
 	if t == nil {
 		return 0
 	}
 	return t.size
 }
 
-// all returns an iterator over the records, sorted by name.
-func (t *trie[T]) all() iter.Seq[T] {
-	return func(yield func(T) bool) {
-		t.each(func(leaf *trie[T]) bool { return yield(*leaf.record) })
-	}
-}
-
 // each calls yield for each leaf, in the order of the names. It returns false if yield stopped the iteration.
-func (t *trie[T]) each(yield func(leaf *trie[T]) bool) bool {
+func (t *trie) each(yield func(leaf *trie) bool) bool {
 	switch {
 	case t == nil:
 		return true
-	case t.record != nil:
+	case t.isLeaf():
 		return yield(t)
 	}
 	return t.halves[0].each(yield) && t.halves[1].each(yield)
 }
 
 // get returns the record of a name, and false if there is none.
-func (t *trie[T]) get(name ref.Name) (T, bool) {
-	for t != nil && t.record == nil {
+func (t *trie) get(name ref.Name) (record, bool) {
+	for t != nil && !t.isLeaf() {
 		t = t.halves[bitOf(name, t.bit)]
 	}
 	if t == nil || t.name != name {
-		var none T
-		return none, false
+		return record{}, false
 	}
-	return *t.record, true
+	return t.record, true
 }
 
 // splitAt returns the records whose name has a 0 at the given bit, and the records with a 1. All names must
 // be equal before that bit.
-func (t *trie[T]) splitAt(bit int) (halves [2]*trie[T]) {
+func (t *trie) splitAt(bit int) (halves [2]*trie) {
 	switch {
 	case t == nil:
 	case t.bit == bit:
@@ -159,7 +145,7 @@ func (t *trie[T]) splitAt(bit int) (halves [2]*trie[T]) {
 }
 
 // merge returns the records of both tries. The other trie's records win.
-func (t *trie[T]) merge(other *trie[T]) *trie[T] {
+func (t *trie) merge(other *trie) *trie {
 	switch {
 	case t == nil:
 		return other
@@ -180,11 +166,11 @@ func (t *trie[T]) merge(other *trie[T]) *trie[T] {
 }
 
 // without returns the trie without the record of a name.
-func (t *trie[T]) without(name ref.Name) *trie[T] {
+func (t *trie) without(name ref.Name) *trie {
 	if _, there := t.get(name); !there {
 		return t
 	}
-	if t.record != nil {
+	if t.isLeaf() {
 		return nil
 	}
 	halves, side := t.halves, bitOf(name, t.bit)
@@ -194,7 +180,7 @@ func (t *trie[T]) without(name ref.Name) *trie[T] {
 
 // diff compares t with the later trie to. It calls changed for each new or changed record, and gone for each
 // removed name, both in the order of the names.
-func (t *trie[T]) diff(to *trie[T], changed func(T), gone func(ref.Name)) {
+func (t *trie) diff(to *trie, changed func(record), gone func(ref.Name)) {
 	if t.root() == to.root() {
 		return
 	}
@@ -202,7 +188,7 @@ func (t *trie[T]) diff(to *trie[T], changed func(T), gone func(ref.Name)) {
 		bit := min(t.bit, to.bit)
 		switch alike := firstDifferingBit(t.name, to.name) >= bit; {
 		case alike && bit == noBit:
-			changed(*to.record)
+			changed(to.record)
 			return
 		case alike:
 			a, b := t.splitAt(bit), to.splitAt(bit)
@@ -212,6 +198,6 @@ func (t *trie[T]) diff(to *trie[T], changed func(T), gone func(ref.Name)) {
 		}
 	}
 	// The tries have no name in common.
-	t.each(func(leaf *trie[T]) bool { gone(leaf.name); return true })
-	to.each(func(leaf *trie[T]) bool { changed(*leaf.record); return true })
+	t.each(func(leaf *trie) bool { gone(leaf.name); return true })
+	to.each(func(leaf *trie) bool { changed(leaf.record); return true })
 }

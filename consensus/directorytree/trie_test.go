@@ -23,7 +23,7 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 		t.Fatalf("seed %d: "+format, append([]any{seed}, args...)...)
 	}
 	type state struct {
-		trie  *trie[ref.Tag]
+		trie  *trie
 		model map[ref.Name]ref.Tag
 	}
 	states := []state{{nil, map[ref.Name]ref.Tag{}}}
@@ -48,7 +48,7 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 			next.trie = next.trie.without(name)
 		}
 		want := sorted(model)
-		if got := slices.Collect(next.trie.all()); !slices.Equal(got, want) || next.trie.len() != len(want) {
+		if got := slices.Collect((&Tree{tags: next.trie}).Tags()); !slices.Equal(got, want) || next.trie.len() != len(want) {
 			fail("%d records of size %d, not %d", len(got), next.trie.len(), len(want))
 		}
 		if next.trie.root() != trieOfTags(want).root() {
@@ -56,7 +56,7 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 		}
 		for range 20 {
 			name := ref.Name(fmt.Sprintf("t%d", rng.IntN(1100)))
-			got, known := next.trie.get(name)
+			got, known := (&Tree{tags: next.trie}).Tag(name)
 			if want, there := model[name]; got != want || known != there {
 				fail("%s is %+v, %t", name, got, known)
 			}
@@ -80,7 +80,7 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 			fail("%d are gone, %d changed, not %d together", len(lost), countExisting(other.model, different), want)
 		}
 		next.model = map[ref.Name]ref.Tag{}
-		for r := range next.trie.all() {
+		for r := range (&Tree{tags: next.trie}).Tags() {
 			next.model[r.Name] = r
 		}
 		states = append(states, next)
@@ -110,8 +110,8 @@ func countExisting(before map[ref.Name]ref.Tag, records []ref.Tag) int {
 }
 
 // difference returns the changed tags and the removed names that diff reports between two tries.
-func difference(from, to *trie[ref.Tag]) (changed []ref.Tag, gone []ref.Name) {
-	from.diff(to, func(t ref.Tag) { changed = append(changed, t) }, func(name ref.Name) { gone = append(gone, name) })
+func difference(from, to *trie) (changed []ref.Tag, gone []ref.Name) {
+	from.diff(to, func(r record) { changed = append(changed, *r.tag) }, func(name ref.Name) { gone = append(gone, name) })
 	return changed, gone
 }
 
@@ -129,12 +129,12 @@ func TestTriesShareWhatIsTheSame(t *testing.T) {
 }
 
 // countNewNodes returns the number of nodes of to that are not shared with from.
-func countNewNodes(from, to *trie[ref.Tag]) int {
+func countNewNodes(from, to *trie) int {
 	if from == to || to == nil {
 		return 0
 	}
 	if from == nil {
-		from = &trie[ref.Tag]{}
+		from = &trie{}
 	}
 	return 1 + countNewNodes(from.halves[0], to.halves[0]) + countNewNodes(from.halves[1], to.halves[1])
 }

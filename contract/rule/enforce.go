@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 
 	"aergo/contract/lang"
 	"aergo/contract/relation"
+	"aergo/internal/cache"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -48,8 +48,11 @@ type Enforcer struct {
 	// is not allowed, or "" if it is.
 	CheckReference func(view execution.View, row []byte, out *execution.Outcome) (why string, err error)
 
-	sets sync.Map // *cacheEntry by table name
+	sets cache.Map[cacheEntry] // by table name
 }
+
+// NewEnforcer returns an Enforcer with none of its options set.
+func NewEnforcer() *Enforcer { return &Enforcer{sets: cache.NewMap[cacheEntry]()} }
 
 type cacheEntry struct {
 	schema []byte
@@ -60,10 +63,8 @@ type cacheEntry struct {
 // Table parses a schema row, and returns the table and its rules. The table is nil if the schema has no key,
 // and the set is nil if it has no rules.
 func (b *Enforcer) Table(name string, schema []byte) (*relation.Table, *Set, error) {
-	if had, ok := b.sets.Load(name); ok {
-		if k := had.(*cacheEntry); bytes.Equal(k.schema, schema) {
-			return k.table, k.set, nil
-		}
+	if k := b.sets.Load(name); k != nil && bytes.Equal(k.schema, schema) {
+		return k.table, k.set, nil
 	}
 	s, err := table.ParseSchema(schema)
 	if err != nil {

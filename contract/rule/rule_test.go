@@ -36,11 +36,13 @@ func schema() *table.Schema {
 type ledger struct {
 	execution.View
 	t        *testing.T
-	enforcer rule.Enforcer
+	enforcer *rule.Enforcer
 	rows     map[string][]byte
 }
 
-func newLedger(t *testing.T) *ledger { return &ledger{t: t, rows: map[string][]byte{}} }
+func newLedger(t *testing.T) *ledger {
+	return &ledger{t: t, rows: map[string][]byte{}, enforcer: rule.NewEnforcer()}
+}
 
 func (l *ledger) Exists(k []byte) (bool, error) { return l.rows[string(k)] != nil, nil }
 

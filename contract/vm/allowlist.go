@@ -61,7 +61,7 @@ func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.
 		return "", nil
 	}
 
-	w := rt.newCallState(view, nil)
+	w := newCallState(rt, view, nil)
 	w.frames = append(w.frames, frame{Contract: governor})
 	answer, _, err := w.run(governor.Function(MaySet), []lang.Value{lang.OfText(name), lang.OfBytes(string(hash[:]))}, maySetSteps)
 	out.Timed = out.Timed || w.isTimed

@@ -34,8 +34,8 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if at < 0 {
 		return nil, nil
 	}
-	if had, ok := rt.builtinCache.Load(name); ok {
-		return had.(*Contract), nil
+	if c := rt.builtinCache.Load(name); c != nil {
+		return c, nil
 	}
 
 	made := rt.builtins[at].New(rt.builtins[at].Name)
@@ -44,8 +44,7 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if c.schemas, err = schemasOf(made.Tables, name); err != nil {
 		return nil, fmt.Errorf("contract %s: %w", name, err)
 	}
-	first, _ := rt.builtinCache.LoadOrStore(c.Name, c)
-	return first.(*Contract), nil
+	return rt.builtinCache.LoadOrStore(c.Name, c), nil
 }
 
 // tableDefinition is a table that a built-in contract needs.

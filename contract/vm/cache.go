@@ -1,8 +1,9 @@
 package vm
 
 import (
-	"sync"
 	"sync/atomic"
+
+	"aergo/internal/cache"
 )
 
 // cacheBytes limits the total size of the rows whose compiled contracts a runtime caches. It is enough for 36
@@ -13,18 +14,14 @@ const cacheBytes = 16 << 20
 const entryBytes = 1 << 10
 
 // contractCache caches compiled contracts by name. It is cleared when it is full, so that lookups need no
-// lock. Its contents affect only speed. The zero value is an empty cache, and it is safe for concurrent use.
+// lock. Its contents affect only speed. It is safe for concurrent use.
 type contractCache struct {
-	byName sync.Map     // *Contract by name
+	byName cache.Map[Contract]
 	added  atomic.Int64 // bytes added since the last clearing, including replaced contracts
 }
 
 // get returns the contract that was last cached under name, or nil.
-func (k *contractCache) get(name string) *Contract {
-	had, _ := k.byName.Load(name)
-	c, _ := had.(*Contract)
-	return c
-}
+func (k *contractCache) get(name string) *Contract { return k.byName.Load(name) }
 
 func (k *contractCache) put(c *Contract) {
 	size := int64(entryBytes + len(c.row))

@@ -19,7 +19,7 @@ func TestAFullCacheKeepsBuiltInContracts(t *testing.T) {
 }
 
 func TestTheCacheOfContractsIsBounded(t *testing.T) {
-	var k contractCache
+	k := &New().compiled
 	row := make([]byte, 400<<10)
 	for i := range 200 {
 		c := &Contract{Name: fmt.Sprint("c", i), row: row}
@@ -29,8 +29,10 @@ func TestTheCacheOfContractsIsBounded(t *testing.T) {
 		}
 
 		kept := 0
-		for range k.byName.Range {
-			kept += len(row)
+		for j := range i + 1 {
+			if k.get(fmt.Sprint("c", j)) != nil {
+				kept += len(row)
+			}
 		}
 		if kept > cacheBytes || i < 30 && kept != (i+1)*len(row) {
 			t.Fatalf("after %d contracts the cache has %d bytes", i+1, kept)

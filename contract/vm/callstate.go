@@ -84,7 +84,9 @@ func (t *openTable) stateKey(tuple []byte) []byte {
 	return key.RowFromEncoded(t.Name, tuple)
 }
 
-func (rt *Runtime) newCallState(view execution.View, t *tracer) *callState {
+// newCallState is not a method, because every package that can reach a Runtime would then compile the B-tree
+// of [changeSet] again.
+func newCallState(rt *Runtime, view execution.View, t *tracer) *callState {
 	return &callState{
 		callStack: callStack{rt: rt, reader: view}, view: view, tables: map[*lang.Table]*openTable{}, byName: map[string]*openTable{}, tracer: t,
 	}

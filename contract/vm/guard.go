@@ -110,7 +110,7 @@ func (rt *Runtime) checkReference(view execution.View, row []byte, out *executio
 		return "", err
 	}
 
-	w := rt.newCallState(view, nil)
+	w := newCallState(rt, view, nil)
 	err = w.checkRow(by, t, tuple, exists)
 	out.Timed = out.Timed || w.isTimed
 	return splitRefusal(err)
@@ -194,7 +194,7 @@ func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error
 	if by == nil {
 		return nil, err
 	}
-	return &TableGuard{state: rt.newCallState(view, nil), by: by, table: t}, nil
+	return &TableGuard{state: newCallState(rt, view, nil), by: by, table: t}, nil
 }
 
 // CheckRow returns the reason why a contract's function would be refused if it read the row with the encoded

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"math"
 	"strings"
-	"sync"
 
 	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/rule"
+	"aergo/internal/cache"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -20,16 +20,16 @@ import (
 // Runtime runs all transactions of a block of edition 1 or later. It is safe for concurrent use.
 type Runtime struct {
 	*table.Runtime
-	enforcer     rule.Enforcer
+	enforcer     *rule.Enforcer
 	languages    languages.Registry
 	builtins     []languages.Builtin
 	compiled     contractCache
 	contractRows []byte // prefix of the state keys of contracts
-	// builtinCache holds the built-in contracts, as *Contract by name. An entry is never dropped or replaced,
+	// builtinCache holds the built-in contracts by name. An entry is never dropped or replaced,
 	// because an instance of the EVM contract keeps track of its executions that are waiting for another
 	// contract. If that other contract called back into a different instance, the call would have a different
 	// outcome.
-	builtinCache sync.Map
+	builtinCache cache.Map[Contract]
 	runner       CallRunner // may be nil
 	indexes      Indexes    // may be nil
 }
@@ -53,9 +53,10 @@ func newRuntime(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
 	rt := &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
-		enforcer:     rule.Enforcer{AllowsMixed: editions.Of(edition).MixedTransactions},
+		enforcer: rule.NewEnforcer(), compiled: contractCache{byName: cache.NewMap[Contract]()}, builtinCache: cache.NewMap[Contract](),
 		contractRows: key.TablePrefix(ContractTable),
 	}
+	rt.enforcer.AllowsMixed = editions.Of(edition).MixedTransactions
 	if editions.Of(edition).GuardedReferences {
 		rt.enforcer.CheckReference = rt.checkReference
 	}
@@ -108,7 +109,7 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 
 // RunCall executes a call in this process. A CallRunner must forward every field of m that RunCall uses.
 func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
-	w := rt.newCallState(view, nil)
+	w := newCallState(rt, view, nil)
 	if m != nil {
 		w.isMoved = m.IsMoved
 		w.sourceRow = m.SourceRow
@@ -120,9 +121,9 @@ func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View
 // is nil.
 func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, emit func(Step)) error {
 	if emit == nil {
-		return rt.newCallState(view, nil).decide(tx, dict, out)
+		return newCallState(rt, view, nil).decide(tx, dict, out)
 	}
-	return rt.newCallState(view, &tracer{emit}).decide(tx, dict, out)
+	return newCallState(rt, view, &tracer{emit}).decide(tx, dict, out)
 }
 
 // decide decodes and runs the call in tx, and stores its outcome in out.

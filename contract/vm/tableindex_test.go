@@ -205,7 +205,7 @@ func TestContractsAreNeverSearchedByIndex(t *testing.T) {
 	w.rt.SetIndexes(&testIndexes{})
 	for name, want := range map[string]bool{"t": true, ContractTable: false} {
 		of := &openTable{Table: &relation.Table{Table: &lang.Table{Name: name}}}
-		q := searcher{Search: lang.Search{Where: []lang.Condition{{}}}, w: w.rt.newCallState(w, nil), t: of}
+		q := searcher{Search: lang.Search{Where: []lang.Condition{{}}}, w: newCallState(w.rt, w, nil), t: of}
 		if q.hasLookup() != want {
 			t.Errorf("an index serves %s: %v", name, !want)
 		}

@@ -67,7 +67,7 @@ func TestCallsByName(t *testing.T) {
 
 	relay, err := w.rt.builtin(languages.Calls)
 	must.Do(t, err)
-	state := w.rt.newCallState(w, nil)
+	state := newCallState(w.rt, w, nil)
 	state.begin(relay, "ada", &Call{})
 	_, _, err = state.run(relay.Functions[0], []lang.Value{c, who, one}, 1000)
 	if err == nil || !strings.Contains(err.Error(), "only a contract") {

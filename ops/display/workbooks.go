@@ -5,11 +5,10 @@ import (
 	"context"
 	"sync"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -49,11 +48,11 @@ const cachedBooks = 256
 // repositories.
 type Cache struct {
 	once  sync.Once
-	books *lru.Cache[object.Hash, bookFormats]
+	books cache.LRU[object.Hash, bookFormats]
 }
 
 func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file trackedFile) (bookFormats, error) {
-	c.once.Do(func() { c.books, _ = lru.New[object.Hash, bookFormats](cachedBooks) }) // the size is positive
+	c.once.Do(func() { c.books = cache.NewLRU[object.Hash, bookFormats](cachedBooks) })
 	id := object.Sum(file.row)
 	if tables, ok := c.books.Get(id); ok {
 		return tables, nil

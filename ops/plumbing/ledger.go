@@ -49,7 +49,7 @@ func (r *Repository) OpenStore() (Store, error) {
 		return nil, err
 	}
 	opts := r.packs
-	opts.Named = r.findTailReference
+	opts.Named = tailSearch{r}.findTailReference
 	opts.Columns = r.Config().Version >= editionVersion
 	disk, err := r.opener.Opts.Objects(r.opener, packs, opts)
 	if err != nil {

@@ -3,8 +3,7 @@ package query
 import (
 	"bytes"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
+	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/table"
 )
@@ -12,7 +11,7 @@ import (
 // schemaCache caches parsed schemas, keyed by their encoded rows. Without it, parsing them is a fifth of the
 // work of a short SQL statement. It is safe for concurrent use.
 type schemaCache struct {
-	parsed *lru.Cache[string, *table.Schema]
+	parsed cache.LRU[string, *table.Schema]
 }
 
 const (
@@ -21,7 +20,7 @@ const (
 )
 
 func newSchemaCache(*plumbing.Repository) *schemaCache {
-	parsed, _ := lru.New[string, *table.Schema](cachedSchemas) // fails only for a size below 1
+	parsed := cache.NewLRU[string, *table.Schema](cachedSchemas)
 	return &schemaCache{parsed}
 }
 

@@ -16,6 +16,14 @@ import (
 // follows keeps the new packs, copies only the objects that have become live since, and removes the old
 // packs.
 type Evacuation struct {
+	// The interface keeps Disk, and the generic code of its fields, out of all packages that can reach this type.
+	steps interface {
+		isDone() bool
+		step(ctx context.Context, keep func(object.Hash) bool) error
+	}
+}
+
+type evacuation struct {
 	d *Disk
 	// packs lists the pack files that were closed to new objects when the Evacuation began, and have not been
 	// fully copied yet. The first pack is being copied if frames is not nil.
@@ -37,7 +45,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := &Evacuation{d: d}
+	e := &evacuation{d: d}
 	total := int64(0)
 	for _, p := range d.packs {
 		if p.sealed {
@@ -48,15 +56,21 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 	if total < d.opt.SealPackBytes {
 		e.packs = nil
 	}
-	return e, nil
+	return &Evacuation{e}, nil
 }
 
 // IsDone reports whether no pack is left from which live objects have to be copied.
-func (e *Evacuation) IsDone() bool { return len(e.packs) == 0 }
+func (e *Evacuation) IsDone() bool { return e.steps == nil || e.steps.isDone() }
 
 // Step fills one new pack with objects for which keep returns true. The caller must hold the repository's
 // lock.
 func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) error {
+	return e.steps.step(ctx, keep)
+}
+
+func (e *evacuation) isDone() bool { return len(e.packs) == 0 }
+
+func (e *evacuation) step(ctx context.Context, keep func(object.Hash) bool) error {
 	w, err := e.d.begin(ctx, true)
 	if err != nil {
 		return err
@@ -75,7 +89,7 @@ func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) erro
 
 // fill copies the objects to keep from the old pack files into the new pack, until that pack has half the
 // maximum size. Compact would copy a smaller pack again.
-func (e *Evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
+func (e *evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
 	present := e.d.allPacks()
 	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {
 		p := e.packs[0]

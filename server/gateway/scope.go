@@ -9,9 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"aergo/branch"
+	"aergo/internal/cache"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -192,11 +191,11 @@ func (v *visit) visibleStory(tx string) (repo.Story, error) {
 
 // reachCache caches the blocks that are reachable from heads, for callers who may not read every branch.
 type reachCache struct {
-	cache *lru.Cache[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
+	cache cache.LRU[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
 }
 
 func newReachCache(size int) *reachCache {
-	known, _ := lru.New[string, map[object.Hash]bool](size) // fails only for a size below 1
+	known := cache.NewLRU[string, map[object.Hash]bool](size)
 	return &reachCache{cache: known}
 }
 

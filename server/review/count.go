@@ -4,9 +4,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"aergo/branch"
+	"aergo/internal/cache"
 	"aergo/ops/proposal"
 	"aergo/server/gateway"
 )
@@ -18,11 +17,11 @@ const maxCounted = 100
 // involves planning its merge, which is too slow to do for every page, so a count is cached until a branch
 // moves.
 type openCounter struct {
-	counts *lru.Cache[[sha256.Size]byte, int] // by a digest of the branches
+	counts cache.LRU[[sha256.Size]byte, int] // by a digest of the branches
 }
 
 func newOpenCounter() openCounter {
-	counts, _ := lru.New[[sha256.Size]byte, int](256) // fails only for a size below 1
+	counts := cache.NewLRU[[sha256.Size]byte, int](256)
 	return openCounter{counts}
 }
 
