@@ -10,6 +10,7 @@ import (
 
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
+	"aergo/ops/display"
 	"aergo/ops/finality"
 	"aergo/ops/founding"
 	"aergo/ops/index"
@@ -132,6 +133,7 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
+		Forms: display.DescribeFormConflict,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

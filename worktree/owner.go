@@ -11,11 +11,11 @@ import (
 	"slices"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
+	"aergo/table/hiddenkey"
 )
 
 // A working file has one owner: only one clone reads edits from the file and writes changes into it, and
@@ -177,7 +177,7 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 // twice. That is the case if the table has counters, or has no key column of its own.
 func (t *Tree) accumulates(ctx context.Context, tableName string) bool {
 	schema, _ := t.api.Schema(ctx, tableName, "") // callers read the table next, and report any error
-	return schema != nil && (keyless.Is(schema.Key) || len(change.CountersOf(schema).Columns) > 0)
+	return schema != nil && (hiddenkey.Is(schema.Key) || len(change.CountersOf(schema).Columns) > 0)
 }
 
 // checkUncounted is called before a clone first claims a file that was added by a release without ownership

@@ -14,12 +14,12 @@ import (
 
 	"aergo/format/findkey"
 	"aergo/format/formats"
-	"aergo/format/keyless"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -157,7 +157,7 @@ func (f *importedFile) findSheet(key []string) error {
 // supports counters.
 func likelyCounters(t *importer.Table) (names []string) {
 	// In a table without a key, such as a bank statement, a balance is a recorded value and not a counter.
-	if !editions.Of(t.Edition).ExtendedTypes || keyless.Is(t.Schema.Key) {
+	if !editions.Of(t.Edition).ExtendedTypes || hiddenkey.Is(t.Schema.Key) {
 		return nil
 	}
 	for _, c := range t.Schema.Columns {

@@ -15,7 +15,7 @@ import (
 // RootSheet is the sheet name for rows that are directly in the document's root.
 const RootSheet = "."
 
-// hiddenKey duplicates keyless.Column, the generated key that files do not show. Package keyless imports this
+// hiddenKey duplicates hiddenkey.Column, the generated key that files do not show. Package keyless imports this
 // package, so it cannot be imported here.
 const hiddenKey = "aergo_row"
 

@@ -16,12 +16,13 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
 // Result describes the key that Find has chosen.
 type Result struct {
-	Key   string // keyless.Column if no column fits
+	Key   string // hiddenkey.Column if no column fits
 	Sheet string // the sheet with the table, in a workbook or a document
 	Rows  int
 	Named bool // the column's name suggests a key
@@ -84,12 +85,12 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	}
 
 	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
-	out := Result{Key: keyless.Column, Sheet: opt.Sheet, Rows: t.Len(), cells: len(names) * t.Len()}
+	out := Result{Key: hiddenkey.Column, Sheet: opt.Sheet, Rows: t.Len(), cells: len(names) * t.Len()}
 	if keyless.IsExported(t) {
 		out.Key, out.Named = "id", true
 		return out, nil
 	}
-	if slices.Contains(names, keyless.Column) {
+	if slices.Contains(names, hiddenkey.Column) {
 		return out, nil
 	}
 	first := ""
@@ -115,7 +116,7 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 			out.Note = fmt.Sprintf("%s is not the key: %s", name, why)
 		}
 	}
-	if out.Key == keyless.Column {
+	if out.Key == hiddenkey.Column {
 		out.Note = cmp.Or(out.Note, totalsNote(t))
 	}
 	return out, nil

@@ -9,11 +9,11 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/internal/test/must"
+	"aergo/table/hiddenkey"
 )
 
-const none = keyless.Column
+const none = hiddenkey.Column
 
 func TestTheKeyIsFound(t *testing.T) {
 	for _, c := range []struct{ format, table, data, want string }{

@@ -8,6 +8,7 @@ import (
 	"aergo/format/keyless"
 	"aergo/format/workbook"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 )
 
 // Book is one version of a workbook, read once for each of its tables. The main table comes first.
@@ -129,7 +130,7 @@ func NextTable(data []byte, t workbook.TableSheet) Form {
 // workbookOptions returns the options by which the table is found on its sheet.
 func (file File) workbookOptions() format.Options {
 	opt := file.Options
-	if keyless.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
+	if hiddenkey.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
 		opt, _ = keyless.Options(file.Format, file.Data, opt)
 	}
 	return opt

@@ -13,10 +13,10 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
-	"aergo/format/keyless"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -114,7 +114,7 @@ func renamedFields(schema *table.Schema) map[string]string {
 // visibleColumns returns the columns that a new file of a table has.
 func visibleColumns(schema *table.Schema) (names []string) {
 	for _, c := range format.SchemaColumns(schema) {
-		if c.Name != keyless.Column || !c.Key {
+		if c.Name != hiddenkey.Column || !c.Key {
 			names = append(names, c.Name)
 		}
 	}

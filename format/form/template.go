@@ -10,6 +10,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 )
 
 // For a YAML or TOML file, and for JSON with one object per id, the form is stored as a template into which
@@ -26,7 +27,7 @@ func (file File) syntax() document.Syntax {
 
 func (file File) documentOptions() format.Options {
 	opt := file.Options
-	if keyless.Is(opt.Key) {
+	if hiddenkey.Is(opt.Key) {
 		opt.Key = nil
 	}
 	return opt

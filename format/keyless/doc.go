@@ -1,17 +1,10 @@
 // Package keyless tracks the identity of rows in files without a key column, such as a bank statement that
 // may have two equal lines.
 //
-// Such a table has a generated key, Column, which its files do not show. When a file is read, its rows are
-// matched by content and position with a Snapshot of the earlier rows, and inherit their keys. Unmatched rows
-// get new keys, which are globally unique and sort in file order.
+// Such a table has a generated key, [hiddenkey.Column], which its files do not show. When a file is read, its
+// rows are matched by content and position with a Snapshot of the earlier rows, and inherit their keys.
+// Unmatched rows get new keys, which are globally unique and sort in file order.
 //
 // Two rows that share less than half of their cells never match: that counts as one deletion and one
 // insertion. The package does not access a repository.
 package keyless
-
-// Column is the generated key column of a table whose files have no key.
-const Column = "aergo_row"
-
-// Is reports whether key, the list of a table's key columns, is just the column that aergo generates for a
-// table without a key. Files do not show that column.
-func Is(key []string) bool { return len(key) == 1 && key[0] == Column }

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -87,7 +88,7 @@ func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *li
 			all[name] = true
 		}
 	}
-	if !all[Column] { // the table is new, and the user has only declared some types
+	if !all[hiddenkey.Column] { // the table is new, and the user has only declared some types
 		return nil
 	}
 	most := 0
@@ -165,10 +166,10 @@ func Read(formatName string, data []byte, opt format.Options) (*format.Table, fo
 		return t, bare, err
 	}
 	t, err := formats.Read(formatName, bytes.NewReader(data), bare)
-	if err != nil || format.ColumnIndex(t.Columns(), Column) < 0 && !IsExported(t) {
+	if err != nil || format.ColumnIndex(t.Columns(), hiddenkey.Column) < 0 && !IsExported(t) {
 		return t, bare, err
 	}
-	opt.Key = []string{Column}
+	opt.Key = []string{hiddenkey.Column}
 	t, err = formats.Read(formatName, bytes.NewReader(data), opt)
 	return t, opt, err
 }

@@ -4,12 +4,9 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base32"
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 
 	"aergo/format"
+	"aergo/table/hiddenkey"
 )
 
 // Extent says how much of the table a file covers.
@@ -31,7 +28,7 @@ const (
 // file on two branches yields the same rows. Keys generated later have a random suffix, so they differ from
 // the keys that other clones generate.
 func Identify(t *format.Table, known *Snapshot, extent Extent) error {
-	if Is(format.KeyNames(t.Columns())) {
+	if hiddenkey.Is(format.KeyNames(t.Columns())) {
 		return nil
 	}
 	file := withColumns(t.Columns())
@@ -50,100 +47,7 @@ func Identify(t *format.Table, known *Snapshot, extent Extent) error {
 			keys[i] = known.keys[was]
 		}
 	}
-	fillKeys(keys, known.keys, strings.ToLower(mark[:markLength]))
-	t.SetKeys(Column, keys)
+	hiddenkey.Fill(keys, known.keys, mark)
+	t.SetKeys(hiddenkey.Column, keys)
 	return nil
-}
-
-// KeysAfter returns a generator of globally unique keys that sort after last, which is "" for an empty table.
-func KeysAfter(last string) func() string {
-	place, mark := keyPosition(last)/positionStep*positionStep, strings.ToLower(rand.Text()[:markLength])
-	return func() string {
-		place += positionStep
-		return keyAt(place, mark)
-	}
-}
-
-// A key consists of a position and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The position orders
-// the rows. The mark is shared by all keys that are generated together, and distinguishes them from keys
-// generated elsewhere.
-const (
-	markLength   = 6
-	positionStep = 1_000_000_000 // distance between the positions of consecutive rows of a new table
-	gapDivisor   = 1000          // a gap keeps room for this many times the inserted rows
-)
-
-// keyPosition returns the number at the start of a generated key, which orders the row within the file. It
-// returns 0 for a handwritten key that does not begin with such a number.
-func keyPosition(key string) uint64 {
-	number, _, _ := strings.Cut(key, "-")
-	whole, decimals, _ := strings.Cut(number, ".")
-	if len(whole) > 9 || len(decimals) > 9 {
-		return 0
-	}
-	place, err := strconv.ParseUint(whole+decimals+"000000000"[len(decimals):], 10, 64)
-	if err != nil {
-		return 0
-	}
-	return place
-}
-
-func keyAt(place uint64, mark string) string {
-	if place%positionStep == 0 {
-		return fmt.Sprintf("%07d-%s", place/positionStep, mark)
-	}
-	return strings.TrimRight(fmt.Sprintf("%07d.%09d", place/positionStep, place%positionStep), "0") + "-" + mark
-}
-
-// fillKeys generates a key for each empty element of keys. The new keys lie between the keys of their
-// neighbours or, if there is no free position there, after all known keys.
-func fillKeys(keys, known []string, mark string) {
-	var last uint64
-	for _, k := range known {
-		last = max(last, keyPosition(k))
-	}
-	var taken uint64 // last position used; gaps can overlap if the file was reordered
-	for from := 0; from < len(keys); from++ {
-		if keys[from] != "" {
-			continue
-		}
-		var low, high uint64
-		n := slices.IndexFunc(keys[from:], func(k string) bool { return k != "" })
-		if n < 0 {
-			n = len(keys) - from
-		} else {
-			high = keyPosition(keys[from+n])
-		}
-		if from > 0 {
-			low = keyPosition(keys[from-1])
-		}
-		first, step := positionsBetween(max(low, taken), high, uint64(n))
-		if step == 0 {
-			first, step = (last/positionStep+1)*positionStep, positionStep
-			last = first + uint64(n-1)*step
-		} else {
-			taken = first + uint64(n-1)*step
-		}
-		for i := range n {
-			keys[from+i] = keyAt(first+uint64(i)*step, mark)
-		}
-		from += n
-	}
-}
-
-// positionsBetween chooses n evenly spaced positions between low and high, and returns the first position and
-// the spacing. step is 0 if the gap is too small. The positions lie close to whichever of low and high was
-// inserted later, which is taken to be the position with more digits. A list that keeps growing at its top
-// thus has free positions for years.
-func positionsBetween(low, high, n uint64) (first, step uint64) {
-	if high <= low+n {
-		return 0, 0
-	}
-	for step = 1; step*10 <= (high-low)/(n+1)/gapDivisor; {
-		step *= 10
-	}
-	if low == 0 || len(keyAt(high, "")) > len(keyAt(low, "")) {
-		return high - n*step, step
-	}
-	return low + step, step
 }

@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -201,7 +202,7 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 func TestWritersWithoutAKeyKeepTheirNotes(t *testing.T) {
 	parquet, err := formats.ByName("parquet")
 	must.Do(t, err)
-	columns := []format.Column{{Name: Column, Type: value.TypeText, Key: true}, {Name: "n", Type: value.TypeInteger, Position: 1}}
+	columns := []format.Column{{Name: hiddenkey.Column, Type: value.TypeText, Key: true}, {Name: "n", Type: value.TypeInteger, Position: 1}}
 	row, err := table.AppendRow(nil, []value.Field{{Name: "n", Enc: value.AppendText(nil, "n/a")}})
 	must.Do(t, err)
 	rows := func(fn func(tuple, row []byte) error) error { return fn(key.Append(nil, key.Text("1")), row) }

@@ -8,6 +8,7 @@ import (
 	"aergo/format"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -38,7 +39,7 @@ func clearWorkbook(formatName string, t format.Output, columns []format.Column) 
 	if err != nil {
 		return nil
 	}
-	opt := format.Options{Sheet: cmp.Or(t.Sheet, t.Table), Types: map[string]value.Type{Column: value.TypeText}}
+	opt := format.Options{Sheet: cmp.Or(t.Sheet, t.Table), Types: map[string]value.Type{hiddenkey.Column: value.TypeText}}
 	for _, c := range columns {
 		opt.Types[c.Name] = value.TypeText
 	}
@@ -64,7 +65,7 @@ func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) 
 	}
 	shown := t
 	shown.Columns = func() ([]format.Column, error) { return columns, nil }
-	if !Is(format.KeyNames(columns)) {
+	if !hiddenkey.Is(format.KeyNames(columns)) {
 		return begin(shown)
 	}
 

@@ -8,28 +8,10 @@ import (
 	"aergo/table/value"
 )
 
-// RowName returns the name by which people know a row: the text in its field "name", or else in "title". It
-// returns "" if the row has neither, or if that text is its key.
-func RowName(fields []value.Field, key string) string {
-	for _, wanted := range [...]string{"name", "title"} {
-		for _, f := range fields {
-			text, ok := value.AsText(f.Enc)
-			switch {
-			case !ok || len(text) == 0 || !strings.EqualFold(f.Name, wanted):
-			case string(text) == key:
-				return ""
-			default:
-				return string(text)
-			}
-		}
-	}
-	return ""
-}
-
 // DifferenceName returns the display name of a row that differs between two revisions. get reads a row of the
 // later revision.
 func DifferenceName(d query.Difference, get func(key string) (query.Row, error)) string {
-	return RowName(FieldsOf(d, get), keytext.Format(d.Key))
+	return query.RowName(FieldsOf(d, get), keytext.Format(d.Key))
 }
 
 // FieldsOf returns all fields of the row that d describes: its current values, or its last values if it was

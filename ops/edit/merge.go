@@ -250,7 +250,7 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after}
+	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after, Forms: m.repo.Opts.Forms}
 	if editions.Of(l.Edition).CellMerge {
 		left, err = blocks.Report(ctx, l, out)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
@@ -20,6 +19,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 )
 
 // A merge matches rows by key, so it cannot directly merge a table whose key has changed on one side. Suppose
@@ -325,9 +325,9 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 // dropsGeneratedKey reports whether one side has replaced the generated key with other columns, and dropped
 // its column. The merge has to restore that column temporarily.
 func (t *keyChange) dropsGeneratedKey() bool {
-	_, inOurs := t.ours.Column(keyless.Column)
-	_, inTheirs := t.theirs.Column(keyless.Column)
-	return keyless.Is(t.base) && (!inOurs || !inTheirs)
+	_, inOurs := t.ours.Column(hiddenkey.Column)
+	_, inTheirs := t.theirs.Column(hiddenkey.Column)
+	return hiddenkey.Is(t.base) && (!inOurs || !inTheirs)
 }
 
 func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName string) error {
@@ -335,7 +335,7 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName
 	if err != nil {
 		return err
 	}
-	drop := newSchemaStep(SchemaChange{Table: tableName, Drop: []string{keyless.Column}})
+	drop := newSchemaStep(SchemaChange{Table: tableName, Drop: []string{hiddenkey.Column}})
 	return changeSchema(k.ctx, change, on, tree, drop, new(SchemaChangeResult))
 }
 

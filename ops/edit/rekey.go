@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
@@ -96,11 +96,11 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 // key. If the table had the column before, it is restored with its values, so that rows get their former
 // keys.
 func (ch *schemaChanger) declareGeneratedKey() error {
-	if _, has := ch.next.Column(keyless.Column); has || !keyless.Is(ch.req.Key) || ch.next.IsOpen() {
+	if _, has := ch.next.Column(hiddenkey.Column); has || !hiddenkey.Is(ch.req.Key) || ch.next.IsOpen() {
 		return nil
 	}
-	c := table.Column{Name: keyless.Column, ID: ch.next.NewID(keyless.Column), Type: value.TypeText, Position: ch.next.Next()}
-	at := slices.IndexFunc(ch.next.Dropped, func(c table.Column) bool { return c.Name == keyless.Column })
+	c := table.Column{Name: hiddenkey.Column, ID: ch.next.NewID(hiddenkey.Column), Type: value.TypeText, Position: ch.next.Next()}
+	at := slices.IndexFunc(ch.next.Dropped, func(c table.Column) bool { return c.Name == hiddenkey.Column })
 	if at >= 0 {
 		c = ch.next.Dropped[at]
 		c.Dropped = false
@@ -118,7 +118,7 @@ type generatedKeys struct {
 // keyFor returns the generated key for the row with the given former key. Repeated calls return the same key.
 func (g *generatedKeys) keyFor(former []rowkey.Component) string {
 	if g.next == nil {
-		g.next = keyless.KeysAfter("")
+		g.next = hiddenkey.KeysAfter("")
 		g.byRow = map[string]string{}
 	}
 	row := string(rowkey.Append(nil, former...))
@@ -218,7 +218,7 @@ func (ch *schemaChanger) rekeyRow(
 		}
 		field := ch.fieldOf(name)
 		at := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == field })
-		if at < 0 && keyless.Is(ch.req.Key) {
+		if at < 0 && hiddenkey.Is(ch.req.Key) {
 			key = append(key, rowkey.Text(ch.req.generated.keyFor(comps)))
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/rule"
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
@@ -17,6 +16,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -275,7 +275,7 @@ func (ch *schemaChanger) requireTypes(feature string) error {
 // protectHiddenKey refuses to rename or drop the generated key of a keyless table. Its files do not show that
 // column, and could no longer be read.
 func (ch *schemaChanger) protectHiddenKey(name string) error {
-	if name != keyless.Column || !keyless.Is(ch.next.Key) || len(ch.req.Key) > 0 {
+	if name != hiddenkey.Column || !hiddenkey.Is(ch.next.Key) || len(ch.req.Key) > 0 {
 		return nil
 	}
 	return hint.With(

@@ -83,3 +83,16 @@ type Version struct {
 	Delta table.Code
 	By    *Writer // nil if the content was never written, or its writer was not searched for
 }
+
+// Versions returns the shown version of a cell, followed by the others.
+func (c *OpenCell) Versions() []*Version {
+	all := []*Version{&c.Ours}
+	for i := range c.Others {
+		all = append(all, &c.Others[i].Version)
+	}
+	return all
+}
+
+// FormDescriber puts a conflict about a tracked file's form into words, by editing c. The cell is a field of
+// row, and load returns the content of a value that may be stored outside its row.
+type FormDescriber func(c *OpenCell, row []byte, field string, load func(enc []byte) ([]byte, error))

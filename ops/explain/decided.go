@@ -21,7 +21,7 @@ import (
 // second block, and the values and transactions that were rejected. Transactions that a conflict was holding
 // back are omitted if isDone returns true for them.
 func DecidedCells(
-	ctx context.Context, l *branch.Ledger, from, to branch.Block, isDone func(exchange.TxID) bool,
+	ctx context.Context, l *branch.Ledger, forms exchange.FormDescriber, from, to branch.Block, isDone func(exchange.TxID) bool,
 ) ([]exchange.OpenCell, error) {
 	rows, err := conflicts.Differing(ctx, l.State(from), l.State(to))
 	if err != nil {
@@ -62,7 +62,7 @@ func DecidedCells(
 			cells = append(cells, decidedCell(was, shown[was.Row], gone, isDone))
 		}
 	}
-	return DescribeSince(ctx, l, from, to, cells)
+	return DescribeSince(ctx, l, forms, from, to, cells)
 }
 
 // decidedCell returns a record of a cell after its conflict was decided. The argument was is the cell's
@@ -115,7 +115,7 @@ func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *
 	if err != nil {
 		return err
 	}
-	cells, err := DecidedCells(ctx, l, undecided, g.After, func(tx exchange.TxID) bool {
+	cells, err := DecidedCells(ctx, l, g.Forms, undecided, g.After, func(tx exchange.TxID) bool {
 		if !editions.Of(l.Edition).CellMerge {
 			return g.After.MergeMode == object.ModeTheirs
 		}

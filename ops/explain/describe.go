@@ -7,7 +7,6 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
-	"aergo/ops/display"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -27,6 +26,7 @@ type describer struct {
 	at      branch.Block
 	earlier branch.Block // the block that showed the alternatives for which no transaction is recorded
 	names   fieldNamer
+	forms   exchange.FormDescriber // may be nil
 	read    *OperationReader
 	batches map[object.Hash]branch.Batch
 	// searches holds the history searches for the authors of values that no conflict record attributes, keyed
@@ -51,15 +51,19 @@ func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *descr
 }
 
 // Describe returns cells of a block with their present column names, and the author and time of each value.
-func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
-	return DescribeSince(ctx, l, at, at, cells)
+func Describe(
+	ctx context.Context, l *branch.Ledger, forms exchange.FormDescriber, at branch.Block, cells []*OpenRecord,
+) ([]exchange.OpenCell, error) {
+	return DescribeSince(ctx, l, forms, at, at, cells)
 }
 
 // DescribeSince is like Describe, but uses two blocks. It describes the cells as of the block at, and takes
 // their conflicting values from the older block earlier.
-func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
+func DescribeSince(
+	ctx context.Context, l *branch.Ledger, forms exchange.FormDescriber, earlier, at branch.Block, cells []*OpenRecord,
+) ([]exchange.OpenCell, error) {
 	d := newDescriber(ctx, l, at)
-	d.earlier = earlier
+	d.earlier, d.forms = earlier, forms
 	out := make([]exchange.OpenCell, len(cells))
 	for i, o := range cells {
 		if err := d.describeCell(ctx, o, &out[i]); err != nil {
@@ -98,13 +102,15 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	}
 
 	to.Field = d.names.fieldName(to.Table, o.Field)
-	d.describeFormCell(ctx, o, to)
-	for _, v := range versionsOf(to) {
+	if to.Table == query.TrackedFilesTable && d.forms != nil {
+		d.forms(to, o.Fields, o.Field, func(enc []byte) ([]byte, error) { return value.Whole(ctx, d.ledger.Objects, enc) })
+	}
+	for _, v := range to.Versions() {
 		v.Fields = d.names.renameFields(to.Table, v.Fields)
 		v.Edited = d.names.renameFields(to.Table, v.Edited)
 	}
 	fields := d.names.renameFields(to.Table, table.FieldList(o.Fields))
-	to.Name = display.RowName(slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == to.Field }), "")
+	to.Name = query.RowName(slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == to.Field }), "")
 	return nil
 }
 

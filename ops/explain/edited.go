@@ -15,22 +15,13 @@ import (
 // conflict, users need to see the edit. The conflict records do not include it, so this file finds it in the
 // history.
 
-// versionsOf returns the shown version of a cell, followed by the others.
-func versionsOf(c *exchange.OpenCell) []*Version {
-	all := []*Version{&c.Ours}
-	for i := range c.Others {
-		all = append(all, &c.Others[i].Version)
-	}
-	return all
-}
-
 // setEdited handles a conflict in which one side has deleted a row. For each side that keeps the row, it sets
 // Version.Edited to the fields that this side has edited.
 func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) error {
 	if o.Field != cellmerge.Existence || d.earlier.ID != d.at.ID { // a decision gives up the whole row
 		return nil
 	}
-	versions := versionsOf(c)
+	versions := c.Versions()
 	at := slices.IndexFunc(versions, func(v *Version) bool { return v.Known && !v.Exists })
 	if at < 0 {
 		return nil

@@ -68,12 +68,12 @@ func (c *firstConflicts) add(row, field string, listed []cellmerge.Alternative) 
 }
 
 func (c *firstConflicts) report(
-	ctx context.Context, l *branch.Ledger, after branch.Block, m *exchange.MergeResult,
+	ctx context.Context, l *branch.Ledger, g MergeBlocks, m *exchange.MergeResult,
 ) (u UndecidedCounts, err error) {
 	markDecided(m, func(tx exchange.TxID) bool { return c.listed[tx] })
 	if c.count > 0 {
 		m.CellCount = c.count
-		m.Cells, err = describeWithRows(ctx, l, after, c.leading)
+		m.Cells, err = g.describeWithRows(ctx, l, c.leading)
 	}
 	return UndecidedCounts{Fresh: uint64(len(c.listed))}, err
 }

@@ -29,7 +29,10 @@ type UndecidedCounts struct {
 
 // MergeBlocks holds the blocks of a merge in edition 2 or later: the target's head before and after the
 // merge, and the source. After may equal Before or Source.
-type MergeBlocks struct{ Before, Source, After branch.Block }
+type MergeBlocks struct {
+	Before, Source, After branch.Block
+	Forms                 exchange.FormDescriber
+}
 
 // Report adds to m the cells that the merge leaves open, and the target's transactions that the merge has
 // undone. It reads only the open cells that the merge has changed, or that the exclusions in m name.
@@ -39,7 +42,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return UndecidedCounts{}, err
 	}
 	if first != nil {
-		return first.report(ctx, l, g.After, m)
+		return first.report(ctx, l, g, m)
 	}
 	return g.compareRecords(ctx, l, m)
 }
@@ -110,7 +113,7 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 		return u, err
 	}
 	m.CellCount = uint64(len(cells))
-	if m.Cells, err = describeWithRows(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
+	if m.Cells, err = g.describeWithRows(ctx, l, cells[:min(len(cells), maxMergedCells)]); err != nil {
 		return u, err
 	}
 	return u, g.reportGivenUp(ctx, l, changed, m)
@@ -128,12 +131,12 @@ func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
 
 // describeWithRows is like Describe, for conflict records that were read without their table rows. It reads
 // these rows first.
-func describeWithRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
+func (g MergeBlocks) describeWithRows(ctx context.Context, l *branch.Ledger, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	var rows []string
 	for _, o := range cells {
 		rows = append(rows, o.Row)
 	}
-	records, err := RecordsOf(ctx, l, b, rows...)
+	records, err := RecordsOf(ctx, l, g.After, rows...)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +144,7 @@ func describeWithRows(ctx context.Context, l *branch.Ledger, b branch.Block, cel
 	for _, o := range cells {
 		complete = append(complete, records.Cell(o.Row, o.Field))
 	}
-	return Describe(ctx, l, b, complete)
+	return Describe(ctx, l, g.Forms, g.After, complete)
 }
 
 // rowsOf returns the state keys of the rows that exclusions name.
@@ -242,7 +245,7 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 	if err != nil {
 		return
 	}
-	g := MergeBlocks{Before: after, Source: pushed, After: after}
+	g := MergeBlocks{Before: after, Source: pushed, After: after, Forms: r.Opts.Forms}
 	switch {
 	case m.FastForward && len(m.Bases) == 1:
 		g.Before, err = l.Block(ctx, m.Bases[0])
@@ -253,7 +256,7 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 		return
 	}
 	if hasFollowed {
-		_, _ = MergeBlocks{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
+		_, _ = MergeBlocks{Before: pushed, Source: after, After: after, Forms: r.Opts.Forms}.Report(ctx, l, m)
 	}
 	_, _ = g.Report(ctx, l, m)
 	if g.Before.ID != after.ID && (after.MergeMode == object.ModeOurs || after.MergeMode == object.ModeTheirs) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"aergo/branch"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -56,7 +55,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 		if err != nil {
 			return err
 		}
-		if err := describeEach(ctx, l, head, records.Cells, fn); err != nil {
+		if err := describeEach(ctx, reader, r.Opts.Forms, records.Cells, fn); err != nil {
 			return err
 		}
 	}
@@ -70,12 +69,14 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	return nil
 }
 
-func describeEach(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord, fn func(exchange.OpenCell) error) error {
-	cells, err := withoutFollowers(ctx, l, at, cells)
+func describeEach(
+	ctx context.Context, r *recordReader, forms exchange.FormDescriber, cells []*OpenRecord, fn func(exchange.OpenCell) error,
+) error {
+	cells, err := withoutFollowers(ctx, r.ledger, r.block, cells)
 	if err != nil {
 		return err
 	}
-	described, err := Describe(ctx, l, at, cells)
+	described, err := Describe(ctx, r.ledger, forms, r.block, cells)
 	for i := 0; i < len(described) && err == nil; i++ {
 		err = fn(described[i])
 	}
@@ -94,7 +95,7 @@ func eachWithoutCell(ctx context.Context, r *recordReader, fn func(exchange.Open
 		for i, tx := range page {
 			cells[i] = &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}}
 		}
-		if err := describeEach(ctx, r.ledger, r.block, cells, fn); err != nil {
+		if err := describeEach(ctx, r, nil, cells, fn); err != nil {
 			return err
 		}
 	}

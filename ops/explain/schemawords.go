@@ -79,7 +79,7 @@ func setDefinedName(o *OpenRecord, c *exchange.OpenCell) {
 		return
 	}
 	defined, _ := table.ReadStoredSchema(o.Fields).Definition(id)
-	for _, v := range versionsOf(c) {
+	for _, v := range c.Versions() {
 		if v.Known && !v.Exists && defined.Name != "" {
 			v.Exists = true
 			v.Value = value.AppendText(nil, defined.Name)

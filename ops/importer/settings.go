@@ -16,6 +16,7 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/editions"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -246,7 +247,7 @@ func readParts(in io.Reader, all []Part, opt format.Options) (*format.Table, err
 	return format.Join(parts)
 }
 
-func isKeyless(opt format.Options) bool { return keyless.Is(opt.Key) || opt.Heads != nil }
+func isKeyless(opt format.Options) bool { return hiddenkey.Is(opt.Key) || opt.Heads != nil }
 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 

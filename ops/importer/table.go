@@ -18,6 +18,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/largevalue"
 	"aergo/table/value"
 )
@@ -76,7 +77,7 @@ func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 // exists at several of them is taken from the first in the list. Known returns nil for a table with a key
 // column.
 func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Snapshot, error) {
-	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
+	if t.Schema == nil || !hiddenkey.Is(t.Schema.Key) {
 		return nil, nil
 	}
 	known, seen := keyless.NewSnapshot(t.Schema), map[string]bool{}

@@ -56,6 +56,8 @@ type Options struct {
 	DerivedPath string
 	// Indexes, if not nil, returns the indexes by which contracts search tables. Repository.As ignores it.
 	Indexes func(r *Repository) vm.Indexes
+	// Forms, if not nil, describes conflicts about the forms of tracked files.
+	Forms exchange.FormDescriber
 	// OpenPath opens another repository on this machine, given its folder or its working folder. The caller
 	// closes the result. If OpenPath is nil, paths cannot be opened.
 	OpenPath func(ctx context.Context, path string) (*Repository, error)

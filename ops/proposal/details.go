@@ -126,8 +126,8 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 
 	var report exchange.MergeResult
 	edit.AddResult(&report, made)
-	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx,
-		edit.WithWriter(l, scratch), &report)
+	blocks := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block, Forms: o.repo.Opts.Forms}
+	left, err := blocks.Report(ctx, edit.WithWriter(l, scratch), &report)
 	out.Conflicts, out.Cells = left.Fresh+left.Inherited, report.Cells
 	return err
 }

@@ -263,7 +263,7 @@ const maxListedValues, maxListedValueBytes = 8, 60
 // ambiguityError returns an ErrSeveral that lists the competing values of the given cells, which belong to
 // one row.
 func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.OpenRecord) error {
-	list, err := explain.Describe(ctx, d.ledger, d.head, cells)
+	list, err := d.describe(ctx, cells)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
+	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -175,4 +176,16 @@ func (d *decisionBuilder) seal(
 
 	d.head, err = l.Seal(ctx, w, draft, sealer)
 	return err
+}
+
+// describe describes cells of the newest block.
+func (d *decisionBuilder) describe(ctx context.Context, cells []*explain.OpenRecord) ([]exchange.OpenCell, error) {
+	return explain.Describe(ctx, d.ledger, d.change.Repo.Opts.Forms, d.head, cells)
+}
+
+// describeDecided describes the cells that were decided since a block; see [explain.DecidedCells].
+func (d *decisionBuilder) describeDecided(
+	ctx context.Context, since branch.Block, isDone func(exchange.TxID) bool,
+) ([]exchange.OpenCell, error) {
+	return explain.DecidedCells(ctx, d.ledger, d.change.Repo.Opts.Forms, since, d.head, isDone)
 }

@@ -191,7 +191,7 @@ func (d *decisionBuilder) repairListed(
 	if err != nil {
 		return nil, err
 	}
-	described, err := explain.Describe(ctx, d.ledger, d.head, cells)
+	described, err := d.describe(ctx, cells)
 	if err != nil {
 		return nil, err
 	}

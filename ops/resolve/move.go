@@ -368,7 +368,7 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 		}
 	}
 
-	described, err := explain.Describe(ctx, m.ledger, m.head, cells)
+	described, err := m.describe(ctx, cells)
 	for i := range described {
 		by := described[i].Ours.By
 		// For the block at a shallow clone's boundary, the state is known but the transactions are not.

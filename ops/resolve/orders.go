@@ -110,7 +110,7 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	}
 
 	ordered := runset.ByBatch(rest)
-	cells, err := explain.DecidedCells(ctx, o.ledger, head, o.head, func(tx exchange.TxID) bool {
+	cells, err := o.describeDecided(ctx, head, func(tx exchange.TxID) bool {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	})
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })

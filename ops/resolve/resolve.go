@@ -119,7 +119,7 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 		}
 
 		out = Decision{Branch: d.branch.Name, Block: d.head.ID, Height: d.head.Height, Done: s.describeApplied(), Moves: s.moves}
-		out.Cells, err = explain.DecidedCells(ctx, d.ledger, head, d.head, func(tx exchange.TxID) bool { return s.toApply[tx] })
+		out.Cells, err = d.describeDecided(ctx, head, func(tx exchange.TxID) bool { return s.toApply[tx] })
 		for i := 0; i < len(out.Cells) && req.Both; i++ {
 			if out.Cells[i].Field == cellmerge.Existence {
 				out.Cells[i].Others = nil // the other rows were moved, not discarded
@@ -172,7 +172,7 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),
 			"aergo conflicts lists the unresolved conflicts")
 	}
-	s.described, err = explain.Describe(ctx, l, s.head, s.cells)
+	s.described, err = s.describe(ctx, s.cells)
 	isSeen := func(c exchange.OpenCell) bool { return c.Field == s.Field && c.Fingerprint() == s.Seen }
 	if err == nil && s.Seen != "" && !slices.ContainsFunc(s.described, isSeen) {
 		return fmt.Errorf("%s: %w", s.rowLabel(), ErrChanged)

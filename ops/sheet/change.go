@@ -10,7 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/format"
-	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -52,7 +51,7 @@ type Change struct {
 	Table   string       `json:"table"`
 	Row     string       `json:"row"`             // Row.ID
 	Name    string       `json:"name"`            // the key, or the first cell if the table shows no key
-	Title   string       `json:"title,omitempty"` // see display.RowName
+	Title   string       `json:"title,omitempty"` // see query.RowName
 	Kind    Kind         `json:"kind"`
 	Cells   []CellChange `json:"cells,omitempty"`
 	Problem Problem      `json:"problem,omitempty"`
@@ -345,7 +344,7 @@ func (g *grid) label(tuple, row []byte) string {
 // title returns the text of a row's field "name" or "title", to show beside the label that identifies the
 // row. It returns "" if the row has no such text, or if the text equals the label.
 func (g *grid) title(label string, row []byte) string {
-	return inputerr.Abbreviate(display.RowName(table.FieldList(g.Schema.Show(row)), label))
+	return inputerr.Abbreviate(query.RowName(table.FieldList(g.Schema.Show(row)), label))
 }
 
 func (g *grid) rowName(tuple, row []byte) string {

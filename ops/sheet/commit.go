@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/ops/draft"
 	"aergo/ops/edit"
@@ -18,6 +17,7 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -251,7 +251,7 @@ func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, e
 		key, err := rowkey.Decode(c.tuple)
 		if g := d.grids[c.Table]; g.keyless && c.Kind == Added {
 			if nextKey[c.Table] == nil {
-				nextKey[c.Table] = keyless.KeysAfter(g.lastKey(ctx))
+				nextKey[c.Table] = hiddenkey.KeysAfter(g.lastKey(ctx))
 			}
 			key, err = []rowkey.Component{rowkey.Text(nextKey[c.Table]())}, nil
 		}

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -17,6 +16,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -88,7 +88,7 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 // Without a file the key comes first.
 func (g *grid) arrangeColumns(found []format.Column) {
 	schema := g.Schema.Copy()
-	g.keyless = keyless.Is(schema.Key)
+	g.keyless = hiddenkey.Is(schema.Key)
 	var fields []*Column
 	for _, f := range found {
 		declared, ok := schema.Column(f.Name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/ops/display"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -67,7 +68,7 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 	if len(cells) == 0 {
 		return nil
 	}
-	described, err := explain.Describe(ctx, g.session.ledger, g.session.head, cells)
+	described, err := explain.Describe(ctx, g.session.ledger, display.DescribeFormConflict, g.session.head, cells)
 	if err != nil {
 		return err
 	}

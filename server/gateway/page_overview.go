@@ -4,13 +4,13 @@ import (
 	"errors"
 	"strings"
 
-	"aergo/format/keyless"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
+	"aergo/table/hiddenkey"
 )
 
 // Limits for a repository's overview page.
@@ -99,7 +99,7 @@ func (v *visit) columnNames(tableName, at string) (string, error) {
 
 	var names []string
 	for _, c := range schema.Columns[:min(len(schema.Columns), namedColumns)] {
-		if c.Name != keyless.Column {
+		if c.Name != hiddenkey.Column {
 			names = append(names, c.Name)
 		}
 	}

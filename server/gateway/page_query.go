@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/format/keyless"
 	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -185,7 +185,7 @@ func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
 	if err != nil {
 		return examples // a partial clone may lack the schema
 	}
-	label := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type == value.TypeText && c.Name != keyless.Column })
+	label := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type == value.TypeText && c.Name != hiddenkey.Column })
 	number := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type.IsNumber() && !slices.Contains(schema.Key, c.Name) })
 	if label >= 0 && number >= 0 {
 		x, y := schema.Columns[label].Name, schema.Columns[number].Name

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/ops/display"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -15,7 +16,7 @@ import (
 
 type rowView struct {
 	Table, Key, At string
-	Name           string // see display.RowName
+	Name           string // see query.RowName
 	Block          object.Hash
 	IsDeleted      bool
 	Fields         []blameItem
@@ -73,7 +74,7 @@ func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
 	}
 
 	m.Key = keytext.Format(row.Key)
-	m.Name = cells.Line(display.RowName(row.Fields, m.Key))
+	m.Name = cells.Line(query.RowName(row.Fields, m.Key))
 	return row, v.readFields(m, row, formats)
 }
 

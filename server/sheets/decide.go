@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"aergo/ops/display"
 	"aergo/ops/explain"
 	"aergo/ops/query"
 	"aergo/ops/resolve"
@@ -103,5 +104,5 @@ func readOpenCells(v gateway.Visit, at object.Hash, table, rowID string) ([]repo
 		return nil, err
 	}
 	cells := slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != string(row) })
-	return explain.Describe(ctx, l, b, cells)
+	return explain.Describe(ctx, l, display.DescribeFormConflict, b, cells)
 }

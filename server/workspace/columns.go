@@ -6,13 +6,13 @@ import (
 	"net/url"
 	"slices"
 
-	"aergo/format/keyless"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -90,7 +90,7 @@ func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) 
 		m.ReadOnly = new(v.Explain(err))
 	}
 	for _, c := range schema.Columns {
-		if c.Name == keyless.Column {
+		if c.Name == hiddenkey.Column {
 			continue
 		}
 		item := columnItem{Column: c, Escaped: url.QueryEscape(c.Name), IsKey: slices.Contains(schema.Key, c.Name)}

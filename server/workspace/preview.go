@@ -6,11 +6,11 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
-	"aergo/format/keyless"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cells"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/worktree"
 )
@@ -88,7 +88,7 @@ func (out *uploadJSON) describeResult(done worktree.UploadResult) {
 
 	slices.SortStableFunc(done.Columns, func(a, b format.Column) int { return a.Position - b.Position })
 	for _, c := range done.Columns {
-		if c.Name != keyless.Column {
+		if c.Name != hiddenkey.Column {
 			out.Columns = append(out.Columns, columnJSON{c.Name, c.Type.String(), c.Key})
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"aergo/contract/aergosql"
 	"aergo/contract/lang"
 	"aergo/contract/rule"
-	"aergo/format/keyless"
 	"aergo/ops/edit"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/lexer"
@@ -19,6 +18,7 @@ import (
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -341,7 +341,7 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 		}
 		state()
 		e.save()
-		e.req.Drop = []string{keyless.Column}
+		e.req.Drop = []string{hiddenkey.Column}
 		e.save()
 	})
 }
@@ -351,7 +351,7 @@ func (e *tableEdit) dropPrimaryKey() {
 	names := e.t.Names(e.t.Key)
 	e.suspendConstraints(func([]int) bool { return true }, func() {
 		e.keepOrder()
-		e.req.Key = []string{keyless.Column}
+		e.req.Key = []string{hiddenkey.Column}
 		e.note(pgschema.KeyNote, "")
 		e.save()
 		for _, at := range columnsOf(e.t, names...) {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
-	"aergo/format/keyless"
 	"aergo/ops/edit"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -13,6 +12,7 @@ import (
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -149,7 +149,7 @@ func (r *runner) createTable(c *pgparse.CreateTable) {
 }
 
 func hiddenKey() pgschema.Column {
-	return pgschema.Column{Name: keyless.Column, Storage: value.TypeText, Type: pgtype.Text, Mod: pgtype.NoMod, IsHidden: true}
+	return pgschema.Column{Name: hiddenkey.Column, Storage: value.TypeText, Type: pgtype.Text, Mod: pgtype.NoMod, IsHidden: true}
 }
 
 func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
@@ -252,7 +252,7 @@ func (r *runner) columnOf(name string, t *pgparse.Type) pgschema.Column {
 
 // declareColumn adds a column with only its name and type, and returns its position.
 func (e *tableEdit) declareColumn(d *pgparse.ColumnDefinition) int {
-	if d.Name == keyless.Column {
+	if d.Name == hiddenkey.Column {
 		fail(codeDuplicateColumn, "column name %q conflicts with a system column name", d.Name)
 	}
 	if serial := serialType(d.Type); serial != 0 {

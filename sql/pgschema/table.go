@@ -14,10 +14,10 @@ import (
 	"slices"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -90,7 +90,7 @@ func OfColumns(name string, s *table.Schema, columns []format.Column) *Table {
 
 	for _, c := range columns {
 		column := Column{Name: c.Name, ID: c.Name, Storage: c.Type, Type: pgtype.Of(c.Type), Mod: pgtype.NoMod, NotNull: c.Key}
-		column.IsHidden = c.Key && keyless.Is(key)
+		column.IsHidden = c.Key && hiddenkey.Is(key)
 		if stated, ok := s.Column(c.Name); ok {
 			column.ID = stated.Field()
 		}

@@ -5,12 +5,12 @@ import (
 	"math/big"
 	"slices"
 
-	"aergo/format/keyless"
 	"aergo/ops/edit"
 	"aergo/repo/state/key"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
@@ -51,7 +51,7 @@ func (t *target) Insert(row []pgtype.Value) error {
 }
 
 func (t *target) hasGeneratedKey() bool {
-	return len(t.Table.Key) == 1 && t.columns[t.Table.Key[0]].Name == keyless.Column
+	return len(t.Table.Key) == 1 && t.columns[t.Table.Key[0]].Name == hiddenkey.Column
 }
 
 // newKey generates a key for a new row. The key sorts after all existing keys of the table.
@@ -61,7 +61,7 @@ func (t *target) newKey(tableID string) (pgtype.Value, error) {
 		if err != nil {
 			return nil, err
 		}
-		t.nextKey = keyless.KeysAfter(last)
+		t.nextKey = hiddenkey.KeysAfter(last)
 	}
 	return t.nextKey(), nil
 }

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"context"
 
-	"aergo/format/keyless"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/hiddenkey"
 )
 
 // newKey returns a generated key that sorts after all others, for a table with a hidden key.
@@ -20,7 +20,7 @@ func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 		if err != nil {
 			return nil, err
 		}
-		x.keyGenerators[t.name] = keyless.KeysAfter(last)
+		x.keyGenerators[t.name] = hiddenkey.KeysAfter(last)
 	}
 	return []rowkey.Component{rowkey.Text(x.keyGenerators[t.name]())}, nil
 }

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"aergo/format"
-	"aergo/format/keyless"
 	"aergo/ops/edit"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/dialect"
 	"aergo/sql/sqlquery"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/table/value"
 )
@@ -48,7 +48,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		return err
 	}
 	for _, name := range t.key {
-		isSupplied := keyless.Is(t.key) || t.computed.has(name)
+		isSupplied := hiddenkey.Is(t.key) || t.computed.has(name)
 		if !slices.Contains(columns, name) && (!isSupplied || st.Conflict() == dialect.ConflictUpdates) {
 			return t.errMissingKey(st, name)
 		}
@@ -118,7 +118,7 @@ func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, 
 			spec.Fields = append(spec.Fields, f)
 		}
 	}
-	if given := t.keyValues(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
+	if given := t.keyValues(columns, values); hiddenkey.Is(t.key) && (len(given) == 0 || isNull(given[hiddenkey.Column])) {
 		spec.Key, err = x.newKey(t)
 	} else {
 		spec.Key, err = t.keyOf(st, given)

@@ -15,9 +15,9 @@ import (
 	"aergo/format/document"
 	"aergo/format/findkey"
 	"aergo/format/formats"
-	"aergo/format/keyless"
 	"aergo/internal/hint"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/hiddenkey"
 	"aergo/worktree"
 )
 
@@ -173,7 +173,7 @@ func (im *importer) findKey(f *dataFile, revision blob, isRequested bool) error 
 	if isNested && !isRequested && formats.SyntaxOf(formatOf(f.path), data, format.Options{}) != nil && found.Rows < minNestedRows {
 		return errSettings
 	}
-	if found.Key == keyless.Column || isObject && !found.Named && !isRequested {
+	if found.Key == hiddenkey.Column || isObject && !found.Named && !isRequested {
 		return worktree.ErrKey
 	}
 	f.key, f.keyFound = []string{found.Key}, true

@@ -3,8 +3,8 @@ package tables
 import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/format/keyless"
 	"aergo/repo/shape"
+	"aergo/table/hiddenkey"
 	"aergo/worktree"
 )
 
@@ -44,7 +44,7 @@ func detectedKeyLine(column, again string) string {
 	switch column {
 	case "":
 		return ""
-	case keyless.Column:
+	case hiddenkey.Column:
 		return "\n  no column is unique, so the rows get hidden keys; to choose key columns, run " + again + " --key COLUMN,..."
 	}
 	return "\n  its key is " + ui.Clean(column) + "; to choose another, run " + again + " --key COLUMN"

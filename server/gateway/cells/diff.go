@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format/keyless"
 	"aergo/ops/display"
+	"aergo/ops/query"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/table/value"
 )
@@ -28,7 +29,7 @@ type TableDiff struct {
 // RowDiff describes, for display, how a row differs between two versions of its table.
 type RowDiff struct {
 	Key      string // formatted for display
-	Name     string // see display.RowName
+	Name     string // see query.RowName
 	HidesKey bool   // the table's file has no key, so Key means nothing to people
 	Kind     repo.DifferenceKind
 	Cells    []FieldDiff // one for each column
@@ -123,8 +124,8 @@ func changedColumns(list []repo.Difference, limit int) (columns []string, isTrun
 func (s Source) nameRow(formats *display.Table, d repo.Difference) RowDiff {
 	row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind}
 	fields := display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })
-	row.Name = Line(display.RowName(fields, row.Key))
-	if formats.Schema == nil || !keyless.Is(formats.Schema.Key) || len(fields) == 0 {
+	row.Name = Line(query.RowName(fields, row.Key))
+	if formats.Schema == nil || !hiddenkey.Is(formats.Schema.Key) || len(fields) == 0 {
 		return row
 	}
 
