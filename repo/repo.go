@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
 	"aergo/ops/display"
@@ -133,7 +134,7 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
-		Forms: display.DescribeFormConflict,
+		Actor: access.LocalUser(), Forms: display.DescribeFormConflict,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {
@@ -208,6 +209,11 @@ func AsRemote(r *Repo) Remote { return remote.Local(r.in) }
 func (r *Repo) As(ctx context.Context, opts Options) (*Repo, error) {
 	return wrap(r.in.As(ctx, opts.plumbingOptions()))
 }
+
+// For returns a handle that works for the holder of a key, whom a server has authenticated. It takes only the
+// pushes, and reads only the private files, that the Directory allows that key. Before other calls, the
+// server asks [Repo.MayRead] or [Repo.MayPush]. Closing the handle leaves r open.
+func (r *Repo) For(who key.Public) *Repo { return Over(r.in.For(access.HolderOf(who))) }
 
 // Close releases the repository.
 func (r *Repo) Close() error { return r.in.Close() }

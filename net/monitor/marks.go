@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/ops/access"
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -126,7 +127,7 @@ func coversHeight(ctx context.Context, r *repo.Repo, l *branch.Ledger, s repo.Su
 // otherwise "". A key without an identity has no name, even if everybody may write.
 func writerName(d *directory.Directory, k directory.Key, now time.Time) string {
 	at := uint64(now.UnixMilli())
-	if who := d.Member(k, at); who != nil && d.MayWrite(k, at) {
+	if who := d.Member(k, at); who != nil && access.Allows(d, k, access.Write, access.AllBranches, at) {
 		return who.Name
 	}
 	return ""

@@ -75,7 +75,7 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 // under a governor contract, these delegates become the amendment's voters.
 func (n *Node) sign(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.Submission, error) {
 	if seated := n.headRoll.Load().Delegates(); seated != nil {
-		d, err := admin.CurrentDirectory(ctx, by.Inside())
+		d, err := by.Inside().CurrentDirectory(ctx)
 		if err != nil {
 			return repo.Submission{}, err
 		}

@@ -23,7 +23,7 @@ type Machine struct{ *repo.Repo }
 // Tree returns the Tree of Life that consists of the repository's current branches, tags and Directory block.
 func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 // in this repository and has no final block yet.
 func (m Machine) FirstTree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -27,9 +27,9 @@ const (
 
 // Host provides the repositories that a Server serves.
 type Host interface {
-	// Repository returns the repository with the given name, or an error that wraps repo.ErrNoRepository. The
+	// Repository returns the named repository for a peer, or an error that wraps repo.ErrNoRepository. The
 	// name has passed CheckRepository. ctx ends when the exchange with the client ends.
-	Repository(ctx context.Context, name string) (Repository, error)
+	Repository(ctx context.Context, peer, name string) (Repository, error)
 	// Allow returns nil if a peer may perform an action on a repository, and otherwise an error that wraps
 	// ErrDenied. branch is the target of a write, and empty for a read. A peer that may not read is told that
 	// the repository does not exist.
@@ -217,7 +217,7 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 		case *Warrant:
 			err = s.mergeWarranted(ctx, w, r, peer, name, m)
 		case *merge:
-			err = s.merge(ctx, w, r, peer, name, m)
+			err = s.merge(ctx, w, r, peer, mergeKeyOf(peer, name, m), m)
 		case *manage:
 			err = s.manage(ctx, w, r, m)
 		case *bring:
@@ -277,7 +277,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	if err := s.mayRead(ctx, peer, name); err != nil {
 		return nil, name, err
 	}
-	if r, err = s.opts.Host.Repository(ctx, name); err != nil {
+	if r, err = s.opts.Host.Repository(ctx, peer, name); err != nil {
 		if errors.Is(err, repo.ErrNoRepository) {
 			err = noRepository(name, err)
 		}
@@ -328,15 +328,19 @@ func (e *absentError) As(target any) bool {
 	return ok
 }
 
+func mergeKeyOf(peer, name string, m *merge) mergeKey {
+	return mergeKey{peer, name, m.Nonce, object.Sum(m.append(nil))}
+}
+
 // merge handles a merge request, fetching the objects from the client.
-func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name string, m *merge) error {
-	if err := s.opts.Host.Allow(ctx, peer, name, Write, m.Branch); err != nil {
+func (s *Server) merge(ctx context.Context, w *wire, r Repository, pusher string, key mergeKey, m *merge) error {
+	if err := s.opts.Host.Allow(ctx, pusher, key.repository, Write, m.Branch); err != nil {
 		return err
 	}
 
 	var answer *mergeReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer, err = s.mergeOnce(ctx, w, r, mergeKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
+		answer, err = s.mergeOnce(ctx, w, r, key, m.RemoteMerge)
 		return err
 	})
 	if err != nil {

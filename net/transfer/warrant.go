@@ -54,14 +54,11 @@ func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
 	return object.Sum(object.AppendUint(object.AppendHash(b, m.Directory), m.UntilMillis))
 }
 
-type warrantKey struct{}
-
-// WarrantOf returns the [Warrant], the pusher's signed request for a merge, from the ctx that a Host or a
-// Repository receives during a push. It returns nil if the push has no warrant. The signature has been
-// verified. The caller must check the warrant's Directory and expiry before relying on it.
-func WarrantOf(ctx context.Context) *Warrant {
-	w, _ := ctx.Value(warrantKey{}).(*Warrant)
-	return w
+// WarrantTaker is a [Repository] that takes pushes which a peer passes on for others.
+type WarrantTaker interface {
+	// TakeWarrant returns the pusher, and the repository as that pusher sees it. The signature has been
+	// verified; TakeWarrant checks the Directory and the expiry.
+	TakeWarrant(ctx context.Context, by *Warrant) (r Repository, pusher string, err error)
 }
 
 // Forward is like Merge, but passes on a push that someone else has requested. The argument by holds that
@@ -102,5 +99,13 @@ func (s *Server) mergeWarranted(ctx context.Context, w *wire, r Repository, peer
 	if key.Verify(by.Key, domainPush, home.Lineage, by.digest(m.RemoteMerge), by.Signature) != nil {
 		return fmt.Errorf("%w: the push is not the one that the key %s has signed", ErrProtocol, by.Key.Short())
 	}
-	return s.merge(context.WithValue(ctx, warrantKey{}, by), w, r, peer, name, m)
+
+	pusher := peer
+	if taker, ok := r.(WarrantTaker); ok {
+		r, pusher, err = taker.TakeWarrant(ctx, by)
+		if err != nil {
+			return err
+		}
+	}
+	return s.merge(ctx, w, r, pusher, mergeKeyOf(peer, name, m), m)
 }

@@ -18,8 +18,12 @@ type warrantKeeper struct {
 	last **Warrant
 }
 
-func (k warrantKeeper) Merge(ctx context.Context, _ repo.Source, _ repo.RemoteMerge) (repo.RemoteMergeResult, error) {
-	*k.last = WarrantOf(ctx)
+func (k warrantKeeper) TakeWarrant(_ context.Context, by *Warrant) (Repository, string, error) {
+	*k.last = by
+	return k, "bob", nil
+}
+
+func (k warrantKeeper) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{}, nil
 }
 

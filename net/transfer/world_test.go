@@ -83,7 +83,7 @@ func (w *world) reportsSoFar() []Report {
 }
 
 // Repository implements Host.
-func (w *world) Repository(_ context.Context, name string) (Repository, error) {
+func (w *world) Repository(_ context.Context, _, name string) (Repository, error) {
 	if r := w.repos[name]; r != nil {
 		if as := w.lies[name]; as != nil {
 			return as(repo.AsRemote(r)), nil

@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
+	"aergo/ops/access"
 	"aergo/repo/object"
 )
 
@@ -24,7 +25,7 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 	} else if author.Identity.Key == d.Owner.Key {
 		name = d.Owner.Name
 	}
-	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
+	admin := access.Allows(d, author.Identity.Key, access.Administer, access.AllBranches, atMillis)
 	// Refuse the change here: delegates would drop a change by an author without permission, and the author
 	// would wait forever.
 	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {

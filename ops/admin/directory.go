@@ -10,12 +10,14 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/table"
 )
 
@@ -138,16 +140,6 @@ func formerGrants(d *directory.Directory) []directory.Change {
 		}
 	}
 	return nil
-}
-
-// CurrentDirectory returns the current Directory, including changes that other processes have made since the
-// repository was opened.
-func CurrentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
-	l, err := RefreshedLedger(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return l.Directory, nil
 }
 
 // RefreshedLedger rereads the repository's configuration and returns the ledger with the current Directory.
@@ -295,11 +287,11 @@ func hintTeam(d *directory.Directory, changes []directory.Change, err error) err
 // CheckCanRead returns nil if the holder of a key may read the repository. Otherwise it returns
 // ErrNoRepository, which does not reveal that the repository exists.
 func CheckCanRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
-	d, err := CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}
-	if !d.MayRead(k, r.Now()) {
+	if !access.Allows(d, k, access.Read, access.AllBranches, r.Now()) {
 		return plumbing.ErrNoRepository
 	}
 
@@ -316,34 +308,12 @@ func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, 
 	if err := CheckCanRead(ctx, r, k); err != nil {
 		return err
 	}
-	d, err := CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}
-	now := r.Now()
-	if err := d.MayAct(k, fmt.Sprintf("key %x", k[:4]), func() uint64 { return now }); err != nil && d.MayPush(k, branchName, now) {
-		return fmt.Errorf("branch %s: %w: %w", branchName, plumbing.ErrNotPermitted, err)
+	if err := access.Authorize(d, access.HolderOf(k), access.Push, ref.Name(branchName), r.Now); err != nil {
+		return err
 	}
-	if d.MayPush(k, branchName, now) {
-		return nil
-	}
-	who := d.Holder(k, now)
-	switch {
-	case d.KeyState(k) == directory.Rotated:
-		return hint.With(fmt.Errorf("branch %s: %w: key %x has been replaced by another key", branchName, plumbing.ErrNotPermitted, k[:4]),
-			"set AERGO_IDENTITY to the identity that has the new key")
-	case who == nil:
-		return hint.With(fmt.Errorf("branch %s: %w: key %x has no write access", branchName, plumbing.ErrNotPermitted, k[:4]),
-			"ask an administrator to run aergo directory grant NAME write, "+
-				"after adding you with aergo directory add NAME --key KEY; aergo directory key prints your key")
-	}
-	has := d.Permission(k, branchName, now)
-	if has == directory.Propose {
-		return hint.With(
-			fmt.Errorf("branch %s: %w: %s needs write access; the propose permission covers only branch %s and branches that begin with %s+", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name),
-			"commit on such a branch, and run aergo propose")
-	}
-	return hint.With(
-		fmt.Errorf("branch %s: %w: %s has %s access, but needs write access", branchName, plumbing.ErrNotPermitted, who.Name, has),
-		"ask an administrator to run aergo directory grant NAME write")
+	return access.Authorize(d, access.HolderOf(k), access.Sign, access.AllBranches, r.Now)
 }

@@ -89,7 +89,7 @@ func VoteForEdition(
 		if _, err := govern(ctx, editionChange(r, out.Voter, out.To)); err != nil {
 			return UpgradeResult{}, err
 		}
-		if d, err = CurrentDirectory(ctx, r); err != nil {
+		if d, err = r.CurrentDirectory(ctx); err != nil {
 			return UpgradeResult{}, err
 		}
 	}

@@ -59,7 +59,7 @@ func ParseTicket(s string) (Ticket, error) {
 // TicketOf returns the [Ticket] of a key: the details that a future delegate gives to a network's founder. It
 // is valid for any network that is founded from this repository or its clones.
 func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer consensus.Signer, address string) (Ticket, error) {
-	d, err := CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return Ticket{}, err
 	}

@@ -90,7 +90,7 @@ func ThisDelegate(ctx context.Context, r *plumbing.Repository) (branch.Signer, e
 
 // Servers returns the servers in the Directory. Their nodes may take part in the repository's network.
 func Servers(ctx context.Context, r *plumbing.Repository) ([]directory.Identity, error) {
-	d, err := CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/archive"
 	"aergo/ops/encrypt"
 	"aergo/ops/plumbing"
@@ -88,7 +89,7 @@ func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, f
 // withBlockEdition returns c with its edition set to that of the repository's blocks, which may have been
 // upgraded since c was saved. It fails if the repository does not have the Directory that c names.
 func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
-	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
+	r, err := plumbing.OpenConfigured(fs, plumbing.Options{Actor: access.LocalUser()}, c)
 	if err != nil {
 		return c, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/ops/access"
 	"aergo/ops/archive"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
@@ -76,7 +77,7 @@ func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier
 // transactions. Checksums cannot reveal such a loss: the repository may have lost a whole pack before it was
 // copied.
 func checkComplete(ctx context.Context, backupFS billy.Filesystem, keys *key.Keyring) error {
-	r, err := plumbing.Open(backupFS, plumbing.Options{Keys: keys, Objects: blobstore.OpenObjects})
+	r, err := plumbing.Open(backupFS, plumbing.Options{Actor: access.LocalUser(), Keys: keys, Objects: blobstore.OpenObjects})
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -27,7 +28,7 @@ const severalPieces = 1<<20 + 1
 
 func options() plumbing.Options {
 	keys := key.NewKeyring(memfs.New()).With("ada", key.FromSeed(object.Sum([]byte("ada"))))
-	return plumbing.Options{Keys: keys, Identity: "ada", Workers: 1, Objects: blobstore.OpenObjects}
+	return plumbing.Options{Actor: access.LocalUser(), Keys: keys, Identity: "ada", Workers: 1, Objects: blobstore.OpenObjects}
 }
 
 func create(t *testing.T, fs billy.Filesystem) *plumbing.Repository {

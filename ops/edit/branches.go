@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/key"
@@ -64,10 +65,7 @@ func CheckIdentity(ctx context.Context, r *plumbing.Repository) error {
 	if err != nil {
 		return err
 	}
-	if bad := l.Directory.MayAct(s.Identity.Key, who, r.Now); bad != nil {
-		return fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
-	}
-	return nil
+	return access.Authorize(l.Directory, access.Signer(s.Identity), access.Sign, access.AllBranches, r.Now)
 }
 
 func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, at string) (ref.Branch, error) {

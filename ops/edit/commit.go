@@ -10,6 +10,7 @@ import (
 	"aergo/branch/journal"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -170,10 +171,8 @@ func loadAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	}
 
 	if l.Directory.KeyState(author.Identity.Key) == directory.Revoked {
-		err = hint.With(fmt.Errorf("key of %s: %w: it has been revoked", name, plumbing.ErrNotPermitted),
+		return author, hint.With(fmt.Errorf("key of %s: %w: it has been revoked", name, plumbing.ErrNotPermitted),
 			"ask an administrator to register a new key for you, or choose another identity with AERGO_IDENTITY")
-	} else if bad := l.Directory.MayAct(author.Identity.Key, name, r.Now); bad != nil {
-		err = fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
 	}
-	return author, err
+	return author, access.Authorize(l.Directory, access.Signer(author.Identity), access.Sign, access.AllBranches, r.Now)
 }

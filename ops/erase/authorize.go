@@ -9,6 +9,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/key"
@@ -168,7 +169,7 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 // newer version of one of these Directories, the newer version decides.
 func canAdminister(e erasure.SignedRecord, cited *directory.Directory, others ...*directory.Directory) bool {
 	for at := cited; at != nil; at = at.Upstream {
-		if newestVersion(at, others).Permission(e.Tagger.Key, directory.AnyBranch, e.TimeMillis) >= directory.Admin {
+		if access.Allows(newestVersion(at, others), e.Tagger.Key, access.Administer, access.AllBranches, e.TimeMillis) {
 			return true
 		}
 	}

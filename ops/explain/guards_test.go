@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/must"
+	"aergo/ops/access"
 	"aergo/ops/contracts"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
@@ -27,7 +28,7 @@ const (
 func newRepository(t *testing.T) *plumbing.Repository {
 	t.Helper()
 	keys := key.NewKeyring(memfs.New()).With("ada", key.FromSeed(object.Sum([]byte("ada"))))
-	r, err := plumbing.Init(t.Context(), memfs.New(), plumbing.Options{Keys: keys, Identity: "ada", Workers: 1})
+	r, err := plumbing.Init(t.Context(), memfs.New(), plumbing.Options{Actor: access.LocalUser(), Keys: keys, Identity: "ada", Workers: 1})
 	must.Do(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	return r

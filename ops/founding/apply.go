@@ -9,7 +9,6 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
-	"aergo/ops/admin"
 	"aergo/ops/contracts"
 	"aergo/ops/edit"
 	"aergo/ops/governance"
@@ -125,7 +124,7 @@ func (c call) run(ctx context.Context, r *plumbing.Repository, founder string, s
 
 // callerName returns the name by which contracts know the signer.
 func callerName(ctx context.Context, r *plumbing.Repository) (string, error) {
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -62,7 +62,8 @@ func Init(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req L
 // inMemory returns options that touch no file of the real repository.
 func inMemory(opts plumbing.Options) plumbing.Options {
 	return plumbing.Options{
-		Keys: opts.Keys, Identity: opts.Identity, Clock: opts.Clock, Random: opts.Random, Workers: opts.Workers, Edition: opts.Edition,
+		Actor: opts.Actor, Keys: opts.Keys, Identity: opts.Identity,
+		Clock: opts.Clock, Random: opts.Random, Workers: opts.Workers, Edition: opts.Edition,
 	}
 }
 

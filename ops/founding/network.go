@@ -25,7 +25,7 @@ var ErrPending = problem.New("founding.pending", "there are uncommitted changes"
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
 // only blocks of the delegates' daemons change its branches.
 func FoundNetwork(ctx context.Context, r *plumbing.Repository, req admin.FoundRequest) (admin.DirectoryChangeResult, error) {
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return admin.DirectoryChangeResult{}, err
 	}
@@ -43,7 +43,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.Dire
 	if at < 0 {
 		return admin.ChangeDirectory(ctx, r, req)
 	}
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return out, err
 	}

@@ -10,6 +10,7 @@ import (
 	"aergo/branch/dirtyrows"
 	"aergo/branch/inbox"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -280,9 +281,9 @@ func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
 func checkAuthor(
 	ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b ref.Branch, batch branch.Batch, now uint64,
 ) (byOrder bool, err error) {
-	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil &&
-		l.Directory.Holder(batch.Author.Key, now) != nil {
-		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // the key belongs to a server
+	err = access.Authorize(l.Directory, access.Signer(batch.Author), access.Sign, access.AllBranches, func() uint64 { return now })
+	if err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
+		return false, fmt.Errorf("batch %s: %w", batch.ID.Short(), err) // the key belongs to a server
 	}
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return false, err
@@ -291,7 +292,7 @@ func checkAuthor(
 	if err != nil || direct {
 		return false, err
 	}
-	if !l.Directory.MayPush(batch.Author.Key, string(b.Name), max(now, re.Head().TimeMillis+1)) {
+	if !access.Allows(l.Directory, batch.Author.Key, access.Push, b.Name, max(now, re.Head().TimeMillis+1)) {
 		return false, plumbing.WithGrantHint("write", fmt.Errorf("batch %s: %w: %s (%x) has no write access to branch %s",
 			batch.ID.Short(), plumbing.ErrNotPermitted, batch.Author.Name, batch.Author.Key[:4], b.Name))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/access"
 )
 
 var (
@@ -19,7 +20,7 @@ var (
 	// ErrNoObject means that the repository has no object with the given hash.
 	ErrNoObject = problem.New("repo.no-object", "object not found")
 	// ErrNotPermitted means that the identity lacks a permission.
-	ErrNotPermitted = problem.New("repo.not-permitted", "not permitted")
+	ErrNotPermitted = access.ErrNotPermitted
 	// ErrDelegated means that a change needs the repository's delegates, and this process cannot reach them.
 	ErrDelegated = problem.New("repo.delegated", "the repository is run by delegates")
 	// ErrNothing means that there is nothing to commit, merge or undo.

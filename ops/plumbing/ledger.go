@@ -86,6 +86,9 @@ func (r *Repository) Chain() (branch.Chain, error) {
 // Ledger returns a ledger that reads, executes and makes blocks under the repository's newest Directory and
 // current edition. The result is cached until either changes.
 func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
+	if err := r.Opts.Actor.Check(); err != nil {
+		return nil, err
+	}
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
 	head := r.Config().DirectoryHead()

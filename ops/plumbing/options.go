@@ -12,6 +12,7 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/contract/vm"
+	"aergo/ops/access"
 	"aergo/ops/exchange"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -20,6 +21,8 @@ import (
 
 // Options configure one handle of a repository: the caller's identity, clock, locks and callbacks.
 type Options struct {
+	// Actor is the party for whom the handle works. With the zero Actor, it is of no use.
+	Actor access.Actor
 	// Keys holds the identities that can sign.
 	Keys *key.Keyring
 	// Identity is the name of the default signer.

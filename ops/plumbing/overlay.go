@@ -44,7 +44,7 @@ func (r *Repository) Overlay(
 	if err != nil {
 		return nil, err
 	}
-	out := &Repository{Opts: r.Opts, borrowed: true, sharedState: &sharedState{
+	out := &Repository{Opts: r.Opts, borrowed: true, handleState: &handleState{}, sharedState: &sharedState{
 		FS: fs, Refs: ref.NewObserved(refsFS), Log: oplog.New(fs, OperationsFile), Workers: r.Workers, packs: r.packs,
 		Directories: r.Directories, keys: r.keys, Store: r.Store, Lower: &overlayBase{r, heads},
 	}}

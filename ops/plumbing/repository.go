@@ -31,12 +31,16 @@ type Repository struct {
 	Opts     Options
 	borrowed bool     // made by As or Overlay, so Close does nothing
 	branch   ref.Name // used instead of HEAD if OnBranch has made the handle
-	config   atomic.Pointer[Config]
-	ledger   atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
 
-	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
-
+	*handleState
 	*sharedState
+}
+
+// handleState is the state of a handle, and of the handles that [Repository.For] makes from it.
+type handleState struct {
+	config         atomic.Pointer[Config]
+	ledger         atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
+	firstOperation atomic.Uint64                 // the first log entry of Options.Command; 0 until it has written one
 }
 
 // sharedState is the state that all handles of an open repository have in common.
@@ -94,7 +98,7 @@ func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, e
 		return nil, err
 	}
 	opts = opts.withDefaults().withSharedLocks(fs)
-	r := &Repository{Opts: opts, sharedState: &sharedState{
+	r := &Repository{Opts: opts, handleState: &handleState{}, sharedState: &sharedState{
 		FS: fs, Refs: ref.NewStore(refsFS), Log: oplog.New(fs, OperationsFile), Workers: dtt.NewPool(opts.Workers), packs: opts.Packs,
 		Directories: directory.NewSet(), keys: key.NewCache(1 << 12),
 	}}
@@ -121,6 +125,9 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 	if c.Directory != r.Config().Directory {
 		return nil, ErrReplaced
 	}
+	if _, isVisitor := r.Opts.Actor.Key(); isVisitor { // other options bring no other rights
+		opts.Actor = r.Opts.Actor
+	}
 	out := r.WithOptions(opts, c)
 	if err := out.recoverIfNeeded(ctx); err != nil {
 		return nil, err
@@ -131,7 +138,7 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 // WithOptions returns another handle to the repository, with other options, as the method [Repository.As]
 // does. It uses the configuration c, and does not recover interrupted operations.
 func (r *Repository) WithOptions(opts Options, c Config) *Repository {
-	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, sharedState: r.sharedState}
+	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, handleState: &handleState{}, sharedState: r.sharedState}
 	out.SetConfig(c)
 	return out
 }
@@ -203,6 +210,9 @@ func (s *sharedState) sharedValue(key any, create func() any) any {
 
 // Acquire waits for the repository lock, and returns the function that releases it.
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
+	if err := r.Opts.Actor.Check(); err != nil {
+		return nil, err
+	}
 	unlock, err := r.Opts.Lock.Acquire(ctx, r.Opts.Waiting)
 	if err != nil {
 		return unlock, err

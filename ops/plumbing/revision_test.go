@@ -7,6 +7,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -24,7 +25,7 @@ func threeBlocks(t *testing.T) (r *plumbing.Repository, first, second, third obj
 	second, third = repotest.Put(t, api, "a", "n", 2), repotest.Put(t, api, "a", "n", 3)
 	must.Do(t, api.Close())
 
-	r, err = plumbing.Open(folder, plumbing.Options{Keys: opts.Keys, Identity: opts.Identity, Clock: opts.Clock})
+	r, err = plumbing.Open(folder, plumbing.Options{Actor: access.LocalUser(), Keys: opts.Keys, Identity: opts.Identity, Clock: opts.Clock})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, r.Close()) })
 	return r, first, second, third

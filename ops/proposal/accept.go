@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
@@ -107,13 +108,9 @@ func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	return who, nil
 }
 
-// checkPermission fails if the signer lacks a permission on a branch.
-func (a *acceptJob) checkPermission(may directory.Permission, on ref.Name) error {
-	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
-		err := fmt.Errorf("branch %s: %w: %s has %s access, but needs %s access", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
-		return plumbing.WithGrantHint(may.String(), err)
-	}
-	return nil
+// authorize fails unless the event's signer may perform an action on a branch.
+func (a *acceptJob) authorize(action access.Action, on ref.Name) error {
+	return access.Authorize(a.directory, access.HolderOf(a.event.By), action, on, a.repo.Now)
 }
 
 func refusedf(number uint64, format string, args ...any) error {
@@ -142,7 +139,7 @@ func (a *acceptJob) checkProposable(ctx context.Context, from, into ref.Name) (r
 	if err != nil || failed != nil {
 		return target, errors.Join(err, failed)
 	}
-	if err := a.checkPermission(directory.Propose, into); err != nil {
+	if err := a.authorize(access.Propose, into); err != nil {
 		return target, err
 	}
 	if target.ID != a.event.Target || source.Head != a.event.Head {
@@ -213,7 +210,7 @@ func (a *acceptJob) checkCanClose(p *proposalState) error {
 	if a.event.Name == p.Author {
 		return nil
 	}
-	return a.checkPermission(directory.Write, p.Into)
+	return a.authorize(access.Write, p.Into)
 }
 
 func (a *acceptJob) reopen(ctx context.Context, p *proposalState) error {
@@ -230,7 +227,7 @@ func (a *acceptJob) reopen(ctx context.Context, p *proposalState) error {
 // merge adds the merge to the change, with the valid approvals. It refuses a merge that would leave
 // conflicts, since on a protected branch resolving them would take another proposal.
 func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
-	if err := a.checkPermission(directory.Write, p.Into); err != nil {
+	if err := a.authorize(access.Write, p.Into); err != nil {
 		return err
 	}
 	if p.Waits != "" {

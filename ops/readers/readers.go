@@ -17,6 +17,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
@@ -61,18 +62,11 @@ func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.
 	}
 }
 
-type callerKey struct{}
-
-// WithCaller returns a context in which private files are read for the holder of a key. A server uses it for
-// each request, since its own identity opens the repository.
-func WithCaller(ctx context.Context, who key.Public) context.Context {
-	return context.WithValue(ctx, callerKey{}, who)
-}
-
-// CallerKey returns the key set by WithCaller, or by default the key of the identity that opened the
-// repository. In a daemon the default is the zero key, which means an unknown user.
+// CallerKey returns the key of the handle's actor. Unattended work has the zero key, which reads no private
+// file.
 func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
-	if who, ok := ctx.Value(callerKey{}).(key.Public); ok || r.Opts.Daemon {
+	if r.Opts.Actor != access.LocalUser() || r.Opts.Daemon {
+		who, _ := r.Opts.Actor.Key()
 		return who, nil
 	}
 	s, err := r.Signer(ctx, r.Opts.Identity)
@@ -82,7 +76,7 @@ func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) 
 // NodeKey returns the key of the person who runs this copy of the repository: the owner, or in a network the
 // node's own identity. It is zero for a shared folder, whose files everybody can read.
 func NodeKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
-	d, err := currentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	switch {
 	case err != nil || r.Config().Shared:
 		return key.Public{}, err
@@ -93,21 +87,10 @@ func NodeKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
 	return s.Identity.Key, plumbing.Ignore(err, key.ErrNoKey)
 }
 
-func currentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
-	if err := r.RefreshConfig(); err != nil {
-		return nil, err
-	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return l.Directory, nil
-}
-
 // checkAccess fails with blobstore.ErrPrivate unless the key's holder may have the content of f. The
 // parameter who is that key.
 func checkAccess(ctx context.Context, r *plumbing.Repository, who key.Public, f blobstore.PrivateFile) error {
-	d, err := currentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}

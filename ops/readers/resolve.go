@@ -37,7 +37,7 @@ func Resolve(ctx context.Context, r *plumbing.Repository, typed string) (string,
 	if typed == Everybody {
 		return "", nil
 	}
-	d, err := currentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -8,6 +8,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/access"
 	"aergo/ops/admin"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -20,42 +21,54 @@ import (
 // caller may return the error.
 var ErrWaits = problem.New("remote.waits", "the push was not merged into branch")
 
-// authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if the push
-// needs no merge and therefore no seal. It removes the tags that the caller may not write from req, and
-// returns them.
+// authorizePush checks a push against the rights of r's actor, even if the push needs no merge and therefore
+// no seal. It removes the tags that the actor may not write from req, and returns them.
 func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
-	if !r.Config().Shared {
-		return nil, nil
+	if r.Config().Shared && r.Opts.Actor == access.LocalUser() {
+		r, err = admitToSharedFolder(ctx, r, req.Branch)
+	} else {
+		err = r.Authorize(ctx, access.Push, req.Branch)
 	}
-
-	d, err := admin.CurrentDirectory(ctx, r)
 	if err != nil {
 		return nil, err
-	}
-	by, err := r.Signer(ctx, r.Opts.Identity)
-	if err != nil {
-		return nil, err
-	}
-
-	k := by.Identity.Key
-	now := r.Now()
-	if err := admin.CheckCanPush(ctx, r, k, string(req.Branch)); err != nil {
-		return nil, pushDeniedError(d, by.Identity.Name, k, err)
 	}
 
 	var tags []ref.Tag
 	for _, t := range req.Tags {
-		// Two kinds of tags need no permission from the pusher: an erasure tag is authorized by its own
-		// signer, and a tag that already exists is not written.
-		_, absent := r.Refs.Tag(ctx, t.Name)
-		if absent == nil || isErasure(t) || d.MayPush(k, string(t.Name), now) {
+		// Erasures have rules of their own, and a tag that already exists is not written.
+		var err error
+		if _, absent := r.Refs.Tag(ctx, t.Name); absent != nil && !isErasure(t) {
+			err = r.Authorize(ctx, access.Push, t.Name)
+		}
+		switch {
+		case err == nil:
 			tags = append(tags, t)
-		} else {
+		case errors.Is(err, access.ErrNotPermitted):
 			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
+		default:
+			return nil, err
 		}
 	}
 	req.Tags = tags
 	return refused, nil
+}
+
+// admitToSharedFolder checks a local user's push as a daemon would, and returns a handle with the rights of
+// their key.
+func admitToSharedFolder(ctx context.Context, r *plumbing.Repository, to ref.Name) (*plumbing.Repository, error) {
+	r, err := r.Identified(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d, err := r.CurrentDirectory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	k, _ := r.Opts.Actor.Key()
+	if err := admin.CheckCanPush(ctx, r, k, string(to)); err != nil {
+		return nil, pushDeniedError(d, r.Opts.Identity, k, err)
+	}
+	return r, nil
 }
 
 // pushDeniedError explains why d refuses a push, with a hint for the command that its owner can run.

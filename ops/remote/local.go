@@ -51,14 +51,7 @@ func (l localRemote) Objects() exchange.Source { return localSource(l) }
 
 // Merge implements Remote.
 func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
-	refused, err := authorizePush(ctx, l.repo, &req)
-	if err != nil {
-		return exchange.RemoteMergeResult{}, err
-	}
-
-	out, err := Receive(ctx, l.repo, l.bindRecipient(ctx, from), req)
-	out.Refused = append(out.Refused, refused...)
-	return out, err
+	return Receive(ctx, l.repo, l.bindRecipient(ctx, from), req)
 }
 
 // TakeFiles implements FileTaker.

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
@@ -33,6 +34,10 @@ func Receive(
 		return out, hint.With(fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated),
 			"aergo network status lists the addresses; set one with aergo remote add NAME ADDRESS")
 	}
+	forbidden, err := authorizePush(ctx, r, &req)
+	if err != nil {
+		return out, err
+	}
 	if err := walk.EnsureExecuted(ctx, r); err != nil { // the merge builds on the local history
 		return out, err
 	}
@@ -45,7 +50,7 @@ func Receive(
 	switch {
 	case r.Lower != nil: // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
-	case !isPusherTrusted(ctx, r, own):
+	case access.Authorize(own.Directory, r.Opts.Actor, access.Administer, access.AllBranches, r.Now) != nil:
 		if req.Tags, left, err = withoutIndependentErasures(ctx, r, own, from, req); err != nil {
 			return out, err
 		}
@@ -65,7 +70,7 @@ func Receive(
 		}
 		return recordPushed(ctx, c, rc, req, &out)
 	})
-	out.Refused = append(out.Refused, left...)
+	out.Refused = slices.Concat(out.Refused, left, forbidden)
 	if err == nil && out.Left == "" {
 		// The pusher learns the new head from the answer, so record that head as published. The push has
 		// succeeded even if recording fails.
@@ -269,7 +274,7 @@ func parkPush(
 	name := out.Branch.Name
 	now := r.Now()
 	who := c.Ledger.Directory.Holder(by.Identity.Key, now)
-	if who == nil || !c.Ledger.Directory.MayPush(by.Identity.Key, string(name), now) {
+	if who == nil || !access.Allows(c.Ledger.Directory, by.Identity.Key, access.Push, name, now) {
 		return refused
 	}
 	from := ref.Name(who.Name)

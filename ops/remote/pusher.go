@@ -6,31 +6,14 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
-	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
-
-type pusherKey struct{}
-
-// WithPusher returns a context in which [Receive] takes a push from the holder of a key. A daemon uses it for
-// its peers. Without it the pusher is trusted, as anybody is who can write to the repository's folder.
-func WithPusher(ctx context.Context, who key.Public) context.Context {
-	return context.WithValue(ctx, pusherKey{}, who)
-}
-
-// isPusherTrusted reports whether a push comes from an administrator, or from a local user: see [WithPusher].
-// The erasures in other pushes are restricted.
-func isPusherTrusted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) bool {
-	who, isPeer := ctx.Value(pusherKey{}).(key.Public)
-	return !isPeer || l.Directory.Permission(who, directory.AnyBranch, r.Now()) >= directory.Admin
-}
 
 // withoutIndependentErasures separates the tags of a push from the erasures that only an administrator may
 // bring: see [erase.FindIndependent]. It fails if a pushed block needs such an erasure, because the pusher no

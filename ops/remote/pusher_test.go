@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -12,7 +13,6 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
-	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -68,8 +68,18 @@ func (f forgery) forge(record erasure.Record) {
 
 // push pushes from a clone to the hub, as if to a daemon.
 func (f forgery) push(from *repo.Repo) (repo.PushResult, error) {
-	who := repotest.Identity(from.Inside().Opts.Identity).Key
-	return from.Push(remote.WithPusher(f.Context(), who), repo.PushRequest{})
+	who := from.Inside().Opts.Identity
+	opts := f.world.Options(who)
+	open := opts.OpenPath
+	opts.OpenPath = func(ctx context.Context, path string) (*repo.Repo, error) {
+		hub, err := open(ctx, path)
+		must.Do(f, err)
+		f.Cleanup(func() { hub.Close() })
+		return hub.For(repotest.Identity(who).Key), nil
+	}
+	from, err := from.As(f.Context(), opts)
+	must.Do(f, err)
+	return from.Push(f.Context(), repo.PushRequest{})
 }
 
 // replacing returns a record that puts the state of by in the place of the state of b.

@@ -7,16 +7,14 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
-	"aergo/ops/admin"
+	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/ops/remote"
 	"aergo/ops/rewrite"
-	"aergo/repo/key"
 	"aergo/repo/ref"
 )
 
@@ -59,11 +57,11 @@ func sendEdit(ctx context.Context, other exchange.Remote, req exchange.BranchEdi
 	if folder == nil {
 		return ref.Branch{}, fmt.Errorf("it cannot delete or rename branches: %w", errors.ErrUnsupported)
 	}
-	by, err := folder.Signer(ctx, folder.Opts.Identity)
+	folder, err := folder.Identified(ctx)
 	if err != nil {
 		return ref.Branch{}, err
 	}
-	return Apply(ctx, folder, by.Identity.Key, req)
+	return Apply(ctx, folder, req)
 }
 
 // moveTracking removes the remote-tracking branch or, if req has a new name, renames it.
@@ -82,15 +80,15 @@ func moveTracking(ctx context.Context, c *plumbing.Change, name ref.Name, req ex
 	return plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// Apply deletes or renames a branch of r for the holder of the key by, who must be allowed to push to both
+// Apply deletes or renames a branch of r for the handle's actor, who must be allowed to push to both
 // names. The right to push does not include losing commits, so only an administrator or the branch's own user
 // may force a deletion. Apply refuses the checked out branch, protected branches and the branches of open
 // proposals.
-func Apply(ctx context.Context, r *plumbing.Repository, by key.Public, req exchange.BranchEdit) (ref.Branch, error) {
+func Apply(ctx context.Context, r *plumbing.Repository, req exchange.BranchEdit) (ref.Branch, error) {
 	if err := checkNames(req); err != nil {
 		return ref.Branch{}, err
 	}
-	if err := checkRights(ctx, r, by, req); err != nil {
+	if err := checkRights(ctx, r, req); err != nil {
 		return ref.Branch{}, err
 	}
 	if err := checkUnused(ctx, r, req.Branch); err != nil {
@@ -103,25 +101,15 @@ func Apply(ctx context.Context, r *plumbing.Repository, by key.Public, req excha
 	return edit.DeleteBranch(ctx, r, req.Branch, req.Force)
 }
 
-func checkRights(ctx context.Context, r *plumbing.Repository, by key.Public, req exchange.BranchEdit) error {
-	d, err := admin.CurrentDirectory(ctx, r)
-	if err != nil {
+func checkRights(ctx context.Context, r *plumbing.Repository, req exchange.BranchEdit) error {
+	if err := r.Authorize(ctx, access.Push, req.Branch); err != nil {
 		return err
 	}
-	now := r.Now()
-	for _, name := range [...]ref.Name{req.Branch, req.NewName} {
-		if name != "" && d.Owner.Key != by && !d.MayPush(by, string(name), now) {
-			return hint.With(fmt.Errorf("branch %s: %w: key %s has no write access", name, plumbing.ErrNotPermitted, by.Short()),
-				"ask an administrator to run aergo directory grant NAME write")
-		}
-	}
-
-	who := d.Holder(by, now)
-	isOwn := who != nil && who.OwnBranch(string(req.Branch))
-	if req.Force && req.NewName == "" && !isOwn && d.Permission(by, string(req.Branch), now) < directory.Admin {
-		return hint.With(
-			fmt.Errorf("branch %s: %w: only an administrator may delete another person's unmerged commits", req.Branch, plumbing.ErrNotPermitted),
-			"merge the branch and run aergo push --delete, or ask an administrator")
+	switch {
+	case req.NewName != "":
+		return r.Authorize(ctx, access.Push, req.NewName)
+	case req.Force:
+		return r.Authorize(ctx, access.Discard, req.Branch)
 	}
 	return nil
 }
@@ -132,7 +120,7 @@ func checkUnused(ctx context.Context, r *plumbing.Repository, name ref.Name) err
 	if err != nil {
 		return err
 	}
-	d, err := admin.CurrentDirectory(ctx, r)
+	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -145,7 +146,7 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 		spans = append(spans, drop.dropSpan())
 	}
 	entry := branch.Span{Batch: batch, Count: batch.Count}
-	if !d.ledger.Directory.MayWrite(author.Identity.Key, next.TimeMillis()) {
+	if !access.Allows(d.ledger.Directory, author.Identity.Key, access.Write, access.AllBranches, next.TimeMillis()) {
 		orders = append(orders, object.Order{Kind: object.OrderPick, Items: []object.Selection{{Batch: batch.ID, Count: batch.Count}}})
 		entry.Order = uint64(len(orders))
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
 	"aergo/repo/object"
@@ -23,11 +23,11 @@ type API interface {
 // Proposes reports whether a commit becomes a proposal: the branch is protected, or the user may only
 // propose and the branch is not their own. A commit on the user's own branch updates its proposal, if any.
 func (d *Session) Proposes() bool {
-	dir, name, now := d.ledger.Directory, string(d.Branch), d.r.Now()
+	dir, now := d.ledger.Directory, d.r.Now()
 	if dir.ProtectionOf(d.branchID) != nil {
 		return true
 	}
-	return dir.Permission(d.Who.Key, name, now) == directory.Propose && !dir.MayPush(d.Who.Key, name, now)
+	return access.Allows(dir, d.Who.Key, access.Propose, d.Branch, now) && !access.Allows(dir, d.Who.Key, access.Push, d.Branch, now)
 }
 
 // checkTitle refuses a message that is not a valid title for a proposal. It runs before the proposal's branch

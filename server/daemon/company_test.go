@@ -7,7 +7,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
-	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/server/daemon/service"
 	"aergo/server/people"
@@ -61,7 +60,7 @@ func (c *company) grant(repository, subject string, may directory.Permission) {
 func (c *company) directory(repository string) (d *directory.Directory) {
 	c.t.Helper()
 	must.Do(c.t, c.d.hosting.Use(c.t.Context(), repository, func(r *repo.Repo) (err error) {
-		d, err = admin.CurrentDirectory(c.t.Context(), r.Inside())
+		d, err = r.Inside().CurrentDirectory(c.t.Context())
 		return err
 	}))
 	return d

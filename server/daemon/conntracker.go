@@ -116,9 +116,9 @@ func (p *connTracker) handler(next http.Handler) http.Handler {
 }
 
 // trackPeerAccess registers a peer's stream, so that it is reset when the peer's key is revoked.
-func (d *Daemon) trackPeerAccess(ctx context.Context, stream peer.Stream) (within context.Context, leave func()) {
+func (d *Daemon) trackPeerAccess(ctx context.Context, from peer.ID, stream peer.Stream) (within context.Context, leave func()) {
 	within, leave = d.conns.track(ctx, func() { _ = stream.Reset() })
-	if k, err := keyOf(ctx, peerOf(ctx)); err == nil && !d.isRevoked(k) { // a revoked key is refused later, unless it is an owner's
+	if k, err := from.Key(); err == nil && !d.isRevoked(k) { // a revoked key is refused later, unless it is an owner's
 		d.conns.watch(within, func() bool { return !d.isRevoked(k) })
 	}
 	return within, leave

@@ -136,7 +136,7 @@ func (r *Repositories) moveIntoPlace(name, staged string) error {
 
 // Create implements transfer.Creator.
 func (h transferHost) Create(ctx context.Context, from, name string, source repo.Remote) error {
-	who, err := keyOf(ctx, peer.ID(from))
+	who, err := peer.ID(from).Key()
 	if err != nil {
 		return err
 	}

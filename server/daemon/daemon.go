@@ -313,7 +313,7 @@ func (d *Daemon) serveStream(ctx context.Context, from peer.ID, stream peer.Stre
 	defer d.activeConversations.Add(-1)
 	w := d.trackStream(stream)
 	defer d.untrackStream(w)
-	ctx, leave := d.trackPeerAccess(withPeer(ctx, from), stream)
+	ctx, leave := d.trackPeerAccess(ctx, from, stream)
 	defer leave()
 	defer func() {
 		if bug := recover(); bug != nil {

@@ -132,6 +132,7 @@ func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 		unhold()
 	}
 
+	r = r.For(g.who.Key)
 	opts, err := g.d.optionsAs(ctx, g.who, g.repository, "sql")
 	if err != nil { // May reports this if the client tries to write
 		return r, release, nil
@@ -220,7 +221,7 @@ func (g *pgClient) Write(
 	if !r.IsDelegated() { // the client is waiting, so seal without waiting for more batches
 		g.d.sealNow(ctx, g.repository, branch)
 	}
-	submitted, err = servedRepo{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
+	submitted, err = servedRepo{d: g.d, name: g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
 		return out, problem.WithHint("run SELECT * FROM aergo_log to see whether it was committed", err)
@@ -257,7 +258,7 @@ func (g *pgClient) submit(
 	switch {
 	case out.Transactions == 1:
 		err = mempool.Retry(ctx, statementBusyTimeout, nil, func() (err error) {
-			submitted, err = servedRepo{g.d, g.repository}.Submit(ctx, s)
+			submitted, err = servedRepo{d: g.d, name: g.repository}.Submit(ctx, s)
 			return err
 		})
 	case r.IsDelegated(): // a network decides each transaction separately, on a state that is not known yet

@@ -17,34 +17,37 @@ import (
 	"aergo/server/relayer"
 )
 
-// identifyPusher returns the peer on whose behalf a push is made. That is the connected peer, from, unless
-// the push carries a [transfer.Warrant], in which case it is the warrant's signer. Only a node of the
-// repository's network may forward another peer's push.
-func (d *Daemon) identifyPusher(ctx context.Context, name string, from peer.ID, warrant *transfer.Warrant) (peer.ID, error) {
-	if warrant == nil {
-		return from, nil
+// TakeWarrant implements transfer.WarrantTaker. A push is passed on only once.
+func (s servedRepo) TakeWarrant(ctx context.Context, by *transfer.Warrant) (transfer.Repository, string, error) {
+	if by.Key == s.who {
+		s.warrant = by
+		return s, string(s.peer), nil
 	}
-	pusher, err := peer.IDOf(warrant.Key)
-	if err != nil || pusher == from {
-		return pusher, err
+	if err := s.checkForwarded(ctx, by); err != nil {
+		return nil, "", err
 	}
+	pusher, err := peer.IDOf(by.Key)
+	return servedRepo{d: s.d, name: s.name, peer: pusher, who: by.Key}, string(pusher), err
+}
 
-	m := d.networks.lookup(name)
-	if !m.isMember(from) {
-		return "", fmt.Errorf("%w: only a node of the network can pass on a push", transfer.ErrDenied)
+// checkForwarded fails unless the peer may pass on another peer's push.
+func (s servedRepo) checkForwarded(ctx context.Context, warrant *transfer.Warrant) error {
+	m := s.d.networks.lookup(s.name)
+	if !m.isMember(s.peer) {
+		return fmt.Errorf("%w: only a node of the network can pass on a push", transfer.ErrDenied)
 	}
 	if uint64(time.Now().UnixMilli()) > warrant.UntilMillis {
-		return "", fmt.Errorf("%w: the push was signed too long ago, or your clock is slow", transfer.ErrDenied)
+		return fmt.Errorf("%w: the push was signed too long ago, or your clock is slow", transfer.ErrDenied)
 	}
 	l, err := m.repo.Inside().Ledger(ctx)
 	if err != nil {
-		return "", err
+		return err
 	}
 	addressed, err := l.DirectoryAt(ctx, warrant.Directory)
 	if err != nil || addressed.Genesis != l.Directory.Genesis {
-		return "", fmt.Errorf("%w: the push was meant for another repository", transfer.ErrDenied)
+		return fmt.Errorf("%w: the push was meant for another repository", transfer.ErrDenied)
 	}
-	return pusher, nil
+	return nil
 }
 
 // needsOtherDelegate reports whether this node has refused a push only because it may not make the block.
@@ -57,8 +60,7 @@ func needsOtherDelegate(err error) bool {
 func (s servedRepo) forwardPush(
 	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge, refusal error,
 ) (repo.RemoteMergeResult, error) {
-	warrant := transfer.WarrantOf(ctx)
-	if warrant == nil {
+	if s.warrant == nil {
 		return repo.RemoteMergeResult{}, refusal
 	}
 
@@ -66,7 +68,7 @@ func (s servedRepo) forwardPush(
 	// finds nothing new. This node has already sent the contents of private files to the delegates who may
 	// read them.
 	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.RemoteMergeResult, error) {
-		return to.Forward(ctx, relayer.PublicSource{Source: from}, req, warrant)
+		return to.Forward(ctx, relayer.PublicSource{Source: from}, req, s.warrant)
 	})
 	if err == nil {
 		s.awaitBlock(ctx, r, req.Branch, out.Branch.Head)

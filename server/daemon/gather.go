@@ -45,5 +45,5 @@ func (a authorTarget) submit(ctx context.Context, lines io.Reader, each bool) (o
 
 // Follow implements gather.Target.
 func (a authorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
-	return servedRepo{a.d, a.repository}.Submission(ctx, a.branch, batch, until)
+	return servedRepo{d: a.d, name: a.repository}.Submission(ctx, a.branch, batch, until)
 }

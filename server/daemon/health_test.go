@@ -83,7 +83,7 @@ func TestHealth(t *testing.T) {
 // submitFirst submits a row and waits until it is final. It returns a function that submits the same batch
 // again.
 func (l *cluster) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
-	t, ctx, to := l.t, l.t.Context(), servedRepo{d, "stock"}
+	t, ctx, to := l.t, l.t.Context(), servedRepo{d: d, name: "stock"}
 	t.Helper()
 
 	var s repo.Submission

@@ -105,7 +105,7 @@ func (h *serviceHost) UseAs(ctx context.Context, who object.Identity, repository
 	if err != nil {
 		return err
 	}
-	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r, opts, fn) })
+	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r.For(who.Key), opts, fn) })
 }
 
 // actAs runs fn with a view of a repository that uses opts, so that it signs with another key or records

@@ -42,10 +42,10 @@ func (h *serviceHost) EditBranch(
 		return b, err
 	}
 
-	apply := func(r *repo.Repo) (ref.Branch, error) { return remotebranch.Apply(ctx, r.Inside(), who.Key, req) }
+	apply := func(r *repo.Repo) (ref.Branch, error) { return remotebranch.Apply(ctx, r.Inside(), req) }
 	m := h.d.networks.await(ctx, repository)
 	err = h.Use(ctx, repository, func(r *repo.Repo) error {
-		return actAs(ctx, r, opts, func(as *repo.Repo) (err error) {
+		return actAs(ctx, r.For(who.Key), opts, func(as *repo.Repo) (err error) {
 			if m == nil {
 				b, err = apply(as)
 			} else {
@@ -190,9 +190,8 @@ func errClosing(name string) error {
 // for that key.
 func (s servedRepo) peerIdentity(ctx context.Context) (object.Identity, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (who object.Identity, err error) {
-		if who.Key, err = keyOf(ctx, peerOf(ctx)); err == nil {
-			who.Name, err = peerName(ctx, r, peerOf(ctx))
-		}
+		who.Key = s.who
+		who.Name, err = peerName(ctx, r, s.who)
 		return who, err
 	})
 }

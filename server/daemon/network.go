@@ -18,7 +18,6 @@ import (
 	"aergo/net/replica"
 	"aergo/net/statemachine"
 	"aergo/net/transfer"
-	"aergo/ops/admin"
 	"aergo/ops/backup"
 	"aergo/ops/governance"
 	"aergo/repo"
@@ -322,7 +321,7 @@ func (m *membership) loadMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d, err := admin.CurrentDirectory(ctx, m.repo.Inside())
+	d, err := m.repo.Inside().CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,12 +23,10 @@ func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.
 // observeSubmission shows a peer's submission to the monitor of the repository's network, if there is one.
 func (s servedRepo) observeSubmission(ctx context.Context, r *repo.Repo, what repo.Submission, wasRefused bool) {
 	m := s.d.networks.monitorOf(s.name)
-	if m == nil || peerOf(ctx) == "" {
+	if m == nil || s.peer == "" {
 		return
 	}
-	if sender, err := keyOf(ctx, peerOf(ctx)); err == nil {
-		m.ObserveSubmission(ctx, r, sender, what, wasRefused)
-	}
+	m.ObserveSubmission(ctx, r, s.who, what, wasRefused)
 }
 
 // monitorOf returns the monitor of a repository's network, or nil if the daemon is not one of its nodes.
@@ -63,7 +61,7 @@ func (d *Daemon) networkSamples() map[string]monitor.Sample {
 
 // visitedNetwork implements networkpage.InfoFunc.
 func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
-	return withRepo(v.Context(), servedRepo{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
+	return withRepo(v.Context(), servedRepo{d: d, name: v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
 		return d.networks.info(v.Context(), v.Name(), r)
 	})
 }

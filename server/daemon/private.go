@@ -33,14 +33,11 @@ func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
 
 // objectsForPeer returns the objects that the peer at the other end of the connection may read. A peer that
 // is a node of the network has the rights of its server's identity.
-func (s servedRepo) objectsForPeer(ctx context.Context, r *repo.Repo) repo.Source {
+func (s servedRepo) objectsForPeer(r *repo.Repo) repo.Source {
 	objects := repo.AsRemote(r).Objects()
-	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(peerOf(ctx))
+	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(s.peer)
 	if !isServer {
-		var err error
-		if who, err = keyOf(ctx, peerOf(ctx)); err != nil {
-			return objects
-		}
+		who = s.who
 	}
 	return objects.(remote.PrivateSource).For(who)
 }

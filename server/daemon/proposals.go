@@ -28,7 +28,7 @@ func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.S
 		return runInTurn(ctx, m, r, accept)
 	})
 	err = explainNodeError(err)
-	s.d.log.Log(ctx, outcomeLevel(ctx, err), "proposal", "peer", string(peerOf(ctx)), "repository", s.name,
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "proposal", "peer", string(s.peer), "repository", s.name,
 		"block", out.Block.Short(), "error", errorText(err))
 	return out, err
 }

@@ -27,11 +27,11 @@ func isRuleViolation(err error) bool {
 // reportPeerRefusal reports a failed push or submission to the services, if it came from a peer and broke a
 // rule.
 func (s servedRepo) reportPeerRefusal(ctx context.Context, branch ref.Name, failed error) {
-	if !isRuleViolation(failed) || peerOf(ctx) == "" {
+	if !isRuleViolation(failed) || s.peer == "" {
 		return
 	}
 	_ = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		who, err := peerName(ctx, r, peerOf(ctx))
+		who, err := peerName(ctx, r, s.who)
 		if err == nil {
 			service.Report(s.d.hosting, service.Trouble{Kind: service.Refused, Repository: s.name, Branch: branch, Who: who, Err: failed})
 		}

@@ -16,6 +16,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/net/transfer"
+	"aergo/ops/access"
 	"aergo/ops/maintenance"
 	"aergo/repo"
 	"aergo/repo/store/backend"
@@ -230,7 +231,11 @@ func (r *Repositories) load(o *openRepo, name, at string) {
 		o.repo, err = repo.Open(files, opts)
 	}
 	o.err = err
-	if err != nil || r.background == nil {
+	if err != nil {
+		return
+	}
+	o.repo.Inside().Opts.Actor = access.Host()
+	if r.background == nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -6,83 +6,42 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
-	"aergo/ops/admin"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
-	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
-// peerKey is the context key for the peerIdentity of the peer at the other end of a connection.
-type peerKey struct{}
-
-// peerIdentity holds a peer's ID and caches the public key derived from it, to avoid deriving it for each
-// message.
-type peerIdentity struct {
-	id  peer.ID
-	key func() (key.Public, error)
-}
-
-func withPeer(ctx context.Context, id peer.ID) context.Context {
-	return context.WithValue(ctx, peerKey{}, peerIdentity{id, sync.OnceValues(id.Key)})
-}
-
-// peerOf returns the peer whose request is being served under ctx, or "" if there is none.
-func peerOf(ctx context.Context) peer.ID {
-	t, _ := ctx.Value(peerKey{}).(peerIdentity)
-	return t.id
-}
-
-// keyOf returns the public key of a peer. If id is the connected peer that ctx records, it uses the key
-// cached in ctx.
-func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
-	if t, ok := ctx.Value(peerKey{}).(peerIdentity); ok && t.id == id {
-		return t.key()
-	}
-	return id.Key()
-}
-
 // transferHost implements transfer.Host for the daemon's repositories.
 type transferHost struct{ d *Daemon }
 
 // Repository implements transfer.Host.
-func (h transferHost) Repository(ctx context.Context, name string) (transfer.Repository, error) {
-	if from, route := h.d.forwardedRoute(name); route != nil {
-		return h.d.forwarder().Open(ctx, from, route)
+func (h transferHost) Repository(ctx context.Context, from, name string) (transfer.Repository, error) {
+	if through, route := h.d.forwardedRoute(name); route != nil {
+		return h.d.forwarder().Open(ctx, through, route)
 	}
 	if _, err := h.d.repositories.folder(name); err != nil {
 		return nil, err
 	}
-	return servedRepo{h.d, name}, nil
+	who, err := peer.ID(from).Key()
+	return servedRepo{d: h.d, name: name, peer: peer.ID(from), who: who}, err
 }
 
 // Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
 func (h transferHost) Allow(ctx context.Context, from, name string, action transfer.Action, branch ref.Name) error {
-	if action == transfer.Write {
-		pusher, err := h.d.identifyPusher(ctx, name, peer.ID(from), transfer.WarrantOf(ctx))
-		if err != nil {
-			return err
-		}
-		from = string(pusher)
-	}
-	who, err := keyOf(ctx, peer.ID(from))
+	who, err := peer.ID(from).Key()
 	if err != nil {
 		return err
 	}
@@ -126,6 +85,10 @@ func (h transferHost) RightsChanged(name string) <-chan struct{} {
 type servedRepo struct {
 	d    *Daemon
 	name string
+
+	peer    peer.ID           // the caller; empty unless the request has come from a peer
+	who     key.Public        // the peer's key
+	warrant *transfer.Warrant // with which the peer's own push can be passed on; may be nil
 }
 
 // withRepo calls fn with a served repository, which stays open during the call, and returns fn's result.
@@ -137,19 +100,19 @@ func withRepo[T any](ctx context.Context, s servedRepo, fn func(*repo.Repo) (T, 
 	return out, err
 }
 
-// asPeer is like withRepo, but the operation log attributes the changes to the connected peer, and records
+// asPeer is like withRepo, but with the rights of the peer. The operation log names the peer, and records
 // args as the command.
 func asPeer[T any](ctx context.Context, s servedRepo, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (out T, err error) {
 		opts, err := s.d.optionsByName(s.name, args...)
 		if err == nil {
-			opts.Who, err = peerName(ctx, r, peerOf(ctx))
+			opts.Who, err = peerName(ctx, r, s.who)
 		}
 		if err != nil {
 			return out, err
 		}
 
-		err = actAs(ctx, r, opts, func(as *repo.Repo) error {
+		err = actAs(ctx, r.For(s.who), opts, func(as *repo.Repo) error {
 			out, err = fn(as)
 			return err
 		})
@@ -178,13 +141,9 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 		s.d.activeMerges.Add(-1)
 	}()
 	began := time.Now()
-	pusher, err := s.d.identifyPusher(ctx, s.name, peerOf(ctx), transfer.WarrantOf(ctx))
-	if err != nil {
-		return out, err
-	}
-	out, err = asPeer(withPeer(ctx, pusher), s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMergeResult, error) {
-		out, err := s.receive(ctx, r, pusher, from, req)
-		if needsOtherDelegate(err) && pusher == peerOf(ctx) {
+	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMergeResult, error) {
+		out, err := s.receive(ctx, r, from, req)
+		if needsOtherDelegate(err) {
 			return s.forwardPush(ctx, r, from, req, err)
 		}
 		return out, err
@@ -192,7 +151,7 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	elapsed := time.Since(began)
 	s.reportPeerRefusal(ctx, req.Branch, err)
 	s.d.metrics.merges.WithLabelValues(outcomeLabel(err)).Observe(elapsed.Seconds())
-	s.d.log.Log(ctx, outcomeLevel(ctx, err), "merge", "peer", string(pusher), "repository", s.name, "branch",
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "merge", "peer", string(s.peer), "repository", s.name, "branch",
 		string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
 		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", errorText(err))
 	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
@@ -203,52 +162,14 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 
 // receive merges a peer's push.
 func (s servedRepo) receive(
-	ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge,
+	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge,
 ) (out repo.RemoteMergeResult, err error) {
-	who, err := pusher.Key()
-	if err != nil {
-		return out, err
-	}
-	refused, err := s.dropForbiddenTags(ctx, r, who, &req)
-	if err != nil {
-		return repo.RemoteMergeResult{}, err
-	}
-	defer func() { out.Refused = append(out.Refused, refused...) }()
 	if m := s.d.networks.await(ctx, s.name); m != nil {
 		out, err = m.receive(ctx, r, from, req)
 	} else {
-		out, err = r.Receive(remote.WithPusher(ctx, who), from, req)
+		out, err = r.Receive(ctx, from, req)
 	}
 	return out, explainNodeError(err)
-}
-
-// dropForbiddenTags removes from a push the new tags that the pusher may not write. A tag's name is checked
-// against the permissions as if it were a branch's name. An erasure's tag is exempt, because
-// remote.Receive has its own rules for erasures.
-func (s servedRepo) dropForbiddenTags(
-	ctx context.Context, r *repo.Repo, who key.Public, req *repo.RemoteMerge,
-) (refused []repo.TagConflict, err error) {
-	here, err := r.Tags(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var may []ref.Tag
-	for _, t := range req.Tags {
-		err := error(nil)
-		if !strings.HasPrefix(string(t.Name), erasure.Prefix) && !slices.ContainsFunc(here, func(h ref.Tag) bool { return h.Name == t.Name }) {
-			err = s.d.allow(ctx, r, Request{who, s.name, transfer.Write, t.Name})
-		}
-		switch {
-		case err == nil:
-			may = append(may, t)
-		case errors.Is(err, transfer.ErrDenied):
-			refused = append(refused, repo.TagConflict{Name: t.Name, Theirs: t.Block})
-		default:
-			return nil, err
-		}
-	}
-	req.Tags = may
-	return refused, nil
 }
 
 // explainNodeError wraps an error from a stopping daemon or a network node in the transfer error that a
@@ -266,12 +187,8 @@ func explainNodeError(err error) error {
 
 // peerName returns the name that the Directory has for a peer's key, or the first digits of the key if it has
 // none.
-func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
-	k, err := id.Key()
-	if err != nil {
-		return "", err
-	}
-	d, err := admin.CurrentDirectory(ctx, r.Inside())
+func peerName(ctx context.Context, r *repo.Repo, k key.Public) (string, error) {
+	d, err := r.Inside().CurrentDirectory(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -304,7 +221,7 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 	})
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs a busy network once
-		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
+		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(s.peer),
 			"repository", s.name, "branch", string(submission.Branch), "error", err.Error())
 	}
 	s.reportPeerRefusal(ctx, submission.Branch, err)
@@ -317,7 +234,7 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		return repo.AsRemote(r).(repo.FileTaker).TakeFiles(ctx, from, branch, files)
 	})
-	s.d.log.Log(ctx, outcomeLevel(ctx, err), "files", "peer", string(peerOf(ctx)), "repository", s.name,
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "files", "peer", string(s.peer), "repository", s.name,
 		"branch", string(branch), "files", len(files), "error", errorText(err))
 	return err
 }
@@ -332,7 +249,7 @@ func (s servedRepo) Govern(ctx context.Context, submission repo.Submission) (out
 		})
 	}
 	err = explainNodeError(err)
-	s.d.log.Log(ctx, outcomeLevel(ctx, err), "directory", "peer", string(peerOf(ctx)), "repository", s.name,
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "directory", "peer", string(s.peer), "repository", s.name,
 		"block", out.Block.Short(), "error", errorText(err))
 	return out, err
 }
@@ -374,7 +291,7 @@ type objectSource struct{ servedRepo }
 
 // Get implements repo.Source.
 func (s objectSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return s.objectsForPeer(ctx, r).Get(ctx, h) })
+	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return s.objectsForPeer(r).Get(ctx, h) })
 }
 
 // Stored implements repo.StoredSource.

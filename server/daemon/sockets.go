@@ -61,7 +61,7 @@ func (d *Daemon) startSockets() error {
 // joinPacks combines the pack files of the open repositories, so that their number stays bounded.
 func (d *Daemon) joinPacks(ctx context.Context) {
 	for _, name := range d.repositories.Open() {
-		joined, err := withRepo(ctx, servedRepo{d, name}, func(r *repo.Repo) (bool, error) {
+		joined, err := withRepo(ctx, servedRepo{d: d, name: name}, func(r *repo.Repo) (bool, error) {
 			return maintenance.JoinPacks(ctx, r.Inside(), maintenance.ManyPacks)
 		})
 		if err != nil && ctx.Err() == nil {

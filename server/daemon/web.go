@@ -139,12 +139,12 @@ type gatewayRepos struct{ d *Daemon }
 func (s gatewayRepos) Names(context.Context) ([]string, error) { return s.d.repositories.Names() }
 
 // Open implements gateway.Repositories.
-func (s gatewayRepos) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+func (s gatewayRepos) Open(ctx context.Context, who object.Identity, name string) (gateway.Repository, func(), error) {
 	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway calls Allow itself
 	if err != nil {
 		return nil, nil, err
 	}
-	return gatewayRepo{r, servedRepo{s.d, name}}, release, nil
+	return gatewayRepo{r.For(who.Key), servedRepo{d: s.d, name: name}}, release, nil
 }
 
 // gatewayRepo implements gateway.Repository. Its submissions take the same path as peers' submissions, and

@@ -33,7 +33,7 @@ func (s *Server) visit(ctx context.Context, at endpoint, fn func(*visit) error) 
 		return httpErrorf(http.StatusServiceUnavailable, "the daemon is stopping")
 	}
 
-	r, release, err := s.opts.Repositories.Open(ctx, at.repository)
+	r, release, err := s.opts.Repositories.Open(ctx, at.who, at.repository)
 	if err != nil {
 		return err
 	}

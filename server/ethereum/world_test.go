@@ -72,7 +72,7 @@ func (w *world) useAs(_ context.Context, who object.Identity, _, _ string, fn fu
 
 func (*world) Names(context.Context) ([]string, error) { return []string{"team/shop"}, nil }
 
-func (w *world) Open(context.Context, string) (gateway.Repository, func(), error) {
+func (w *world) Open(context.Context, object.Identity, string) (gateway.Repository, func(), error) {
 	return w.repo, func() {}, nil
 }
 

@@ -46,9 +46,9 @@ type Access interface {
 type Repositories interface {
 	// Names returns all names, sorted. Access decides which of them a caller sees.
 	Names(ctx context.Context) ([]string, error)
-	// Open returns a repository by its name, or an error that wraps repo.ErrNoRepository. The
-	// gateway calls release when it is done with it.
-	Open(ctx context.Context, name string) (r Repository, release func(), err error)
+	// Open returns a repository as a visitor sees it ([repo.Repo.For]), or an error that wraps
+	// repo.ErrNoRepository. The gateway calls release when it is done with it.
+	Open(ctx context.Context, who object.Identity, name string) (r Repository, release func(), err error)
 }
 
 // Repository is the repository API, plus the methods that need the repository open in this process. repo.Repo

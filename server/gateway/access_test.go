@@ -289,7 +289,7 @@ func TestReportsSayWhoAskedWhat(t *testing.T) {
 // brokenRepos fails to open any repository, with an error that contains a file path.
 type brokenRepos struct{ *world }
 
-func (f brokenRepos) Open(context.Context, string) (Repository, func(), error) {
+func (f brokenRepos) Open(context.Context, object.Identity, string) (Repository, func(), error) {
 	return nil, nil, errBroken
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"aergo/ops/display"
-	"aergo/ops/readers"
 	"aergo/repo/object"
 	"aergo/server/gateway/cors"
 	"aergo/server/gateway/htmlform"
@@ -247,8 +246,6 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 		return answer{}, err
 	}
 	v.who, v.bearer = who, bearer
-	v.ctx = readers.WithCaller(v.ctx, who.Key)
-	v.sendCtx = readers.WithCaller(v.sendCtx, who.Key)
 	if rt.repository {
 		if err := v.open(name); err != nil {
 			return answer{}, err

@@ -18,6 +18,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway/cells"
 	"aergo/server/gateway/txview"
@@ -248,7 +249,7 @@ type statusCounter struct {
 	calls int
 }
 
-func (c *statusCounter) Open(context.Context, string) (Repository, func(), error) {
+func (c *statusCounter) Open(context.Context, object.Identity, string) (Repository, func(), error) {
 	return c, func() {}, nil
 }
 

@@ -64,7 +64,7 @@ func (v *visit) checkVisible(name string) error {
 	if err := v.g.opts.Access.Allow(v.ctx, v.who, name, Read, ""); !errors.Is(err, ErrDenied) {
 		return err
 	}
-	r, release, err := v.g.opts.Repositories.Open(v.ctx, name)
+	r, release, err := v.g.opts.Repositories.Open(v.ctx, v.who, name)
 	if err != nil {
 		return err
 	}

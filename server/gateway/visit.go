@@ -102,7 +102,7 @@ func (v *visit) open(name string) error {
 	if !isRepositoryName(name) {
 		return v.errNoRepository(name)
 	}
-	r, release, err := v.g.opts.Repositories.Open(v.ctx, name)
+	r, release, err := v.g.opts.Repositories.Open(v.ctx, v.who, name)
 	if err != nil && !errors.Is(err, repo.ErrNoRepository) {
 		return err
 	}

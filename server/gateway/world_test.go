@@ -55,7 +55,7 @@ func (w *world) Names(context.Context) ([]string, error) {
 	return names, nil
 }
 
-func (w *world) Open(_ context.Context, name string) (Repository, func(), error) {
+func (w *world) Open(_ context.Context, who object.Identity, name string) (Repository, func(), error) {
 	if name == "broken" {
 		return nil, nil, errBroken
 	}
@@ -63,7 +63,7 @@ func (w *world) Open(_ context.Context, name string) (Repository, func(), error)
 	if !ok {
 		return nil, nil, fmt.Errorf("%s: %w", name, repo.ErrNoRepository)
 	}
-	return r, func() {}, nil
+	return r.For(who.Key), func() {}, nil
 }
 
 func (w *world) Authenticate(_ context.Context, token string) (object.Identity, error) {

@@ -15,7 +15,6 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/net/peer"
-	"aergo/ops/admin"
 	"aergo/ops/archive"
 	"aergo/repo"
 	"aergo/repo/crypt"
@@ -41,7 +40,7 @@ func requireExactly(name string, public key.Public, purpose string) requiredKey 
 // findSigningKey returns the key that signs the blocks of a repository: its owner's, or in a network its
 // delegate's.
 func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey, error) {
-	d, err := admin.CurrentDirectory(ctx, r.Inside())
+	d, err := r.Inside().CurrentDirectory(ctx)
 	if err != nil {
 		return requiredKey{}, err
 	}

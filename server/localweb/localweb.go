@@ -273,7 +273,7 @@ type singleRepository struct{ opts Options }
 
 func (r singleRepository) Names(context.Context) ([]string, error) { return []string{r.opts.Name}, nil }
 
-func (r singleRepository) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+func (r singleRepository) Open(ctx context.Context, who object.Identity, name string) (gateway.Repository, func(), error) {
 	if name != r.opts.Name {
 		return nil, nil, fmt.Errorf("%s: %w", name, repo.ErrNoRepository)
 	}
@@ -281,5 +281,5 @@ func (r singleRepository) Open(ctx context.Context, name string) (gateway.Reposi
 	if err != nil {
 		return nil, nil, err
 	}
-	return open, func() { _ = open.Close() }, nil
+	return open.For(who.Key), func() { _ = open.Close() }, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/problem"
-	"aergo/ops/admin"
+	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -106,12 +106,12 @@ func (s *Service) useAsPerson(ctx context.Context, j job, fn func(*repo.Repo) er
 	}
 
 	return s.host.UseAs(ctx, p.Identity(), j.repository, "schedule", func(r *repo.Repo) error {
-		d, err := admin.CurrentDirectory(ctx, r.Inside())
+		err := r.Inside().Authorize(ctx, access.Write, access.AllBranches)
+		if errors.Is(err, access.ErrNotPermitted) {
+			return refusal
+		}
 		if err != nil {
 			return err
-		}
-		if !d.MayWrite(p.Key, r.Inside().Now()) {
-			return refusal
 		}
 		return fn(r)
 	})

@@ -5,10 +5,9 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/net/transfer"
-	"aergo/ops/admin"
+	"aergo/ops/access"
 	"aergo/ops/rewrite"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -92,11 +91,11 @@ func (s *Service) checkMove(ctx context.Context, who object.Identity, repository
 	if may, err := s.host.MayRead(ctx, who, repository, r); err != nil || !may {
 		return cmp.Or(err, fmt.Errorf("%q: %w", repository, repo.ErrNoRepository))
 	}
-	d, err := admin.CurrentDirectory(ctx, r.Inside())
+	d, err := r.Inside().CurrentDirectory(ctx)
 	switch {
 	case err != nil:
 		return err
-	case d.Permission(who.Key, directory.AnyBranch, r.Inside().Now()) < directory.Admin:
+	case !access.Allows(d, who.Key, access.Administer, access.AllBranches, r.Inside().Now()):
 		return hint.With(fmt.Errorf("%w: %s is not an administrator of %s", repo.ErrNotPermitted, who.Name, repository),
 			"ask one of its administrators, whom aergo directory lists")
 	case d.Network() != nil:

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/branch/approval"
-	"aergo/consensus/directory"
+	"aergo/ops/access"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -40,8 +40,8 @@ func rightsOf(v gateway.Visit, on ref.Name) (rights, error) {
 		return rights{}, nil
 	}
 
-	may := l.Directory.Permission(k, string(on), in.Now())
-	return rights{who.Name, true, may >= directory.Propose, may >= directory.Write, may >= directory.Admin}, nil
+	may := func(action access.Action) bool { return access.Allows(l.Directory, k, action, on, in.Now()) }
+	return rights{who.Name, true, may(access.Propose), may(access.Write), may(access.Administer)}, nil
 }
 
 type listView struct {

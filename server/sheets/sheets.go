@@ -9,7 +9,7 @@ import (
 	"embed"
 	"net/http"
 
-	"aergo/consensus/directory"
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -98,8 +98,7 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 // named branch.
 func mayPropose(v gateway.Visit, name ref.Name) bool {
 	r := v.Repository().Inside()
-	l, err := r.Ledger(v.Context())
-	return err == nil && l.Directory.Permission(v.Who().Key, string(name), r.Now()) == directory.Propose &&
+	return r.Authorize(v.Context(), access.Propose, name) == nil && r.Authorize(v.Context(), access.Write, name) != nil &&
 		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
 }
 

@@ -49,11 +49,11 @@ func (g guests) Allow(ctx context.Context, peer, name string, verb transfer.Acti
 }
 
 // Repository implements transfer.Host.
-func (g guests) Repository(ctx context.Context, name string) (transfer.Repository, error) {
+func (g guests) Repository(ctx context.Context, peer, name string) (transfer.Repository, error) {
 	if r := g.repos[name]; r != nil {
 		return submittable{repo.AsRemote(r), r}, nil
 	}
-	return g.world.Repository(ctx, name)
+	return g.world.Repository(ctx, peer, name)
 }
 
 // submittable is a repository that takes submissions.

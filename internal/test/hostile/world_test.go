@@ -57,7 +57,7 @@ func (w *world) spool(name string) (billy.Filesystem, error) {
 }
 
 // Repository implements transfer.Host.
-func (w *world) Repository(_ context.Context, name string) (transfer.Repository, error) {
+func (w *world) Repository(_ context.Context, _, name string) (transfer.Repository, error) {
 	if lie := w.impostors[name]; lie != nil {
 		return lie, nil
 	}

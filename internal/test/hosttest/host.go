@@ -267,7 +267,7 @@ func (h *Host) Move(ctx context.Context, name, newName string, announce func() e
 // EditBranch implements service.Host.
 func (h *Host) EditBranch(ctx context.Context, who object.Identity, name string, req repo.BranchEdit) (b ref.Branch, err error) {
 	err = h.Use(ctx, name, func(r *repo.Repo) (err error) {
-		b, err = remotebranch.Apply(ctx, r.Inside(), who.Key, req)
+		b, err = remotebranch.Apply(ctx, r.For(who.Key).Inside(), req)
 		return err
 	})
 	return b, err
@@ -321,7 +321,7 @@ func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string
 		if err := h.people.Follower().Sync(ctx, name, r); err != nil {
 			return err
 		}
-		as, err := r.As(ctx, opts)
+		as, err := r.For(who.Key).As(ctx, opts)
 		if err != nil {
 			return err
 		}

@@ -10,7 +10,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/people"
@@ -49,7 +48,7 @@ func (h *Host) Grant(name, subject string, may directory.Permission) {
 // Directory returns a repository's Directory as it is now.
 func (h *Host) Directory(name string) *directory.Directory {
 	h.t.Helper()
-	d, err := admin.CurrentDirectory(h.t.Context(), h.Repository(name).Inside())
+	d, err := h.Repository(name).Inside().CurrentDirectory(h.t.Context())
 	must.Do(h.t, err)
 	return d
 }

@@ -17,9 +17,9 @@ type gatewayHost struct{ h *Host }
 
 func (s gatewayHost) Names(context.Context) ([]string, error) { return s.h.Names() }
 
-func (s gatewayHost) Open(_ context.Context, name string) (gateway.Repository, func(), error) {
+func (s gatewayHost) Open(_ context.Context, who object.Identity, name string) (gateway.Repository, func(), error) {
 	if r := s.h.Repository(name); r != nil {
-		return r, func() {}, nil
+		return r.For(who.Key), func() {}, nil
 	}
 	return nil, nil, repo.ErrNoRepository
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/osfs"
 
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -62,7 +63,7 @@ type command struct {
 func (l *ledgers) measure(folder string, c command) (objects int64, took time.Duration) {
 	l.b.Helper()
 	var reads atomic.Int64
-	options := plumbing.Options{Keys: l.keys, Identity: "ada", Who: "ada", Workers: workers}
+	options := plumbing.Options{Actor: access.LocalUser(), Keys: l.keys, Identity: "ada", Who: "ada", Workers: workers}
 	options.Objects = func(_ *plumbing.Repository, packs billy.Filesystem, opts store.Options) (plumbing.Store, error) {
 		disk, err := store.Open(packs, opts)
 		return countingStore{disk, &reads}, err

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/daemon/service"
@@ -86,7 +85,7 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 // readHeads returns the repository's genesis hash and the current heads of its branches, as
 // outbox.State.Follow needs them.
 func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
-	d, err := admin.CurrentDirectory(ctx, r.Inside())
+	d, err := r.Inside().CurrentDirectory(ctx)
 	if err != nil {
 		return object.Hash{}, nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
-	"aergo/ops/admin"
+	"aergo/ops/access"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway"
@@ -43,8 +43,8 @@ func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin 
 		return nil, false, err
 	}
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		if d, err = admin.CurrentDirectory(v.Context(), r.Inside()); err == nil {
-			isAdmin = d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin
+		if d, err = r.Inside().CurrentDirectory(v.Context()); err == nil {
+			isAdmin = access.Allows(d, v.Who().Key, access.Administer, access.AllBranches, r.Inside().Now())
 		}
 		return err
 	})
