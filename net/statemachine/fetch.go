@@ -94,7 +94,7 @@ func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.T
 		return err
 	}
 	change := directorytree.Diff(at, next)
-	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Partial() == nil, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Capabilities().WholeHistory, Known: func(ctx context.Context, h object.Hash) (bool, error) {
 		progress()
 		return l.Objects.Has(ctx, h)
 	}}

@@ -128,7 +128,7 @@ func (s *Sandbox) process(
 // receive fetches every batch that putRelayed skips, and reports unreadable blocks.
 func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, branches []ref.Branch) error {
 	r := c.Repo
-	if r.Partial() != nil {
+	if !r.Capabilities().WholeHistory {
 		return nil
 	}
 	chain := (&walk.Walker{From: remote.CheckedSource{From: from}}).Chain()

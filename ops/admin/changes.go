@@ -254,7 +254,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 	if err := r.RefreshConfig(); err != nil {
 		return DirectoryChangeResult{}, err
 	}
-	if r.Config().Network {
+	if !r.Capabilities().DecidesAlone {
 		return DirectoryChangeResult{}, plumbing.ErrDelegated
 	}
 	err = r.Update(ctx, "directory", func(c *plumbing.Change) error {

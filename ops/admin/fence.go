@@ -13,7 +13,7 @@ import (
 // block on the branch can cite an older Directory.
 func fenceRevokedSealers(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
 	r := c.Repo
-	if !c.Config.Shared {
+	if !r.Capabilities().ManyUsers {
 		return nil
 	}
 

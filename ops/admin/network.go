@@ -23,7 +23,7 @@ func NetworkFolder(r *plumbing.Repository) (billy.Filesystem, error) {
 
 // IsDelegated reports whether the delegates of a network run the repository. Then only their blocks change
 // its branches, tags and Directory.
-func IsDelegated(r *plumbing.Repository) bool { return r.Config().Network }
+func IsDelegated(r *plumbing.Repository) bool { return !r.Capabilities().DecidesAlone }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.
 func IsDelegatedAt(fs billy.Filesystem) (bool, error) {

@@ -163,7 +163,7 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 		return out, err
 	}
 	n := l.Directory.Network()
-	if n == nil || !r.Config().Network {
+	if n == nil || !r.Capabilities().AwaitsFinality {
 		return out, directory.ErrNoNetwork
 	}
 	protocol, err := ProtocolOf(ctx, l, l.Directory)

@@ -125,7 +125,7 @@ func (j *backupJob) run(ctx context.Context) error {
 		return err
 	}
 	j.to.SetOrigin(j.origin())
-	if j.repo.Config().Network {
+	if j.repo.Capabilities().AwaitsFinality {
 		j.to.MarkAsNode()
 	}
 	packs, err := j.snapshot(ctx)

@@ -16,7 +16,7 @@ import (
 // the branch can move to the source.
 func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, source branch.Block, lacking error) error {
 	l := m.ledger
-	if m.IsPushed || m.Strict || m.DryRun || m.Mode != object.ModeExclude || m.repo.Config().Network {
+	if m.IsPushed || m.Strict || m.DryRun || m.Mode != object.ModeExclude || !m.repo.Capabilities().DecidesAlone {
 		return lacking
 	}
 	head, err := l.Block(ctx, m.target.Head)

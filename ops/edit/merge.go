@@ -325,7 +325,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 
 	// In a network, only the delegates may make a branch's blocks. A merge with approvals also needs a new
 	// block, to carry them.
-	if !m.plan.FastForward || m.Mode != object.ModeExclude || r.Config().Network || len(m.Approvals) > 0 {
+	if !m.plan.FastForward || m.Mode != object.ModeExclude || !r.Capabilities().DecidesAlone || len(m.Approvals) > 0 {
 		return false, nil
 	}
 	if !r.IsFiltered() { // a filtered clone can only fast-forward, and has no changes of its own

@@ -230,7 +230,7 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 // mergeByBaseKeys implements makeBlocks for a merge in which the key columns of some tables have changed. It
 // takes m by value, because it replaces m.plan and m.ledger.
 func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
-	if m.repo.Config().Network {
+	if !m.repo.Capabilities().DecidesAlone {
 		return hint.With(fmt.Errorf("table %s: %w on one side, and both sides changed rows", tables[0].name(), ErrKeyChanged),
 			tables[0].adviseOldKey(m.plan))
 	}

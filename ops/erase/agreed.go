@@ -48,7 +48,7 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return err
 	}
 	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
-	isFullClone := r.Partial() == nil
+	isFullClone := r.Capabilities().WholeHistory
 	if !isCoveredBy(want.Values, got.Values, isFullClone) || !isCoveredBy(want.States, got.States, isFullClone) ||
 		!isCoveredBy(want.Chunks, got.Chunks, isFullClone) || !isCoveredBy(want.Blocks, got.Blocks, isFullClone) {
 		return ErrOther

@@ -76,7 +76,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 		return out, ErrReason
 	}
 	switch {
-	case r.Config().Network && r.Lower == nil:
+	case !r.Capabilities().MovesRefs:
 		return out, fmt.Errorf("erase: %w", plumbing.ErrDelegated)
 	case r.CheckCanExecute() != nil:
 		return out, r.CheckCanExecute()
@@ -90,7 +90,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
 			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
 	}
-	if err == nil && r.Lower == nil {
+	if err == nil && r.Capabilities().Persists {
 		err = out.eraseFromForms(ctx, r, req.Reason, found)
 	}
 	return out, err
@@ -104,7 +104,7 @@ type targetResolver func(context.Context, *plumbing.Repository) (Target, error)
 
 // eraseRow performs a single erasure.
 func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, found Findings, err error) {
-	if r.Lower != nil {
+	if !r.Capabilities().Persists {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
 			found, err = findAndRewrite(ctx, c, resolve)
 			if err != nil {

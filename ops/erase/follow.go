@@ -60,7 +60,7 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 			if err != nil {
 				return nil, err
 			}
-			if len(found.Record.Blocks) == 0 || r.Config().Network { // delegates agree on all blocks, and so on all tags
+			if len(found.Record.Blocks) == 0 || !r.Capabilities().DecidesAlone { // delegates agree on all blocks, and so on all tags
 				continue
 			}
 			signer, err := r.Sealer(ctx, l)

@@ -20,7 +20,7 @@ type Ancestry struct {
 // NewAncestry returns an [Ancestry] for use in one walk over the history. It returns nil if the repository is
 // not run by a network.
 func NewAncestry(ctx context.Context, r *plumbing.Repository) (*Ancestry, error) {
-	if !r.Config().Network {
+	if !r.Capabilities().AwaitsFinality {
 		return nil, nil
 	}
 	l, err := r.Ledger(ctx)

@@ -230,7 +230,7 @@ func (rj *repairJob) findSharedDamage(ctx context.Context, disk plumbing.Store) 
 // files that could not be read.
 func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 	r := rj.repo
-	if r.Config().Network {
+	if !r.Capabilities().DecidesAlone {
 		return nil // the delegates determine the refs
 	}
 	seen := map[string]bool{}
@@ -316,7 +316,7 @@ func (rj *repairJob) fetchMissingObjects(ctx context.Context) error {
 func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 	r := rj.repo
 	branches, err := r.Refs.Branches(ctx)
-	if err != nil || r.Config().Network {
+	if err != nil || !r.Capabilities().DecidesAlone {
 		return err
 	}
 	lost := map[string]object.Hash{}

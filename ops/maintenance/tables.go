@@ -60,7 +60,7 @@ func (rj *repairJob) repairTables(ctx context.Context) error {
 		return err
 	}
 	for _, b := range damaged {
-		if rj.repo.Config().Network {
+		if !rj.repo.Capabilities().DecidesAlone {
 			rj.reportf("branch %s: not repaired, since only delegates can change it; run aergo fsck --repair in a clone, and push", b.branch)
 			continue
 		}

@@ -108,7 +108,7 @@ const (
 // function reports it in blocks.
 func withVerifyProgress(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, ids []object.Hash) (*branch.Ledger, func()) {
 	transactions := uint64(0)
-	if len(ids) <= fewBlocks && r.Partial() == nil {
+	if len(ids) <= fewBlocks && r.Capabilities().WholeHistory {
 		for _, id := range ids {
 			transactions += transactionsIn(ctx, l, id)
 		}

@@ -14,9 +14,7 @@ func (t tip) findCharter(ctx context.Context, r *plumbing.Repository) (*governan
 	if !t.ledger.Directory.MayBeGoverned() {
 		return nil, nil
 	}
-	if r.Lower != nil { // in a turn's sandbox a caller's branch may be checked out instead
-		r = r.Lower.Repository
-	}
+	r = r.Base() // in a turn's sandbox a caller's branch may be checked out instead
 	checkedOut, err := r.Refs.Head(ctx)
 	if err != nil || checkedOut.Branch != t.branch.Name {
 		return nil, plumbing.Ignore(err, ref.ErrNotFound)

@@ -351,7 +351,7 @@ func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 // updateGate reports the batches that are still waiting in q to the pool's admission control, the [Gate]. The
 // caller holds the pool's lock.
 func (p *Pool) updateGate(q *queue) {
-	if q.contents != nil && p.home.Config().Network {
+	if q.contents != nil && p.home.Capabilities().AwaitsFinality {
 		p.gate.recordOpen(q.name, q.contents.Open, p.home.Now())
 	}
 }

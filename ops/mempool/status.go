@@ -181,7 +181,7 @@ func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object
 		settled, hasSealer := p.settled, p.sealers > 0
 		p.mu.Unlock()
 		out, err := currentStatus(ctx, r, name, id)
-		if err != nil || out.Reached(until, r.Config().Network) {
+		if err != nil || out.Reached(until, r.Capabilities().AwaitsFinality) {
 			return out, err
 		}
 		if !hasSealer {
@@ -222,7 +222,7 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 			return err
 		}
 		out, err = at.status(ctx, q.contents, id, batch)
-		if err == nil && out.State == SubmissionSealed && r.Config().Network {
+		if err == nil && out.State == SubmissionSealed && r.Capabilities().AwaitsFinality {
 			err = out.checkFinal(ctx, l, at.branch, *batch)
 		}
 		return err

@@ -163,7 +163,7 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitRe
 		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 	out, err := Of(r).submit(ctx, r, s.Branch, a)
-	if errors.Is(err, store.ErrNotFound) && r.Config().Network && Of(r).awaitMark(ctx, s.Branch, a.Batch.Mark) {
+	if errors.Is(err, store.ErrNotFound) && r.Capabilities().AwaitsFinality && Of(r).awaitMark(ctx, s.Branch, a.Batch.Mark) {
 		out, err = Of(r).submit(ctx, r, s.Branch, a)
 	}
 	if err != nil {

@@ -87,7 +87,7 @@ func (r *Repository) UpdateLocked(ctx context.Context, op string, fn func(c *Cha
 func (r *Repository) commitChange(ctx context.Context, releases, op string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
 	err := r.atomically(ctx, releases, func() error { return c.run(ctx, op, fn) })
-	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.isEmpty() && r.Lower == nil {
+	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.isEmpty() && r.Capabilities().Persists {
 		changed()
 	}
 	return err
@@ -116,7 +116,7 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 // does nothing in a daemon, which joins packs in the background, or in an object store, where it would have
 // to download and upload them.
 func (c *Change) joinPacks(ctx context.Context) {
-	if r := c.Repo; c.committed && r.Lower == nil && !r.Opts.Daemon && r.IsDurableWhenSynced() {
+	if r := c.Repo; c.committed && r.Capabilities().Persists && r.Capabilities().Attended && r.IsDurableWhenSynced() {
 		_ = r.Store.JoinSmall(ctx) // the change is durable, and a failed join loses nothing
 	}
 }
@@ -135,7 +135,7 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.Repo.Partial() != nil {
+	if !c.Repo.Capabilities().WholeHistory {
 		w = partialWriter{w, partialReader{w, c.Repo}}
 	}
 	c.Ledger = l
@@ -292,15 +292,14 @@ func (c *Change) apply(ctx context.Context, op string) error {
 }
 
 // checkDelegated fails with ErrDelegated if the repository is run by delegates and the change needs their
-// agreement: it touches a branch, a tag, the Directory or the heads under NetworkRemote. A repository that is
-// only a layer on top of another (Repository.Lower) is exempt. In any repository, it fails with ErrErasure if
-// the change deletes an erasure tag.
+// agreement: it touches a branch, a tag, the Directory or the heads under NetworkRemote. In any repository,
+// it fails with ErrErasure if the change deletes an erasure tag.
 func (c *Change) checkDelegated() error {
 	if err := c.checkErasureTags(); err != nil {
 		return err
 	}
 	now := c.Repo.Config()
-	if !now.Network || c.Delegated || c.Repo.Lower != nil {
+	if c.Delegated || c.Repo.Capabilities().MovesRefs {
 		return nil
 	}
 	accepted := func(e RefEdit[ref.RemoteBranch]) bool { return NetworkRemote == cmp.Or(e.Old.Remote, e.New.Remote) }
@@ -320,7 +319,8 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 	if err := Ignore(err, oplog.ErrNotFound); err != nil {
 		return nil, err
 	}
-	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: op, Args: r.Opts.Args, Daemon: r.Opts.Daemon}
+	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: op, Args: r.Opts.Args}
+	entry.Daemon = !r.Capabilities().Attended
 	if first := r.firstOperation.Load(); first != 0 && first < entry.N {
 		entry.First = first
 		entry.Command = r.Opts.Command

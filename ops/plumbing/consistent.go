@@ -33,7 +33,7 @@ const (
 // to one point in time. Each call of read must replace the results of the previous call. After
 // Limits.Patience, it accepts the last read even if an operation overlapped it.
 func (r *Repository) ReadConsistent(ctx context.Context, read func() error) error {
-	if r.Lower != nil { // an overlay has a single user
+	if !r.Capabilities().Persists { // an overlay has a single user
 		return read()
 	}
 	limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)

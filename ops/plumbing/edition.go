@@ -130,7 +130,7 @@ func (r *Repository) Outdated(ctx context.Context) (*OutdatedEdition, error) {
 // CheckEditions fails with branch.ErrUpgrade if any of the blocks has a later edition than the repository
 // accepts. It skips unreadable blocks, leaving the error to the code that needs them.
 func (r *Repository) CheckEditions(ctx context.Context, from object.Getter, blocks ...object.Hash) error {
-	if r.Config().Edition == NewEdition && r.Lower == nil {
+	if r.Config().Edition == NewEdition && r.Capabilities().Persists {
 		return nil
 	}
 	l, err := r.Ledger(ctx)
@@ -191,7 +191,7 @@ func (c *Change) enforceEdition(ctx context.Context) error {
 	if c.Config != nil {
 		next = *c.Config
 	}
-	if len(heads) == 0 || next.Edition == NewEdition && r.Lower == nil {
+	if len(heads) == 0 || next.Edition == NewEdition && r.Capabilities().Persists {
 		return nil
 	}
 
@@ -214,7 +214,7 @@ func (c *Change) enforceEdition(ctx context.Context) error {
 		return err
 	case d.Network() == nil:
 		return checkEditions(ctx, chain.Objects, d, max(next.Edition, r.AutomaticEdition()), heads)
-	case !c.Delegated || r.Lower != nil:
+	case !c.Delegated || !r.Capabilities().Persists:
 		return checkEditions(ctx, chain.Objects, d, r.editionFor(d, nil), heads)
 	}
 	next.raiseEdition(r.explicitEdition(d))

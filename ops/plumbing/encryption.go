@@ -26,10 +26,7 @@ var (
 
 // Cipher returns the repository's keys, or nil if it is not encrypted.
 func (r *Repository) Cipher() *crypt.Cipher {
-	if r.Lower != nil {
-		return r.Lower.Cipher()
-	}
-	return crypt.Of(r.FS)
+	return crypt.Of(r.Base().FS)
 }
 
 // LoadCipher reads the key file of a folder. It returns a nil cipher if there is none.

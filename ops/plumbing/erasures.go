@@ -17,13 +17,9 @@ import (
 // ErrErasure is returned for an attempt to delete an erasure tag. The history does not verify without it.
 var ErrErasure = problem.New("repo.erasure", "an erasure cannot be undone")
 
-// Erasures returns the repository's erasures, or nil if it has none. A repository that is a layer on top of
-// another, r.Lower, uses the erasures of r.Lower.
+// Erasures returns the repository's erasures, or nil if it has none.
 func (r *Repository) Erasures() *erasure.Set {
-	if r.Lower != nil {
-		return r.Lower.Erasures()
-	}
-	return r.erased.Load()
+	return r.Base().erased.Load()
 }
 
 // SetErasures makes the object store follow the erasures in s: a read of an erased object returns the object
@@ -96,7 +92,7 @@ func (r *Repository) RefreshErasures(ctx context.Context) bool {
 	r.storeMu.Lock()
 	opened := r.Store != nil
 	r.storeMu.Unlock()
-	if !opened || r.Lower != nil {
+	if !opened || !r.Capabilities().Persists {
 		return false
 	}
 

@@ -21,7 +21,7 @@ const NetworkRemote ref.Name = "network"
 // newest block that they have accepted.
 func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (branch.Block, error) {
 	final, err := l.Block(ctx, b.Head)
-	if err != nil || !r.Config().Network {
+	if err != nil || !r.Capabilities().AwaitsFinality {
 		return final, err
 	}
 	seen, err := r.Refs.RemoteBranch(ctx, NetworkRemote, b.Name)

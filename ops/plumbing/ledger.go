@@ -137,7 +137,7 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 		Executed:    &r.executed,
 		Erased:      r.Erasures,
 	}
-	if r.Config().Network {
+	if r.Capabilities().AwaitsFinality {
 		r.nodeCache.CompareAndSwap(nil, state.NewCache(l.Objects, networkCacheBytes))
 		l.Nodes = r.nodeCache.Load().Over(l.Objects)
 	}
@@ -170,13 +170,10 @@ func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
 	return Shared(r, func(opener *Repository) *runtimes { return newRuntimes(opener, opener.indexes()) }).of(edition)
 }
 
-// indexes returns the table indexes that contracts can use, or nil. A repository that is layered over another
-// repository (r.Lower) has the same states, and so uses the lower repository's indexes.
+// indexes returns the table indexes that contracts can use, or nil.
 func (r *Repository) indexes() vm.Indexes {
-	switch {
-	case r.Lower != nil:
-		return r.Lower.indexes()
-	case r.opener.Opts.Indexes == nil:
+	r = r.Base()
+	if r.opener.Opts.Indexes == nil {
 		return nil
 	}
 	return r.opener.Opts.Indexes(r.opener)
@@ -239,8 +236,8 @@ func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Sig
 	name := r.Config().Owner
 	r.storeMu.Unlock()
 	s, err := r.Signer(ctx, name)
-	if errors.Is(err, key.ErrNoKey) && r.Lower != nil {
-		s, err = r.Lower.Signer(ctx, name) // a delegate also signs blocks on behalf of other callers
+	if errors.Is(err, key.ErrNoKey) && !r.Capabilities().Persists {
+		s, err = r.Base().Signer(ctx, name) // a delegate also signs blocks on behalf of other callers
 	}
 	if err != nil {
 		return branch.Signer{}, fmt.Errorf("owner's key: %w", err)

@@ -21,8 +21,5 @@ type Offloader interface {
 
 // Offloader returns the offloader with which the repository was opened, or nil.
 func (r *Repository) Offloader() Offloader {
-	if r.Lower != nil {
-		return r.Lower.Offloader()
-	}
-	return r.opener.Opts.Offloader
+	return r.Base().opener.Opts.Offloader
 }

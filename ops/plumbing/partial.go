@@ -138,10 +138,7 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 // Partial returns the restrictions of a partial clone, or nil for a complete repository. The caller must not
 // modify the result. An overlay shares the objects of its base, and so their restrictions.
 func (r *Repository) Partial() *Partial {
-	if r.Lower != nil {
-		return r.Lower.Partial()
-	}
-	return r.config.Load().Partial
+	return r.Base().config.Load().Partial
 }
 
 // IsPruned reports whether the repository has dropped old history; see Change.Prune.
@@ -296,7 +293,7 @@ func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	if maps.Equal(boundary, c.Repo.Partial().BoundarySet()) {
 		return nil
 	}
-	if c.Repo.Lower != nil {
+	if !c.Repo.Capabilities().Persists {
 		c.baseBoundary = boundary
 		return nil
 	}

@@ -172,7 +172,7 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 	run := func(store bool) error {
 		known, _ := r.publications()
 		edit, err := plan(known)
-		if err != nil || len(edit.add)+len(edit.remove) == 0 || r.Config().Network || r.Lower != nil {
+		if err != nil || len(edit.add)+len(edit.remove) == 0 || !r.Capabilities().DecidesAlone {
 			return err // delegates never drop a block
 		}
 		needsLock = !store

@@ -11,10 +11,9 @@ import (
 var ErrQuota = problem.New("repo.quota", "storage quota exceeded")
 
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
-// again. A repository that is an overlay on another (Lower is set) has no quota, since the delegates decide
-// which blocks are stored.
+// again. An overlay has no quota, since the delegates decide which blocks are stored.
 func (r *Repository) CheckQuota(moreBytes int64) error {
-	if check := r.opener.Opts.CheckQuota; check != nil && r.Lower == nil {
+	if check := r.opener.Opts.CheckQuota; check != nil && r.Capabilities().Persists {
 		return check(moreBytes)
 	}
 	return nil

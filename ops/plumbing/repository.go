@@ -70,7 +70,7 @@ type sharedState struct {
 	closed  bool
 	packs   store.Options
 
-	Lower *overlayBase // nil unless the repository is an overlay
+	lower *overlayBase // nil unless the repository is an overlay
 }
 
 // Open opens the repository in fs, and rolls back an interrupted operation if there is one. It reads only the

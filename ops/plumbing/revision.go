@@ -310,7 +310,7 @@ func (r *Repository) checkNotAmbiguous(ctx context.Context, name ref.Name, named
 		return err
 	}
 
-	if len(text) < minReservedPrefix && !r.Opts.Daemon {
+	if len(text) < minReservedPrefix && r.Capabilities().Attended {
 		r.Opts.Note(fmt.Sprintf("%s is taken as a branch or tag; for the commit whose hash begins so, write %s", name, found[0].Short()))
 		return nil
 	}

@@ -84,7 +84,7 @@ func (c *Change) CheckPublished(ctx context.Context) error {
 func (c *Change) checkPublished(ctx context.Context, op string) (drops bool, err error) {
 	r := c.Repo
 	hasOldHead := func(e RefEdit[ref.Branch]) bool { return !e.Old.Head.IsZero() }
-	if c.Force || c.Delegated || r.Lower != nil || len(c.undone) == 0 && !slices.ContainsFunc(c.Branches, hasOldHead) {
+	if c.Force || c.Delegated || !r.Capabilities().Persists || len(c.undone) == 0 && !slices.ContainsFunc(c.Branches, hasOldHead) {
 		return false, nil
 	}
 	g, err := c.newRewindGuard(ctx, op)

@@ -77,7 +77,7 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 				return fmt.Errorf("%s: uncommitted changes of %s: %w", describeOperations(undone), ch.Name, err)
 			}
 		}
-		if r.Config().Network {
+		if !r.Capabilities().DecidesAlone {
 			return nil // checkDelegated refuses with a better explanation
 		}
 		return c.checkNoPush(ctx, undone)

@@ -94,7 +94,7 @@ func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
 // checkNoDaemon refuses to undo the work of a daemon, which has acknowledged that work to its clients.
 func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
 	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Daemon })
-	if i < 0 || r.Config().Network {
+	if i < 0 || !r.Capabilities().DecidesAlone {
 		return nil // in a network, checkDelegated has a better explanation
 	}
 	err := fmt.Errorf("operation %d (%s) %w: it was made by a daemon", entries[i].N, entries[i].Verb, ErrCannotUndo)

@@ -42,7 +42,7 @@ func NewVanishedFinder(r *Repository) *VanishedFinder { return &VanishedFinder{r
 func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []VanishedFile, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
-		if v.seen[c.Name] || kind != "branches" && kind != "tags" || v.repo.Config().Network {
+		if v.seen[c.Name] || kind != "branches" && kind != "tags" || !v.repo.Capabilities().DecidesAlone {
 			continue
 		}
 		v.seen[c.Name] = true
@@ -97,7 +97,7 @@ const recentOperations = 64
 
 // CheckVanished fails with ErrVanished if a branch, tag or pool that a recent operation wrote is missing.
 func (r *Repository) CheckVanished(ctx context.Context) error {
-	if r.Lower != nil {
+	if !r.Capabilities().Persists {
 		return nil
 	}
 	// Use ReadConsistent, because an operation that is still running removes files before its entry is in the

@@ -268,9 +268,7 @@ func (a *acceptJob) deleteSourceBranch(ctx context.Context, p *proposalState) er
 	if err != nil || other != 0 {
 		return err
 	}
-	if r.Lower != nil { // pending changes are in the node's folder, not in the overlay
-		r = r.Lower.Repository
-	}
+	r = r.Base() // pending changes are in the node's folder, not in the overlay
 
 	head, err := r.Refs.Head(ctx)
 	if err != nil || head.Branch == p.From {

@@ -91,7 +91,7 @@ func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 // which leaves the check to the repository that merges. A pruned repository is an exception, since it keeps
 // the history that the merge needs.
 func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
-	if o.repo.Partial() != nil && !o.repo.IsPruned() {
+	if !o.repo.Capabilities().MergeBases {
 		return nil
 	}
 	l := o.ledger

@@ -65,7 +65,7 @@ func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.
 // CallerKey returns the key of the handle's actor. Unattended work has the zero key, which reads no private
 // file.
 func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
-	if r.Opts.Actor != access.LocalUser() || r.Opts.Daemon {
+	if r.Opts.Actor != access.LocalUser() || !r.Capabilities().Attended {
 		who, _ := r.Opts.Actor.Key()
 		return who, nil
 	}
@@ -78,7 +78,7 @@ func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) 
 func NodeKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
 	d, err := r.CurrentDirectory(ctx)
 	switch {
-	case err != nil || r.Config().Shared:
+	case err != nil || r.Capabilities().ManyUsers:
 		return key.Public{}, err
 	case d.Network() == nil:
 		return d.Owner.Key, nil

@@ -86,7 +86,7 @@ func checkSupported(ctx context.Context, r *plumbing.Repository) error {
 		return err
 	case !editions.Of(l.Edition).PrivateFiles:
 		return hint.With(fmt.Errorf("%w: private files need edition %d", branch.ErrUpgrade, editions.Edition3), "run aergo upgrade")
-	case r.Config().Shared:
+	case r.Capabilities().ManyUsers:
 		return hint.With(fmt.Errorf("%w: everybody can read the files of a shared folder", ErrInvalid),
 			"store the file in your own clone, and let its readers fetch it from there with aergo file get --from")
 	}

@@ -24,7 +24,7 @@ var ErrWaits = problem.New("remote.waits", "the push was not merged into branch"
 // authorizePush checks a push against the rights of r's actor, even if the push needs no merge and therefore
 // no seal. It removes the tags that the actor may not write from req, and returns them.
 func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
-	if r.Config().Shared && r.Opts.Actor == access.LocalUser() {
+	if r.Capabilities().ManyUsers && r.Opts.Actor == access.LocalUser() {
 		r, err = admitToSharedFolder(ctx, r, req.Branch)
 	} else {
 		err = r.Authorize(ctx, access.Push, req.Branch)

@@ -33,7 +33,7 @@ func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, head
 		}
 
 		ahead := branch.CheckTime(b, now)
-		if ahead == nil || b.Branch.IsZero() && !r.Config().Network {
+		if ahead == nil || b.Branch.IsZero() && r.Capabilities().DecidesAlone {
 			continue
 		}
 		if taken, err := wasAccepted(ctx, r, rc.Ledger, b); err != nil || !taken {

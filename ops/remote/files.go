@@ -219,15 +219,6 @@ func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.
 	return err
 }
 
-// baseRepository returns the repository on which r is layered, following r.Lower to the bottom. It returns r
-// itself if r is not layered on another repository.
-func baseRepository(r *plumbing.Repository) *plumbing.Repository {
-	for r.Lower != nil {
-		r = r.Lower.Repository
-	}
-	return r
-}
-
 // FetchPushedFiles fetches the file contents that a pushed head refers to, and sends them to the other
 // delegates. It runs before the delegate's turn to produce the block that merges the head, because no other
 // work can proceed during a turn.
@@ -282,12 +273,12 @@ func (rc *Receiver) CheckFiles(ctx context.Context, r *plumbing.Repository) erro
 	for _, ref := range rc.unavailable {
 		delete(rc.files, ref)
 	}
-	if deferPrivate(ctx, baseRepository(r), rc.files) != nil { // no fault of the blocks, so look again later
-		if err := blobstore.SetIncomplete(baseRepository(r), true); err != nil {
+	if deferPrivate(ctx, r.Base(), rc.files) != nil { // no fault of the blocks, so look again later
+		if err := blobstore.SetIncomplete(r.Base(), true); err != nil {
 			return err
 		}
 	}
-	absent, err := blobstore.FindAbsent(baseRepository(r), rc.files)
+	absent, err := blobstore.FindAbsent(r.Base(), rc.files)
 	if err == nil && len(absent) > 0 {
 		return &AbsentFilesError{absent}
 	}
@@ -299,7 +290,7 @@ func (rc *Receiver) CheckFiles(ctx context.Context, r *plumbing.Repository) erro
 func (rc *Receiver) DeferFiles(ctx context.Context, r *plumbing.Repository) error {
 	err := rc.CheckFiles(ctx, r)
 	if absent := new(AbsentFilesError); errors.As(err, &absent) {
-		err = blobstore.Defer(baseRepository(r), absent.Files)
+		err = blobstore.Defer(r.Base(), absent.Files)
 	}
 	return err
 }
@@ -344,7 +335,7 @@ func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
 // keepsAllFiles reports whether r stores the files of all tables, rather than a selection.
 func keepsAllFiles(r *plumbing.Repository) bool {
-	return baseRepository(r).Config().Files == "" && !r.IsFiltered()
+	return r.Base().Config().Files == "" && !r.IsFiltered()
 }
 
 // fetchNewFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
@@ -363,7 +354,7 @@ func fetchNewFiles(
 	if err != nil || len(files) == 0 {
 		return nil, nil, err
 	}
-	missing, _, err = fetchContents(ctx, baseRepository(r), from, files)
+	missing, _, err = fetchContents(ctx, r.Base(), from, files)
 	return files, missing, err
 }
 
@@ -374,7 +365,7 @@ func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	if err != nil || len(missing) == 0 {
 		return false, err
 	}
-	return true, blobstore.SetIncomplete(baseRepository(r), true)
+	return true, blobstore.SetIncomplete(r.Base(), true)
 }
 
 // requireFiles fetches the contents of the stored files that a push adds (see fetchNewFiles), and fails if
@@ -387,7 +378,7 @@ func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 	if len(missing) > 0 {
 		return hint.With(missingError(missing), "run aergo fetch ADDRESS with a repository that has the content, then push again")
 	}
-	return blobstore.Spread(ctx, baseRepository(r), files)
+	return blobstore.Spread(ctx, r.Base(), files)
 }
 
 // missingError returns the error for file contents that the other side lacks too.
@@ -400,7 +391,7 @@ func missingError(missing []object.FileRef) error {
 // clone, in a clone of only some files, or after an incomplete transfer.
 func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source) error {
 	c := r.Config()
-	if c.Files == plumbing.NoFiles || c.Files == "" && r.Partial() == nil && !blobstore.IsIncomplete(r) {
+	if c.Files == plumbing.NoFiles || c.Files == "" && r.Capabilities().WholeHistory && !blobstore.IsIncomplete(r) {
 		return nil
 	}
 	_, err := CompleteFiles(ctx, r, from)
@@ -412,7 +403,7 @@ func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from excha
 func completeFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (missing int, err error) {
 	files = blobstore.WithDeferred(r, files)
 	left, private, err := fetchContents(ctx, r, from, files)
-	if r.Config().Network {
+	if r.Capabilities().OwesContents {
 		left = append(left, private...)
 	}
 	if err == nil && len(left) == 0 {

@@ -63,9 +63,7 @@ func receiveFrom(
 // cleans that underlying repository, whose refs decide which objects are retained. The caller must hold the
 // lock.
 func cleanReceived(ctx context.Context, r *plumbing.Repository) error {
-	if r.Lower != nil {
-		return cleanReceived(ctx, r.Lower.Repository)
-	}
+	r = r.Base()
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}

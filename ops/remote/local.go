@@ -77,8 +77,8 @@ func (l localRemote) NoteLink(ctx context.Context, name ref.Name) (exchange.Role
 	if err != nil {
 		return 0, err
 	}
-	config := l.repo.Config()
-	if !config.Network && !config.Shared && ledger.Directory.Upstream != nil && len(config.Remotes) > 0 {
+	can := l.repo.Capabilities()
+	if can.DecidesAlone && !can.ManyUsers && ledger.Directory.Upstream != nil && len(l.repo.Config().Remotes) > 0 {
 		return exchange.RoleClone, nil
 	}
 
@@ -86,7 +86,7 @@ func (l localRemote) NoteLink(ctx context.Context, name ref.Name) (exchange.Role
 	if err == nil {
 		err = l.repo.MarkLinked(ctx, b)
 	}
-	if config.Shared {
+	if can.ManyUsers {
 		return exchange.RoleShared, err
 	}
 	return exchange.RoleOrigin, err
@@ -202,7 +202,7 @@ func (o localSource) packs(ctx context.Context, fromBytes int64) (store.FrameRea
 		return nil, err
 	}
 	packs := o.repo.Store
-	if o.repo.Partial() != nil {
+	if !o.repo.Capabilities().WholeHistory {
 		return nil, nil
 	}
 	if stored, err := packs.StoredBytes(); err != nil || stored < fromBytes {

@@ -90,7 +90,7 @@ func fetchContents(
 // A file counts as present once its head is stored, so after a cancelled transfer or a crash the node accepts
 // the file's block without asking for the content. It must therefore call deferPrivate for each block too.
 func deferPrivate(ctx context.Context, r *plumbing.Repository, files blobstore.Set) error {
-	if !r.Config().Network {
+	if !r.Capabilities().OwesContents {
 		return nil
 	}
 	lacking, err := blobstore.FindLackingPrivate(ctx, r, files, readers.NodeGate(ctx, r))

@@ -243,7 +243,7 @@ func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(finalities) == 0 && since == 0 && !r.Config().Network {
+	if len(finalities) == 0 && since == 0 && !r.Capabilities().AwaitsFinality {
 		return signRefs(ctx, r)
 	}
 	if len(finalities) == 0 {

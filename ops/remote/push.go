@@ -29,7 +29,7 @@ import (
 // this repository if that is partial, and the remote otherwise.
 func lackingPushError(r *plumbing.Repository, err error) error {
 	switch {
-	case r.Partial() == nil:
+	case r.Capabilities().WholeHistory:
 		return hint.With(fmt.Errorf("remote: %w: %w", plumbing.ErrRemotePartial, err),
 			"the remote lacks history that the merge needs; run aergo pull to merge here first, then push again")
 	case r.IsFiltered() && errors.Is(err, plumbing.ErrLeftOut):

@@ -30,7 +30,7 @@ import (
 func Receive(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge,
 ) (out exchange.RemoteMergeResult, err error) {
-	if r.Config().Network && r.Lower == nil {
+	if !r.Capabilities().MovesRefs {
 		return out, hint.With(fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated),
 			"aergo network status lists the addresses; set one with aergo remote add NAME ADDRESS")
 	}
@@ -48,7 +48,7 @@ func Receive(
 
 	var left []exchange.TagConflict
 	switch {
-	case r.Lower != nil: // a network erases only by agreement, on a delegate's proposal
+	case !r.Capabilities().Persists: // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
 	case access.Authorize(own.Directory, r.Opts.Actor, access.Administer, access.AllBranches, r.Now) != nil:
 		if req.Tags, left, err = withoutIndependentErasures(ctx, r, own, from, req); err != nil {
@@ -91,7 +91,7 @@ const maxPushAttempts = 3
 func receiveWithFiles(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash, fn func(*plumbing.Change, *Receiver) error,
 ) error {
-	if r.Lower != nil { // for an overlay, FetchPushedFiles has already run
+	if !r.Capabilities().Persists { // for an overlay, FetchPushedFiles has already run
 		return receiveFrom(ctx, r, from, "push", fn)
 	}
 
@@ -135,7 +135,7 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 	if err := rc.CheckTimes(ctx, r, append(blocksOf(req.Tags), req.Head)...); err != nil {
 		return err
 	}
-	if r.Lower != nil || keepsAllFiles(r) {
+	if !r.Capabilities().Persists || keepsAllFiles(r) {
 		if err := rc.CheckFiles(ctx, r); err != nil {
 			return err
 		}
@@ -242,7 +242,7 @@ func mergeReceived(
 	target := out.Branch
 	var err error
 	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}
-	mergeReq.KeepsEmpty = out.Created && r.Config().Network // an empty commit may pay for the branch; see requestMerge
+	mergeReq.KeepsEmpty = out.Created && !r.Capabilities().DecidesAlone // an empty commit may pay for the branch; see requestMerge
 	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq, true)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)

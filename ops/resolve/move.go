@@ -373,7 +373,7 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 		by := described[i].Ours.By
 		// For the block at a shallow clone's boundary, the state is known but the transactions are not.
 		// Guessing which transaction wrote a foreign key could leave that key pointing at the wrong row.
-		if by == nil || by.Transaction == (exchange.TxID{}) && m.change.Repo.Partial() != nil {
+		if by == nil || by.Transaction == (exchange.TxID{}) && !m.change.Repo.Capabilities().WholeHistory {
 			return nil, fmt.Errorf("cannot tell who wrote %s of %s, and so which row it refers to: %w",
 				described[i].Field, rowName(described[i].Table, described[i].Key), plumbing.ErrBeyond)
 		}

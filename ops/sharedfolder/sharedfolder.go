@@ -67,7 +67,7 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 	case l.Directory.Network() != nil:
 		return hint.With(fmt.Errorf("%w: it is run by a network", ErrUnfit),
 			"others can clone it from a daemon; give them access with aergo directory add NAME --key KEY --grant write")
-	case r.Partial() != nil:
+	case !r.Capabilities().WholeHistory:
 		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit),
 			"share a full clone; aergo fetch --unshallow completes a shallow one")
 	case !editions.Of(l.Edition).WritersSeal:

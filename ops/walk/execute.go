@@ -20,9 +20,7 @@ type executionLock struct{ sem chan struct{} }
 // any data of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a block is
 // not valid.
 func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
-	if r.Lower != nil {
-		return EnsureExecuted(ctx, r.Lower.Repository)
-	}
+	r = r.Base()
 	if u, err := r.Unexecuted(); err != nil || u == nil {
 		return err
 	}

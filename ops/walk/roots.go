@@ -97,7 +97,7 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 			return err
 		}
 		for _, ch := range entry.Refs {
-			if IsBranchDeletion(ch) && r.HasQuota() && (r.Partial() == nil || r.IsPruned()) {
+			if IsBranchDeletion(ch) && r.HasQuota() && r.Capabilities().MergeBases {
 				deleted[ch.Name] = true
 			}
 			if deleted[ch.Name] {

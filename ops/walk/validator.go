@@ -51,8 +51,8 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 		v.Ledger = withNodeCache(l)
 	}
 	var err error
-	if r.Lower != nil {
-		v.heads, err = r.Lower.Heads(ctx, l)
+	if !r.Capabilities().Persists {
+		v.heads, err = r.OverlayHeads(ctx, l)
 		v.tips = slices.Clone(v.heads)
 		return v, err
 	}

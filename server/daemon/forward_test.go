@@ -84,7 +84,7 @@ func TestANodeWithoutASeatPassesPushesOn(t *testing.T) {
 		"too long ago":       {l.ids["side"], transfer.Warrant{Key: pusher, Directory: network.Directory, UntilMillis: 1}},
 		"another repository": {l.ids["side"], transfer.Warrant{Key: pusher, Directory: home.Directory, UntilMillis: never}},
 	} {
-		_, err := l.daemons["d0"].identifyPusher(t.Context(), "stock", c.from, &c.warrant)
+		_, _, err := servedRepo{d: l.daemons["d0"], name: "stock", peer: c.from}.TakeWarrant(t.Context(), &c.warrant)
 		if !errors.Is(err, transfer.ErrDenied) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

@@ -90,7 +90,7 @@ func (s *Server) createDevBranch(ctx context.Context) error {
 	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
 
 	err := s.visit(ctx, at, func(v *visit) error {
-		if v.repo.Inside().Config().Network {
+		if !v.repo.Inside().Capabilities().DecidesAlone {
 			return problem.WithHint("run aergo clone, and use the clone for development",
 				fmt.Errorf("%w: a network's commits cannot be reverted", repo.ErrNotPermitted))
 		}

@@ -140,7 +140,7 @@ func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error
 	defer v.changes.raise()
 
 	// The client is waiting, so seal the block now, unless more transactions are about to join it.
-	if r := v.repo.Inside(); !r.Config().Network && (v.isDeveloper || v.waiting.Load() == 0) {
+	if r := v.repo.Inside(); !r.Capabilities().AwaitsFinality && (v.isDeveloper || v.waiting.Load() == 0) {
 		if _, err := mempool.SealSubmissions(v.ctx, r, v.branch); err != nil && v.ctx.Err() == nil {
 			return accepted, err
 		}

@@ -33,7 +33,7 @@ func Part(ask InfoFunc) gateway.Part {
 
 func isDelegated(v gateway.Visit) bool {
 	r := v.Repository()
-	return r != nil && r.Inside().Config().Network
+	return r != nil && !r.Inside().Capabilities().DecidesAlone
 }
 
 // visibleInfo returns the network's status without the branches and error details that the caller may not

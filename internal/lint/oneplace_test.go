@@ -1,0 +1,51 @@
+package lint
+
+import (
+	"go/ast"
+	"go/types"
+	"regexp"
+	"slices"
+	"testing"
+)
+
+// eachOperationExpr calls fn for each expression in the layers that serve requests, without their tests.
+func eachOperationExpr(t *testing.T, fn func(s *source, e ast.Expr)) {
+	for _, s := range sources(t) {
+		if s.isTest() || !isIn(s.folder(), "ops", "sql", "net", "worktree", "server", "cmd") {
+			continue
+		}
+		for n := range ast.Preorder(s.file) {
+			if e, ok := n.(ast.Expr); ok {
+				fn(s, e)
+			}
+		}
+	}
+}
+
+func TestOnlyAccessReadsPermissions(t *testing.T) {
+	lookups := []string{"Permission", "MayAct", "MayRead", "MayWrite", "MayPush"}
+	// Methods of the same names take a context or a repository's name first; those of a Directory take a key.
+	notAKey := regexp.MustCompile(`(ctx|Context\(\)|^name)$`)
+	eachOperationExpr(t, func(s *source, e ast.Expr) {
+		call, ok := e.(*ast.CallExpr)
+		if !ok || len(call.Args) < 2 || s.folder() == "ops/access" {
+			return
+		}
+		method, ok := call.Fun.(*ast.SelectorExpr)
+		if ok && slices.Contains(lookups, method.Sel.Name) && !notAKey.MatchString(types.ExprString(call.Args[0])) {
+			t.Errorf("%s calls %s; use access.Authorize", s.path, types.ExprString(method))
+		}
+	})
+}
+
+func TestOperationsAskForCapabilities(t *testing.T) {
+	kind := regexp.MustCompile(`\.(Config\(\)\.(Network|Shared)|Opts\.Daemon|Partial\(\) [!=]= nil)$`)
+	eachOperationExpr(t, func(s *source, e ast.Expr) {
+		switch e.(type) {
+		case *ast.SelectorExpr, *ast.BinaryExpr:
+			if text := types.ExprString(e); kind.MatchString(text) && s.path != "ops/plumbing/capabilities.go" {
+				t.Errorf("%s tests %s; use Repository.Capabilities", s.path, text)
+			}
+		}
+	})
+}
