@@ -9,7 +9,6 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
-	"aergo/ops/founding"
 	"aergo/repo/object"
 )
 
@@ -60,7 +59,7 @@ func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
 
 // ChangeDirectory makes a new block of the Directory that applies the changes in req.
 func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error) {
-	return founding.ChangeDirectory(ctx, r.in, req)
+	return admin.ChangeDirectoryAndFound(ctx, r.in, req)
 }
 
 // MayRead returns nil if the holder of a key may read the repository.
@@ -108,7 +107,7 @@ func NewTicket(lineage object.Hash, name string, signer consensus.Signer, addres
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them.
 func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChangeResult, error) {
-	return founding.FoundNetwork(ctx, r.in, req)
+	return admin.FoundNetwork(ctx, r.in, req)
 }
 
 // SignDirectory signs a change on top of the newest known Directory, without applying it. The result is to be

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/proposal"
+	"aergo/ops/prover"
 	"aergo/ops/remote"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
@@ -135,7 +136,7 @@ type Administrator interface {
 }
 
 // ProofRequest asks for the proof of a row, of a range of rows or of a call.
-type ProofRequest = remote.ProofRequest
+type ProofRequest = prover.ProofRequest
 
 // Prover makes proofs that others can verify without a repository.
 type Prover interface {

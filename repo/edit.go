@@ -6,6 +6,7 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/ops/importer"
+	"aergo/ops/refedit"
 	"aergo/repo/ref"
 	"aergo/table"
 	"aergo/table/execution"
@@ -27,7 +28,7 @@ type (
 	// MergeRequest has the settings of a merge.
 	MergeRequest = edit.MergeRequest
 	// Checkout is the result of a checkout.
-	Checkout = edit.Checkout
+	Checkout = refedit.Checkout
 	// CallResult is the result of a call.
 	CallResult = edit.CallResult
 	// Event is an event that a contract has emitted.
@@ -59,7 +60,7 @@ const (
 	TrackedTableField = importer.TrackedTableField
 
 	// Previous is the name that Checkout accepts for the previously checked-out branch or tag.
-	Previous = edit.Previous
+	Previous = refedit.Previous
 )
 
 var (
@@ -70,9 +71,9 @@ var (
 	// ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
 	ErrConflict = edit.ErrConflict
 	// ErrUnmerged says that deleting a branch would lose blocks, transactions or submissions.
-	ErrUnmerged = edit.ErrUnmerged
+	ErrUnmerged = refedit.ErrUnmerged
 	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
-	ErrCurrent = edit.ErrCurrent
+	ErrCurrent = refedit.ErrCurrent
 	// ErrRefused says that a transaction cannot be applied to the present rows.
 	ErrRefused = edit.ErrRefused
 )
@@ -99,42 +100,42 @@ func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error)
 
 // Branches returns all branches, sorted by name, and the name of the checked-out branch.
 func (r *Repo) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
-	return edit.Branches(ctx, r.in)
+	return refedit.Branches(ctx, r.in)
 }
 
 // CreateBranch creates a branch that starts at the revision at, or at the checked-out head if at is empty.
 func (r *Repo) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
-	return edit.CreateBranch(ctx, r.in, name, at)
+	return refedit.CreateBranch(ctx, r.in, name, at)
 }
 
 // DeleteBranch deletes a branch.
 func (r *Repo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
-	return edit.DeleteBranch(ctx, r.in, name, force)
+	return refedit.DeleteBranch(ctx, r.in, name, force)
 }
 
 // Tags returns all tags, sorted by name.
 func (r *Repo) Tags(ctx context.Context) ([]ref.Tag, error) {
-	return edit.Tags(ctx, r.in)
+	return refedit.Tags(ctx, r.in)
 }
 
 // CreateTag tags the block that a revision names, with a record signed by the caller's identity.
 func (r *Repo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
-	return edit.CreateTag(ctx, r.in, name, at, message)
+	return refedit.CreateTag(ctx, r.in, name, at, message)
 }
 
 // DeleteTag deletes a tag.
 func (r *Repo) DeleteTag(ctx context.Context, name ref.Name) (ref.Tag, error) {
-	return edit.DeleteTag(ctx, r.in, name)
+	return refedit.DeleteTag(ctx, r.in, name)
 }
 
 // Checkout checks out a branch or, for reading only, a tag.
 func (r *Repo) Checkout(ctx context.Context, name ref.Name) (Checkout, error) {
-	return edit.CheckOut(ctx, r.in, name)
+	return refedit.CheckOut(ctx, r.in, name)
 }
 
 // CheckoutNew makes a branch and checks it out.
 func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Checkout, error) {
-	return edit.CheckoutNew(ctx, r.in, name, at)
+	return refedit.CheckoutNew(ctx, r.in, name, at)
 }
 
 // Apply adds pending transactions to the checked out branch.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/admin"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/repo/object"
 )
@@ -13,7 +13,7 @@ type (
 	// Offer holds the terms on which the author of a batch pays a network for it.
 	Offer = object.Offer
 	// Usage is the amount of a network's resources that a change consumes.
-	Usage = fees.Usage
+	Usage = governance.Usage
 	// PriceRequest asks for the fee of a batch.
 	PriceRequest = admin.PriceRequest
 	// Price is the fee that a batch would cost now.
@@ -22,9 +22,9 @@ type (
 
 // Errors with which a network that charges fees refuses a batch.
 var (
-	ErrFunds    = fees.ErrFunds    // the payer has less than the fee
-	ErrLimit    = fees.ErrLimit    // a batch needs more than its Offer allows
-	ErrUnsigned = fees.ErrUnsigned // nobody has signed for the fee
+	ErrFunds    = governance.ErrFunds    // the payer has less than the fee
+	ErrLimit    = governance.ErrFeeLimit // a batch needs more than its Offer allows
+	ErrUnsigned = governance.ErrUnsigned // nobody has signed for the fee
 )
 
 // Price returns the fee that a network would charge for a batch now. It changes nothing.

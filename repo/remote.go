@@ -10,7 +10,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/maintenance"
 	"aergo/ops/remote"
-	"aergo/ops/remotebranch"
+	"aergo/ops/sharing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -143,7 +143,7 @@ func OpenRemoteDirectory(ctx context.Context, scratch billy.Filesystem, opts Opt
 // EditRemoteBranch deletes or renames a branch of a remote. It returns the branch that was deleted, or the
 // branch under its new name.
 func (r *Repo) EditRemoteBranch(ctx context.Context, remoteName string, req BranchEdit) (ref.Branch, error) {
-	return remotebranch.Edit(ctx, r.in, remoteName, req)
+	return sharing.EditBranch(ctx, r.in, remoteName, req)
 }
 
 // Deepen fetches older history into a shallow clone, along with the remote's new blocks.

@@ -9,15 +9,16 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/access"
+	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
 	"aergo/ops/display"
 	"aergo/ops/finality"
-	"aergo/ops/founding"
 	"aergo/ops/index"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
+	"aergo/ops/prover"
 	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/ops/rewrite"
@@ -40,7 +41,7 @@ type Repo struct {
 
 type (
 	fileService     = remote.Files
-	proofService    = remote.Proofs
+	proofService    = prover.Proofs
 	proposalService = proposal.Service
 )
 
@@ -48,7 +49,7 @@ type (
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // create the mempool now, so that Close shuts it down
 	return &Repo{
-		in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in),
+		in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), prover.ProofsOf(in), proposal.Of(in),
 	}
 }
 
@@ -176,8 +177,8 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error)
 }
 
 // InitFrom is like Init, but takes the new ledger's initial settings from a founding file.
-func InitFrom(ctx context.Context, fs billy.Filesystem, opts Options, req founding.LedgerRequest) (*Repo, error) {
-	return wrap(founding.Init(ctx, fs, opts.plumbingOptions(), req))
+func InitFrom(ctx context.Context, fs billy.Filesystem, opts Options, req admin.LedgerRequest) (*Repo, error) {
+	return wrap(admin.InitFromFile(ctx, fs, opts.plumbingOptions(), req))
 }
 
 // Clone copies another repository into an empty folder, and gives the copy a Directory of its own.

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"aergo/branch"
-	"aergo/ops/edit"
 	"aergo/ops/rewrite"
 )
 
@@ -15,9 +14,9 @@ type (
 	// RestoreResult describes the outcome of Restore.
 	RestoreResult = rewrite.RestoreResult
 	// RevertResult describes the outcome of RevertUnchanged.
-	RevertResult = edit.RevertResult
+	RevertResult = rewrite.RevertResult
 	// SkippedTx is a transaction that a revert has left alone.
-	SkippedTx = edit.SkippedTx
+	SkippedTx = rewrite.SkippedTx
 	// ResetRequest moves the checked out branch back.
 	ResetRequest = rewrite.ResetRequest
 	// ResetResult describes the outcome of a Reset.

@@ -14,9 +14,9 @@ const clockTick = 3 * time.Second
 
 // sighting records the [Stamp] with which a file matched its stored copy. Times are in Unix nanoseconds.
 //
-// A second save within one tick of the disk's clock may have the same stamp. So a stamp stands for the content
-// only once the content has been compared after that tick. The disk's clock may be far from ours, but the
-// tick had begun when we first saw the stamp.
+// A second save within one tick of the disk's clock may have the same stamp. So a stamp stands for the
+// content only once the content has been compared after that tick. The disk's clock may be far from ours, but
+// the tick had begun when we first saw the stamp.
 type sighting struct {
 	Bytes     int64 `json:"bytes"`
 	Time      int64 `json:"time"`

@@ -7,6 +7,7 @@ import (
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
+	"aergo/cmd/aergo/hostcmd"
 	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/maintenancecmd"
 	"aergo/cmd/aergo/merges"
@@ -15,7 +16,6 @@ import (
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/web"
-	"aergo/cmd/aergo/workers"
 	"aergo/ops/backup"
 	"aergo/server/agent"
 	"aergo/server/audit"
@@ -32,7 +32,6 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/encryptioncmd"
-	"aergo/cmd/aergo/hooks"
 	"aergo/cmd/aergo/peoplecmd"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/sheet"
@@ -82,7 +81,7 @@ func shapes() map[string]any {
 		"hooks, hooks list, hooks add, hooks remove, hooks test, hooks redeliver": &outbox.HookJSON{},
 		"link, link add, link set, link follow, link resume, link remove":         &ledgers.LinkJSON{},
 		"quote":              &ledgers.QuotedJSON{},
-		"hooks watch":        &hooks.WatchJSON{},
+		"hooks watch":        &hostcmd.WatchJSON{},
 		"search":             &tables.FoundJSON{},
 		"ls":                 &shape.Table{},
 		"export to a file":   &tables.ExportedJSON{},
@@ -129,7 +128,7 @@ func shapes() map[string]any {
 		"push":                                &merges.PushedJSON{},
 		"sql --serve":                         &sqlcommand.ServeJSON{},
 		"web":                                 &web.ReadyJSON{},
-		"worker":                              &workers.ReadyJSON{},
+		"worker":                              &hostcmd.WorkerReadyJSON{},
 		"drafts":                              &sheet.Draft{},
 		"drafts commit":                       &sheet.CommitResult{},
 		"drafts drop":                         &drafts.DroppedJSON{},

@@ -15,8 +15,8 @@ import (
 // RootSheet is the sheet name for rows that are directly in the document's root.
 const RootSheet = "."
 
-// hiddenKey duplicates hiddenkey.Column, the generated key that files do not show. Package keyless imports this
-// package, so it cannot be imported here.
+// hiddenKey duplicates hiddenkey.Column, the generated key that files do not show. Package keyless imports
+// this package, so it cannot be imported here.
 const hiddenKey = "aergo_row"
 
 // knownColumns returns the columns that a tracked file in the working directory is known to have. They count

@@ -3,7 +3,7 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"aergo/ops/health"
+	"aergo/ops/admin"
 )
 
 // Collector returns a Prometheus collector for the metrics of networks. samples returns the latest sample of
@@ -20,7 +20,7 @@ func (collector) Describe(chan<- *prometheus.Desc) {}
 func (c collector) Collect(to chan<- prometheus.Metric) {
 	for name, s := range c() {
 		e := emitter{to: to, repository: name}
-		e.verdict(health.Of(s.Info))
+		e.verdict(admin.HealthOf(s.Info))
 		if s.Info.Running {
 			e.chain(s)
 			e.queue(s)
@@ -35,9 +35,9 @@ type emitter struct {
 	repository string
 }
 
-func (e emitter) verdict(v health.Verdict) {
+func (e emitter) verdict(v admin.Health) {
 	e.gauge("healthy", "1 if submissions to this node can become final, else 0.", boolToFloat(v.Green()))
-	for _, state := range health.States() {
+	for _, state := range admin.HealthStates() {
 		e.gauge("state", "1 for the network's current state, else 0.", boolToFloat(v.State == state), "state", string(state))
 	}
 }

@@ -1,5 +1,5 @@
 // Package monitor watches the network node that a daemon runs. It collects the facts from which package
-// ops/health judges the network's health, logs each change of that verdict, limits how much work the mempool
+// ops/admin judges the network's health, logs each change of that verdict, limits how much work the mempool
 // accepts, and exports metrics for Prometheus.
 //
 // It does not evaluate health itself, and has no influence on consensus.
@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"aergo/net/replica"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/repo"
 )
 
@@ -40,7 +39,7 @@ type Monitor struct {
 type Sample struct {
 	Info          repo.NetworkInfo
 	Flow          mempool.Flow
-	Stages        []pipeline.Reading
+	Stages        []mempool.MeterReading
 	Inputs, Tasks int // the queue lengths of the node's loop and of its worker
 }
 
@@ -99,7 +98,7 @@ func (m *Monitor) Fail(err error) {
 
 	m.failure = err.Error()
 	m.latest = Sample{Info: repo.NetworkInfo{Failure: m.failure}}
-	m.verdicts.logChanges(health.Of(m.latest.Info))
+	m.verdicts.logChanges(admin.HealthOf(m.latest.Info))
 }
 
 // Latest returns the most recent sample, without waiting for the node. The caller must not modify its slices.
@@ -165,7 +164,7 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	s.Info.Failure = m.failure
 	m.latest = s
 
-	v := health.Of(s.Info)
+	v := admin.HealthOf(s.Info)
 	w.isReporting = w.isReporting || settled || v.Green() && len(v.Warnings) == 0
 
 	halt := ""
@@ -178,11 +177,11 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 }
 
 // haltReason tells clients why the node takes no submissions. It is empty if the node takes them.
-func haltReason(v health.Verdict) string {
+func haltReason(v admin.Health) string {
 	switch {
 	case v.Green():
 		return ""
-	case v.State == health.Forked:
+	case v.State == admin.Forked:
 		return "this node may be on a fork, and has paused submissions"
 	}
 	return "the network cannot make commits final (" + string(v.State) + ")"

@@ -17,8 +17,8 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/net/replica"
-	"aergo/ops/health"
-	"aergo/ops/pipeline"
+	"aergo/ops/admin"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 )
@@ -113,7 +113,7 @@ func TestEachChangeIsLoggedOnce(t *testing.T) {
 	}}))}
 
 	for _, there := range []string{"bcd", "bc", "bc", "b", "b", "bd", "bcd", "bcd"} {
-		j.logChanges(health.Of(network(there)))
+		j.logChanges(admin.HealthOf(network(there)))
 	}
 
 	want := `level=WARN msg="network warning" code=absent delegate=d
@@ -157,11 +157,11 @@ func TestWindowFollowsTheWayToFinality(t *testing.T) {
 
 func TestANodeThatFailsIsRed(t *testing.T) {
 	m := New(slog.New(slog.DiscardHandler))
-	before := health.Of(m.Latest().Info)
+	before := admin.HealthOf(m.Latest().Info)
 	m.Fail(os.ErrPermission)
 
-	if v := health.Of(m.Latest().Info); before.State != health.Joining ||
-		v.State != health.Stopped || !strings.Contains(v.Summary, "permission denied") {
+	if v := admin.HealthOf(m.Latest().Info); before.State != admin.Joining ||
+		v.State != admin.Stopped || !strings.Contains(v.Summary, "permission denied") {
 		t.Errorf("%+v, and then %+v", before, v)
 	}
 }
@@ -169,7 +169,7 @@ func TestANodeThatFailsIsRed(t *testing.T) {
 // The manual must document every metric, and the alert rules must refer only to metrics that exist.
 func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	sample := Sample{Info: network("b"), Stages: new(pipeline.Meter).Read()}
+	sample := Sample{Info: network("b"), Stages: new(mempool.Meter).Read()}
 	registry.MustRegister(Collector(func() map[string]Sample { return map[string]Sample{"one": sample, "other": sample} }))
 	families, err := registry.Gather()
 	must.Do(t, err)

@@ -4,18 +4,18 @@ import (
 	"log/slog"
 	"slices"
 
-	"aergo/ops/health"
+	"aergo/ops/admin"
 )
 
 // verdictLog logs the differences between successive health verdicts: each problem once when it begins, and
 // once when it ends.
 type verdictLog struct {
 	log            *slog.Logger
-	unhealthyState health.State // empty while the network is healthy
-	warnings       []health.Warning
+	unhealthyState admin.HealthState // empty while the network is healthy
+	warnings       []admin.Warning
 }
 
-func (j *verdictLog) logChanges(v health.Verdict) {
+func (j *verdictLog) logChanges(v admin.Health) {
 	for _, w := range v.Warnings {
 		if !containsWarning(j.warnings, w) {
 			j.log.Warn("network warning", "code", w.Code, "delegate", w.Delegate, "what", w.Text)
@@ -24,7 +24,7 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 
 	// A stopped or joining node knows nothing about the other nodes. So if a warning about another node has
 	// disappeared, that does not mean that the other node has recovered.
-	if v.State != health.Stopped && v.State != health.Joining {
+	if v.State != admin.Stopped && v.State != admin.Joining {
 		for _, w := range j.warnings {
 			if !containsWarning(v.Warnings, w) {
 				j.log.Info("network warning cleared", "code", w.Code, "delegate", w.Delegate)
@@ -45,8 +45,8 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 
 // containsWarning reports whether w is among all. It ignores the text, which may have changed, except for
 // governance warnings, which differ only in their text.
-func containsWarning(all []health.Warning, w health.Warning) bool {
-	return slices.ContainsFunc(all, func(other health.Warning) bool {
-		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != health.Governance || other.Text == w.Text)
+func containsWarning(all []admin.Warning, w admin.Warning) bool {
+	return slices.ContainsFunc(all, func(other admin.Warning) bool {
+		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != admin.DescribeGovernance || other.Text == w.Text)
 	})
 }

@@ -13,7 +13,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/net/replica"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -80,7 +79,7 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 		}
 	}
 
-	out := Sample{Flow: w.gate.Flow(), Stages: pipeline.Of(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
+	out := Sample{Flow: w.gate.Flow(), Stages: mempool.MeterOf(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
 	n, s := &out.Info, &w.status
 	if !w.running {
 		n.Joining = true

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"aergo/ops/admin"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/repo"
 )
@@ -39,7 +38,7 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 			}
 			// If the check fails for any other reason, this change has raced with another change, and the
 			// loop will sign it again.
-			if err := n.checkChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || fees.IsRefusal(err) {
+			if err := n.checkChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || governance.IsFeeRefusal(err) {
 				return repo.DirectoryChangeResult{}, err
 			}
 			signed = append(signed, s)

@@ -14,7 +14,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -125,7 +125,7 @@ func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 // must eventually lose their seats.
 func TestLongPublicNetworkLosesAThird(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
-		file, err := founding.Load("", "public", func(string) string { return "" })
+		file, err := admin.LoadFoundingFile("", "public", func(string) string { return "" })
 		must.Do(t, err)
 		w := newWorldFrom(t, file, directory.DPoS, 10)
 		for _, name := range w.names {

@@ -24,7 +24,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -96,7 +96,7 @@ func newWorldWithEngine(t testing.TB, engine string, n int, more ...directory.Ch
 
 // newWorldFrom is like newWorldWithEngine, but also installs the contracts and the governor of a founding
 // file, which may be nil.
-func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more ...directory.Change) *world {
+func newWorldFrom(t testing.TB, file *admin.FoundingFile, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
 	w := &world{t: t, nodes: map[peer.ID]*member{}, rng: random.New(t)}
 	for i := range n {
@@ -109,7 +109,7 @@ func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more 
 	if file == nil {
 		r, err = repo.Init(t.Context(), first, w.options("d0"))
 	} else {
-		r, err = repo.InitFrom(t.Context(), first, w.options("d0"), founding.LedgerRequest{File: file})
+		r, err = repo.InitFrom(t.Context(), first, w.options("d0"), admin.LedgerRequest{File: file})
 	}
 	must.Do(t, err)
 	repotest.Put(t, r, "first", "n", 1)

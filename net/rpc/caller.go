@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/ops/archive"
+	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
@@ -133,7 +133,7 @@ func (c Caller) OpenPath(typed string, options func(path string) repo.Options) (
 
 // openAt opens the repository at path. A backup or a bundle is opened read-only.
 func openAt(path string, opts repo.Options) (*repo.Repo, error) {
-	archived, err := archive.OpenPath(path)
+	archived, err := backup.OpenPath(path)
 	if err != nil {
 		return nil, err
 	}

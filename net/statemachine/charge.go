@@ -11,7 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directorytree"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -31,7 +31,7 @@ import (
 
 // measureTurn returns a [meter] that lists the chargeable changes, such as batches and tags, that have been
 // made so far in the delegate's current turn to make a block.
-func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments []payment) (*meter, error) {
+func (s *Sandbox) measureTurn(ctx context.Context, tariff *governance.Tariff, payments []payment) (*meter, error) {
 	now, err := s.current(ctx)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments
 // an error if a payer cannot afford the fees that they owe so far in the delegate's current turn to make a
 // block.
 func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository, after *directorytree.Tree) error {
-	tariff, err := fees.At(ctx, s.home, s.at)
+	tariff, err := governance.TariffAt(ctx, s.home, s.at)
 	if err != nil || tariff == nil {
 		return err
 	}
@@ -114,25 +114,25 @@ func (m *meter) newAccounts(ctx context.Context) (*accounts, error) {
 
 // record adds the fees of items, whose batches are now included in the delegate's block, to their payers'
 // debts, and marks these batches as seen.
-func (a *accounts) record(items []fees.Item) {
+func (a *accounts) record(items []governance.BillItem) {
 	for _, it := range items {
-		a.owed[it.Payer] = fees.Add(a.owed[it.Payer], it.Fee)
+		a.owed[it.Payer] = governance.AddAmounts(a.owed[it.Payer], it.Fee)
 		a.seen[it.Batch] = true
 	}
 }
 
-// checkFunds fails with fees.ErrFunds if a payer has less than amount.
+// checkFunds fails with governance.ErrFunds if a payer has less than amount.
 func (a *accounts) checkFunds(ctx context.Context, payer string, amount uint64) error {
 	funds, err := a.tariff.FundsIn(ctx, a.state, nil, payer)
 	if err == nil && funds < amount {
-		err = fees.NewFundsError(payer, amount, funds)
+		err = governance.NewFundsError(payer, amount, funds)
 	}
 	return err
 }
 
 // checkItems returns a *mempool.RetryError for the batches whose authors cannot pay for them on top of the
 // amounts that they already owe. Funds go to earlier batches first.
-func (a *accounts) checkItems(ctx context.Context, items []fees.Item) error {
+func (a *accounts) checkItems(ctx context.Context, items []governance.BillItem) error {
 	refusals, left := map[object.Hash]error{}, map[string]uint64{}
 	for _, it := range items {
 		funds, known := left[it.Payer]
@@ -145,7 +145,7 @@ func (a *accounts) checkItems(ctx context.Context, items []fees.Item) error {
 		}
 
 		if it.Fee > funds {
-			refusals[it.Batch] = fees.NewFundsError(it.Payer, it.Fee, funds)
+			refusals[it.Batch] = governance.NewFundsError(it.Payer, it.Fee, funds)
 		} else {
 			funds -= it.Fee
 		}
@@ -163,26 +163,26 @@ func retryWithout(refusals map[object.Hash]error) error {
 	return &mempool.RetryError{Refusals: refusals}
 }
 
-// measureSubmissions returns a [fees.Item], the usage to charge for, for each submitted batch in the block b.
-// The batches' transactions are read from objects. The error is a *mempool.RetryError if some batches exceed
-// their fee limits, or are already known to the network.
+// measureSubmissions returns a [governance.BillItem], the usage to charge for, for each submitted batch in
+// the block b. The batches' transactions are read from objects. The error is a *mempool.RetryError if some
+// batches exceed their fee limits, or are already known to the network.
 func (m *meter) measureSubmissions(
 	ctx context.Context, objects object.Getter, b *newBlock, receipts *object.Receipts,
-) ([]fees.Item, error) {
+) ([]governance.BillItem, error) {
 	entries, err := m.readEntries(ctx, b, receipts)
 	if err != nil {
 		return nil, err
 	}
 
 	chunks := mempool.ChunksOver(m.repo, objects)
-	items, refusals := make([]fees.Item, len(entries)), map[object.Hash]error{}
+	items, refusals := make([]governance.BillItem, len(entries)), map[object.Hash]error{}
 	for i, e := range entries {
 		if !e.IsNew {
-			refusals[e.Batch.ID] = fees.ErrKnown
+			refusals[e.Batch.ID] = governance.ErrKnown
 			continue
 		}
-		items[i], err = m.tariff.MeasureItem(ctx, chunks, e.Entry)
-		if errors.Is(err, fees.ErrLimit) {
+		items[i], err = m.tariff.MeasureItem(ctx, chunks, e.UsageEntry)
+		if errors.Is(err, governance.ErrFeeLimit) {
 			refusals[e.Batch.ID] = err
 		} else if err != nil {
 			return nil, err
@@ -192,7 +192,7 @@ func (m *meter) measureSubmissions(
 }
 
 // measureDraft is like measureSubmissions, for the submissions in d, which x has executed.
-func (m *meter) measureDraft(ctx context.Context, d *mempool.Draft, x *branch.Executor) ([]fees.Item, error) {
+func (m *meter) measureDraft(ctx context.Context, d *mempool.Draft, x *branch.Executor) ([]governance.BillItem, error) {
 	batches := make(map[object.Hash]branch.Batch, len(d.Spans)+1)
 	for _, s := range slices.Concat(d.Opening, d.Spans) {
 		batches[s.Batch.ID] = s.Batch
@@ -208,7 +208,7 @@ func (m *meter) measureDraft(ctx context.Context, d *mempool.Draft, x *branch.Ex
 // batches whose fees cannot be paid out of the block.
 type sideFrame struct {
 	*accounts
-	lastItems []fees.Item // the fee items of the last attempt to close the block
+	lastItems []governance.BillItem // the fee items of the last attempt to close the block
 }
 
 // Open implements mempool.Frame.
@@ -225,7 +225,7 @@ func (f *sideFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Execu
 // sealWithFees makes blocks from the waiting submissions and from the changes to the Directory, in a network
 // with fees. The block with the network's own transactions (the system block) is made last, because it
 // records the payment of the other blocks' fees.
-func (s *Sandbox) sealWithFees(ctx context.Context, tariff *fees.Tariff, changes []repo.Submission, within time.Duration) error {
+func (s *Sandbox) sealWithFees(ctx context.Context, tariff *governance.Tariff, changes []repo.Submission, within time.Duration) error {
 	open, err := s.waitingBatches(ctx, tariff.Charter, tariff)
 	if err != nil {
 		return err
@@ -311,7 +311,7 @@ func (a *accounts) checkDirectoryBlock(ctx context.Context, id object.Hash) erro
 
 // sealSystemBlock makes the last block that a delegate adds to the default branch during its turn. The block
 // holds the submissions to that branch, and the network's own calls that charge the fees for the whole turn.
-func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open []*branch.AcceptedBatch, budget uint64) (err error) {
+func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *governance.Tariff, open []*branch.AcceptedBatch, budget uint64) (err error) {
 	m, err := s.measureTurn(ctx, tariff, s.payments)
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governa
 
 func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tree) (*governance.Charter, error) {
 	governed, _ := t.Branch(t.Default)
-	return governance.At(ctx, r, t.Service, governed.Head)
+	return governance.CharterAt(ctx, r, t.Service, governed.Head)
 }
 
 // Enact puts into effect an amendment that is due according to the Directory in s. It returns the resulting

@@ -10,7 +10,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
 	"aergo/repo/object"
@@ -86,7 +85,7 @@ func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head ob
 // PrefetchProposal takes no lock, and neither verifies nor stores the objects. It calls progress repeatedly
 // while objects arrive.
 func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.Tree, from exchange.Source, progress func()) error {
-	defer pipeline.Of(m.Inside()).Begin(pipeline.Fetch)()
+	defer mempool.MeterOf(m.Inside()).Begin(mempool.StageFetch)()
 
 	r := m.Inside()
 	l, err := r.Ledger(ctx)
@@ -94,7 +93,8 @@ func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.T
 		return err
 	}
 	change := directorytree.Diff(at, next)
-	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Capabilities().WholeHistory, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+	isWhole := r.Capabilities().WholeHistory
+	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: isWhole, Known: func(ctx context.Context, h object.Hash) (bool, error) {
 		progress()
 		return l.Objects.Has(ctx, h)
 	}}

@@ -10,7 +10,6 @@ import (
 	"aergo/ops/edit"
 	redact "aergo/ops/erase"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -29,7 +28,7 @@ import (
 //
 // Values that the final tree has erased are gone when FinalizeBlock returns.
 func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) (err error) {
-	defer pipeline.Of(m.Inside()).Begin(pipeline.Commit)()
+	defer mempool.MeterOf(m.Inside()).Begin(mempool.StageCommit)()
 
 	r := m.Inside()
 	defer func() {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/repo/state"
@@ -43,7 +42,7 @@ func (f *systemFrame) Open(ctx context.Context, d *mempool.Draft) (spans []branc
 			items = append(items, it)
 		}
 	}
-	return f.putCalls(ctx, d, before, append(fees.MakeBill(items).Opening(), f.due...), encodePayments(f.payments))
+	return f.putCalls(ctx, d, before, append(governance.MakeBill(items).Opening(), f.due...), encodePayments(f.payments))
 }
 
 // Close implements mempool.Frame.
@@ -59,7 +58,7 @@ func (f *systemFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Exe
 		submitted[i].IsInSystemBlock = true
 	}
 
-	bill := fees.MakeBill(slices.Concat(f.meter.items, submitted))
+	bill := governance.MakeBill(slices.Concat(f.meter.items, submitted))
 	if len(bill.Held) > 0 {
 		bill.ReadOpening(x.Entries()[0].Runs)
 	}
@@ -84,12 +83,14 @@ func (f *systemFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Exe
 // checkFunds finds the payers who lack the funds, in the given state, for one of groups, so that the governor
 // contract has refused that group of fees. It returns a *mempool.RetryError for the submissions of these
 // payers.
-func (f *systemFrame) checkFunds(ctx context.Context, in state.Tree, groups []fees.Group, submitted []fees.Item, isLate bool) error {
+func (f *systemFrame) checkFunds(
+	ctx context.Context, in state.Tree, groups []governance.BillGroup, submitted []governance.BillItem, isLate bool,
+) error {
 	short, err := f.meter.tariff.FindShortfalls(ctx, in, groups)
 	if err != nil {
 		return err
 	}
-	refusals, err := fees.ChooseRefusals(short, submitted, isLate)
+	refusals, err := governance.ChooseRefusals(short, submitted, isLate)
 	if err != nil {
 		return err // cannot happen: the funds for the turn's other blocks were checked in this state
 	}

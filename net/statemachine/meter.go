@@ -10,7 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
 	"aergo/repo/key"
@@ -33,10 +33,10 @@ import (
 //     without a payer.
 type meter struct {
 	*transition
-	tariff *fees.Tariff
+	tariff *governance.Tariff
 	payers map[object.Hash]key.Public // from the payments, by subject
 
-	items    []fees.Item
+	items    []governance.BillItem
 	seen     map[object.Hash]bool   // batches and blocks that the turn has brought so far
 	overhead map[object.Hash]int    // by branch ID, the index in items of its first overhead
 	founding map[object.Hash]uint64 // by block ID, the size of a founding block that joins the merge on it
@@ -48,9 +48,10 @@ const refBytes = 128
 
 // measure returns a [meter] that lists the fees for a delegate's change to the branches, tags and Directory.
 // t.check must have accepted the change. system is the block that holds the network's own contract calls in
-// this change, or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
+// this change, or nil. The error wraps governance.ErrFeeLimit or directorytree.ErrInvalid if the change
+// breaks a rule.
 func (t *transition) measure(
-	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
+	ctx context.Context, tariff *governance.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
 ) (*meter, error) {
 	m := &meter{
 		transition: t, tariff: tariff, founding: map[object.Hash]uint64{},
@@ -178,10 +179,10 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 	hasOverhead := !isPlain && !b.Branch.IsZero()
 
 	first, chunks := len(m.items), mempool.ChunksOver(m.repo, m.ledger.Objects)
-	var overhead fees.Usage
+	var overhead governance.Usage
 	for _, e := range entries {
 		m.seen[e.Batch.ID] = true
-		usage, err := fees.Measure(ctx, chunks, e.Entry)
+		usage, err := governance.MeasureUsage(ctx, chunks, e.UsageEntry)
 		if err != nil {
 			return err
 		}
@@ -204,7 +205,7 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 	return m.addOverhead(ctx, b, overhead, first)
 }
 
-func (m *meter) addBatch(b branch.Batch, usage fees.Usage) error {
+func (m *meter) addBatch(b branch.Batch, usage governance.Usage) error {
 	it, err := m.tariff.NewItem(b)
 	it.Usage = usage
 	m.items = append(m.items, it)
@@ -213,7 +214,7 @@ func (m *meter) addBatch(b branch.Batch, usage fees.Usage) error {
 
 // blockEntry combines all of a block's [object.Entry] values that list transactions of the same batch.
 type blockEntry struct {
-	fees.Entry
+	governance.UsageEntry
 	isMerged bool // the batch comes from the source of a merge
 }
 
@@ -246,7 +247,7 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 
 		if _, found := indexOf[batch.ID]; !found {
 			indexOf[batch.ID] = len(entries)
-			entries = append(entries, blockEntry{Entry: fees.Entry{Batch: batch}, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
+			entries = append(entries, blockEntry{UsageEntry: governance.UsageEntry{Batch: batch}, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
 			batches = append(batches, batch)
 		}
 
@@ -276,7 +277,7 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 
 // findExemptions returns the data that decides which batches in a block of the Directory are free of fees. It
 // returns nil for a block of a branch.
-func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*fees.Exemptions, error) {
+func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*governance.Exemptions, error) {
 	if !b.Branch.IsZero() {
 		return nil, nil
 	}
@@ -286,7 +287,7 @@ func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*fees.Exemptio
 		return nil, err
 	}
 	d, err := l.DirectoryAt(ctx, b.Parent)
-	return &fees.Exemptions{
+	return &governance.Exemptions{
 		Directory: d, Runtime: l.Runtime, TimeMillis: b.TimeMillis,
 		Before: branch.NewOverlay(ctx, l.Runtime, l.State(parent)), After: branch.NewOverlay(ctx, l.Runtime, l.State(b.Block)),
 	}, err
@@ -316,7 +317,7 @@ func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
 
 // addOverhead charges the costs of a block that no batch author pays. first is the index in m.items of the
 // block's first charge, and usage is the part of these costs that comes from the block's batches.
-func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, first int) error {
+func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage governance.Usage, first int) error {
 	own, err := m.blockBytes(ctx, b.Block)
 	if err != nil {
 		return err
@@ -325,7 +326,7 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	if err != nil {
 		return err
 	}
-	usage.Add(fees.Usage{Sent: own + pushed + m.founding[b.Parent]})
+	usage.Add(governance.Usage{Sent: own + pushed + m.founding[b.Parent]})
 
 	_, hasPayment := m.payers[b.ID]
 	if !hasPayment && m.isFoundedForMerge(b) {
@@ -349,7 +350,7 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	}
 	if at < first {
 		at = len(m.items)
-		m.items = append(m.items, fees.Item{Payer: payer})
+		m.items = append(m.items, governance.BillItem{Payer: payer})
 	}
 	m.items[at].Usage.Add(usage)
 	m.noteOverhead(b, at)
@@ -374,13 +375,13 @@ func (m *meter) noteOverhead(b *newBlock, item int) {
 
 // addSubject adds a fee item for subject, the hash of a block, branch or tag, and returns the item's index.
 // The payer is the signer of a payment for subject, or else the delegate.
-func (m *meter) addSubject(subject object.Hash, usage fees.Usage) int {
+func (m *meter) addSubject(subject object.Hash, usage governance.Usage) int {
 	payer, hasPayment := m.payers[subject]
 	if !hasPayment {
 		payer = m.producer
 		m.unsigned = append(m.unsigned, subject)
 	}
-	m.items = append(m.items, fees.Item{Payer: m.tariff.PayerOf(payer), Usage: usage})
+	m.items = append(m.items, governance.BillItem{Payer: m.tariff.PayerOf(payer), Usage: usage})
 	return len(m.items) - 1
 }
 
@@ -390,13 +391,13 @@ func (m *meter) blockBytes(ctx context.Context, b branch.Block) (uint64, error) 
 	if err != nil {
 		return 0, err
 	}
-	size := fees.SignedBytes(b.Header.Encode()) + uint64(len(body.Encode()))
+	size := governance.SignedBytes(b.Header.Encode()) + uint64(len(body.Encode()))
 	for _, id := range body.Orders {
 		order, err := m.ledger.Objects.Get(ctx, id)
 		if err != nil {
 			return 0, err
 		}
-		size += fees.SignedBytes(order)
+		size += governance.SignedBytes(order)
 	}
 	return size, nil
 }
@@ -462,20 +463,20 @@ func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error
 			if err != nil {
 				return err
 			}
-			usage.Add(fees.Usage{Sent: fees.SignedBytes(data)})
+			usage.Add(governance.Usage{Sent: governance.SignedBytes(data)})
 			signer = record.Tagger.Key
 		}
 
 		if signer == m.producer {
 			m.addSubject(object.Sum([]byte(tag.Name)), usage)
 		} else {
-			m.items = append(m.items, fees.Item{Payer: m.tariff.PayerOf(signer), Usage: usage})
+			m.items = append(m.items, governance.BillItem{Payer: m.tariff.PayerOf(signer), Usage: usage})
 		}
 	}
 	return nil
 }
 
-func refUsage(name ref.Name) fees.Usage {
+func refUsage(name ref.Name) governance.Usage {
 	size := uint64(len(name)) + refBytes
-	return fees.Usage{Stored: size, Sent: size}
+	return governance.Usage{Stored: size, Sent: size}
 }

@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/vm"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/table/execution"
@@ -16,7 +16,9 @@ import (
 // sortByTips sorts the batches of each branch by descending tip per transaction. A batch without a tip comes
 // last if it must run serially, so it waits when a block is full. No batch overtakes an earlier batch of the
 // same author, on which it may depend.
-func (s *Sandbox) sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, waiting map[ref.Name][]*branch.AcceptedBatch) {
+func (s *Sandbox) sortByTips(
+	ctx context.Context, tariff *governance.Tariff, l *branch.Ledger, waiting map[ref.Name][]*branch.AcceptedBatch,
+) {
 	serial := serialFinder{
 		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory),
 		isSerial: map[[2]string]bool{}, earlier: s.isSerial, judged: map[object.Hash]bool{},

@@ -6,7 +6,7 @@ import (
 
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -36,8 +36,8 @@ func paymentID(subject object.Hash, from *directorytree.Tree) object.Hash {
 }
 
 // signPayments returns the caller's payments for the blocks, branches and tags in m.unsigned. It fails with
-// fees.ErrUnsigned if the caller is a peer, whose key this node lacks: the node would otherwise sign, and
-// pay, in the peer's place.
+// governance.ErrUnsigned if the caller is a peer, whose key this node lacks: the node would otherwise sign,
+// and pay, in the peer's place.
 func (s *Sandbox) signPayments(ctx context.Context, caller *plumbing.Repository, m *meter) ([]payment, error) {
 	if len(s.payments)+len(m.unsigned) > maxPayments {
 		return nil, hint.With(fmt.Errorf("%w: one turn takes at most %d paid commits, branches and tags", plumbing.ErrTooLarge, maxPayments),
@@ -46,7 +46,7 @@ func (s *Sandbox) signPayments(ctx context.Context, caller *plumbing.Repository,
 	by, err := caller.Signer(ctx, caller.Opts.Identity)
 	isPeer := by.Identity.Key == m.producer && caller.Opts.Who != "" && caller.Opts.Who != caller.Opts.Identity
 	if err != nil || isPeer {
-		return nil, fees.ErrUnsigned
+		return nil, governance.ErrUnsigned
 	}
 
 	var payments []payment

@@ -11,10 +11,8 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/ops/admin"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo"
@@ -27,8 +25,8 @@ import (
 // Execute runs the operation op in the sandbox, with the caller's keys, identity and checked-out branch. The
 // next PrepareProposal proposes the operation's changes.
 //
-// refusal is the operation's own error, governance.ErrGovernorInput or an error of package fees. It wraps
-// repo.ErrDelegated if other delegates would reject the change, and with it the whole proposal. After a
+// refusal is the operation's own error, governance.ErrGovernorInput or an error of package governance. It
+// wraps repo.ErrDelegated if other delegates would reject the change, and with it the whole proposal. After a
 // refusal the sandbox is unchanged.
 //
 // ctx is the node's context, not the caller's: if a caller cancels, only the operation stops, and its change
@@ -138,7 +136,7 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 // The argument within is a time budget. PrepareProposal takes as many submissions as are likely to execute in
 // that time, but at least one batch for each branch. Changes that have become invalid are left out.
 func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission, within time.Duration) (*directorytree.Tree, error) {
-	defer pipeline.Of(s.home).Begin(pipeline.Propose)()
+	defer mempool.MeterOf(s.home).Begin(mempool.StagePropose)()
 
 	now, err := s.current(ctx)
 	if err != nil {
@@ -166,7 +164,7 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 // sealWaiting makes blocks for the submitted batches that are waiting, and a block for the given changes to
 // the Directory.
 func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, within time.Duration) error {
-	tariff, err := fees.At(ctx, s.home, s.at)
+	tariff, err := governance.TariffAt(ctx, s.home, s.at)
 	if err != nil {
 		return err
 	}
@@ -185,7 +183,7 @@ func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, wi
 // waitingBatches returns the batches that this node and others have accepted, by branch and in the order in
 // which blocks take them. tariff is nil without fees.
 func (s *Sandbox) waitingBatches(
-	ctx context.Context, c *governance.Charter, tariff *fees.Tariff,
+	ctx context.Context, c *governance.Charter, tariff *governance.Tariff,
 ) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	open, err := mempool.Of(s.home).Open(ctx)
 	if err != nil {

@@ -10,10 +10,8 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/ops/exchange"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
 	"aergo/ops/walk"
@@ -52,7 +50,7 @@ func (s *Sandbox) process(
 		*remote.Receiver, []object.Hash,
 	) error,
 ) error {
-	defer pipeline.Of(s.home).Begin(pipeline.Execute)()
+	defer mempool.MeterOf(s.home).Begin(mempool.StageExecute)()
 
 	change := directorytree.Diff(s.at, next)
 	if change.IsEmpty() {
@@ -163,5 +161,5 @@ func sourceError(err error) error { return errors.New("source: " + err.Error()) 
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) ||
 		branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
-		errors.Is(err, governance.ErrDenied) || fees.IsRefusal(err)
+		errors.Is(err, governance.ErrDenied) || governance.IsFeeRefusal(err)
 }

@@ -7,7 +7,6 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directorytree"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -113,13 +112,13 @@ func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree
 	}
 	check := systemCheck{transition: t, charter: c, block: system}
 	if c.Due != nil || len(erased) > 0 {
-		return check.run(ctx, nil, fees.Bill{})
+		return check.run(ctx, nil, governance.Bill{})
 	}
-	if check.tariff, err = fees.At(ctx, t.repo, t.from); err != nil {
+	if check.tariff, err = governance.TariffAt(ctx, t.repo, t.from); err != nil {
 		return err
 	}
 	if check.tariff == nil {
-		return check.run(ctx, t.due, fees.Bill{})
+		return check.run(ctx, t.due, governance.Bill{})
 	}
 
 	err = check.runWithFees(ctx, change)
@@ -148,8 +147,8 @@ func (t *transition) isBeforeErasure() bool {
 type systemCheck struct {
 	*transition
 	charter *governance.Charter
-	tariff  *fees.Tariff // nil without fees
-	block   *newBlock    // nil if the turn has no system block
+	tariff  *governance.Tariff // nil without fees
+	block   *newBlock          // nil if the turn has no system block
 }
 
 // runWithFees computes the fees of a change, and calls c.run with the resulting bill.
@@ -162,13 +161,13 @@ func (c systemCheck) runWithFees(ctx context.Context, change *directorytree.Chan
 	if err != nil {
 		return err
 	}
-	return c.run(ctx, c.due, fees.MakeBill(m.items))
+	return c.run(ctx, c.due, governance.MakeBill(m.items))
 }
 
 // run checks the system batches in c.block, which hold the network's own calls. The first batch must reserve
 // the funds for the fees in bill, and make the calls listed in due. The last batch must make the remaining
 // calls that charge these fees. The block must have no other system batch.
-func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill fees.Bill) error {
+func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill governance.Bill) error {
 	governed, _ := c.to.Branch(c.from.Default)
 	b := &newBlock{}
 	if c.block != nil {
@@ -210,12 +209,12 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 
 // filterChargeable returns bill unchanged if the governor contract in the given state has the functions that
 // charge fees. Otherwise it returns an empty bill.
-func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill fees.Bill) (fees.Bill, error) {
+func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill governance.Bill) (governance.Bill, error) {
 	if len(bill.Held)+len(bill.Late) == 0 {
 		return bill, nil
 	}
 	if can, err := c.charter.CanChargeIn(ctx, in); err != nil || !can {
-		return fees.Bill{}, err
+		return governance.Bill{}, err
 	}
 	return bill, nil
 }
@@ -246,7 +245,7 @@ func (c systemCheck) checkBatch(
 
 // checkFunds fails if, in the given state, a payer lacks the funds for one of the groups of fees, so that the
 // governor has refused that group.
-func (c systemCheck) checkFunds(ctx context.Context, in state.Tree, groups []fees.Group) error {
+func (c systemCheck) checkFunds(ctx context.Context, in state.Tree, groups []governance.BillGroup) error {
 	short, err := c.tariff.FindShortfalls(ctx, in, groups)
 	if err == nil && len(short) > 0 {
 		err = short[0]

@@ -12,11 +12,11 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
+	"aergo/ops/refedit"
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -108,9 +108,9 @@ type codeMapping struct {
 func codeMappings() []codeMapping {
 	return []codeMapping{
 		{CodeNoTurn, governance.ErrDenied, "push to that delegate's node; aergo network status shows its address"},
-		{CodeNoFunds, fees.ErrFunds, ""},
-		{CodeOverLimit, fees.ErrLimit, ""},
-		{CodeNoPayer, fees.ErrUnsigned, ""},
+		{CodeNoFunds, governance.ErrFunds, ""},
+		{CodeOverLimit, governance.ErrFeeLimit, ""},
+		{CodeNoPayer, governance.ErrUnsigned, ""},
 		{CodeLacking, repo.ErrRemotePartial, "use the full repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},
@@ -134,7 +134,7 @@ func codeMappings() []codeMapping {
 		{CodeQuota, plumbing.ErrQuota, HintQuota},
 		{CodeNoCreator, ErrNoCreator, ""},
 		{CodeTaken, ErrTaken, ""},
-		{CodeUnmerged, edit.ErrUnmerged, ""},
+		{CodeUnmerged, refedit.ErrUnmerged, ""},
 		{CodeInUse, repo.ErrShared, "nothing was changed; end that use first, or ask the host's operator"},
 		{CodeProtected, plumbing.ErrProtected, "run aergo propose to have your commits reviewed and merged"},
 		{CodeProposal, proposal.ErrRefused, "run aergo proposals show NUMBER to see its status"},

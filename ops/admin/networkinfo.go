@@ -210,7 +210,7 @@ func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Di
 	if err != nil {
 		return nil, err
 	}
-	c, err := governance.At(ctx, r, d.ID, governed.Head)
+	c, err := governance.CharterAt(ctx, r, d.ID, governed.Head)
 	if err != nil {
 		return nil, err
 	}

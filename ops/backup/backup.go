@@ -26,7 +26,6 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 
 	"aergo/internal/hint"
-	"aergo/ops/archive"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -36,7 +35,7 @@ import (
 )
 
 // Kind marks an archive as a backup.
-const Kind = archive.Backup
+const Kind = Archive
 
 // Result describes a backup.
 type Result struct {
@@ -58,22 +57,22 @@ func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 // missing or damaged there. keep is the number of intact backups to retain: ToFolder keeps that many of the
 // newest, and removes the repository's older backups. If keep is 0, it removes none.
 func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Result, error) {
-	numbers, err := archive.SeriesNumbers(fs)
+	numbers, err := SeriesNumbers(fs)
 	if err != nil {
 		return Result{}, err
 	}
-	c := backupJob{repo: r, fs: fs, sharesPacks: true, earlier: map[string]sharedPack{}, out: Result{Archive: archive.SeriesName(1)}}
+	c := backupJob{repo: r, fs: fs, sharesPacks: true, earlier: map[string]sharedPack{}, out: Result{Archive: SeriesName(1)}}
 	for _, n := range numbers {
-		c.out.Archive = archive.SeriesName(n + 1)
-		before, err := archive.Open(fs, archive.SeriesName(n))
-		if archive.IsBroken(err) {
+		c.out.Archive = SeriesName(n + 1)
+		before, err := OpenArchive(fs, SeriesName(n))
+		if IsBroken(err) {
 			continue
 		}
 		if err != nil {
 			return Result{}, err
 		}
 		if kind := before.Manifest.Kind; kind != Kind && n == numbers[len(numbers)-1] {
-			return Result{}, hint.With(fmt.Errorf("the folder holds a %s: %w", kind, archive.ErrTaken),
+			return Result{}, hint.With(fmt.Errorf("the folder holds a %s: %w", kind, ErrTaken),
 				"give the repository a folder of its own: aergo backup DIR/")
 		}
 		for _, e := range before.Manifest.Files {
@@ -93,18 +92,18 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 
 // sharedPack is a pack file that an earlier backup has stored outside that backup's archive file.
 type sharedPack struct {
-	backup *archive.Folder
-	entry  archive.Entry
+	backup *ArchiveFolder
+	entry  Entry
 }
 
 // backupJob is a backup that is being made.
 type backupJob struct {
 	repo        *plumbing.Repository
 	fs          billy.Filesystem
-	to          *archive.Writer
+	to          *ArchiveWriter
 	sharesPacks bool                  // packs are stored outside the archive
 	earlier     map[string]sharedPack // by their file names in the backup folder
-	verifier    archive.Verifier
+	verifier    Verifier
 	copied      []string // packs that have been copied
 	lastPack    string   // the pack that may still grow
 	out         Result
@@ -121,7 +120,7 @@ type openPack struct {
 
 func (j *backupJob) run(ctx context.Context) error {
 	var err error
-	if j.to, err = archive.Create(j.fs, j.out.Archive, Kind, j.repo.Opts.Clock()); err != nil {
+	if j.to, err = CreateArchive(j.fs, j.out.Archive, Kind, j.repo.Opts.Clock()); err != nil {
 		return err
 	}
 	j.to.SetOrigin(j.origin())
@@ -342,7 +341,7 @@ func (j *backupJob) copyPack(p openPack) error {
 	earlier, isShared := j.earlier[beside]
 	e := earlier.entry
 	if !isShared || j.verifier.VerifyFile(earlier.backup, e) != nil {
-		if e, err = archive.WriteSharedFile(j.fs, beside, io.TeeReader(p.file, copyCounter{j}), p.bytes); err != nil {
+		if e, err = WriteSharedFile(j.fs, beside, io.TeeReader(p.file, copyCounter{j}), p.bytes); err != nil {
 			return err
 		}
 		j.copied = append(j.copied, p.name)
@@ -360,7 +359,7 @@ func (j *backupJob) copyPack(p openPack) error {
 // verify reads the backup back, checks the hash of every object in the newly copied packs, and checks that no
 // object is missing.
 func (j *backupJob) verify(ctx context.Context, name string) error {
-	all, err := archive.Open(j.fs, name)
+	all, err := OpenArchive(j.fs, name)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/hint"
-	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/crypt"
@@ -66,7 +65,7 @@ func BundleFor(
 		return out, err
 	}
 	out = b.out
-	w, err := archive.Create(fs, name, BundleKind, r.Opts.Clock())
+	w, err := CreateArchive(fs, name, BundleKind, r.Opts.Clock())
 	if err != nil {
 		return out, err
 	}
@@ -89,7 +88,7 @@ type bundleJob struct {
 	out  BundleResult
 }
 
-func (b *bundleJob) addFile(w *archive.Writer, name string) error {
+func (b *bundleJob) addFile(w *ArchiveWriter, name string) error {
 	f, err := crypt.Stored(b.to).Open(name)
 	if err != nil {
 		return err

@@ -10,57 +10,56 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
-// OriginID returns the archive.Origin.ID of a repository. Each clone has its own. It is hashed because the
+// OriginID returns the Origin.ID of a repository. Each clone has its own. It is hashed because the
 // manifest is not encrypted.
 func OriginID(c plumbing.Config) string { return object.Sum(c.Directory[:]).String() }
 
-func (j *backupJob) origin() archive.Origin {
-	return archive.Origin{ID: OriginID(j.repo.Config()), Path: j.repo.FS.Root()}
+func (j *backupJob) origin() Origin {
+	return Origin{ID: OriginID(j.repo.Config()), Path: j.repo.FS.Root()}
 }
 
 // ReadOrigin returns the origin of a repository's backup, which is zero if it is unknown. keys are needed
 // only for encrypted backups from before version 0.5.
-func ReadOrigin(a *archive.Folder, keys *key.Keyring) archive.Origin {
+func ReadOrigin(a *ArchiveFolder, keys *key.Keyring) Origin {
 	if a.Manifest.Origin.ID != "" || a.Manifest.Kind != Kind {
 		return a.Manifest.Origin
 	}
 	_, config, err := plumbing.Unlock(a, keys)
 	if err != nil {
-		return archive.Origin{}
+		return Origin{}
 	}
-	return archive.Origin{ID: OriginID(config)}
+	return Origin{ID: OriginID(config)}
 }
 
 // prune retains the repository's newest intact backups, as many as keep says, and removes its older backups.
 // A damaged backup does not count, so that it never takes the place of a backup that can be restored.
 func (j *backupJob) prune(keep int) (removed int, err error) {
-	numbers, err := archive.SeriesNumbers(j.fs)
+	numbers, err := SeriesNumbers(j.fs)
 	if err != nil {
 		return 0, err
 	}
 
 	var obsolete, foreign []string
 	for _, n := range slices.Backward(numbers) {
-		name := archive.SeriesName(n)
-		a, err := archive.Open(j.fs, name)
+		name := SeriesName(n)
+		a, err := OpenArchive(j.fs, name)
 		switch {
-		case err != nil && !archive.IsBroken(err):
+		case err != nil && !IsBroken(err):
 			return 0, err
-		case errors.Is(err, archive.ErrNoManifest), err == nil && !j.origin().Continues(ReadOrigin(a, j.repo.Opts.Keys)):
+		case errors.Is(err, ErrNoManifest), err == nil && !j.origin().Continues(ReadOrigin(a, j.repo.Opts.Keys)):
 			foreign = append(foreign, name)
 		case keep == 0:
 			obsolete = append(obsolete, name)
 		case err == nil && len(numbers) > keep:
 			if err := j.verifier.Verify(a); err == nil {
 				keep--
-			} else if !archive.IsBroken(err) {
+			} else if !IsBroken(err) {
 				return 0, err
 			}
 		}
@@ -74,21 +73,21 @@ func (j *backupJob) prune(keep int) (removed int, err error) {
 
 // Remove removes the obsolete backups in a folder, and the packs that the remaining backups do not need.
 func Remove(fs billy.Filesystem, isObsolete func(name string) bool) (removed int, err error) {
-	numbers, err := archive.SeriesNumbers(fs)
+	numbers, err := SeriesNumbers(fs)
 	if err != nil {
 		return 0, err
 	}
 	needed := map[string]bool{}
 	for _, n := range numbers {
-		if isObsolete(archive.SeriesName(n)) {
-			if err := fs.Remove(archive.SeriesName(n)); err != nil {
+		if isObsolete(SeriesName(n)) {
+			if err := fs.Remove(SeriesName(n)); err != nil {
 				return removed, err
 			}
 			removed++
 			continue
 		}
-		a, err := archive.Open(fs, archive.SeriesName(n))
-		if archive.IsBroken(err) {
+		a, err := OpenArchive(fs, SeriesName(n))
+		if IsBroken(err) {
 			continue // a broken backup needs no packs
 		}
 		if err != nil {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -25,7 +24,7 @@ const stageSuffix = ".restoring"
 
 // Restore restores a backup into an empty folder, and verifies every file. The configuration is written last,
 // because a folder without it is not recognized as a repository.
-func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
+func Restore(ctx context.Context, from *ArchiveFolder, to billy.Filesystem) error {
 	if err := plumbing.CheckUnused(to); err != nil {
 		return err
 	}
@@ -34,7 +33,7 @@ func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) err
 
 // RestoreInto is Restore for a folder on disk that does not exist yet. The folder appears only when it is
 // complete. If an earlier call was interrupted, the files that it has restored are checked and kept.
-func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error {
+func RestoreInto(ctx context.Context, from *ArchiveFolder, folder string) error {
 	stage := folder + stageSuffix
 	if err := os.MkdirAll(stage, 0o777); err != nil {
 		return err
@@ -43,7 +42,7 @@ func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error
 	if err == nil {
 		err = restoreFiles(ctx, from, durable.Disk(stage))
 	}
-	if archive.IsBroken(err) { // a retry would fail in the same way
+	if IsBroken(err) { // a retry would fail in the same way
 		return errors.Join(err, os.RemoveAll(stage))
 	}
 	if err != nil {
@@ -57,7 +56,7 @@ func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error
 }
 
 // removeForeignFiles removes the files that the interrupted restore of another backup has left in a folder.
-func removeForeignFiles(from *archive.Folder, stage string) error {
+func removeForeignFiles(from *ArchiveFolder, stage string) error {
 	return fs.WalkDir(os.DirFS(stage), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -72,9 +71,9 @@ func removeForeignFiles(from *archive.Folder, stage string) error {
 	})
 }
 
-func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
+func restoreFiles(ctx context.Context, from *ArchiveFolder, to billy.Filesystem) error {
 	folders := map[string]bool{".": true}
-	var config *archive.Entry
+	var config *Entry
 	for i, e := range from.Manifest.Files {
 		if e.Name == plumbing.ConfigFile {
 			config = &from.Manifest.Files[i]
@@ -91,7 +90,7 @@ func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem
 		}
 	}
 	if config == nil {
-		return archive.ErrIncomplete
+		return ErrIncomplete
 	}
 
 	if IsOfNode(from) {
@@ -111,7 +110,7 @@ func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem
 }
 
 // restoreFile durably copies a file from the backup, unless the folder already has an intact copy.
-func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) error {
+func restoreFile(from *ArchiveFolder, to billy.Filesystem, e Entry) error {
 	if f, err := to.OpenFile(e.Name, os.O_RDWR, 0); err == nil {
 		sum := sha256.New()
 		if _, err := io.Copy(sum, f); err == nil && hex.EncodeToString(sum.Sum(nil)) == e.SHA256 {
@@ -128,7 +127,7 @@ func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) err
 }
 
 // IsOfNode reports whether a backup holds a node of a network.
-func IsOfNode(from *archive.Folder) bool {
+func IsOfNode(from *ArchiveFolder) bool {
 	c, err := plumbing.ReadConfig(from)
 	return from.Manifest.IsNode || err == nil && c.Network
 }

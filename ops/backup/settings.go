@@ -12,7 +12,6 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/access"
-	"aergo/ops/archive"
 	"aergo/ops/encrypt"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
@@ -28,7 +27,7 @@ const damagedSuffix = ".damaged"
 // RepairSettings replaces a lost or damaged configuration with the newest one in the operation log or,
 // failing that, with one from a backup. It returns a description of the source, or "" if no repair was
 // needed. A repository with such damage cannot be opened until it is repaired.
-func RepairSettings(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from ...*archive.Folder) (source string, err error) {
+func RepairSettings(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from ...*ArchiveFolder) (source string, err error) {
 	isKeyFileRestored, err := encrypt.RepairKeyFile(fs, keys)
 	if err != nil {
 		return "", err
@@ -48,7 +47,7 @@ func RepairSettings(ctx context.Context, fs billy.Filesystem, keys *key.Keyring,
 	return source, err
 }
 
-func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from []*archive.Folder) (source string, err error) {
+func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from []*ArchiveFolder) (source string, err error) {
 	_, fault := plumbing.ReadConfig(fs)
 	if _, err := fs.Stat(plumbing.OperationsFile); fault == nil || errors.Is(fault, object.ErrLater) || err != nil {
 		return "", nil //nolint:nilerr // opening the repository reports it

@@ -12,7 +12,6 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/access"
-	"aergo/ops/archive"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -41,12 +40,12 @@ func List(path string) (folder string, names []string, err error) {
 		return filepath.Dir(path), []string{filepath.Base(path)}, nil
 	}
 
-	numbers, err := archive.SeriesNumbers(durable.Disk(path))
+	numbers, err := SeriesNumbers(durable.Disk(path))
 	if err == nil && len(numbers) == 0 {
-		err = fmt.Errorf("%s: %w: the folder contains no backups", path, archive.ErrIncomplete)
+		err = fmt.Errorf("%s: %w: the folder contains no backups", path, ErrIncomplete)
 	}
 	for _, n := range numbers {
-		names = append(names, archive.SeriesName(n))
+		names = append(names, SeriesName(n))
 	}
 	return path, names, err
 }
@@ -54,12 +53,12 @@ func List(path string) (folder string, names []string, err error) {
 // Verify reads every byte of a backup, and returns any damage that it finds. If followRefs is set, it also
 // checks that the backup has every object that is reachable from its refs, which requires keys if the backup
 // is encrypted. err reports a failure that says nothing about the backup's condition.
-func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier, followRefs bool, keys *key.Keyring) (damage, err error) {
-	backupFS, err := archive.Open(durable.Disk(folder), name)
+func Verify(ctx context.Context, folder, name string, verifier *Verifier, followRefs bool, keys *key.Keyring) (damage, err error) {
+	backupFS, err := OpenArchive(durable.Disk(folder), name)
 	if err == nil {
 		err = verifier.Verify(backupFS)
 	}
-	isDamage := archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist)
+	isDamage := IsBroken(err) || errors.Is(err, fs.ErrNotExist)
 	if err == nil && followRefs {
 		err = checkComplete(ctx, backupFS, keys)
 		isDamage = !errors.Is(err, object.ErrLater) && !errors.Is(err, crypt.ErrNoKey) && !errors.Is(err, crypt.ErrPassphrase)
@@ -87,7 +86,7 @@ func checkComplete(ctx context.Context, backupFS billy.Filesystem, keys *key.Key
 // FindIntact returns the name of the newest backup in a folder whose files are all intact, or "".
 func FindIntact(ctx context.Context, folder string) string {
 	_, names, _ := List(folder)
-	var verifier archive.Verifier
+	var verifier Verifier
 	for _, name := range slices.Backward(names) {
 		if damage, err := Verify(ctx, folder, name, &verifier, false, nil); damage == nil && err == nil {
 			return name

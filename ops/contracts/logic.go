@@ -17,6 +17,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/refedit"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -282,7 +283,7 @@ func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic strin
 	r := v.repo
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if b, err = edit.PrepareBranch(ctx, r, name, at); err != nil {
+		if b, err = refedit.PrepareBranch(ctx, r, name, at); err != nil {
 			return err
 		}
 		l, w, err := c.Begin(ctx)

@@ -356,7 +356,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	case err != nil:
 		return false, err
 	case excluded != nil:
-		return false, &ApplyError{Index: i, Exclusion: excluded, Err: refusedError{Exclusion: excluded}}
+		return false, &ApplyError{Index: i, Exclusion: excluded, Err: RefusedError{Exclusion: excluded}}
 	}
 	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
 		return false, err

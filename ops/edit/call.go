@@ -89,7 +89,7 @@ func TraceCall(
 	}
 
 	_, out, err := w.try(c, object.NewChunkBuilder())
-	if refusal := new(refusedError); errors.As(err, refusal) {
+	if refusal := new(RefusedError); errors.As(err, refusal) {
 		out.Refusal = reasonOf(refusal.Exclusion)
 		err = nil
 	}
@@ -246,7 +246,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 // refusedCallError returns the error for a refused call. stated is the call's own step limit and allowed is
 // the Directory's; 0 means no limit.
 func refusedCallError(outcome *execution.Outcome, stated, allowed uint64) error {
-	refusal := refusedError{outcome.Exclusion, outcome.Place}
+	refusal := RefusedError{outcome.Exclusion, outcome.Place}
 	if allowed != 0 && (stated == 0 || stated >= allowed) && refusal.Is(ErrSteps) {
 		return hint.With(refusal, "the call has reached the repository's limit; an administrator can raise it: aergo directory limit --call-steps N")
 	}

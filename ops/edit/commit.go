@@ -3,6 +3,7 @@ package edit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"aergo/ops/access"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -107,7 +109,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
 func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (CommitResult, error) {
-	block, batch, err := commit(ctx, c, on, req)
+	block, batch, err := CommitPending(ctx, c, on, req)
 	if err != nil {
 		return CommitResult{}, err
 	}
@@ -122,8 +124,8 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 	return CommittedAs(moved.Name, block, batch), nil
 }
 
-// commit signs on.Pending as one batch, and makes a block with it on top of on.Head. It moves no ref.
-func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (branch.Block, branch.Batch, error) {
+// CommitPending signs on.Pending as one batch, and makes a block with it on top of on.Head. It moves no ref.
+func CommitPending(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (branch.Block, branch.Batch, error) {
 	if err := CheckMessage(req.Message); err != nil {
 		return branch.Block{}, branch.Batch{}, err
 	}
@@ -175,4 +177,25 @@ func loadAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 			"ask an administrator to register a new key for you, or choose another identity with AERGO_IDENTITY")
 	}
 	return author, access.Authorize(l.Directory, access.Signer(author.Identity), access.Sign, access.AllBranches, r.Now)
+}
+
+// CheckIdentity fails if the Directory forbids the caller's identity to make any change. It skips the check
+// for the owner, so that creating a branch need not read the Directory.
+func CheckIdentity(ctx context.Context, r *plumbing.Repository) error {
+	who := r.Opts.Identity
+	if who == "" || who == r.Config().Owner {
+		return nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := r.Signer(ctx, who)
+	if errors.Is(err, key.ErrNoKey) {
+		return nil // an identity without a key cannot sign anyway
+	}
+	if err != nil {
+		return err
+	}
+	return access.Authorize(l.Directory, access.Signer(s.Identity), access.Sign, access.AllBranches, r.Now)
 }

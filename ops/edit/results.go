@@ -12,7 +12,6 @@ import (
 	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/derived"
-	"aergo/table/execution"
 )
 
 // The results of a workbook's formulas are written by separate transactions. If such a transaction finds a
@@ -121,14 +120,4 @@ func MaterialisePending(
 		return nil, err
 	}
 	return p, l.Materialise(ctx, w, p, head)
-}
-
-// wroteOnlyResults reports whether an applied transaction did nothing but write formula results to the cells
-// of one row.
-func wroteOnlyResults(records *derived.Records, t *branch.TxTrace) bool {
-	if len(t.Effects) != 1 || t.Effects[0].Kind != execution.EffectFields || t.Before[0] == nil {
-		return false
-	}
-	e := &t.Effects[0]
-	return !slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return !records.IsResult(e.Key, f.Name, f.Value) })
 }

@@ -162,24 +162,24 @@ var (
 	ErrSteps = problem.New("repo.steps", "the call takes too many steps")
 )
 
-// refusedError is the error for a transaction that would be excluded from its block.
-type refusedError struct {
+// RefusedError is the error for a transaction that would be excluded from its block.
+type RefusedError struct {
 	*object.Exclusion
 	at execution.SourceLine // the statement that refused a call
 }
 
 // Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.
-func Refusal(x *object.Exclusion) error { return refusedError{Exclusion: x} }
+func Refusal(x *object.Exclusion) error { return RefusedError{Exclusion: x} }
 
-func (e refusedError) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
+func (e RefusedError) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
 
 // Statement returns the contract and line of the statement that refused a call. The line is 0 if no statement
 // did.
-func (e refusedError) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
+func (e RefusedError) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
 
 // Hint suggests a command that explains the refusal, based on the names in its text. It returns "" if the
 // general hint for the error is better.
-func (e refusedError) Hint() string {
+func (e RefusedError) Hint() string {
 	text := string(e.Found)
 	if hint := link.Hint(text); hint != "" {
 		return hint
@@ -217,7 +217,7 @@ func commandHint(command, name, effect string) string {
 }
 
 // Is matches the sentinel errors that describe the refusal.
-func (e refusedError) Is(target error) bool {
+func (e RefusedError) Is(target error) bool {
 	switch target {
 	case ErrRefused:
 		return true
@@ -269,7 +269,7 @@ func RefusedRows(err error) error {
 	}
 	annotated := *x
 	annotated.Found = []byte(where + text)
-	return refusedError{Exclusion: &annotated}
+	return RefusedError{Exclusion: &annotated}
 }
 
 // DefaultsOf returns the default values for new rows of a table.

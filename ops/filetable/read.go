@@ -10,9 +10,9 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/blobstore"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/ops/readers"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
@@ -40,7 +40,7 @@ func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(
 	if err != nil {
 		return err
 	}
-	stored, err := blobstore.NewReader(r, readers.CallerGate(ctx, r))
+	stored, err := blobstore.NewReader(r, governance.CallerGate(ctx, r))
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ type ReadRequest struct {
 // the content, and blobstore.ErrPrivate if the caller is not among its readers.
 func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error {
 	ref := object.FileRef{SizeBytes: req.SizeBytes, Hash: req.Hash}
-	gate := readers.CallerGate(ctx, v.in)
+	gate := governance.CallerGate(ctx, v.in)
 	if req.PublicOnly {
 		gate = func(context.Context, blobstore.PrivateFile) error {
 			return hint.With(fmt.Errorf("file %s: %w", ref.Hash.Short(), blobstore.ErrPrivate),

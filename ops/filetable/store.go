@@ -8,9 +8,9 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/blobstore"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/ops/readers"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -33,15 +33,15 @@ type contentWriter struct {
 }
 
 // newContentWriter returns a writer that stores the contents of files for a table as of the revision at.
-// readerList says who may read the files, in the syntax of [readers.Resolve]. If it is empty, each path keeps
-// its current readers. The caller must flush and close the writer.
+// readerList says who may read the files, in the syntax of [governance.ResolveReaders]. If it is empty, each
+// path keeps its current readers. The caller must flush and close the writer.
 func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at, readerList string) (*contentWriter, error) {
 	name, columns, err := tableAt(ctx, r, tableName, at)
 	if err != nil {
 		return nil, err
 	}
 	w := &contentWriter{repo: r, column: columns.content, keepsReaders: readerList == ""}
-	if w.readers, err = readers.Resolve(ctx, r, cmp.Or(readerList, readers.Everybody)); err != nil {
+	if w.readers, err = governance.ResolveReaders(ctx, r, cmp.Or(readerList, governance.Everybody)); err != nil {
 		return nil, err
 	}
 	if w.state, err = query.StateAt(ctx, r, at); err != nil {
@@ -50,7 +50,7 @@ func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at
 	if w.tableID, err = w.state.TableID(ctx, name); err != nil {
 		return nil, err
 	}
-	if w.stored, err = blobstore.NewReader(r, readers.CallerGate(ctx, r)); err != nil {
+	if w.stored, err = blobstore.NewReader(r, governance.CallerGate(ctx, r)); err != nil {
 		return nil, err
 	}
 	w.Writer, err = blobstore.NewWriter(ctx, r)
@@ -120,7 +120,7 @@ func (w *contentWriter) inheritReaders(ctx context.Context, old blobstore.Privac
 	}
 
 	f := blobstore.PrivateFile{Readers: old.Readers}
-	for _, gate := range []blobstore.Gate{readers.CallerGate(ctx, w.repo), readers.NodeGate(ctx, w.repo)} {
+	for _, gate := range []blobstore.Gate{governance.CallerGate(ctx, w.repo), governance.NodeGate(ctx, w.repo)} {
 		if err := gate(ctx, f); err != nil {
 			return "", hint.With(fmt.Errorf("cannot keep its readers: %w", err), "name the readers of the new version with --readers")
 		}

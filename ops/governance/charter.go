@@ -1,12 +1,3 @@
-// Package governance computes the rules for a network's next block: who can be elected, who may extend the
-// default branch, whose submissions have priority, which amendment is due, and who receives what. It reads
-// them from the Directory and from the contract that the Directory names as governor.
-//
-// The result depends only on two blocks, the heads of the Directory and of the default branch, so all nodes
-// agree on it whatever their consensus engine. If the contract fails to answer, the network continues as if
-// there were no governor, and Notices gives the reason.
-//
-// The package only reads, and does not schedule block producers.
 package governance
 
 import (
@@ -60,10 +51,10 @@ type Charter struct {
 	inputs   []input               // inputs of the governor and of the proposed governors
 }
 
-// At returns the [Charter], the rules that govern a network, as of two blocks: the argument service is a
-// block of the Directory, and the argument head is a block of the default branch.
-func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
-	cache := plumbing.Shared(r, newCache)
+// CharterAt returns the [Charter], the rules that govern a network, as of two blocks: the argument service is
+// a block of the Directory, and the argument head is a block of the default branch.
+func CharterAt(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
+	cache := plumbing.Shared(r, newCharterCache)
 	at := charterKey{service, head, r.Erasures()}
 	if c, ok := cache.Get(at); ok {
 		return c, nil
@@ -307,7 +298,7 @@ type charterKey struct {
 // not final yet.
 const charterCacheSize = 128
 
-func newCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
+func newCharterCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
 	cache, _ := lru.New[charterKey, *Charter](charterCacheSize) // fails only for a size below 1
 	return cache
 }

@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// The functions by which a governor charges fees. Package fees calls them.
+// The functions by which a governor charges fees. Package governance calls them.
 const (
 	AskPrice    = "price"   // (steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER
 	AskFunds    = "funds"   // (author TEXT) RETURNS INTEGER

@@ -34,7 +34,7 @@ func currentCharter(ctx context.Context, r *plumbing.Repository, d *directory.Di
 	if err != nil {
 		return nil, err
 	}
-	return At(ctx, r, d.ID, governed.Head)
+	return CharterAt(ctx, r, d.ID, governed.Head)
 }
 
 // MayReceiveFile reports whether the governor, if there is one, lets a reader of a private file receive it.

@@ -12,7 +12,7 @@ import (
 
 	"aergo/branch/journal"
 	"aergo/branch/wal"
-	"aergo/ops/archive"
+	"aergo/ops/backup"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/oplog"
@@ -98,7 +98,7 @@ func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 
 // poolBackup is a backup from which pool files can be restored.
 type poolBackup struct {
-	*archive.Folder
+	*backup.ArchiveFolder
 	files      billy.Filesystem // decrypted
 	path       string
 	operations map[string]bool // keyed by operationKey; nil until first needed
@@ -111,12 +111,12 @@ func backupsAt(from []string, keys *key.Keyring) []*poolBackup {
 		if !filepath.IsAbs(place) { // a remote's name or an address
 			continue
 		}
-		a, err := archive.OpenPath(place)
-		if err != nil || a == nil || a.Manifest.Kind != archive.Backup {
+		a, err := backup.OpenPath(place)
+		if err != nil || a == nil || a.Manifest.Kind != backup.Archive {
 			continue
 		}
 		if cipher, _, err := plumbing.LoadCipher(a, keys); err == nil {
-			all = append(all, &poolBackup{Folder: a, files: cipher.WrapFolder(a), path: place})
+			all = append(all, &poolBackup{ArchiveFolder: a, files: cipher.WrapFolder(a), path: place})
 		}
 	}
 	return all

@@ -11,7 +11,6 @@ import (
 	"aergo/branch/inbox"
 	"aergo/internal/hint"
 	"aergo/ops/access"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -88,9 +87,9 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 		return nil
 	}
 	defer q.publish(at.tip)
-	meter := pipeline.Of(r)
+	meter := MeterOf(r)
 
-	end := meter.Begin(pipeline.Verify)
+	end := meter.Begin(StageVerify)
 	err := checkSeals(ctx, at.ledger.Keys, at.ledger.Workers.Workers(), group)
 	end()
 	if err != nil {
@@ -102,7 +101,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 		return err
 	}
 
-	defer meter.Begin(pipeline.Store)()
+	defer meter.Begin(StageStore)()
 	if err := q.inbox.Accept(q.contents, fresh); err != nil {
 		q.rehearsal = nil
 		return err
@@ -117,7 +116,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 func rehearseGroup(
 	ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request,
 ) ([]*branch.AcceptedBatch, error) {
-	defer pipeline.Of(r).Begin(pipeline.Rehearse)()
+	defer MeterOf(r).Begin(StageRehearse)()
 
 	b := at.branch
 	if !q.continuesFrom(at.tip) {

@@ -9,7 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directorytree"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -25,12 +25,12 @@ func (p *Pool) SetTree(t *directorytree.Tree) { p.tree.Store(t) }
 
 // tariff returns the fee schedule for the next blocks that a delegate makes. It returns nil if there are no
 // fees, or if the repository is not run by a network node.
-func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
+func (p *Pool) tariff(ctx context.Context) (*governance.Tariff, error) {
 	tree := p.tree.Load()
 	if tree == nil {
 		return nil, nil
 	}
-	return fees.At(ctx, p.home, tree)
+	return governance.TariffAt(ctx, p.home, tree)
 }
 
 // solventAuthors is the set of authors who could pay for their last batch. Their batches skip checkLeastFee,
@@ -68,7 +68,7 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 	if err != nil {
 		return err
 	}
-	if it.Usage, err = fees.Measure(ctx, chunkGetter{a}, fees.Entry{Batch: a.Batch, IsNew: true}); err != nil {
+	if it.Usage, err = governance.MeasureUsage(ctx, chunkGetter{a}, governance.UsageEntry{Batch: a.Batch, IsNew: true}); err != nil {
 		return err
 	}
 	price, err := tariff.Price(ctx, it.Usage)
@@ -76,7 +76,7 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 		return err
 	}
 	funds, err := tariff.Funds(ctx, it.Payer)
-	least := max(fees.Add(price, it.Offer.Tip), it.Offer.MaxFee)
+	least := max(governance.AddAmounts(price, it.Offer.Tip), it.Offer.MaxFee)
 	if err != nil || funds >= least {
 		return err
 	}
@@ -85,7 +85,7 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 	if known, err := tariff.FindKnown(ctx, []branch.Batch{a.Batch}, object.Hash{}); err != nil || known[a.Batch.ID] {
 		return err
 	}
-	return fmt.Errorf("%w: %s needs at least %d, but has %d", fees.ErrFunds, it.Payer, least, funds)
+	return fmt.Errorf("%w: %s needs at least %d, but has %d", governance.ErrFunds, it.Payer, least, funds)
 }
 
 // chunkGetter is an object.Getter for the chunks of a batch.
@@ -103,14 +103,14 @@ func (c chunkGetter) Get(_ context.Context, id object.Hash) ([]byte, error) {
 // measureRehearsed measures the resources that the batch a has used, and computes its fee. re is a trial
 // execution, and a must be the batch that it ran last. runs holds the batch's verdicts.
 func measureRehearsed(
-	ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
-) (fees.Item, error) {
-	return tariff.MeasureItem(ctx, chunkGetter{a}, fees.Entry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
+	ctx context.Context, tariff *governance.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
+) (governance.BillItem, error) {
+	return tariff.MeasureItem(ctx, chunkGetter{a}, governance.UsageEntry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
 }
 
 // checkFee refuses the batch a if a delegate would leave it out of a block because of its fee. The trial
 // execution re must have run a as its last batch.
-func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run) error {
+func checkFee(ctx context.Context, tariff *governance.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run) error {
 	it, err := measureRehearsed(ctx, tariff, re, a, runs)
 	if err != nil {
 		return err
@@ -125,23 +125,23 @@ func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a 
 		funds, err = tariff.Funds(ctx, it.Payer)
 	}
 	if err == nil && funds < it.Needs() {
-		err = fees.NewFundsError(it.Payer, it.Needs(), funds)
+		err = governance.NewFundsError(it.Payer, it.Needs(), funds)
 	}
 	return err
 }
 
 // checkUnknown refuses to add a batch to the branch to if the batch is already on another branch.
-func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batch branch.Batch) error {
+func checkUnknown(ctx context.Context, tariff *governance.Tariff, to object.Hash, batch branch.Batch) error {
 	known, err := tariff.FindKnown(ctx, []branch.Batch{batch}, to)
 	if err == nil && known[batch.ID] {
-		err = fees.ErrKnown
+		err = governance.ErrKnown
 	}
 	return err
 }
 
 // checkAlone is like checkFee, but first executes the batch a, without any other batch, on top of the block
 // on.head.
-func checkAlone(ctx context.Context, tariff *fees.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
+func checkAlone(ctx context.Context, tariff *governance.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
 	re, runs, err := on.runAlone(ctx, a, now)
 	if err != nil {
 		return err
@@ -175,7 +175,7 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 		return err
 	}
 
-	free := fees.Exemptions{
+	free := governance.Exemptions{
 		Directory: l.Directory, Runtime: l.Runtime, TimeMillis: now,
 		Before: branch.NewOverlay(ctx, l.Runtime, re.Base()), After: branch.NewOverlay(ctx, l.Runtime, re.Base()).WithRows(re.Changes()),
 	}
@@ -189,7 +189,7 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 type Price struct {
 	IsCharged bool // false if the repository charges no fees; the other fields are then zero
 	Payer     string
-	Usage     fees.Usage
+	Usage     governance.Usage
 	Fee       uint64 // includes the tip
 	Funds     uint64 // the payer's funds for fees
 	Refusal   string // why the network would refuse the batch for its fee; empty if it would not
@@ -223,7 +223,7 @@ func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, 
 		return Price{}, err
 	}
 	it, refusal := measureRehearsed(ctx, tariff, re, a, runs)
-	if refusal != nil && !errors.Is(refusal, fees.ErrLimit) {
+	if refusal != nil && !errors.Is(refusal, governance.ErrFeeLimit) {
 		return Price{}, refusal
 	}
 	out := Price{IsCharged: true, Payer: it.Payer, Usage: it.Usage, Fee: it.Fee}
@@ -232,7 +232,7 @@ func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, 
 	}
 
 	if needs := max(it.Fee, it.Offer.MaxFee); refusal == nil && needs > out.Funds {
-		refusal = fees.NewFundsError(it.Payer, needs, out.Funds)
+		refusal = governance.NewFundsError(it.Payer, needs, out.Funds)
 	}
 	if refusal != nil {
 		out.Refusal = refusal.Error()
@@ -242,7 +242,7 @@ func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, 
 
 // tariffFor returns the prices and funds that the local node uses. If no node runs here, it returns the
 // prices and funds as of the block on.head.
-func tariffFor(ctx context.Context, r *plumbing.Repository, on tip) (*fees.Tariff, error) {
+func tariffFor(ctx context.Context, r *plumbing.Repository, on tip) (*governance.Tariff, error) {
 	if Of(r).tree.Load() != nil {
 		return Of(r).tariff(ctx)
 	}
@@ -254,5 +254,5 @@ func tariffFor(ctx context.Context, r *plumbing.Repository, on tip) (*fees.Tarif
 		return nil, nil
 	}
 	only := ref.Branch{Name: plumbing.DefaultBranch, Head: on.head.ID}
-	return fees.At(ctx, r, directorytree.NewTree(d.ID, only.Name, []ref.Branch{only}, nil))
+	return governance.TariffAt(ctx, r, directorytree.NewTree(d.ID, only.Name, []ref.Branch{only}, nil))
 }

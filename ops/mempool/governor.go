@@ -19,5 +19,5 @@ func (t tip) findCharter(ctx context.Context, r *plumbing.Repository) (*governan
 	if err != nil || checkedOut.Branch != t.branch.Name {
 		return nil, plumbing.Ignore(err, ref.ErrNotFound)
 	}
-	return governance.At(ctx, r, t.ledger.Directory.ID, t.head.ID)
+	return governance.CharterAt(ctx, r, t.ledger.Directory.ID, t.head.ID)
 }

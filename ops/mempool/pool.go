@@ -10,7 +10,6 @@ import (
 	"aergo/branch"
 	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -100,7 +99,7 @@ type request struct {
 
 // submit queues a batch and waits for the result. If ctx ends first, the batch may still be accepted.
 func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.AcceptedBatch) (SubmitResult, error) {
-	defer pipeline.Of(p.home).Begin(pipeline.Intake)()
+	defer MeterOf(p.home).Begin(StageIntake)()
 
 	req := &request{AcceptedBatch: a, submitter: by, done: make(chan struct{})}
 	p.mu.Lock()

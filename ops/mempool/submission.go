@@ -11,7 +11,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
-	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -147,7 +146,7 @@ type Submitter interface {
 //
 // The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches are
 // waiting, a BusyError if the network is overloaded, branch.ErrAhead if a call is signed too far ahead of the
-// clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package fees.
+// clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package governance.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
@@ -176,7 +175,7 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitRe
 // signature to checkSeals, which verifies a whole group of submissions at once. But it verifies a batch that
 // refers to files immediately, because the files are sent to other delegates before checkSeals runs.
 func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, error) {
-	defer pipeline.Of(r).Begin(pipeline.Decode)()
+	defer MeterOf(r).Begin(StageDecode)()
 
 	if err := s.Branch.Check(); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -106,7 +106,7 @@ type unpaidBatch struct {
 // batches that are not final yet. The search stops at the first batch that is younger than feePatienceMillis
 // or can be paid for.
 func findUnpaid(
-	ctx context.Context, r *plumbing.Repository, tariff *fees.Tariff, name ref.Name, open []*branch.AcceptedBatch,
+	ctx context.Context, r *plumbing.Repository, tariff *governance.Tariff, name ref.Name, open []*branch.AcceptedBatch,
 ) (unpaid []unpaidBatch, err error) {
 	now := r.Now()
 	young := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Receipt.TimeMillis+feePatienceMillis > now })
@@ -130,7 +130,7 @@ func findUnpaid(
 		if err == nil {
 			err = checkAlone(ctx, tariff, on, a, now)
 		}
-		if !fees.IsRefusal(err) {
+		if !governance.IsFeeRefusal(err) {
 			return unpaid, err
 		}
 		unpaid = append(unpaid, unpaidBatch{a, err})

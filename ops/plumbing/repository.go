@@ -138,7 +138,8 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 // WithOptions returns another handle to the repository, with other options, as the method [Repository.As]
 // does. It uses the configuration c, and does not recover interrupted operations.
 func (r *Repository) WithOptions(opts Options, c Config) *Repository {
-	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, handleState: &handleState{}, sharedState: r.sharedState}
+	opts = opts.withDefaults().withSharedLocks(r.FS)
+	out := &Repository{Opts: opts, borrowed: true, handleState: &handleState{}, sharedState: r.sharedState}
 	out.SetConfig(c)
 	return out
 }

@@ -13,7 +13,7 @@ import (
 	"aergo/merge"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
-	"aergo/ops/sharedfolder"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -249,7 +249,7 @@ func TestAStrangersWorkTakesOneApprovalMore(t *testing.T) {
 func TestRevocationReachesEveryBranch(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
-	must.Do(t, sharedfolder.InPlace(t.Context(), o.home.Inside()))
+	must.Do(t, sharing.InPlace(t.Context(), o.home.Inside()))
 	before := map[ref.Name]object.Hash{}
 	for _, name := range []ref.Name{"master", proposal.Branch} {
 		before[name] = repotest.Branch(t, o.home, name).Head

@@ -1,5 +1,5 @@
 // Package remote exchanges history with other repositories: it implements clone, fetch, pull and both sides
-// of push. It also submits batches, and makes proofs for readers who have no repository.
+// of push. It also submits batches.
 //
 // No data from another repository is trusted. A [Receiver] checks the hash and signature of each object,
 // [Admit] validates the new blocks, and only then do refs move, in one atomic change. The exception is a

@@ -14,9 +14,9 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
 	"aergo/ops/filetable"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/ops/readers"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/words"
@@ -80,7 +80,7 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 	if err != nil {
 		return out, err
 	}
-	private, err := blobstore.FindLackingPrivate(ctx, v.repo, wanted, readers.NodeGate(ctx, v.repo))
+	private, err := blobstore.FindLackingPrivate(ctx, v.repo, wanted, governance.NodeGate(ctx, v.repo))
 	if err != nil {
 		return out, err
 	}

@@ -9,8 +9,8 @@ import (
 
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
-	"aergo/ops/readers"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -39,26 +39,26 @@ func (o localSource) HasFiles() bool {
 
 // For implements PrivateSource.
 func (o localSource) For(recipient key.Public) exchange.Source {
-	return localSource{o.repo, readers.GateFor(o.repo, recipient)}
+	return localSource{o.repo, governance.GateFor(o.repo, recipient)}
 }
 
 // recipientGate returns the function that decides which private files the recipient of the objects may read.
 func (o localSource) recipientGate() blobstore.Gate {
 	if o.gate == nil {
-		return readers.GateFor(o.repo, key.Public{})
+		return governance.GateFor(o.repo, key.Public{})
 	}
 	return o.gate
 }
 
 // bindRecipient wraps from, a source of objects, so that it serves private files to the person who runs l's
-// repository (see readers.NodeKey). It returns the source unchanged unless the source is a PrivateSource that
-// has files.
+// repository (see governance.NodeKey). It returns the source unchanged unless the source is a PrivateSource
+// that has files.
 func (l localRemote) bindRecipient(ctx context.Context, from exchange.Source) exchange.Source {
 	source, ok := from.(PrivateSource)
 	if !ok || !source.HasFiles() {
 		return from
 	}
-	node, err := readers.NodeKey(ctx, l.repo)
+	node, err := governance.NodeKey(ctx, l.repo)
 	if err != nil {
 		return from // the transfer itself reports why the repository cannot be read
 	}
@@ -76,7 +76,7 @@ func fetchContents(
 ) (missing, private []object.FileRef, err error) {
 	missing, err = blobstore.Fetch(ctx, r, from, files)
 	if err == nil {
-		private, err = blobstore.FetchPrivate(ctx, r, from, files, readers.NodeGate(ctx, r))
+		private, err = blobstore.FetchPrivate(ctx, r, from, files, governance.NodeGate(ctx, r))
 	}
 	if err != nil || len(private) > 0 {
 		err = errors.Join(err, deferPrivate(context.WithoutCancel(ctx), r, files))
@@ -93,7 +93,7 @@ func deferPrivate(ctx context.Context, r *plumbing.Repository, files blobstore.S
 	if !r.Capabilities().OwesContents {
 		return nil
 	}
-	lacking, err := blobstore.FindLackingPrivate(ctx, r, files, readers.NodeGate(ctx, r))
+	lacking, err := blobstore.FindLackingPrivate(ctx, r, files, governance.NodeGate(ctx, r))
 	if err != nil || len(lacking) == 0 {
 		return err
 	}

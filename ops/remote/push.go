@@ -17,7 +17,7 @@ import (
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
@@ -182,7 +182,7 @@ func requestMerge(
 	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
 ) (exchange.RemoteMergeResult, error) {
 	answer, err := other.Merge(ctx, localSource{repo: r}, req)
-	if !errors.Is(err, fees.ErrUnsigned) {
+	if !errors.Is(err, governance.ErrUnsigned) {
 		return answer, err
 	}
 
@@ -218,7 +218,7 @@ func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
-		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, fees.ErrFunds, fees.ErrLimit, fees.ErrUnsigned,
+		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
 		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })

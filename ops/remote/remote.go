@@ -14,8 +14,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
-	"aergo/ops/readers"
 	"aergo/ops/walk"
 	"aergo/repo/ref"
 )
@@ -191,7 +191,7 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 			return nil, fmt.Errorf("%q: %w", url, err)
 		}
 		if direct, ok := other.(localRemote); ok { // the repository is in an object store
-			return localRemote{direct.repo, readers.CallerGate(ctx, direct.repo)}, nil
+			return localRemote{direct.repo, governance.CallerGate(ctx, direct.repo)}, nil
 		}
 		return other, nil
 	}
@@ -205,7 +205,7 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 	if err != nil {
 		return nil, fmt.Errorf("%q: %w", url, err)
 	}
-	return localRemote{other, readers.CallerGate(ctx, other)}, nil
+	return localRemote{other, governance.CallerGate(ctx, other)}, nil
 }
 
 // Home returns the Directory and lineage that identify r to another repository.

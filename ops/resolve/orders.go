@@ -15,6 +15,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/rewrite"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 )
@@ -30,7 +31,7 @@ func (v Service) CherryPick(ctx context.Context, name, message string) (exchange
 			if err != nil {
 				return nil, err
 			}
-			return edit.WithoutRepeatedReverts(ctx, d.ledger, d.head, items)
+			return rewrite.WithoutRepeatedReverts(ctx, d.ledger, d.head, items)
 		})
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/contracts"
-	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/refedit"
 	"aergo/repo/ref"
 )
 
@@ -44,7 +44,7 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 			return hint.With(fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n),
 				"wait until aergo daemon has committed them, and try again")
 		}
-		if out, err = edit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
+		if out, err = refedit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
 			return err
 		}
 		out.Parent = was.Parent

@@ -2,18 +2,175 @@ package rewrite
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
 )
 
-// Revert undoes the effects of transactions on the checked out branch: a single transaction, a whole batch,
-// or all that a block applied (see explain.Select).
-func (v Service) Revert(ctx context.Context, name, message string) (edit.CommitResult, error) {
-	return edit.Revert(ctx, v.repo, name, message)
+// RevertResult describes the outcome of RevertUnchanged.
+type RevertResult struct {
+	edit.Committed
+	Kept []SkippedTx // transactions that were not reverted, newest first
 }
 
-// RevertUnchanged is like Revert, but skips a transaction if one of its rows or fields has changed since, or
-// if its inverse would break a rule.
-func (v Service) RevertUnchanged(ctx context.Context, name, message string) (edit.RevertResult, error) {
-	return edit.RevertUnchanged(ctx, v.repo, name, message)
+// SkippedTx is a transaction that a revert has skipped.
+type SkippedTx struct {
+	Transaction exchange.TxID
+	Why         string // a message for the user
+	// Table, Key and Field identify the cell or row that has changed since the transaction wrote it. They are
+	// empty if the transaction was skipped for another reason.
+	Table string
+	Key   []rowkey.Component
+	Field string
+}
+
+// Revert commits the inverse of earlier transactions on the checked-out branch. name selects a transaction, a
+// batch or a block; see explain.Select. The inverse subtracts numbers that were added, removes list elements
+// that were appended, and restores fields and rows. If such a field or row has changed since, Revert fails
+// with ErrConflict and changes nothing.
+func (v Service) Revert(ctx context.Context, name, message string) (edit.CommitResult, error) {
+	out, err := revert(ctx, v.repo, name, message, false)
+	return out.Committed, err
+}
+
+// RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
+// since, or if its inverse would break a rule.
+func (v Service) RevertUnchanged(ctx context.Context, name, message string) (RevertResult, error) {
+	return revert(ctx, v.repo, name, message, true)
+}
+
+func revert(ctx context.Context, r *plumbing.Repository, name, message string, skipChanged bool) (out RevertResult, err error) {
+	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
+		b, head, err := c.OnCurrentBranch(ctx)
+		if err != nil {
+			return err
+		}
+		l, w := c.Ledger, c.Writer
+		items, err := explain.Select(ctx, r, l, name)
+		if err != nil {
+			return err
+		}
+		if message == "" && strings.Contains(name, "..") {
+			message = "Revert " + name
+		}
+		if message == "" {
+			message, err = revertMessage(ctx, l, items[0].Batch)
+			if err != nil {
+				return err
+			}
+		}
+
+		u, applied, err := newReverter(ctx, l, head, items)
+		if err != nil {
+			return err
+		}
+		out.Kept, err = u.revertAll(applied, w, skipChanged)
+		if err != nil {
+			return err
+		}
+
+		current := edit.Current{Branch: b, Head: head, Pending: u.pending}
+		block, batch, err := edit.CommitPending(ctx, c, current, edit.CommitRequest{Message: message})
+		if err != nil {
+			return err
+		}
+		out.Committed = edit.CommittedAs(b.Name, block, batch)
+		return edit.Advance(ctx, c, b, block.ID)
+	})
+	return out, err
+}
+
+func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {
+	out := SkippedTx{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
+	if changed := new(ChangedError); errors.As(why, &changed) {
+		out.Why = "changed since"
+		out.Table = changed.Table
+		out.Key = changed.Key
+		out.Field = changed.Field
+	}
+	return out
+}
+
+// revertMessage returns the default commit message, which quotes the first line of the reverted batch's
+// message.
+func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (string, error) {
+	batch, err := l.Batch(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	line, _, _ := strings.Cut(batch.Message, "\n")
+	line = strings.TrimSpace(line)
+	if line == "" || len(line) > object.MaxMessageBytes/2 {
+		return "Revert batch " + id.Short(), nil
+	}
+	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
+}
+
+// traceItems returns the changes that the selected transactions made to rows, oldest first. Blocks do not
+// store these changes, so it re-executes the blocks that applied the transactions.
+func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.TxTrace, error) {
+	open := runset.ByBatch(items)
+	var blocks [][]branch.TxTrace
+	for b := head; len(open) > 0; {
+		body, err := l.Body(ctx, b)
+		if err != nil {
+			return nil, err
+		}
+		chosen := map[object.Hash][]object.Run{}
+		var inOrder []object.Selection
+		for i := range body.Entries {
+			e := &body.Entries[i]
+			for _, run := range e.Runs {
+				applied := runset.Intersect(open[e.Batch], run)
+				chosen[e.Batch] = append(chosen[e.Batch], applied...)
+				for _, part := range applied {
+					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
+				}
+				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
+				if len(open[e.Batch]) == 0 {
+					delete(open, e.Batch)
+				}
+			}
+		}
+		var traced []branch.TxTrace
+		if inOrder != nil {
+			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
+				if runset.Has(chosen[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
+					traced = append(traced, t)
+				}
+				return nil
+			})
+			if err == nil && !b.Absorbed.IsZero() {
+				traced, err = retraceReverts(ctx, l, traced, inOrder)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		blocks = append(blocks, traced)
+		if b.Parent.IsZero() {
+			break
+		}
+		b, err = l.Block(ctx, b.Parent)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for batch := range open {
+		return nil, hint.With(fmt.Errorf("changes %s: %w: they are not on this branch", batch.Short(), plumbing.ErrNoRevision),
+			"check out a branch that has these changes, and revert them there; aergo branch lists the branches")
+	}
+	slices.Reverse(blocks)
+	return slices.Concat(blocks...), nil
 }

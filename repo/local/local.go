@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"aergo/net/rpc"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -82,10 +82,10 @@ func Init(ctx context.Context, folder string, by User) (repo.API, error) {
 }
 
 // InitFrom is like Init, but takes the new ledger's initial settings from a founding file.
-func InitFrom(ctx context.Context, folder string, by User, file *founding.File) (repo.API, error) {
+func InitFrom(ctx context.Context, folder string, by User, file *admin.FoundingFile) (repo.API, error) {
 	var made *repo.Repo
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
-		made, err = repo.InitFrom(ctx, durable.Disk(path), opts, founding.LedgerRequest{File: file})
+		made, err = repo.InitFrom(ctx, durable.Disk(path), opts, admin.LedgerRequest{File: file})
 		return err
 	})
 	if err != nil {

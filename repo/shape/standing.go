@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -95,7 +95,7 @@ type NetworkQueue struct {
 	StalledMillis  int64  `json:"stalled_millis"`
 }
 
-func ofHealth(v health.Verdict) NetworkHealth {
+func ofHealth(v admin.Health) NetworkHealth {
 	out := NetworkHealth{Healthy: v.Green(), State: string(v.State), Summary: v.Summary, Hint: v.Hint, Warnings: []NetworkWarning{}}
 	for _, w := range v.Warnings {
 		out.Warnings = append(out.Warnings, NetworkWarning(w))
@@ -143,7 +143,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 		Joining: n.Joining, Running: n.Running, Ready: n.Ready(), Self: n.Self, Seated: n.Seated, Slot: n.Slot, Round: n.Round, Term: n.Term,
 		Height: n.Height, Final: n.Final, Rests: n.Rests, Waits: n.Waits, Handover: n.Handover,
 		Delegates: []NetworkDelegate{}, Coming: cloneNonNil(n.Coming), Peers: []NetworkPeer{},
-		Trust: n.Trust, Health: ofHealth(health.Of(n)), Reorganisations: n.Reorganisations,
+		Trust: n.Trust, Health: ofHealth(admin.HealthOf(n)), Reorganisations: n.Reorganisations,
 		Queue: NetworkQueue{
 			Transactions: n.Queue.Transactions, Limit: n.Queue.Limit, FinalPerSecond: uint64(n.Queue.Rate), Relayed: n.Queue.Relayed,
 			Changes: n.Queue.Changes, StalledMillis: n.Queue.Stalled.Milliseconds(),

@@ -16,7 +16,8 @@ import (
 // follows keeps the new packs, copies only the objects that have become live since, and removes the old
 // packs.
 type Evacuation struct {
-	// The interface keeps Disk, and the generic code of its fields, out of all packages that can reach this type.
+	// The interface keeps Disk, and the generic code of its fields, out of all packages that can reach this
+	// type.
 	steps interface {
 		isDone() bool
 		step(ctx context.Context, keep func(object.Hash) bool) error

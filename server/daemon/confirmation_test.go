@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/rpc"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/gather"
@@ -20,7 +20,7 @@ import (
 func TestLargeChangesWaitUntilFinal(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 1)
-	l.wantHealth(l.daemons["d0"], http.StatusOK, health.AtRest, 0)
+	l.wantHealth(l.daemons["d0"], http.StatusOK, admin.AtRest, 0)
 	clone := l.clone("d0", "d0")
 	req := repo.SubmitRequest{Remote: "origin", FinalAbove: []repo.Threshold{{Table: "t", Column: "n", Amount: "100"}}}
 
@@ -49,7 +49,7 @@ func TestForkAlarm(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 1)
 	d := l.daemons["d0"]
-	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
 	api, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer api.Close()
@@ -81,11 +81,11 @@ func TestForkAlarm(t *testing.T) {
 	submitForeign("eve", "eve")
 	submitForeign("eve", "bob")
 	submitForeign("ann", "ann")
-	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_foreign_signers{repository="stock"} 1`)
 
 	submitForeign("bob", "bob")
-	l.wantHealth(d, http.StatusServiceUnavailable, health.Forked, 0)
+	l.wantHealth(d, http.StatusServiceUnavailable, admin.Forked, 0)
 	l.wantLines(d.StatusURL()+"/readyz", "Possible fork: 2 of 3 writers", "ann, bob signed changes")
 	if err := submit("d0", "d0", false); mempool.RetryAfter(err) == 0 || !strings.Contains(err.Error(), "may be on a fork") {
 		t.Errorf("a submission during the alarm: %v", err)
@@ -94,6 +94,6 @@ func TestForkAlarm(t *testing.T) {
 	if err := submit("bob", "bob", false); mempool.RetryAfter(err) == 0 {
 		t.Errorf("the submission that ends the alarm: %v", err)
 	}
-	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
 	must.Do(t, submit("bob", "bob", false))
 }

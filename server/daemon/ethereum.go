@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"aergo/server/ethereum"
-	"aergo/server/gateway/cors"
+	"aergo/server/gateway"
 )
 
 // ethereumFolder is the folder, among the daemon's own files, that holds the index of receipts.
@@ -32,7 +32,7 @@ func (d *Daemon) startEthereum() (err error) {
 	if opts.Proxies, err = s.proxies(); err != nil {
 		return err
 	}
-	if opts.Origins, err = cors.Parse(s.Origins); err != nil {
+	if opts.Origins, err = gateway.ParseOrigins(s.Origins); err != nil {
 		return err
 	}
 

@@ -12,7 +12,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/rpc"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -27,14 +27,14 @@ func TestHealth(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 4)
 	d := l.daemons["d0"]
-	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
 
 	submitAgain := l.submitFirst(d)
-	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
 
 	clone := l.clone("d0", "d0")
 	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
-	l.wantHealth(d, http.StatusServiceUnavailable, health.NoQuorum, 2)
+	l.wantHealth(d, http.StatusServiceUnavailable, admin.NoQuorum, 2)
 	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is offline; d3 is offline")
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
 		`aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
@@ -67,7 +67,7 @@ func TestHealth(t *testing.T) {
 	if err != nil || out.State != repo.SubmissionFinal {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	l.wantHealth(d, http.StatusOK, health.AtRest, 1)
+	l.wantHealth(d, http.StatusOK, admin.AtRest, 1)
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health green"><strong>✓ Healthy.`)
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
 		`aergo_network_stage_runs_total{repository="stock",stage="store"} 2`, `aergo_network_queue_transactions{repository="stock"} 0`)
@@ -109,7 +109,7 @@ func (l *cluster) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
 
 // wantHealth waits until the API reports that the network is in state with away delegates missing, and
 // /readyz responds with status.
-func (l *cluster) wantHealth(d *Daemon, status int, state health.State, away int) {
+func (l *cluster) wantHealth(d *Daemon, status int, state admin.HealthState, away int) {
 	t := l.t
 	t.Helper()
 

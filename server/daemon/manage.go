@@ -16,8 +16,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/ops/plumbing"
-	"aergo/ops/remotebranch"
 	"aergo/ops/rewrite"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
@@ -42,7 +42,7 @@ func (h *serviceHost) EditBranch(
 		return b, err
 	}
 
-	apply := func(r *repo.Repo) (ref.Branch, error) { return remotebranch.Apply(ctx, r.Inside(), req) }
+	apply := func(r *repo.Repo) (ref.Branch, error) { return sharing.ApplyBranchEdit(ctx, r.Inside(), req) }
 	m := h.d.networks.await(ctx, repository)
 	err = h.Use(ctx, repository, func(r *repo.Repo) error {
 		return actAs(ctx, r.For(who.Key), opts, func(as *repo.Repo) (err error) {

@@ -21,7 +21,7 @@ import (
 	"aergo/server/daemon/service"
 	"aergo/server/hostbackup"
 	"aergo/server/notify/outbox"
-	"aergo/server/retention"
+	"aergo/server/quota"
 )
 
 func TestDeleteAndRenameByHTTP(t *testing.T) {
@@ -125,7 +125,7 @@ func TestADaemonPrunes(t *testing.T) {
 	w.init("shop")
 	w.init("archive/shop")
 	d := w.start(func(o *Options) {
-		s := service.Find[*retention.Service](o.Settings.Services)
+		s := service.Find[*quota.Retention](o.Settings.Services)
 		s.Keep, s.Growth, s.Except = "2", "1KB", []string{"archive/*"}
 	})
 	isPruned := func(name string) bool { return strings.Contains(w.log.String(), "msg=pruned repository="+name) }

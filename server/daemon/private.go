@@ -6,8 +6,8 @@ import (
 
 	"aergo/net/peer"
 	"aergo/net/transfer"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
-	"aergo/ops/readers"
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -19,7 +19,7 @@ var _ transfer.Identifier = servedRepo{}
 // NodeSigner implements transfer.Identifier.
 func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (key.Private, error) {
-		node, err := readers.NodeKey(ctx, r.Inside())
+		node, err := governance.NodeKey(ctx, r.Inside())
 		if err != nil {
 			return key.Private{}, err
 		}

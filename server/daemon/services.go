@@ -10,7 +10,6 @@ import (
 	"aergo/server/provision"
 	"aergo/server/quota"
 	"aergo/server/relayer"
-	"aergo/server/retention"
 	"aergo/server/review"
 	"aergo/server/search"
 	"aergo/server/sheets"
@@ -22,7 +21,7 @@ func newServices() []service.Service {
 	return []service.Service{
 		signin.New(), // first, because the other services act for its people
 		&quota.Service{},
-		retention.New(),
+		quota.NewRetention(),
 		sheets.Service{},
 		review.Service{},
 		workspace.Service{},

@@ -9,7 +9,7 @@ import (
 	"aergo/internal/bytesize"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
-	"aergo/server/gateway/cors"
+	"aergo/server/gateway"
 )
 
 // Settings configure a daemon. List describes each setting.
@@ -175,7 +175,7 @@ func (s Settings) check() error {
 	if _, err := s.level(); err != nil {
 		return err
 	}
-	if _, err := cors.Parse(s.Origins); err != nil {
+	if _, err := gateway.ParseOrigins(s.Origins); err != nil {
 		return setting.Invalidf("origins", "%v", err)
 	}
 	if _, err := s.proxies(); err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"aergo/ops/health"
+	"aergo/ops/admin"
 )
 
 // startStatus starts the HTTP server for /healthz, /readyz and /metrics.
@@ -46,7 +46,7 @@ func (d *Daemon) handleReady(w http.ResponseWriter, r *http.Request) {
 
 	status, lines := http.StatusOK, []string{"ready"}
 	for _, name := range names {
-		v := health.Of(samples[name].Info)
+		v := admin.HealthOf(samples[name].Info)
 		if !v.Green() {
 			status, lines[0] = http.StatusServiceUnavailable, "not ready"
 		}

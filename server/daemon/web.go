@@ -19,7 +19,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
-	"aergo/server/gateway/cors"
 )
 
 // webServer is an HTTP server of a daemon.
@@ -84,7 +83,7 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
 		return nil, err
 	}
-	if opts.Origins, err = cors.Parse(d.opts.Settings.Origins); err != nil {
+	if opts.Origins, err = gateway.ParseOrigins(d.opts.Settings.Origins); err != nil {
 		return nil, err
 	}
 	opts.Hosts = d.opts.Settings.hosts()

@@ -24,8 +24,6 @@ import (
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 	"aergo/server/gateway"
-	"aergo/server/gateway/cors"
-	"aergo/server/throttle"
 )
 
 // Options configure a Server.
@@ -39,7 +37,7 @@ type Options struct {
 	Access       gateway.Access
 	// Hosts, Origins and Proxies are as in gateway.Options.
 	Hosts   []string
-	Origins cors.Origins
+	Origins gateway.Origins
 	Proxies []netip.Prefix
 	// Development names the repository on whose development branches any client may do anything, without a
 	// token; empty for none.
@@ -68,7 +66,7 @@ type Server struct {
 	index   *receipts.Index
 	dev     *devState // nil without development branches
 
-	anonymous, authenticated, sockets *throttle.Gate
+	anonymous, authenticated, sockets *gateway.Throttle
 
 	filters filters
 	senders [64]sync.Mutex           // held while submitting; indexed by the address's first byte
@@ -93,8 +91,8 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	}
 	s := &Server{
 		opts: opts, methods: methods(), index: index,
-		anonymous: throttle.New(maxAnonymous, maxPerAnonymous), authenticated: throttle.New(maxAuthenticated, maxAuthenticated),
-		sockets: throttle.New(maxSockets, maxSockets/2),
+		anonymous: gateway.NewThrottle(maxAnonymous, maxPerAnonymous), authenticated: gateway.NewThrottle(maxAuthenticated, maxAuthenticated),
+		sockets: gateway.NewThrottle(maxSockets, maxSockets/2),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 
@@ -140,7 +138,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, err := s.admit(r)
 	switch {
 	case err != nil:
-		s.opts.Log.Warn("denied", "entrance", "ethereum", "client", throttle.Client(r, s.opts.Proxies), "identity", at.who.Name,
+		s.opts.Log.Warn("denied", "entrance", "ethereum", "client", gateway.ClientAddress(r, s.opts.Proxies), "identity", at.who.Name,
 			"reason", err.Error())
 	case websocket.IsWebSocketUpgrade(r):
 		if err = s.serveWebSocket(w, r); err == nil {
@@ -200,9 +198,9 @@ func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) er
 	if at.isAnonymous() {
 		gate = s.anonymous
 	}
-	leave, err := gate.Enter(ctx, throttle.Client(r, s.opts.Proxies))
+	leave, err := gate.Enter(ctx, gateway.ClientAddress(r, s.opts.Proxies))
 	if err != nil {
-		return httpErrorf(http.StatusTooManyRequests, "%v", throttle.ErrBusy)
+		return httpErrorf(http.StatusTooManyRequests, "%v", gateway.ErrBusy)
 	}
 	defer leave()
 	return s.visit(ctx, at, fn)

@@ -9,7 +9,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/throttle"
+	"aergo/server/gateway"
 )
 
 const (
@@ -28,7 +28,7 @@ type socket struct {
 
 // serveWebSocket serves a WebSocket until it ends. An error means that the connection was not upgraded.
 func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request) error {
-	leave, err := s.sockets.Enter(r.Context(), throttle.Client(r, s.opts.Proxies))
+	leave, err := s.sockets.Enter(r.Context(), gateway.ClientAddress(r, s.opts.Proxies))
 	if err != nil {
 		return httpErrorf(http.StatusTooManyRequests, "too many open WebSocket connections")
 	}

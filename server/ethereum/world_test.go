@@ -24,7 +24,6 @@ import (
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/wallet"
 	"aergo/server/gateway"
-	"aergo/server/gateway/cors"
 )
 
 func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
@@ -49,7 +48,7 @@ func newWorld(t *testing.T, development string) *world {
 	t.Parallel()
 	w := &world{t: t, repo: repotest.New(t), accounts: wallet.Accounts(3)}
 	s, err := New(t.Context(), Options{
-		UseAs: w.useAs, Repositories: w, Access: w, Hosts: []string{"127.0.0.1"}, Origins: cors.Origins{"https://app.example"},
+		UseAs: w.useAs, Repositories: w, Access: w, Hosts: []string{"127.0.0.1"}, Origins: gateway.Origins{"https://app.example"},
 		Development: development, Index: t.TempDir(), Program: "aergo 1", Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	must.Do(t, err)

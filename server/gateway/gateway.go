@@ -13,10 +13,8 @@ import (
 
 	"aergo/ops/display"
 	"aergo/repo/object"
-	"aergo/server/gateway/cors"
 	"aergo/server/gateway/htmlform"
 	"aergo/server/gateway/render"
-	"aergo/server/throttle"
 )
 
 // Options configure a gateway.
@@ -44,7 +42,7 @@ type Options struct {
 	// accepted. A gateway on a loopback address must list its names, to prevent DNS rebinding.
 	Hosts []string
 	// Origins are the sites whose pages may use the API.
-	Origins cors.Origins
+	Origins Origins
 	// MaxRequests limits the number of concurrent requests. The default is 64.
 	MaxRequests int
 	// MaxPerClient limits the number of concurrent requests from one address. The default is 16.
@@ -96,8 +94,8 @@ type Gateway struct {
 	opts      Options
 	pages     *render.Pages
 	routes    map[routeKey]route
-	gate      *throttle.Gate
-	queryGate *throttle.Gate // limits concurrent SQL queries
+	gate      *Throttle
+	queryGate *Throttle // limits concurrent SQL queries
 	reach     *reachCache
 	formats   display.Cache
 	sentForms htmlform.ReplayGuard // forms that have added to counters, or called a contract
@@ -114,8 +112,8 @@ func New(opts Options) (*Gateway, error) {
 		return nil, err
 	}
 	g := &Gateway{
-		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient),
-		queryGate: throttle.New(opts.limits.queries, opts.limits.clientQueries), reach: newReachCache(opts.limits.reaches),
+		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient),
+		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries), reach: newReachCache(opts.limits.reaches),
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
@@ -263,7 +261,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 }
 
 // clientOf returns the address that a request comes from.
-func (g *Gateway) clientOf(r *http.Request) string { return throttle.Client(r, g.opts.Proxies) }
+func (g *Gateway) clientOf(r *http.Request) string { return ClientAddress(r, g.opts.Proxies) }
 
 // isKnownHost reports whether a request is addressed to a name of the gateway.
 func (g *Gateway) isKnownHost(r *http.Request) bool {

@@ -22,7 +22,6 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/gateway/cells"
 	"aergo/server/gateway/txview"
-	"aergo/server/throttle"
 )
 
 // TestPagesShowSoMuch requests pages that have more items of each kind than their limits allow, and counts
@@ -173,11 +172,11 @@ func TestReachesAreForgotten(t *testing.T) {
 // A request that does not get a slot within a few seconds fails with ErrBusy.
 func TestTurnsAreWaitedForBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := throttle.New(1, 5)
+		g := NewThrottle(1, 5)
 		leave, err := g.Enter(t.Context(), "one")
 		must.Do(t, err)
 		began := time.Now()
-		if _, err := g.Enter(t.Context(), "two"); !errors.Is(err, throttle.ErrBusy) || time.Since(began) > 5*time.Second {
+		if _, err := g.Enter(t.Context(), "two"); !errors.Is(err, ErrBusy) || time.Since(began) > 5*time.Second {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 		leave()

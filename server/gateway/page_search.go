@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/ops/fulltext"
-	"aergo/ops/grep"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
@@ -154,7 +154,7 @@ func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error
 	slices.SortStableFunc(tables, func(a, b repo.Table) int { return cmp.Compare(a.Rows, b.Rows) })
 	for _, t := range tables {
 		count := 0
-		findInRow := grep.Cells(finder, func(_, key string, field value.Field) error {
+		findInRow := query.GrepCells(finder, func(_, key string, field value.Field) error {
 			if count == v.g.opts.limits.foundCells || len(m.Found) == m.limit {
 				return errFull
 			}

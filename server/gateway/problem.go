@@ -15,7 +15,6 @@ import (
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/server/throttle"
 )
 
 // requestError is an error that carries its own HTTP status, code and hint.
@@ -89,7 +88,7 @@ func (v *visit) explainError(err error) errorResponse {
 	case errors.As(err, &own):
 	case errors.As(err, &tooLarge):
 		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "the request is too large", "send it in parts"}
-	case errors.Is(err, throttle.ErrBusy):
+	case errors.Is(err, ErrBusy):
 		own = &requestError{http.StatusServiceUnavailable, "busy", err.Error(), "try again in a moment"}
 	case errors.Is(err, context.DeadlineExceeded):
 		own = errTimeout
@@ -157,7 +156,7 @@ func (v *visit) answerError(err error) answer {
 			a.header = [][2]string{{"Allow", v.allowedMethods()}}
 		}
 	}
-	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, throttle.ErrBusy)) {
+	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, ErrBusy)) {
 		a.header = [][2]string{{"Retry-After", "2"}}
 	}
 	wait := mempool.RetryAfter(err)

@@ -15,7 +15,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/net/peer"
-	"aergo/ops/archive"
+	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/crypt"
 	"aergo/repo/key"
@@ -83,7 +83,7 @@ type keySet struct {
 }
 
 // readKeys checks the files in a host's archive, and returns the keys that a restored host would find.
-func (c *backupJob) readKeys(ctx context.Context, hostArchive *archive.Folder) (keySet, error) {
+func (c *backupJob) readKeys(ctx context.Context, hostArchive *backup.ArchiveFolder) (keySet, error) {
 	daemonFiles, homeFiles, err := unpack(hostArchive)
 	if err != nil {
 		return keySet{}, err

@@ -16,7 +16,6 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/net/peer"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/crypt"
@@ -82,7 +81,7 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 		return Backup{}, err
 	}
 
-	if c.writer, err = archive.Create(durable.Disk(into), name, Kind, now); err != nil {
+	if c.writer, err = backup.CreateArchive(durable.Disk(into), name, Kind, now); err != nil {
 		return Backup{}, err
 	}
 	if err := c.run(ctx); err != nil {
@@ -122,17 +121,17 @@ func (c *backupJob) check(ctx context.Context, name string, earlier keySet) erro
 // readNewestKeys returns the keys of the newest readable backup in folder, or an empty set if there is no
 // such backup.
 func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, error) {
-	numbers, err := archive.SeriesNumbers(durable.Disk(folder))
+	numbers, err := backup.SeriesNumbers(durable.Disk(folder))
 	if err != nil {
 		return keySet{}, err
 	}
 	for _, n := range slices.Backward(numbers) {
 		var keys keySet
-		hostArchive, _, err := openArchive(folder, archive.SeriesName(n))
+		hostArchive, _, err := openArchive(folder, backup.SeriesName(n))
 		if err == nil {
 			keys, err = c.readKeys(ctx, hostArchive)
 		}
-		if !archive.IsBroken(err) {
+		if !backup.IsBroken(err) {
 			return keys, err
 		}
 	}
@@ -142,26 +141,26 @@ func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, 
 // nextName returns the name of the next archive in a folder. It fails if the folder holds backups of another
 // kind.
 func nextName(into string) (string, error) {
-	numbers, err := archive.SeriesNumbers(durable.Disk(into))
+	numbers, err := backup.SeriesNumbers(durable.Disk(into))
 	if err != nil || len(numbers) == 0 {
-		return archive.SeriesName(1), err
+		return backup.SeriesName(1), err
 	}
 
 	last := numbers[len(numbers)-1]
-	newest, err := archive.Open(durable.Disk(into), archive.SeriesName(last))
+	newest, err := backup.OpenArchive(durable.Disk(into), backup.SeriesName(last))
 	if err == nil && newest.Manifest.Kind != Kind {
-		err = hint.With(fmt.Errorf("%s holds backups of a single repository: %w", into, archive.ErrTaken),
+		err = hint.With(fmt.Errorf("%s holds backups of a single repository: %w", into, backup.ErrTaken),
 			"back up the host into a new or empty folder, or into one with its earlier backups")
 	}
-	return archive.SeriesName(last + 1), ignoreBroken(err)
+	return backup.SeriesName(last + 1), ignoreBroken(err)
 }
 
 // backupJob holds the state of a backup in progress.
 type backupJob struct {
 	Host
 	dest     string
-	writer   *archive.Writer
-	origin   archive.Origin // its ID is the daemon's peer ID, and empty before the first start
+	writer   *backup.ArchiveWriter
+	origin   backup.Origin // its ID is the daemon's peer ID, and empty before the first start
 	index    index
 	result   Backup
 	repoErrs error // errors of the repositories that could not be copied

@@ -12,7 +12,6 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/net/peer"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo/durable"
 )
@@ -25,7 +24,7 @@ import (
 // since they may be the last copies. prune warns of both.
 func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error) {
 	disk := durable.Disk(c.dest)
-	numbers, err := archive.SeriesNumbers(disk)
+	numbers, err := backup.SeriesNumbers(disk)
 	if err != nil {
 		return 0, err
 	}
@@ -38,7 +37,7 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 		numbers = numbers[max(0, len(numbers)-2):]
 	}
 	for _, n := range slices.Backward(numbers) {
-		if err := p.judge(ctx, archive.SeriesName(n)); err != nil {
+		if err := p.judge(ctx, backup.SeriesName(n)); err != nil {
 			return 0, err
 		}
 	}
@@ -59,7 +58,7 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 type pruner struct {
 	*backupJob
 	keep, kept int
-	verifier   archive.Verifier
+	verifier   backup.Verifier
 
 	current  map[source]bool     // repositories in the newest backup
 	noted    map[source]bool     // vanished repositories that have been reported
@@ -73,10 +72,10 @@ func (p *pruner) judge(ctx context.Context, name string) error {
 	hostArchive, all, err := openArchive(p.dest, name)
 	stays := p.keep == 0 || p.kept < p.keep
 	switch {
-	case errors.Is(err, archive.ErrNoManifest), errors.Is(err, problem.ErrUsage):
+	case errors.Is(err, backup.ErrNoManifest), errors.Is(err, problem.ErrUsage):
 		p.note("kept %s, which is not a backup of a host", at)
 		return nil
-	case archive.IsBroken(err) && !stays:
+	case backup.IsBroken(err) && !stays:
 		p.obsolete = append(p.obsolete, name)
 		return nil
 	case err != nil:
@@ -129,7 +128,7 @@ func (p *pruner) markNeeded(all index) {
 }
 
 // isOwn reports whether an earlier backup is known to be of this host.
-func (p *pruner) isOwn(ctx context.Context, hostArchive *archive.Folder, all index) bool {
+func (p *pruner) isOwn(ctx context.Context, hostArchive *backup.ArchiveFolder, all index) bool {
 	earlier := hostArchive.Manifest.Origin
 	if earlier.ID != "" {
 		return p.origin.Continues(earlier)
@@ -158,7 +157,7 @@ func (p *pruner) readSource(r Repository) (source, error) {
 	if r.Store != nil {
 		return source{r.Name, r.Store.String()}, nil
 	}
-	copied, err := archive.Open(durable.Disk(seriesDir(p.dest, r.Name)), r.Archive)
+	copied, err := backup.OpenArchive(durable.Disk(seriesDir(p.dest, r.Name)), r.Archive)
 	if err != nil {
 		return source{}, err
 	}
@@ -183,7 +182,7 @@ func (p *pruner) noteVanished(s source, at string) {
 
 // isRestorable reports whether an earlier backup is complete and intact, and has the keys of its
 // repositories.
-func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *archive.Verifier) (bool, error) {
+func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *backup.Verifier) (bool, error) {
 	hostArchive, all, err := openArchive(c.dest, name)
 	if err != nil || all.Incomplete {
 		return false, ignoreBroken(err)
@@ -203,7 +202,7 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 		if r.Store != nil {
 			continue
 		}
-		copied, err := archive.Open(durable.Disk(seriesDir(c.dest, r.Name)), r.Archive)
+		copied, err := backup.OpenArchive(durable.Disk(seriesDir(c.dest, r.Name)), r.Archive)
 		if err == nil {
 			err = verifier.Verify(copied)
 		}
@@ -216,7 +215,7 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 
 // ignoreBroken returns nil if err means that a backup is damaged or partly missing, and err otherwise.
 func ignoreBroken(err error) error {
-	if archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist) {
+	if backup.IsBroken(err) || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err

@@ -16,7 +16,6 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/net/transfer"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -48,7 +47,7 @@ type DamagedCopy struct {
 // is moved into place. If Restore is interrupted, the next call continues its work.
 //
 // A repository whose copy is damaged is left out, rather than silently replaced by an older copy. The rest of
-// the host is restored, the result lists the damaged copies, and the error wraps archive.ErrDamaged.
+// the host is restored, the result lists the damaged copies, and the error wraps backup.ErrDamaged.
 func Restore(ctx context.Context, from, root, home string) (RestoreResult, error) {
 	backups, names, err := backup.List(from)
 	if err != nil {
@@ -56,7 +55,7 @@ func Restore(ctx context.Context, from, root, home string) (RestoreResult, error
 	}
 	job := restoreJob{backups: backups, root: root, home: home}
 	if err := job.open(names[len(names)-1]); err != nil {
-		if archive.IsBroken(err) {
+		if backup.IsBroken(err) {
 			err = problem.WithHint("aergo backup verify "+backups+" finds the intact backups; aergo backup restore restores one repository", err)
 		}
 		return RestoreResult{}, err
@@ -85,7 +84,7 @@ func (r *RestoreResult) damageError() error {
 		names = append(names, d.Name)
 	}
 	what := "restored the host without " + strings.Join(names, ", ")
-	return problem.Explain(fmt.Errorf("%s: %w", what, archive.ErrDamaged), "the backup is damaged",
+	return problem.Explain(fmt.Errorf("%s: %w", what, backup.ErrDamaged), "the backup is damaged",
 		"restore each from another copy: aergo backup restore BACKUP "+filepath.Join(r.Root, "NAME"))
 }
 
@@ -202,13 +201,13 @@ func (j *restoreJob) finish() error {
 }
 
 // openArchive opens an archive of a host in a folder.
-func openArchive(backups, name string) (hostArchive *archive.Folder, hostIndex index, err error) {
-	hostArchive, err = archive.Open(durable.Disk(backups), name)
+func openArchive(backups, name string) (hostArchive *backup.ArchiveFolder, hostIndex index, err error) {
+	hostArchive, err = backup.OpenArchive(durable.Disk(backups), name)
 	if err != nil {
 		return nil, hostIndex, fmt.Errorf("%s: %w", backups, err)
 	}
 
-	at := slices.IndexFunc(hostArchive.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
+	at := slices.IndexFunc(hostArchive.Manifest.Files, func(e backup.Entry) bool { return e.Name == indexFile })
 	if hostArchive.Manifest.Kind != Kind || at < 0 {
 		return nil, hostIndex, problem.Usagef("to restore a single repository, run aergo backup restore",
 			"%s is not a backup of a host", filepath.Join(backups, name))
@@ -218,7 +217,7 @@ func openArchive(backups, name string) (hostArchive *archive.Folder, hostIndex i
 		return nil, hostIndex, err
 	}
 	if err := json.Unmarshal(text.Bytes(), &hostIndex); err != nil {
-		return nil, hostIndex, fmt.Errorf("%s: %w: %w", indexFile, archive.ErrDamaged, err)
+		return nil, hostIndex, fmt.Errorf("%s: %w: %w", indexFile, backup.ErrDamaged, err)
 	}
 	return hostArchive, hostIndex, nil
 }
@@ -228,7 +227,7 @@ type files map[string][]byte
 
 // unpack reads and checks the files of a host archive, and splits them into the files for the daemon's folder
 // and the files for the home.
-func unpack(hostArchive *archive.Folder) (daemonFiles, homeFiles files, err error) {
+func unpack(hostArchive *backup.ArchiveFolder) (daemonFiles, homeFiles files, err error) {
 	daemonFiles, homeFiles = files{}, files{}
 	for _, e := range hostArchive.Manifest.Files {
 		var data bytes.Buffer
@@ -291,7 +290,7 @@ func writeFiles(top string, all files) error {
 
 	for name, data := range all {
 		if !filepath.IsLocal(filepath.FromSlash(name)) {
-			return fmt.Errorf("%q: %w", name, archive.ErrDamaged)
+			return fmt.Errorf("%q: %w", name, backup.ErrDamaged)
 		}
 		at := filepath.Join(top, filepath.FromSlash(path.Dir(name)))
 		if err := os.MkdirAll(at, 0o700); err != nil {
@@ -308,7 +307,7 @@ func writeFiles(top string, all files) error {
 // whether the repository is a node of a network.
 func restoreRepository(ctx context.Context, backups, root string, r Repository) (isNode bool, err error) {
 	if transfer.CheckRepository(r.Name) != nil || !filepath.IsLocal(filepath.FromSlash(r.Name)) {
-		return false, fmt.Errorf("%w: that is not a valid repository name", archive.ErrDamaged)
+		return false, fmt.Errorf("%w: that is not a valid repository name", backup.ErrDamaged)
 	}
 	at := filepath.Join(root, filepath.FromSlash(r.Name), repositoryFolder)
 	if r.Store != nil {
@@ -319,7 +318,7 @@ func restoreRepository(ctx context.Context, backups, root string, r Repository) 
 	}
 
 	if _, err := os.Stat(at); err != nil {
-		from, err := archive.Open(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
+		from, err := backup.OpenArchive(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
 		if err == nil {
 			err = backup.RestoreInto(ctx, from, at)
 		}

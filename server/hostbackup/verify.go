@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -39,7 +38,7 @@ func Verify(ctx context.Context, path string, keys *key.Keyring) ([]backup.Verdi
 type verification struct {
 	folder   string
 	keys     *key.Keyring
-	verifier archive.Verifier
+	verifier backup.Verifier
 
 	// State of the backup that is being checked.
 	isNewest bool
@@ -48,7 +47,7 @@ type verification struct {
 }
 
 func (v *verification) check(ctx context.Context, name string) error {
-	opened, err := archive.Open(durable.Disk(v.folder), name)
+	opened, err := backup.OpenArchive(durable.Disk(v.folder), name)
 	if err != nil || opened.Manifest.Kind != Kind {
 		return v.checkRepository(ctx, "", v.folder, name)
 	}

@@ -12,7 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/net/rpc"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/local"
@@ -37,7 +37,7 @@ type Request struct {
 	Sample   bool   // begin with a table of 400 codes
 	Owner    string // identity that gets all rights
 	OwnerKey key.Private
-	File     *founding.File // may be nil; the owner sets the file's contracts and makes its calls
+	File     *admin.FoundingFile // may be nil; the owner sets the file's contracts and makes its calls
 }
 
 // Make atomically creates the folders of a local network in dir, unless they already exist. The error wraps
@@ -118,7 +118,7 @@ func createRepository(ctx context.Context, program Program, nodes []*Node, req R
 	var r *repo.Repo
 	var err error
 	if req.File != nil {
-		r, err = repo.InitFrom(ctx, rpc.Folder(path), asOwner, founding.LedgerRequest{File: req.File, Owner: first.Name})
+		r, err = repo.InitFrom(ctx, rpc.Folder(path), asOwner, admin.LedgerRequest{File: req.File, Owner: first.Name})
 	} else {
 		r, err = repo.Init(ctx, rpc.Folder(path), first.options(program, path))
 	}

@@ -16,8 +16,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// EditBranch deletes or renames a branch on behalf of the given identity, by the rules of remotebranch.Apply.
-// The repository's operation log records the identity.
+// EditBranch deletes or renames a branch on behalf of the given identity, by the rules of
+// sharing.ApplyBranchEdit. The repository's operation log records the identity.
 func (s *Service) EditBranch(ctx context.Context, who object.Identity, repository string, req repo.BranchEdit) (ref.Branch, error) {
 	b, err := s.host.EditBranch(ctx, who, repository, req)
 	s.logEdit("branch", err, who, "repository", repository, "branch", string(req.Branch), "to", string(req.NewName))

@@ -1,5 +1,5 @@
 // Package quota limits a host's storage: the bytes of each repository, the bytes of all repositories
-// together, and the number of repositories that one person creates.
+// together, and the number of repositories that one person creates. [Retention] prunes history on a schedule.
 //
 // It measures folders on the daemon's disk, and so does not count volumes and object stores. It frees only
 // the space of deleted branches, and does not limit commands that write to a folder while no daemon serves

@@ -14,7 +14,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/fulltext"
-	"aergo/ops/grep"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/server/daemon/service"
 	"aergo/table/value"
@@ -150,7 +150,7 @@ func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder
 				return err
 			}
 		}
-		if err := r.Rows(ctx, t.Name, head.ID.String(), repo.WholeRows(ctx, r, grep.Cells(finder, found))); err != nil {
+		if err := r.Rows(ctx, t.Name, head.ID.String(), repo.WholeRows(ctx, r, query.GrepCells(finder, found))); err != nil {
 			return err
 		}
 	}

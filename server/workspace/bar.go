@@ -34,7 +34,8 @@ type bar struct {
 const maxListedBranches = 12
 
 func (s *server) bar(v gateway.Visit, name ref.Name) any {
-	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name), IsNode: v.Repository().Inside().Capabilities().AwaitsFinality}
+	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name)}
+	m.IsNode = v.Repository().Inside().Capabilities().AwaitsFinality
 	for _, b := range v.ListedBranches() {
 		if b.Name != name && len(m.Branches) < maxListedBranches {
 			m.Branches = append(m.Branches, b.Name)

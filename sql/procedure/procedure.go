@@ -15,6 +15,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
+	"aergo/ops/refedit"
 	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/repo/object"
@@ -29,7 +30,7 @@ type Repository interface {
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
 	DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error)
-	Checkout(ctx context.Context, name ref.Name) (edit.Checkout, error)
+	Checkout(ctx context.Context, name ref.Name) (refedit.Checkout, error)
 	Commit(ctx context.Context, req edit.CommitRequest) (edit.CommitResult, error)
 	Merge(ctx context.Context, req edit.MergeRequest) (exchange.MergeResult, error)
 	CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error)

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo/object"
 )
 
@@ -13,7 +13,7 @@ type FoundingFileJSON struct {
 }
 
 // LoadFoundingFile reads the preset or the file that the option --settings names.
-func (a *App) LoadFoundingFile(typed string) (*founding.File, error) {
+func (a *App) LoadFoundingFile(typed string) (*admin.FoundingFile, error) {
 	if typed == "" {
 		return nil, Usagef("name a file or a preset: aergo init --settings public", "--settings is empty")
 	}
@@ -21,5 +21,5 @@ func (a *App) LoadFoundingFile(typed string) (*founding.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return founding.Load(folder, typed, a.Env.Getenv)
+	return admin.LoadFoundingFile(folder, typed, a.Env.Getenv)
 }

@@ -19,7 +19,7 @@ import (
 	"aergo/cmd/aergo/demo"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/server/localnet"
 	"aergo/testdata/multicodec"
 )
@@ -189,7 +189,7 @@ func playStakes(ctx context.Context, p demoPlayer) error {
 	return p.withNetwork(ctx, file, func([]*localnet.Node) error { return p.playScenes(ctx, demo.Stakes()) })
 }
 
-func (p demoPlayer) withNetwork(ctx context.Context, file *founding.File, play func([]*localnet.Node) error) error {
+func (p demoPlayer) withNetwork(ctx context.Context, file *admin.FoundingFile, play func([]*localnet.Node) error) error {
 	owner := &cli.App{UI: &ui.Streams{Quiet: true}, Env: p.environment("ann", "."), CommandName: "demo", Wait: p.Wait}
 	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, file, play)
 }

@@ -6,14 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aergo/cmd/aergo/agents"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/encryptioncmd"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
-	"aergo/cmd/aergo/hooks"
+	"aergo/cmd/aergo/hostcmd"
 	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/maintenancecmd"
 	"aergo/cmd/aergo/merges"
@@ -24,7 +23,6 @@ import (
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/web"
-	"aergo/cmd/aergo/workers"
 )
 
 // welcome is the text that aergo prints without arguments.
@@ -210,12 +208,12 @@ func operatingFactories(a *cli.App) []commandFactory {
 		{"contract", groupContracts, c.Contract},
 		{"call", groupContracts, c.Call},
 		{"events", groupContracts, c.Events},
-		{"agent", groupContracts, func() *cobra.Command { return agents.Command(a) }},
+		{"agent", groupContracts, func() *cobra.Command { return hostcmd.Agent(a) }},
 		{"daemon", groupHost, n.Daemon},
-		{"worker", groupHost, func() *cobra.Command { return workers.Command(a) }},
+		{"worker", groupHost, func() *cobra.Command { return hostcmd.Worker(a) }},
 		{"people", groupHost, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
 		{"host", groupHost, share.New(a).Host},
-		{"hooks", groupHost, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
+		{"hooks", groupHost, func() *cobra.Command { return hostcmd.Hooks(a, n.DaemonRoot) }},
 		{"network", groupHost, n.Network},
 		{"prove", groupLedgers, n.Prove},
 		{"verify-proof", groupLedgers, n.VerifyProof},

@@ -12,7 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
@@ -53,7 +53,7 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 			"  aergo init --settings public --print >ours.toml\n  aergo init --settings ours.toml ledger",
 		Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			var file *founding.File
+			var file *admin.FoundingFile
 			if c.Flags().Changed("settings") {
 				var err error
 				if file, err = a.LoadFoundingFile(settings); err != nil {
@@ -80,7 +80,7 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 
 // init creates a repository for dir: in dir itself, or in the object store at the address store. file is the
 // founding file, or nil.
-func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *founding.File) error {
+func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *admin.FoundingFile) error {
 	user, done, err := a.User()
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func (a Commands) makeBare(r repo.API, dir string) error {
 
 // printInitialised prints the result of aergo init. made is false if dir was connected to an existing
 // repository. store is the repository's address in an object store, or "".
-func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string, file *founding.File) error {
+func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string, file *admin.FoundingFile) error {
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err

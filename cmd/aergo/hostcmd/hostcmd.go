@@ -1,8 +1,3 @@
-// Package hostcmd implements the subcommands of aergo daemon that act on a whole host: audit, search, backup
-// and restore.
-//
-// They read the host's folders directly, whether or not its daemon is running, and check no permissions:
-// anyone who can read these folders can read everything.
 package hostcmd
 
 import (

@@ -15,7 +15,6 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/lock"
@@ -202,7 +201,7 @@ func (a Commands) verifyBackups(ctx context.Context, typed string) error {
 }
 
 // openArchive opens a backup or a bundle.
-func (a Commands) openArchive(typed string) (*archive.Folder, error) {
+func (a Commands) openArchive(typed string) (*backup.ArchiveFolder, error) {
 	path, err := a.Path(typed)
 	if err != nil {
 		return nil, err
@@ -210,9 +209,9 @@ func (a Commands) openArchive(typed string) (*archive.Folder, error) {
 	if _, err := os.Stat(path); err != nil {
 		return nil, err
 	}
-	from, err := archive.OpenPath(path)
+	from, err := backup.OpenPath(path)
 	if err == nil && from == nil {
-		err = fmt.Errorf("%s: %w", typed, archive.ErrIncomplete)
+		err = fmt.Errorf("%s: %w", typed, backup.ErrIncomplete)
 	}
 	return from, err
 }

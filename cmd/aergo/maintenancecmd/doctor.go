@@ -14,8 +14,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/admin"
 	"aergo/ops/blobstore"
-	"aergo/ops/health"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -131,7 +131,7 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 		return findingOf(ctx, name, err), true
 	}
 
-	v := health.Of(n)
+	v := admin.HealthOf(n)
 	f = FindingJSON{Check: name, Sound: v.Green(), Hint: v.Hint}
 	if !f.Sound {
 		f.What = v.Summary

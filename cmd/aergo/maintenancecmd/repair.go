@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
 )
@@ -77,9 +76,9 @@ func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	var backups []*archive.Folder
+	var backups []*backup.ArchiveFolder
 	for _, name := range from {
-		if b, err := archive.OpenPath(name); err == nil && b != nil && b.Manifest.Kind == backup.Kind {
+		if b, err := backup.OpenPath(name); err == nil && b != nil && b.Manifest.Kind == backup.Kind {
 			backups = append(backups, b)
 		}
 	}

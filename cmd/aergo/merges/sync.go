@@ -14,7 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/fees"
+	"aergo/ops/governance"
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -210,7 +210,7 @@ func hintOrigin(remote string, err error) error {
 // hintFunds adds a hint to the error of a push whose fee cannot be paid. The usual hint names --price, which
 // is only for uncommitted changes.
 func hintFunds(err error) error {
-	if errors.Is(err, fees.ErrFunds) {
+	if errors.Is(err, governance.ErrFunds) {
 		return cli.WithHint("your commits are still here; get tokens for the key that aergo directory key prints, and push again", err)
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/net/peer"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store/backend"
@@ -60,7 +60,7 @@ settings of that file, and its lines with $founder apply to each delegate.`,
 			}
 			return a.foundNetwork(c.Context(), req, func(base []directory.Setting) (directory.Network, error) {
 				options.base = base
-				return options.foundingParams(a, c, founding.DefaultSlot, 1+len(req.tickets))
+				return options.foundingParams(a, c, admin.DefaultSlot, 1+len(req.tickets))
 			})
 		},
 	}
@@ -103,9 +103,9 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions, params fun
 		if err != nil {
 			return err
 		}
-		file := &founding.File{}
+		file := &admin.FoundingFile{}
 		if d.Upstream.IsZero() { // a clone's founding file describes its origin's network
-			if file, err = founding.Parse(d.FoundingFile); err != nil {
+			if file, err = admin.ParseFoundingFile(d.FoundingFile); err != nil {
 				return err
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/object"
@@ -32,7 +32,7 @@ type localRequest struct {
 	network directory.Network
 	data    string
 	without []string
-	file    *founding.File // may be nil
+	file    *admin.FoundingFile // may be nil
 }
 
 // LocalJSON is a local network that is running.
@@ -115,13 +115,15 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 // WithTrialNetwork runs fn while four delegates run a repository in folder, with the user as its
 // administrator. The repository is founded from file, or is empty if file is nil. fn may stop some of the
 // delegates.
-func (a Commands) WithTrialNetwork(ctx context.Context, folder string, file *founding.File, fn func([]*localnet.Node) error) (err error) {
+func (a Commands) WithTrialNetwork(
+	ctx context.Context, folder string, file *admin.FoundingFile, fn func([]*localnet.Node) error,
+) (err error) {
 	req := localRequest{folder: folder, nodes: localNodes, file: file}
 	var settings []directory.Setting
 	if file != nil {
 		settings = file.Network
 	}
-	if req.network, err = founding.NewNetwork(settings, localSlot, localNodes); err != nil {
+	if req.network, err = admin.NewNetwork(settings, localSlot, localNodes); err != nil {
 		return err
 	}
 	return a.withLocal(ctx, req, func(nodes []*localnet.Node, _ object.Hash) error { return fn(nodes) })

@@ -13,7 +13,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo/shape"
 )
 
@@ -69,7 +69,7 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		all = append(all, directory.Setting{Name: name, Value: values[name]})
 	}
-	return founding.WithTolerance(all), nil
+	return admin.WithTolerance(all), nil
 }
 
 // readSettings returns the network settings in a TOML file, or nil if file is empty.
@@ -86,7 +86,7 @@ func (a Commands) readSettings(file string) ([]directory.Setting, error) {
 		return nil, err
 	}
 
-	f, err := founding.Parse(string(text))
+	f, err := admin.ParseFoundingFile(string(text))
 	if err != nil {
 		return nil, cli.Usagef("aergo network settings prints such a file", "%s: %v", file, err)
 	}
@@ -104,7 +104,7 @@ func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.
 	if err != nil {
 		return directory.Network{}, err
 	}
-	n, err := founding.NewNetwork(settings, slot, delegates)
+	n, err := admin.NewNetwork(settings, slot, delegates)
 	return n, withKnownSettings(err)
 }
 
@@ -116,7 +116,7 @@ func withKnownSettings(err error) error {
 	if !errors.Is(err, directory.ErrUnknownSetting) {
 		return err
 	}
-	return cli.Usagef(founding.SettingsHint(), "%v", err)
+	return cli.Usagef(admin.SettingsHint(), "%v", err)
 }
 
 func newNetworkSettings(a Commands) *cobra.Command {

@@ -13,7 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -149,7 +149,7 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 // heading returns the first lines of the status: the network's health and, if a daemon runs, this node's role
 // and the current slot.
 func heading(s *ui.Streams, n repo.NetworkInfo) string {
-	v := health.Of(n)
+	v := admin.HealthOf(n)
 	lines := []string{s.Strong(v.Summary)}
 	for _, w := range v.Warnings {
 		lines = append(lines, "Warning: "+w.Text)
@@ -158,7 +158,7 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	if v.Hint != "" {
 		text += "What to do: " + v.Hint + "\n"
 	}
-	for _, change := range health.Changes(n) {
+	for _, change := range admin.DescribeChanges(n) {
 		text += change + "\n"
 	}
 	if !n.Running {
@@ -172,7 +172,7 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 		text += ", engine " + n.Settings.Engine
 	}
 	if n.Election != nil {
-		text += "\n" + health.Election(n)
+		text += "\n" + admin.DescribeElection(n)
 	}
 	return text + "\n"
 }
@@ -189,7 +189,7 @@ func describeLocalNode(n repo.NetworkInfo) string {
 }
 
 func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {
-	shown := health.NotableBranches(n.Branches)
+	shown := admin.NotableBranches(n.Branches)
 	t := s.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "FINAL"}, ui.Column{Title: "HEIGHT", Right: true},
 		ui.Column{Title: "ACCEPTED"}, ui.Column{Title: "HEIGHT", Right: true})
 	for _, b := range shown {
@@ -208,7 +208,7 @@ func printNodes(s *ui.Streams, n repo.NetworkInfo) {
 
 	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true},
 		ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
-	for _, one := range health.Nodes(n) {
+	for _, one := range admin.Nodes(n) {
 		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.Reached, one.At)
 	}
 	t.Close()

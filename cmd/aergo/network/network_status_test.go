@@ -9,7 +9,7 @@ import (
 
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -100,7 +100,7 @@ func TestNetworkStatusOfManyBranches(t *testing.T) {
 			t.Errorf("%q is not in:\n%s", want, text)
 		}
 	}
-	if lines := strings.Count(text, "\n"); lines > health.MaxBranches+8 {
+	if lines := strings.Count(text, "\n"); lines > admin.MaxNotableBranches+8 {
 		t.Errorf("it has %d lines", lines)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/ops/sharedfolder"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
@@ -49,7 +49,7 @@ can merge.`,
 			}
 
 			done := "Gave " + args[0] + " " + may.String() + " access"
-			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChangeResult, error) {
 				out, err := p.Add(c.Context(), args[0], k, may)
 				if k.IsZero() && errors.Is(err, directory.ErrBadChange) {
 					err = cli.WithHint("ask them for the output of aergo directory key, and run aergo share add NAME KEY", err)
@@ -73,7 +73,7 @@ in its Unix group.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
-			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChangeResult, error) {
 				return p.Remove(c.Context(), args[0])
 			})
 		},
@@ -82,9 +82,9 @@ in its Unix group.`,
 
 // withPeople runs fn on the people who have access to the shared folder of the named remote. An empty name
 // means this repository if it is shared in place, and origin otherwise.
-func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharedfolder.People) error) error {
+func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharing.People) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		p, err := sharedfolder.Open(ctx, r.Inside(), remote)
+		p, err := sharing.Open(ctx, r.Inside(), remote)
 		if err != nil {
 			return err
 		}
@@ -94,9 +94,9 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 
 // changePeople applies change to the people of a shared folder, and prints done.
 func (a Commands) changePeople(
-	ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChangeResult, error),
+	ctx context.Context, remote, done string, change func(p *sharing.People) (repo.DirectoryChangeResult, error),
 ) error {
-	return a.withPeople(ctx, ref.Name(remote), func(p *sharedfolder.People) error {
+	return a.withPeople(ctx, ref.Name(remote), func(p *sharing.People) error {
 		out, err := change(p)
 		if err != nil {
 			return err
@@ -106,7 +106,7 @@ func (a Commands) changePeople(
 }
 
 func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
-	return a.withPeople(ctx, remote, func(p *sharedfolder.People) error {
+	return a.withPeople(ctx, remote, func(p *sharing.People) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfDirectory(p.DirectoryInfo))
 		}

@@ -17,7 +17,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/sharedfolder"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
@@ -92,7 +92,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 		return err
 	}
 
-	made, to := LocationJSON{Place: address, Remote: string(name)}, sharedfolder.Destination{Address: address, Remote: name}
+	made, to := LocationJSON{Place: address, Remote: string(name)}, sharing.Destination{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 		if isSameFile(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = shareInPlace(ctx, r, own, group)
@@ -135,7 +135,7 @@ func (a Commands) checkDestination(typed, groupName string) error {
 
 // shareInPlace shares a repository without moving it. own is the path of its repository folder.
 func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (LocationJSON, error) {
-	if err := sharedfolder.InPlace(ctx, r.Inside()); err != nil {
+	if err := sharing.InPlace(ctx, r.Inside()); err != nil {
 		return LocationJSON{}, err
 	}
 
@@ -149,7 +149,7 @@ func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (Loc
 }
 
 // moveToStore checks an object store, and moves the repository there.
-func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Destination) error {
+func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Destination) error {
 	at, err := bucket.ParseAddress(to.Address)
 	if err != nil {
 		return err
@@ -160,12 +160,12 @@ func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Destination)
 
 	files := backend.OpenBucket(at, "", nil)
 	to.Files = files
-	return errors.Join(sharedfolder.Move(ctx, r.Inside(), to), files.Close())
+	return errors.Join(sharing.Move(ctx, r.Inside(), to), files.Close())
 }
 
 // move moves the repository to a shared folder or an object store.
-func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
-	if err := sharedfolder.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
+func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Destination, group int) error {
+	if err := sharing.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
 		return err
 	}
 	before, err := r.Directory(ctx)
@@ -187,7 +187,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destin
 
 // moveToFolder creates the destination folder, and moves the repository there. If that fails, the new folder
 // is removed.
-func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
+func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Destination, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
@@ -195,7 +195,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolde
 			return err
 		}
 		to.Files, to.Lock = cli.OpenFolder(files), opts.Lock
-		return sharedfolder.Move(ctx, r.Inside(), to)
+		return sharing.Move(ctx, r.Inside(), to)
 	})
 	if err != nil {
 		return err

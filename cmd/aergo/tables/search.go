@@ -10,7 +10,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/fulltext"
-	"aergo/ops/grep"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -60,7 +60,7 @@ func (a Commands) search(ctx context.Context, r repo.API, text string, names []s
 
 	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
 	none := true
-	inRow := grep.Cells(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
+	inRow := query.GrepCells(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
 		none = false
 		found := FoundJSON{Table: tableName, Key: key, Field: field.Name}
 		if field.Name != "" {

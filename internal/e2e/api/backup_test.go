@@ -15,7 +15,6 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -24,7 +23,7 @@ import (
 )
 
 // restoreAndCheck restores a backup into a new file system, opens the repository and checks its integrity.
-func restoreAndCheck(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo {
+func restoreAndCheck(t *testing.T, opts repo.Options, from *backup.ArchiveFolder) *repo.Repo {
 	t.Helper()
 	to := faultfs.New()
 	must.Do(t, backup.Restore(t.Context(), from, to))
@@ -52,7 +51,7 @@ func TestBackupHasAllOfIt(t *testing.T) {
 	to := faultfs.New()
 	made, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
 	must.Do(t, err)
-	from, err := archive.Open(to, made.Archive)
+	from, err := backup.OpenArchive(to, made.Archive)
 	must.Do(t, err)
 	again := restoreAndCheck(t, w.Options("ada"), from)
 	repotest.WantField(t, again, "pending", "n", "2")
@@ -99,23 +98,23 @@ func TestBackupsWhileInUse(t *testing.T) {
 	working.Wait()
 	last, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
 	must.Do(t, err)
-	numbers, err := archive.SeriesNumbers(to)
+	numbers, err := backup.SeriesNumbers(to)
 	must.Do(t, err)
 	if len(numbers) != 8 {
 		t.Errorf("%d backups are kept", len(numbers))
 	}
 	for _, n := range numbers {
-		from, err := archive.Open(to, archive.SeriesName(n))
+		from, err := backup.OpenArchive(to, backup.SeriesName(n))
 		must.Do(t, err)
 		again := restoreAndCheck(t, w.Options("ada"), from)
-		if archive.SeriesName(n) == last.Archive {
+		if backup.SeriesName(n) == last.Archive {
 			repotest.WantField(t, again, fmt.Sprint("row ", rounds-1), "n", fmt.Sprint(rounds-1))
 		}
 		must.Do(t, again.Close())
 	}
 	next, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
 	must.Do(t, err)
-	from, err := archive.Open(to, next.Archive)
+	from, err := backup.OpenArchive(to, next.Archive)
 	must.Do(t, err)
 	packs := int64(0)
 	for _, e := range from.Manifest.Files {
@@ -146,7 +145,7 @@ func TestStoppedBackups(t *testing.T) {
 		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 1)
 		done = err == nil
 		after := to.SyncedClone()
-		newest, err := archive.OpenNewest(after)
+		newest, err := backup.OpenNewest(after)
 		must.Do(t, err)
 		again := restoreAndCheck(t, w.Options("ada"), newest)
 		repotest.WantField(t, again, "first", "n", "1")
@@ -168,7 +167,7 @@ func TestDamagedBackups(t *testing.T) {
 	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
 	must.Do(t, err)
 	whole := repotest.ReadFile(t, to, "a.backup")
-	opened, err := archive.Open(to, "a.backup")
+	opened, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
 	want := contents(t, opened)
 	for at := 0; at < len(whole); at += 37 {
@@ -176,7 +175,7 @@ func TestDamagedBackups(t *testing.T) {
 		data := append([]byte{}, whole...)
 		data[at] ^= 4
 		repotest.WriteFile(t, bad, "a.backup", data)
-		from, err := archive.Open(bad, "a.backup")
+		from, err := backup.OpenArchive(bad, "a.backup")
 		if err != nil {
 			continue
 		}
@@ -211,7 +210,7 @@ func TestBundles(t *testing.T) {
 	if len(infos) != 1 {
 		t.Errorf("%d files are left", len(infos))
 	}
-	from, err := archive.Open(to, "a.bundle")
+	from, err := backup.OpenArchive(to, "a.bundle")
 	must.Do(t, err)
 	w.Paths["a.bundle"] = from
 	c := w.Clone("a.bundle", "c", "bob")
@@ -221,7 +220,7 @@ func TestBundles(t *testing.T) {
 	repotest.Put(t, r, "later", "n", 3)
 	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
 	must.Do(t, err)
-	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
+	w.Paths["a.bundle"], err = backup.OpenArchive(to, "a.bundle")
 	must.Do(t, err)
 	_, err = c.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
@@ -269,7 +268,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	to := faultfs.New()
 	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
 	must.Do(t, err)
-	from, err := archive.Open(to, "a.backup")
+	from, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
 	again := restoreAndCheck(t, w.Options("ada"), from)
 	defer again.Close()
@@ -278,7 +277,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 
 	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
 	must.Do(t, err)
-	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
+	w.Paths["a.bundle"], err = backup.OpenArchive(to, "a.bundle")
 	must.Do(t, err)
 	repotest.WantField(t, w.Clone("a.bundle", "c", "bob"), "committed", "n", "1")
 }
@@ -286,9 +285,9 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 // damagePack flips a bit in the first shared pack of the backup with the given number in a backup folder.
 func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
 	t.Helper()
-	a, err := archive.Open(fs, archive.SeriesName(number))
+	a, err := backup.OpenArchive(fs, backup.SeriesName(number))
 	must.Do(t, err)
-	at := slices.IndexFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Beside != "" })
+	at := slices.IndexFunc(a.Manifest.Files, func(e backup.Entry) bool { return e.Beside != "" })
 	name := a.Manifest.Files[at].Beside
 	data := repotest.ReadFile(t, fs, name)
 	data[len(data)/2] ^= 1
@@ -308,7 +307,7 @@ func TestBackupRepairsTheSharedPacks(t *testing.T) {
 	_, err = backup.ToFolder(t.Context(), r.Inside(), to, 0)
 	must.Do(t, err)
 	for _, n := range []uint64{1, 2} {
-		from, err := archive.Open(to, archive.SeriesName(n))
+		from, err := backup.OpenArchive(to, backup.SeriesName(n))
 		must.Do(t, err)
 		must.Do(t, restoreAndCheck(t, w.Options("ada"), from).Close())
 	}
@@ -328,14 +327,14 @@ func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
 	backUp(2)
 	damagePack(t, to, 2)
 	backUp(3)
-	repotest.WriteFile(t, to, archive.SeriesName(3), []byte("cut off"))
+	repotest.WriteFile(t, to, backup.SeriesName(3), []byte("cut off"))
 	backUp(4)
-	if numbers, _ := archive.SeriesNumbers(to); len(numbers) != 4 {
+	if numbers, _ := backup.SeriesNumbers(to); len(numbers) != 4 {
 		t.Fatalf("backups %v are left, want all, since only two are intact", numbers)
 	}
 
 	backUp(5)
-	if numbers, _ := archive.SeriesNumbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
+	if numbers, _ := backup.SeriesNumbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
 		t.Errorf("backups %v are left, want 4 and 5", numbers)
 	}
 }
@@ -366,7 +365,7 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 	to := faultfs.New()
 	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
 	must.Do(t, err)
-	from, err := archive.Open(to, "a.backup")
+	from, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
 
 	folder := faultfs.New()

@@ -9,7 +9,6 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -99,7 +98,7 @@ func TestAccessListsTravel(t *testing.T) {
 	files := faultfs.New()
 	_, err = backup.Bundle(t.Context(), r.Inside(), files, "bundle")
 	must.Do(t, err)
-	w.Paths["bundle"], err = archive.Open(files, "bundle")
+	w.Paths["bundle"], err = backup.OpenArchive(files, "bundle")
 	must.Do(t, err)
 	shallow, _ := w.CloneOf("shallow", "bob", repo.CloneRequest{From: "firm", Depth: 1})
 	for _, other := range []*repo.Repo{early, shallow, w.Clone("bundle", "moved", "bob")} {

@@ -12,7 +12,6 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/archive"
 	"aergo/ops/backup"
 	redact "aergo/ops/erase"
 	"aergo/repo"
@@ -272,14 +271,14 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	files := w.Folder()
 	_, err = backup.Bundle(t.Context(), a.Inside(), files, "bundle")
 	must.Do(t, err)
-	bundle, err := archive.Open(files, "bundle")
+	bundle, err := backup.OpenArchive(files, "bundle")
 	must.Do(t, err)
 	w.Paths["bundle"] = bundle
 	r := w.Clone("bundle", "moved", "bob")
 	checkErased(t, r, w.Paths["moved"])
 	_, err = backup.ToFile(t.Context(), a.Inside(), files, "backup")
 	must.Do(t, err)
-	saved, err := archive.Open(files, "backup")
+	saved, err := backup.OpenArchive(files, "backup")
 	must.Do(t, err)
 	w.Paths["restored"] = w.Folder()
 	must.Do(t, backup.Restore(t.Context(), saved, w.Paths["restored"]))

@@ -11,27 +11,27 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
-	"aergo/ops/founding"
+	"aergo/ops/admin"
 	"aergo/repo"
 )
 
-func loadFounding(t *testing.T, folder, name string) founding.LedgerRequest {
+func loadFounding(t *testing.T, folder, name string) admin.LedgerRequest {
 	t.Helper()
-	file, err := founding.Load(folder, name, func(string) string { return "" })
+	file, err := admin.LoadFoundingFile(folder, name, func(string) string { return "" })
 	must.Do(t, err)
-	return founding.LedgerRequest{File: file}
+	return admin.LedgerRequest{File: file}
 }
 
-func networkFor(t *testing.T, file *founding.File) repo.FoundRequest {
+func networkFor(t *testing.T, file *admin.FoundingFile) repo.FoundRequest {
 	t.Helper()
-	n, err := founding.NewNetwork(file.Network, founding.DefaultSlot, 1)
+	n, err := admin.NewNetwork(file.Network, admin.DefaultSlot, 1)
 	must.Do(t, err)
 	return repo.FoundRequest{Network: n, Tokens: 1}
 }
 
 func TestEveryPresetFoundsANetwork(t *testing.T) {
 	t.Parallel()
-	presets := founding.Presets()
+	presets := admin.Presets()
 	for i := 0; i < len(presets); i += tier.Stride(t) {
 		req := loadFounding(t, t.TempDir(), presets[i])
 		r, err := repo.InitFrom(t.Context(), faultfs.New(), repotest.Options(t), req)
@@ -100,7 +100,7 @@ func TestFoundersKeepTheirRights(t *testing.T) {
 	bob.Add.Roles = []string{"staff"}
 	w.Change(r, bob, repotest.Granted("bob", "*", directory.Admin))
 
-	req := networkFor(t, &founding.File{})
+	req := networkFor(t, &admin.FoundingFile{})
 	ticket, err := r.TicketOf(t.Context(), "bob", repotest.Key("bob"), "aergo://127.0.0.1:1/a")
 	must.Do(t, err)
 	req.Delegates = []repo.Ticket{ticket}

@@ -110,7 +110,7 @@ func (n network) adopt(at uint64, setting string) uint64 {
 
 func (n network) charter() *governance.Charter {
 	n.t.Helper()
-	c, err := governance.At(n.t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), repotest.Head(n.t, n))
+	c, err := governance.CharterAt(n.t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), repotest.Head(n.t, n))
 	must.Do(n.t, err)
 	return c
 }
@@ -134,7 +134,7 @@ func TestMoreThan64SeatsAreNotDueInEdition2(t *testing.T) {
 	n := foundNetwork(t, w, r, "")
 	n.adopt(0, "seats=99")
 
-	c, err := governance.At(t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), old)
+	c, err := governance.CharterAt(t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), old)
 	must.Do(t, err)
 	if c.Due != nil || !hasNotice(c, "more than 64 seats") {
 		t.Errorf("at a head of edition 2, %+v is due; %q", c.Due, c.Notices)
@@ -233,7 +233,7 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 func TestNoCharterWithoutANetwork(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
-	if _, err := governance.At(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(),
+	if _, err := governance.CharterAt(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(),
 		repotest.Head(t, r)); !errors.Is(err, directory.ErrNoNetwork) {
 		t.Error(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"aergo/merge"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
-	"aergo/ops/sharedfolder"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -75,7 +75,7 @@ func TestProposalsMoveToThePlace(t *testing.T) {
 	repotest.Put(t, w.ada, "a", "n", 2)
 	must.Do(t, errorOf(w.ada.Review(t.Context(), proposal.Request{Kind: proposal.Open})))
 
-	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.destination()))
+	must.Do(t, sharing.Move(t.Context(), w.ada.Inside(), w.destination()))
 	must.Do(t, errorOf(w.ada.Proposal(t.Context(), "origin", 1)))
 	if _, err := w.ada.Inside().Refs.Branch(t.Context(), proposal.Branch); !errors.Is(err, ref.ErrNotFound) {
 		t.Errorf("the owner's repository keeps proposals of its own: %v", err)

@@ -10,7 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/remote"
-	"aergo/ops/sharedfolder"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -47,19 +47,19 @@ func newTeam(t *testing.T, writers ...string) *team {
 	w := newOwner(t)
 	repotest.Put(t, w.ada, "a", "n", 1)
 
-	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.destination()))
+	must.Do(t, sharing.Move(t.Context(), w.ada.Inside(), w.destination()))
 	for _, name := range writers {
 		w.add(name, directory.Write)
 	}
 	return w
 }
 
-func (w *team) destination() sharedfolder.Destination {
-	return sharedfolder.Destination{Address: "place", Remote: "origin", Files: w.Paths["place"]}
+func (w *team) destination() sharing.Destination {
+	return sharing.Destination{Address: "place", Remote: "origin", Files: w.Paths["place"]}
 }
 
-func (w *team) people() *sharedfolder.People {
-	p, err := sharedfolder.Open(w.t.Context(), w.ada.Inside(), "")
+func (w *team) people() *sharing.People {
+	p, err := sharing.Open(w.t.Context(), w.ada.Inside(), "")
 	must.Do(w.t, err)
 	w.t.Cleanup(func() { _ = p.Close() })
 	return p
@@ -201,7 +201,7 @@ func TestOnlyTheOwnerSealsTheDirectory(t *testing.T) {
 		t.Errorf("in the folder: %v", err)
 	}
 
-	p, err := sharedfolder.Open(t.Context(), w.clone("bob").Inside(), "")
+	p, err := sharing.Open(t.Context(), w.clone("bob").Inside(), "")
 	must.Do(t, err)
 	defer p.Close()
 	if _, err := p.Add(t.Context(), "mallory", repotest.Key("mallory").Public(), directory.Write); !errors.Is(err, repo.ErrNotPermitted) {
@@ -323,12 +323,12 @@ func TestAMoveThatWasInterruptedGoesOn(t *testing.T) {
 	w.duplicate()
 
 	other := w.Init("other", "ada")
-	if err := sharedfolder.Move(t.Context(), other.Inside(), w.destination()); !errors.Is(err, repo.ErrExists) {
+	if err := sharing.Move(t.Context(), other.Inside(), w.destination()); !errors.Is(err, repo.ErrExists) {
 		t.Errorf("another repository takes the place: %v", err)
 	}
 
 	repotest.Put(t, w.ada, "a", "n", 1)
-	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.destination()))
+	must.Do(t, sharing.Move(t.Context(), w.ada.Inside(), w.destination()))
 	w.push(w.ada)
 	repotest.WantField(t, w.open("place", "ada"), "a", "n", "1")
 }

@@ -13,7 +13,7 @@ import (
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/archive"
+	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -219,7 +219,7 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	}
 	root := t.TempDir()
 	out, err := hostbackup.Restore(t.Context(), backups, root, t.TempDir())
-	if !errors.Is(err, archive.ErrDamaged) || len(out.Damaged) != 1 || filepath.Base(out.Damaged[0].Intact) != "00000001.tar" {
+	if !errors.Is(err, backup.ErrDamaged) || len(out.Damaged) != 1 || filepath.Base(out.Damaged[0].Intact) != "00000001.tar" {
 		t.Fatalf("the restore is %+v: %v", out, err)
 	}
 	must.Do(t, hostbackup.CheckRestored(root))

@@ -22,7 +22,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/plumbing"
-	"aergo/ops/remotebranch"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
@@ -267,7 +267,7 @@ func (h *Host) Move(ctx context.Context, name, newName string, announce func() e
 // EditBranch implements service.Host.
 func (h *Host) EditBranch(ctx context.Context, who object.Identity, name string, req repo.BranchEdit) (b ref.Branch, err error) {
 	err = h.Use(ctx, name, func(r *repo.Repo) (err error) {
-		b, err = remotebranch.Apply(ctx, r.For(who.Key).Inside(), req)
+		b, err = sharing.ApplyBranchEdit(ctx, r.For(who.Key).Inside(), req)
 		return err
 	})
 	return b, err

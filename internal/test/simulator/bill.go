@@ -8,7 +8,6 @@ import (
 
 	"aergo/consensus/term"
 	"aergo/contract/lang"
-	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/repo/object"
 )
@@ -17,11 +16,11 @@ import (
 const batchBytes = 20
 
 // execute returns the contract state after a block. Like a delegate, it reruns the block without the batches
-// that package fees refuses, until no batch is refused.
+// that package governance refuses, until no batch is refused.
 func (e *economy) execute(w *world, before *contractState, timeMillis uint64, due term.Calls, batches []batch) *contractState {
-	items := make([]fees.Item, len(batches))
+	items := make([]governance.BillItem, len(batches))
 	for i, batch := range batches {
-		items[i] = fees.Item{Payer: batch.author, Batch: object.Hash{byte(i)}, Offer: batch.offer, IsInSystemBlock: true}
+		items[i] = governance.BillItem{Payer: batch.author, Batch: object.Hash{byte(i)}, Offer: batch.offer, IsInSystemBlock: true}
 	}
 
 	var leftOut []string
@@ -37,9 +36,9 @@ func (e *economy) execute(w *world, before *contractState, timeMillis uint64, du
 			return &b
 		}
 
-		items = slices.DeleteFunc(items, func(it fees.Item) bool { return refusals[it.Batch] != nil })
+		items = slices.DeleteFunc(items, func(it governance.BillItem) bool { return refusals[it.Batch] != nil })
 		for why := range maps.Values(refusals) {
-			if errors.Is(why, fees.ErrFunds) {
+			if errors.Is(why, governance.ErrFunds) {
 				leftOut = append(leftOut, "batches without funds")
 			} else {
 				leftOut = append(leftOut, "batches over their maximum")
@@ -50,8 +49,8 @@ func (e *economy) execute(w *world, before *contractState, timeMillis uint64, du
 
 // tryBlock simulates a block in which the network charges fees for the batches listed in items. It returns
 // the batches that must be left out of the block, if there are any, each with the reason.
-func (e *economy) tryBlock(w *world, b *contractState, due term.Calls, batches []batch, items []fees.Item) map[object.Hash]error {
-	opened := fees.MakeBill(items)
+func (e *economy) tryBlock(w *world, b *contractState, due term.Calls, batches []batch, items []governance.BillItem) map[object.Hash]error {
+	opened := governance.MakeBill(items)
 	opening := callBill(w, b, opened.Opening())
 	opened.ReadOpening(opening)
 	if refusals := e.findUnpaid(w, b, opened.Held, items, false); len(refusals) > 0 {
@@ -61,13 +60,13 @@ func (e *economy) tryBlock(w *world, b *contractState, due term.Calls, batches [
 	e.callTermHooks(w, b, due)
 	for i := range items {
 		it := &items[i]
-		it.Usage = fees.Usage{Steps: runBatch(w, b, batches[it.Batch[0]]), Sent: batchBytes}
+		it.Usage = governance.Usage{Steps: runBatch(w, b, batches[it.Batch[0]]), Sent: batchBytes}
 		if err := it.SetPrice(askAmount(b, 0, governance.AskPrice, it.Usage.Steps, 0, it.Usage.Sent)); err != nil {
 			return map[object.Hash]error{it.Batch: err}
 		}
 	}
 
-	bill, paidBefore := fees.MakeBill(items), sumPaid(w, b)
+	bill, paidBefore := governance.MakeBill(items), sumPaid(w, b)
 	bill.ReadOpening(opening)
 	bill.ReadClosing(callBill(w, b, bill.Closing()))
 	refusals := e.findUnpaid(w, b, bill.Late, items, true)
@@ -107,11 +106,13 @@ func callBill(w *world, b *contractState, calls []governance.SystemCall) (verdic
 
 // findUnpaid is called when the governor contract has refused to charge a group of fees for lack of funds. It
 // returns the batches that must be left out because their authors cannot pay.
-func (e *economy) findUnpaid(w *world, b *contractState, groups []fees.Group, items []fees.Item, isLate bool) map[object.Hash]error {
-	short, _ := fees.FindShortfalls(groups, func(payer string) (uint64, error) { // the callback never fails
+func (e *economy) findUnpaid(
+	w *world, b *contractState, groups []governance.BillGroup, items []governance.BillItem, isLate bool,
+) map[object.Hash]error {
+	short, _ := governance.FindShortfalls(groups, func(payer string) (uint64, error) { // the callback never fails
 		return askAmount(b, object.MaxAmount, governance.AskFunds, payer), nil
 	})
-	refusals, err := fees.ChooseRefusals(short, items, isLate)
+	refusals, err := governance.ChooseRefusals(short, items, isLate)
 	if err != nil {
 		w.failf("no batch can be left out: %v", err)
 	}
@@ -137,7 +138,7 @@ func sumPaid(w *world, b *contractState) int {
 // checkBill checks that the governor has charged exactly the fees in bill, and has released all reserved
 // tokens. It checks nothing if the simulation makes the governor's function for reserving or for charging
 // fail.
-func (e *economy) checkBill(w *world, b *contractState, bill fees.Bill, paid int) {
+func (e *economy) checkBill(w *world, b *contractState, bill governance.Bill, paid int) {
 	if e.flaw.failing == governance.HookReserve || e.flaw.failing == governance.HookCharge {
 		return
 	}

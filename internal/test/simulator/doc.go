@@ -16,8 +16,8 @@
 // promise.go for the state that its delegates must keep over a crash, and raft.go for consensus/raft.
 //
 // RunGoverned adds a governor contract to dpos or instant. governed.go drives consensus/term as a node does,
-// economy.go runs the templates for stakes, fees and rewards, bill.go charges fees with package fees as a
-// delegate does, flaws.go breaks the governor, and audit.go counts the tokens.
+// economy.go runs the templates for stakes, fees and rewards, bill.go charges fees with package governance as
+// a delegate does, flaws.go breaks the governor, and audit.go counts the tokens.
 //
 // For speed, a signature is only a hash that includes the public key. No simulated delegate exploits that to
 // forge one.

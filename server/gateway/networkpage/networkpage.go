@@ -1,6 +1,6 @@
 // Package networkpage adds the Network page, and its JSON route, for a repository that delegates run.
 //
-// The health verdict on the page comes from ops/health.
+// The health verdict on the page comes from ops/admin.
 package networkpage
 
 import (
@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -62,8 +62,8 @@ func (ask InfoFunc) route(v gateway.Visit) (gateway.Answer, error) {
 // view is the data for the template of the Network page.
 type view struct {
 	repo.NetworkInfo
-	Verdict      health.Verdict
-	Nodes        []health.Node
+	Verdict      admin.Health
+	Nodes        []admin.Node
 	Ring         *ring
 	Economy      *economy
 	Proposed     []string
@@ -84,10 +84,10 @@ func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool { return b.Name == plumbing.ProposalsBranch })
-	nodes := health.Nodes(n)
-	shown := health.NotableBranches(n.Branches)
+	nodes := admin.Nodes(n)
+	shown := admin.NotableBranches(n.Branches)
 	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
-		NetworkInfo: n, Verdict: health.Of(n), Nodes: nodes, Ring: newRing(n, nodes), Proposed: health.Changes(n),
+		NetworkInfo: n, Verdict: admin.HealthOf(n), Nodes: nodes, Ring: newRing(n, nodes), Proposed: admin.DescribeChanges(n),
 		Economy: stakes, Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
 		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
 	}})

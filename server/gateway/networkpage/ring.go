@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"aergo/ops/health"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/words"
 )
@@ -27,7 +27,7 @@ type ring struct {
 }
 
 type seat struct {
-	health.Node
+	admin.Node
 	X, Y         float64
 	NameX, NameY float64
 	ShortName    string // empty if there are too many seats to name
@@ -36,10 +36,10 @@ type seat struct {
 }
 
 // newRing places the delegates clockwise from the top. It returns nil if none has a seat.
-func newRing(n repo.NetworkInfo, nodes []health.Node) *ring {
+func newRing(n repo.NetworkInfo, nodes []admin.Node) *ring {
 	r := &ring{}
 	for _, d := range n.Delegates {
-		i := slices.IndexFunc(nodes, func(node health.Node) bool { return node.Name == words.Clean(d.Label()) })
+		i := slices.IndexFunc(nodes, func(node admin.Node) bool { return node.Name == words.Clean(d.Label()) })
 		if d.Sits && i >= 0 {
 			s := seat{Node: nodes[i], IsSelf: d.Name == n.Self && n.Self != "" && !d.Replaced}
 			s.There = s.There && !d.Replaced // the node of that name has another key

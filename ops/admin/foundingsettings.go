@@ -1,0 +1,67 @@
+package admin
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/consensus/directory"
+)
+
+// DefaultSlot is the default length of a slot, several times the latency of a message around the world.
+const DefaultSlot = 250 * time.Millisecond
+
+// The defaults of a new network, apart from DefaultSlot.
+const (
+	instantSlot        = 300 * time.Millisecond // the time that a leader of the engine instant has before it is replaced
+	defaultSeats       = 7                      // more delegates can be elected later; each seat makes rounds longer
+	termRounds         = 10
+	windowRounds       = 1
+	certifyEvery       = 1 // so that a new clone can check the newest final block
+	maxToleranceMillis = 100
+)
+
+// NewNetwork returns the parameters of a new network with the given number of delegates: the settings, and
+// defaults for the rest. slot is the default for every engine except instant. It returns the errors of
+// directory.Network.With.
+func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int) (directory.Network, error) {
+	if slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant}) {
+		slot = instantSlot
+	}
+	millis := uint64(slot.Milliseconds())
+	return directory.Network{
+		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(defaultSeats, delegates),
+		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
+	}.With(WithTolerance(settings)...)
+}
+
+// WithTolerance adds the setting for how early a block may arrive, derived from the slot length, to settings
+// that have a slot length but no such tolerance. The settings must be sorted by name, and so is the result.
+func WithTolerance(settings []directory.Setting) []directory.Setting {
+	find := func(name string) (int, bool) {
+		return slices.BinarySearchFunc(settings, name, func(s directory.Setting, name string) int { return strings.Compare(s.Name, name) })
+	}
+	slot, hasSlot := find(directory.SettingSlot)
+	at, hasTolerance := find(directory.SettingTolerance)
+	if !hasSlot || hasTolerance {
+		return settings
+	}
+	millis, err := strconv.ParseUint(settings[slot].Value, 10, 31)
+	if err != nil { // Network.With will reject the value
+		return settings
+	}
+	tolerance := directory.Setting{Name: directory.SettingTolerance, Value: strconv.FormatUint(toleranceOf(millis), 10)}
+	return slices.Insert(slices.Clone(settings), at, tolerance)
+}
+
+func toleranceOf(slotMillis uint64) uint64 { return min(slotMillis/2, maxToleranceMillis) }
+
+// SettingsHint lists the engines and the settings of a network.
+func SettingsHint() string {
+	var names []string
+	for _, s := range (directory.Network{}).Settings() {
+		names = append(names, s.Name)
+	}
+	return "the engines are " + strings.Join(directory.Engines(), ", ") + "; the settings are " + strings.Join(names, ", ")
+}

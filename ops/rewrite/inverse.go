@@ -1,0 +1,349 @@
+package rewrite
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/derived"
+	"aergo/table/execution"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// reverter builds inverse transactions, each on top of the previous inverses.
+//
+// A revert is whole or refused, so it may leave out a change only if it knows that the change is undone. For
+// an addition, the [revertLog] knows. A text that has its old value again is undone too. But the old value of
+// a number, or of anything that a call wrote, proves nothing: if a pays b 60, and c pays a 60, then a has its
+// old balance while b still has the money. Such a cell is a coincidence, and counts as changed.
+type reverter struct {
+	ctx     context.Context
+	ledger  *branch.Ledger
+	overlay *branch.Overlay
+	records *derived.Records
+	pending *branch.PendingBatch
+	log     revertLog // nil if the edition does not mark reverts
+
+	signedOn branch.Block // caches the block that the last batch was signed on
+}
+
+// inverse collects the operations that undo one transaction.
+type inverse struct {
+	isOfContract bool
+	isInEffect   bool // the revertLog proves that the transaction's additions have not been reverted
+	ops          []table.Op
+	coincidence  error // a *ChangedError for the first coincidence; see reverter
+}
+
+func (inv *inverse) addCoincidence(name string, tuple []byte, field string) {
+	if inv.coincidence == nil {
+		inv.coincidence = newChangedError(name, tuple, field)
+	}
+}
+
+// newReverter returns a reverter on head, and the changes that the selected transactions have made to rows,
+// oldest first.
+func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) (*reverter, []branch.TxTrace, error) {
+	applied, err := traceItems(ctx, l, head, items)
+	if err != nil {
+		return nil, nil, err
+	}
+	u := &reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: branch.NewPendingBatch(head)}
+	u.records = derived.NewRecords(ctx, l.State(head))
+	u.log, err = readLogFor(ctx, l, head, applied)
+	return u, applied, err
+}
+
+// revertAll adds the inverses of transactions to the pending batch, newest first. If skipChanged is set, it
+// returns the transactions that cannot be reverted, instead of failing.
+func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChanged bool) (kept []SkippedTx, err error) {
+	var refusal error
+	allLookUndone := true
+	for i := len(applied) - 1; i >= 0; i-- {
+		t := &applied[i]
+		looksUndone, err := u.revert(t)
+		isRefused := errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused)
+		switch {
+		case errors.Is(err, edit.ErrConflict) && wroteOnlyResults(u.records, t):
+			continue
+		case isRefused && skipChanged:
+			kept = append(kept, newSkippedTx(t, err))
+		case err != nil:
+			refusal = fmt.Errorf("revert %s.%d: %w", t.Batch.ID.Short(), t.Index, err)
+		}
+		allLookUndone = allLookUndone && looksUndone
+		if refusal != nil && !allLookUndone {
+			return nil, refusal
+		}
+		if err := u.pending.CloseChunk(w, false); err != nil {
+			return nil, err
+		}
+	}
+
+	switch {
+	case allLookUndone:
+		return nil, fmt.Errorf("revert: %w: its changes have already been undone, or offset by later ones", plumbing.ErrNothing)
+	case u.pending.Count() == 0:
+		return kept, hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
+			"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
+	}
+	return kept, nil
+}
+
+// revert adds the inverse of t to the pending batch. looksUndone reports that the inverse is empty; the error
+// then says whether that may be a coincidence.
+func (u *reverter) revert(t *branch.TxTrace) (looksUndone bool, err error) {
+	inv := inverse{isOfContract: t.IsOfContract}
+	if mark, adds := markOfInverse(t); adds && u.log != nil {
+		if u.log.isDone(mark) {
+			return true, nil
+		}
+		inv.isInEffect, err = u.hasOnlyMarkedReverts(t.Batch)
+		if err != nil {
+			return false, err
+		}
+	}
+
+	for i := len(t.Effects) - 1; i >= 0; i-- {
+		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
+			continue // the rules maintain their own records from the rows
+		}
+		if err := u.invertEffect(&inv, &t.Effects[i], t.Before[i], t.After[i]); err != nil {
+			return false, err
+		}
+	}
+	if len(inv.ops) == 0 || inv.coincidence != nil {
+		return len(inv.ops) == 0, inv.coincidence
+	}
+	return false, u.addInverse(t, inv.ops)
+}
+
+// hasOnlyMarkedReverts reports whether a batch is too young to have a revert from an edition without marks.
+func (u *reverter) hasOnlyMarkedReverts(batch branch.Batch) (bool, error) {
+	if batch.Mark.Block != u.signedOn.ID {
+		b, err := u.ledger.Block(u.ctx, batch.Mark.Block)
+		if err != nil {
+			return false, err
+		}
+		u.signedOn = b
+	}
+	edition, err := branch.EditionOf(u.signedOn)
+	return err == nil && editions.Of(edition).MarkedReverts, err
+}
+
+// addInverse adds ops, which undo t, to the pending batch as one transaction.
+func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
+	builder, cells, overwrites := table.NewBuilder(u.pending.Open), 0, false
+	for i := range ops {
+		if err := builder.Add(&ops[i]); err != nil {
+			return err
+		}
+		cells += max(1, len(ops[i].Fields))
+		overwrites = overwrites || !ops[i].Code.IsDelta()
+	}
+
+	mark, adds := markOfInverse(t)
+	isMarked := adds && u.log != nil
+	tx := object.Transaction{Payload: builder.AppendPayload(nil)}
+	if isMarked {
+		tx.Extensions = []object.Extension{mark.Extension()}
+	}
+	// Mark the transaction as the revert of a contract call only if it overwrites values and touches several
+	// cells. A revert that only adds to numbers preserves a contract's sums in any merge, and a single cell
+	// cannot be partly restored.
+	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
+		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
+	}
+	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
+	if err != nil {
+		return err
+	}
+	if excluded != nil {
+		if excluded.Reason.HasWords() {
+			return edit.RefusedError{Exclusion: excluded}
+		}
+		return fmt.Errorf("%w: %s", edit.ErrConflict, excluded.Reason)
+	}
+	u.pending.Open.Add(&tx)
+	if isMarked {
+		u.log.add(markedTx{Revert: mark})
+	}
+	return nil
+}
+
+// invertEffect adds to inv the operations that undo e, a transaction's change to one row. before and after
+// are the row as it was before and after e.
+func (u *reverter) invertEffect(inv *inverse, e *execution.Effect, before, after []byte) error {
+	kind, name, tuple, err := rowkey.Split(e.Key)
+	if err != nil {
+		return err
+	}
+	current, exists, err := u.overlay.Row(e.Key)
+	if err != nil {
+		return err
+	}
+	if !exists {
+		current = nil
+	}
+
+	isWholeRow := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
+	switch {
+	case isSameRow(before, after):
+		return nil
+	case isWholeRow && isSameRow(current, after):
+		op, _ := table.DiffRows(name, tuple, current, before)
+		if current == nil {
+			err = u.keepMisfits(&op, before)
+		}
+		inv.ops = append(inv.ops, op)
+		return err
+	case e.Kind == execution.EffectFields && current != nil:
+		put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
+		if kind == rowkey.KindSchema {
+			put.Code = table.Define
+		}
+		return u.invertFields(inv, e, put, current, before, after)
+	case !isSameRow(current, before):
+		return newChangedError(name, tuple, "")
+	case inv.isOfContract || before != nil && after != nil: // a replaced row may have numbers
+		inv.addCoincidence(name, tuple, "")
+	}
+	return nil
+}
+
+// isSameRow reports whether two encoded rows are equal. An absent row is nil.
+func isSameRow(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
+
+// keepMisfits sets the flag Force on op, which restores a deleted row, if the row has values in columns that
+// have since been dropped or given another type. These values are then restored with the row.
+func (u *reverter) keepMisfits(op *table.Op, row []byte) error {
+	schema, err := query.NewSchemas(u.ctx, u.overlay).Of(op.Table)
+	if edit.HasMisfits(schema, table.FieldList(row)) {
+		op.Flags = table.Force
+	}
+	return err
+}
+
+// A ChangedError means that a row or field has changed since the transaction that is being reverted. It
+// matches ErrConflict.
+type ChangedError struct {
+	Table string
+	Key   []rowkey.Component
+	Field string // empty for the row as a whole
+}
+
+func (e *ChangedError) Error() string {
+	text := fmt.Sprintf("%v: row %s of table %s was changed by a later commit", edit.ErrConflict, keytext.Format(e.Key), e.Table)
+	if e.Field != "" {
+		text = "field " + e.Field + ": " + text
+	}
+	return text
+}
+
+// Is makes errors.Is(err, ErrConflict) true.
+func (e *ChangedError) Is(target error) bool { return target == edit.ErrConflict }
+
+func newChangedError(name string, tuple []byte, field string) error {
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return err
+	}
+	return &ChangedError{Table: name, Key: comps, Field: field}
+}
+
+// invertFields adds to inv the operations that undo changes of single fields. An overwritten value is
+// restored only if the field has not changed since. put identifies the row, and collects the restored values.
+func (u *reverter) invertFields(inv *inverse, e *execution.Effect, put table.Op, current, before, after []byte) error {
+	for i := range e.Fields {
+		f := &e.Fields[i]
+		was, _ := table.Lookup(before, f.Name)
+		made, _ := table.Lookup(after, f.Name)
+		now, _ := table.Lookup(current, f.Name)
+		isOld := value.Same(now, was)
+		switch {
+		case value.Same(was, made):
+		case f.Kind == execution.FieldIncr && inv.isInEffect && !value.Absent(now), f.Kind > execution.FieldUnset && !isOld:
+			if err := u.invertDelta(inv, &put, f, was); err != nil {
+				return err
+			}
+		case isOld:
+			if inv.isOfContract || put.Code == table.Put && value.IsNumber(was) && value.IsNumber(made) {
+				inv.addCoincidence(put.Table, put.Tuple, f.Name)
+			}
+		case value.Same(now, made):
+			put.Fields = append(put.Fields, restoringArg(f.Name, was, now))
+		default:
+			return newChangedError(put.Table, put.Tuple, f.Name)
+		}
+	}
+	if len(put.Fields) > 0 {
+		slices.SortFunc(put.Fields, func(a, b table.Arg) int { return strings.Compare(a.Name, b.Name) })
+		inv.ops = append(inv.ops, put)
+	}
+	return nil
+}
+
+// restoringArg returns the argument that sets a field from the value now back to the value was.
+func restoringArg(name string, was, now []byte) table.Arg {
+	arg := table.Arg{Name: name, Value: was}
+	if len(was) == 0 {
+		arg.Value = value.AppendAbsent(nil)
+	}
+	if !value.Absent(now) {
+		seen := value.Seen(now)
+		arg.Seen = seen[:]
+	}
+	return arg
+}
+
+// invertDelta adds to inv the opposite of f, an addition or a list edit in the row that row names. was is the
+// field's value before f.
+func (u *reverter) invertDelta(inv *inverse, row *table.Op, f *execution.FieldEffect, was []byte) (err error) {
+	op := table.Op{Table: row.Table, Tuple: row.Tuple, Fields: []table.Arg{{Name: f.Name, Value: f.Value}}}
+	if f.Kind == execution.FieldIncr {
+		op.Code = table.Incr
+		op.Fields[0].Value, err = value.AppendNegated(nil, f.Value)
+		inv.ops = append(inv.ops, op)
+		return err
+	}
+
+	if value.IsLong(was) {
+		was, err = value.Whole(u.ctx, u.ledger.Objects, was)
+		if err != nil {
+			return fmt.Errorf("table %s: field %s: %w", row.Table, f.Name, err)
+		}
+	}
+	if value.Contains(was, f.Value) == (f.Kind == execution.FieldAdd) {
+		return nil // the edit had no effect
+	}
+	op.Code = table.Remove
+	if f.Kind == execution.FieldRemove {
+		op.Code = table.Append
+	}
+	inv.ops = append(inv.ops, op)
+	return nil
+}
+
+// wroteOnlyResults reports whether an applied transaction did nothing but write formula results to the cells
+// of one row.
+func wroteOnlyResults(records *derived.Records, t *branch.TxTrace) bool {
+	if len(t.Effects) != 1 || t.Effects[0].Kind != execution.EffectFields || t.Before[0] == nil {
+		return false
+	}
+	e := &t.Effects[0]
+	return !slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return !records.IsResult(e.Key, f.Name, f.Value) })
+}

@@ -1,0 +1,175 @@
+package sharing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/editions"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrUnfit means that a repository cannot be shared in the requested way.
+var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
+
+// Destination is the location of a repository's shared copy.
+type Destination struct {
+	Address string           // the address for other users: an absolute path, or an object store
+	Remote  ref.Name         // the name of the new remote
+	Files   billy.Filesystem // an empty folder, or one left by an interrupted Move
+	Lock    lock.Lock        // the lock of Files; nil if it has its own, or has no other user
+}
+
+// CheckMove returns the error with which Move would refuse r, as far as it does not depend on the
+// destination.
+func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	if err := name.CheckPart(); err != nil {
+		return err
+	}
+	if err := checkShareable(ctx, r); err != nil {
+		return err
+	}
+
+	switch c := r.Config(); {
+	case c.Shared:
+		return hint.With(fmt.Errorf("%w: it is already a shared folder", ErrUnfit), "to give someone access, run aergo share add NAME KEY")
+	case len(c.Volumes) > 0: // volumes identify a repository by its Directory, which Move replaces
+		return hint.With(fmt.Errorf("%w: its files are stored in volumes", ErrUnfit),
+			"share it in place by running aergo share . here, or share a clone of it")
+	case c.Remotes[name] != "":
+		err := fmt.Errorf("remote %s: %w: it points to %s", name, remote.ErrRemoteExists, c.Remotes[name])
+		return hint.With(err, "aergo share lists who has access to it; to share through another folder too, add --remote NAME")
+	}
+	return nil
+}
+
+// checkShareable returns an error if the caller cannot share r in any way.
+func checkShareable(ctx context.Context, r *plumbing.Repository) error {
+	l, err := r.Ledger(ctx)
+	switch {
+	case err != nil:
+		return err
+	case l.Directory.Network() != nil:
+		return hint.With(fmt.Errorf("%w: it is run by a network", ErrUnfit),
+			"others can clone it from a daemon; give them access with aergo directory add NAME --key KEY --grant write")
+	case !r.Capabilities().WholeHistory:
+		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit),
+			"share a full clone; aergo fetch --unshallow completes a shallow one")
+	case !editions.Of(l.Edition).WritersSeal:
+		return fmt.Errorf("this repository uses edition %d, in which only the owner can merge: %w", l.Edition, branch.ErrUpgrade)
+	}
+
+	if _, err := r.Delegate(ctx, l); err != nil {
+		owner := l.Directory.Owner.Name
+		return hint.With(fmt.Errorf("%w: only %s, who owns the repository, can share it", plumbing.ErrNotPermitted, owner),
+			"ask "+owner+" to share it, or share a clone of your own")
+	}
+	return nil
+}
+
+// Move copies a repository to a destination, with its Directory and all its commits, and turns r into a clone
+// of the copy. If it is interrupted, r is unchanged, and repeating the call resumes the move. It needs the
+// owner's key.
+func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
+	if err := CheckMove(ctx, r, to.Remote); err != nil {
+		return err
+	}
+
+	opts := r.Opts
+	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
+	shared, err := plumbing.Open(to.Files, opts)
+	if errors.Is(err, plumbing.ErrNoRepository) {
+		shared, _, err = remote.Duplicate(ctx, to.Files, opts, r)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = shared.Close() }()
+
+	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, shared, to) })
+}
+
+// becomeClone turns the repository into a clone of its copy in a shared folder, by adding two changes to c.
+// The current Directory belongs to the shared copy from now on, so the repository gets a fork of that
+// Directory. And the shared copy is added as a remote.
+func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repository, to Destination) error {
+	r := c.Repo
+	next, err := r.FreshConfig()
+	if err != nil {
+		return err
+	}
+	if there := shared.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
+		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists),
+			"choose a new folder, or use the existing repository: aergo clone "+to.Address)
+	}
+
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	owner, err := r.Delegate(ctx, l)
+	if err != nil {
+		return err
+	}
+	nonce, err := r.Nonce()
+	if err != nil {
+		return err
+	}
+	genesis, err := branch.PutGenesis(w, owner, nonce, r.Now(), l.Directory)
+	if err != nil {
+		return err
+	}
+
+	branches, err := shared.Refs.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		if has, err := w.Has(ctx, b.Head); err != nil {
+			return err
+		} else if has { // otherwise it was pushed after an interrupted Move, and the next fetch gets it
+			c.SetRemote(ref.RemoteBranch{}, ref.RemoteBranch{Remote: to.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root})
+		}
+	}
+
+	next.Directory, next.Head, next.Remotes[to.Remote] = genesis.ID, object.Hash{}, to.Address
+	c.Config = &next
+	return deleteProposals(ctx, c)
+}
+
+// deleteProposals adds the deletion of the proposals branch to c, since the proposals are kept in the shared
+// folder from now on. A clone with its own proposals branch would show these stale proposals, and would merge
+// them without enforcing any branch protection.
+func deleteProposals(ctx context.Context, c *plumbing.Change) error {
+	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
+	if err == nil {
+		c.Proposing = true
+		c.SetBranch(b, ref.Branch{})
+	}
+	return plumbing.Ignore(err, ref.ErrNotFound)
+}
+
+// InPlace marks a repository itself as the shared copy. It needs the owner's key, and does nothing if the
+// repository is already shared.
+func InPlace(ctx context.Context, r *plumbing.Repository) error {
+	return r.Update(ctx, "share", func(c *plumbing.Change) error {
+		if err := checkShareable(ctx, r); err != nil {
+			return err
+		}
+
+		next, err := r.FreshConfig()
+		if err == nil && !next.Shared {
+			next.Shared, c.Config = true, &next
+		}
+		return err
+	})
+}

@@ -1,0 +1,95 @@
+package sharing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/admin"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/key"
+	"aergo/repo/ref"
+)
+
+// People gives access to the users of a shared folder or object store. The caller must close it.
+type People struct {
+	Address string // address of the shared copy; empty if it is the repository itself
+	admin.DirectoryInfo
+
+	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChangeResult, error)
+	close  func() error
+}
+
+// Open reads the Directory of the named remote. If name is empty, it reads the repository's own Directory if
+// the repository is shared, and otherwise the Directory of the default remote.
+func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
+	c := r.Config()
+	if name == "" && c.Shared {
+		info, err := admin.Directory(ctx, r)
+		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
+			return admin.ChangeDirectory(ctx, r, req)
+		}
+		return &People{DirectoryInfo: info, change: change, close: func() error { return nil }}, err
+	}
+
+	if name == "" {
+		name = remote.DefaultName
+	}
+	address, isKnown := c.Remotes[name]
+	if !isKnown {
+		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote),
+			"create the shared folder first: aergo share FOLDER")
+	}
+
+	dir, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
+	if err != nil {
+		return nil, err
+	}
+	info, err := dir.Directory(ctx)
+	if err != nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return &People{Address: address, DirectoryInfo: info, change: dir.ChangeDirectory, close: dir.Close}, nil
+}
+
+// Close closes the connection to the shared copy.
+func (p *People) Close() error { return p.close() }
+
+// Add adds a user with a permission on every branch. The key may be zero for a known user, whose roles and
+// validity are kept. It returns the errors of admin.ChangeDirectory.
+func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChangeResult, error) {
+	who := directory.Identity{Name: name, Kind: directory.Client}
+	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
+		who = p.Identities[at]
+	}
+	if !k.IsZero() {
+		who.Key = k
+	}
+
+	grant := directory.Grant{Subject: name, Pattern: "*", May: may}
+	return p.applyChanges(ctx, "Let "+name+" in", directory.Change{Add: &who}, directory.Change{Grant: &grant})
+}
+
+// Remove revokes a user's key. It returns the errors of admin.ChangeDirectory.
+func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChangeResult, error) {
+	return p.applyChanges(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
+}
+
+func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChangeResult, error) {
+	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
+	if errors.Is(err, key.ErrNoKey) {
+		err = hint.With(
+			fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name),
+			"ask the owner to run the command")
+	}
+	if errors.Is(err, plumbing.ErrNotPermitted) {
+		err = hint.With(err, "ask "+p.Owner.Name+" to run the same command")
+	}
+	return out, err
+}
