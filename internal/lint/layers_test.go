@@ -10,7 +10,7 @@ import (
 // layers lists the layers from the top down. A package may import its own layer and the layers below it. A
 // name covers a folder with everything in it, or only one package if it ends in a dot. The longest name wins.
 var layers = [][]string{
-	{"cmd", "testdata", "internal/test"},
+	{"cmd", "testdata", "internal/test", "internal/bench"},
 	{"server"},
 	{"bridge"},
 	{"worktree"},
