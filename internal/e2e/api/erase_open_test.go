@@ -52,7 +52,7 @@ func TestEraseWhatIsOpen(t *testing.T) {
 			w.Clone("a", "before", "bob")
 			w.CloneOf("shallow before", "bob", repo.CloneRequest{From: "a", Depth: 1})
 
-			erase(t, a)
+			eraseSecret(t, a)
 			w.Clone("a", "after", "bob")
 			w.CloneOf("shallow after", "bob", repo.CloneRequest{From: "a", Depth: 1})
 			commit(noteLine("z", "after it"))
@@ -107,7 +107,7 @@ func TestErasureComesWithAPush(t *testing.T) {
 	must.Do(t, err)
 	other := w.Clone("hub", "other", "ada")
 	commit(hub, noteLine("y", "at the hub"))
-	erase(t, other)
+	eraseSecret(t, other)
 	commit(other, noteLine("z", "after it"))
 	_, err = other.Push(ctx, repo.PushRequest{})
 	must.Do(t, err)

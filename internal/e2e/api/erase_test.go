@@ -47,7 +47,7 @@ func newRepoWithLeak(t *testing.T, w *repotest.World) *repo.Repo {
 	return a
 }
 
-func erase(t *testing.T, r *repo.Repo) repo.EraseResult {
+func eraseSecret(t *testing.T, r *repo.Repo) repo.EraseResult {
 	t.Helper()
 	out, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
 	must.Do(t, err)
@@ -91,7 +91,7 @@ func TestErase(t *testing.T) {
 		if len(repotest.Holders(t, w.Paths["a"], secret)) == 0 {
 			t.Fatal("the secret is nowhere")
 		}
-		out := erase(t, a)
+		out := eraseSecret(t, a)
 		if out.Values != 2 || out.Blocks < 3 || len(out.Tags) != 1 {
 			t.Errorf("erased %+v", out)
 		}
@@ -124,7 +124,7 @@ func TestEraseIsFinal(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := newRepoWithLeak(t, w)
-	tag := erase(t, a).Tags[0]
+	tag := eraseSecret(t, a).Tags[0]
 	must.Do(t, a.Close())
 	a, err := repo.Open(w.Paths["a"], w.Options("ada", "a")) // a new handle, with nothing cached
 	must.Do(t, err)
@@ -157,7 +157,7 @@ func TestEraseWhereOthersWork(t *testing.T) {
 			b, _ := w.CloneOf("b", "bob", repo.CloneRequest{From: "a", Branch: "feature"})
 			repotest.Apply(t, b, line)
 			repotest.Commit(t, b, "mine")
-			erase(t, a)
+			eraseSecret(t, a)
 			_, err := b.Push(t.Context(), repo.PushRequest{})
 			if !errors.Is(err, redact.ErrErased) {
 				t.Errorf("a push before the pull gives %v", err)
@@ -216,7 +216,7 @@ func TestErasuresFollowChangesOfAdministrators(t *testing.T) {
 	older := w.Clone("a", "older", "carol")
 	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
 	b := w.Clone("a", "b", "bob")
-	erase(t, b)
+	eraseSecret(t, b)
 	_, err = b.Push(t.Context(), repo.PushRequest{})
 	must.Do(t, err)
 
@@ -242,7 +242,7 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := newRepoWithLeak(t, w)
 	shallow, _ := w.CloneOf("before", "bob", repo.CloneRequest{From: "a", Depth: 4})
-	erase(t, a)
+	eraseSecret(t, a)
 	_, err := shallow.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
 	checkErased(t, shallow, w.Paths["before"])
@@ -467,6 +467,6 @@ func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
 	r := newRepoWithLeak(t, repotest.NewWorld(t))
 	_, err := r.CreateBranch(t.Context(), "goods.damaged", "")
 	must.Do(t, err)
-	erase(t, r)
+	eraseSecret(t, r)
 	repotest.Branch(t, r, "goods.damaged")
 }

@@ -1,4 +1,4 @@
-package erase_test
+package api_test
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package diagram
+package api_test
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 
 	"aergo/internal/test/trees"
 	"aergo/repo"
+	"aergo/repo/diagram"
 )
 
 // TestShiftsKeepTheTree checks that the shifts form a valid greedy schedule: each leaf runs once, a worker
@@ -21,8 +22,8 @@ func TestShiftsKeepTheTree(t *testing.T) {
 	for range 50 {
 		s := g.Schedule(1 + g.Rand.IntN(4))
 		workers := 1 + g.Rand.IntN(9)
-		shifts := Shifts(&s.Root, workers)
-		times := map[*repo.ScheduleNode]Shift{}
+		shifts := diagram.Shifts(&s.Root, workers)
+		times := map[*repo.ScheduleNode]diagram.Shift{}
 		free := make([]uint64, workers)
 		work := uint64(0)
 		for _, sh := range shifts {
@@ -67,7 +68,7 @@ func TestTreeCountsWhatItFolds(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
 		s := g.Schedule(3)
-		v := NewView(s)
+		v := diagram.NewView(s)
 		sum := uint64(0)
 		for _, l := range v.Lines[1:] {
 			if utf8.RuneCountInString(l.Prefix) == 3 {
@@ -84,7 +85,7 @@ func TestTreeCountsWhatItFolds(t *testing.T) {
 func drawXML(t *testing.T, s repo.Schedule, workers int) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := Draw(&out, s, Options{Workers: workers}); err != nil {
+	if err := diagram.Draw(&out, s, diagram.Options{Workers: workers}); err != nil {
 		t.Fatal(err)
 	}
 	for dec := xml.NewDecoder(bytes.NewReader(out.Bytes())); ; {
@@ -101,7 +102,7 @@ func TestDrawingsAreSound(t *testing.T) {
 	drawXML(t, repo.Schedule{}, 8)
 	for range 30 {
 		s := g.Schedule(g.Rand.IntN(5))
-		out := drawXML(t, s, 1+g.Rand.IntN(WorkersMax))
+		out := drawXML(t, s, 1+g.Rand.IntN(diagram.WorkersMax))
 		for _, part := range []string{"critical path", "units", "worker 1<", "#d2493a"} {
 			if !strings.Contains(out, part) {
 				t.Errorf("no %s in\n%s", part, out)
@@ -132,7 +133,7 @@ func TestDrawingsAreBounded(t *testing.T) {
 		if out := drawXML(t, s, 4); len(out) > 1_000_000 {
 			t.Errorf("%d bytes", len(out))
 		}
-		if lines := NewView(s).Lines; len(lines) > 80 {
+		if lines := diagram.NewView(s).Lines; len(lines) > 80 {
 			t.Errorf("%d lines", len(lines))
 		}
 	}

@@ -1,4 +1,4 @@
-package governance
+package api_test
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/ops/governance"
 	"aergo/repo/object"
 	"aergo/table/value"
 )
@@ -19,25 +20,25 @@ func TestEachLimitHasItsOwnError(t *testing.T) {
 		"stores 2 bytes":         {MaxStored: 1},
 		"sends 3 bytes":          {MaxSent: 2},
 	} {
-		it := BillItem{Payer: "ada", Usage: Usage{4, 2, 3}, Offer: offer}
+		it := governance.BillItem{Payer: "ada", Usage: governance.Usage{4, 2, 3}, Offer: offer}
 		err := it.SetPrice(10)
-		if want == "" && err != nil || want != "" && (!errors.Is(err, ErrFeeLimit) || !strings.Contains(err.Error(), want)) {
+		if want == "" && err != nil || want != "" && (!errors.Is(err, governance.ErrFeeLimit) || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%+v: got %v, want %q", offer, err, want)
 		}
 	}
 }
 
 func TestAmountsDoNotOverflow(t *testing.T) {
-	it := BillItem{Offer: object.Offer{Tip: object.MaxAmount}}
+	it := governance.BillItem{Offer: object.Offer{Tip: object.MaxAmount}}
 	if err := it.SetPrice(object.MaxAmount); err != nil || it.Fee != object.MaxAmount {
 		t.Errorf("the fee is %d: %v", it.Fee, err)
 	}
-	if bill := MakeBill([]BillItem{it, it, it}); bill.Held[0].Lines[0].Fee != object.MaxAmount {
+	if bill := governance.MakeBill([]governance.BillItem{it, it, it}); bill.Held[0].Lines[0].Fee != object.MaxAmount {
 		t.Errorf("the bill is %+v", bill)
 	}
 }
 
-func describe(calls []SystemCall) (lines []string) {
+func describe(calls []governance.SystemCall) (lines []string) {
 	for _, c := range calls {
 		line := c.Function
 		for _, arg := range c.Args {
@@ -49,16 +50,16 @@ func describe(calls []SystemCall) (lines []string) {
 }
 
 func TestBillChargesOnlyWhatWasReserved(t *testing.T) {
-	items := []BillItem{
+	items := []governance.BillItem{
 		{Payer: "cy", Fee: 1},
-		{Payer: "ben", Fee: 7, Usage: Usage{Steps: 1}, IsInSystemBlock: true},
-		{Payer: "ada", Fee: 5, Usage: Usage{Sent: 2}},
-		{Payer: "ada", Fee: 3, Usage: Usage{Sent: 1}, Offer: object.Offer{MaxFee: 10}, IsInSystemBlock: true},
+		{Payer: "ben", Fee: 7, Usage: governance.Usage{Steps: 1}, IsInSystemBlock: true},
+		{Payer: "ada", Fee: 5, Usage: governance.Usage{Sent: 2}},
+		{Payer: "ada", Fee: 3, Usage: governance.Usage{Sent: 1}, Offer: object.Offer{MaxFee: 10}, IsInSystemBlock: true},
 		{Payer: "dan", Fee: 2, IsInSystemBlock: true},
 		{Payer: "eve"},
 	}
 	for range 2 {
-		bill := MakeBill(items)
+		bill := governance.MakeBill(items)
 		if got, want := describe(bill.Opening()), []string{`reserve [["ada",15],["cy",1]]`}; !slices.Equal(got, want) {
 			t.Errorf("it opens with %q", got)
 		}
@@ -78,28 +79,28 @@ func TestBillChargesOnlyWhatWasReserved(t *testing.T) {
 // TestOnlyPayersWithoutFundsAreLeftOut simulates the governor refusing the second of two groups of charges.
 // Only the batches that their payer cannot afford may then be refused.
 func TestOnlyPayersWithoutFundsAreLeftOut(t *testing.T) {
-	items := []BillItem{{Payer: "held", Fee: 1}}
-	for i := range GroupLines + 1 {
-		items = append(items, BillItem{Payer: fmt.Sprintf("payer %03d", i), Fee: 1, IsInSystemBlock: true})
+	items := []governance.BillItem{{Payer: "held", Fee: 1}}
+	for i := range governance.GroupLines + 1 {
+		items = append(items, governance.BillItem{Payer: fmt.Sprintf("payer %03d", i), Fee: 1, IsInSystemBlock: true})
 	}
 	for i := range byte(8) {
-		items = append(items, BillItem{Payer: "poor", Batch: object.Hash{i}, Fee: 1, IsInSystemBlock: true})
+		items = append(items, governance.BillItem{Payer: "poor", Batch: object.Hash{i}, Fee: 1, IsInSystemBlock: true})
 	}
-	bill := MakeBill(items)
-	if calls := bill.Closing(); len(calls) != 3 || calls[2].Steps != 2*LineSteps {
+	bill := governance.MakeBill(items)
+	if calls := bill.Closing(); len(calls) != 3 || calls[2].Steps != 2*governance.LineSteps {
 		t.Fatalf("it closes with %q", describe(calls))
 	}
 
 	bill.ReadClosing([]object.Run{{Count: 2, Verdict: object.VerdictApplied}, {First: 2, Count: 1, Verdict: object.VerdictNoop}})
 	funds := map[string]uint64{"payer 256": 1, "poor": 3}
-	short, err := FindShortfalls(bill.Late, func(payer string) (uint64, error) { return funds[payer], nil })
-	if err != nil || len(short) != 1 || !errors.Is(short[0], ErrFunds) || !strings.Contains(short[0].Error(), "poor needs 8, but has 3") {
+	short, err := governance.FindShortfalls(bill.Late, func(payer string) (uint64, error) { return funds[payer], nil })
+	if err != nil || len(short) != 1 || !errors.Is(short[0], governance.ErrFunds) || !strings.Contains(short[0].Error(), "poor needs 8, but has 3") {
 		t.Fatalf("the shortfalls are %v: %v", short, err)
 	}
-	if refusals, err := ChooseRefusals(short, items, true); err != nil || len(refusals) != 5 || refusals[object.Hash{2}] != nil {
+	if refusals, err := governance.ChooseRefusals(short, items, true); err != nil || len(refusals) != 5 || refusals[object.Hash{2}] != nil {
 		t.Errorf("the refusals are %v: %v", refusals, err)
 	}
-	if _, err := ChooseRefusals(short, items, false); !errors.Is(err, ErrFunds) {
+	if _, err := governance.ChooseRefusals(short, items, false); !errors.Is(err, governance.ErrFunds) {
 		t.Errorf("a shortfall without submissions: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package pgdefine_test
+package api_test
 
 import (
 	"context"
@@ -95,7 +95,7 @@ func (s source) run(ctx context.Context, script string, dryRun bool) error {
 }
 
 func TestRefusals(t *testing.T) {
-	text, err := os.ReadFile("testdata/refusals.txt")
+	text, err := os.ReadFile("testdata/pgdefine_refusals.txt")
 	must.Do(t, err)
 	s := newSource(t, editions.Latest)
 	for line := range strings.Lines(string(text)) {

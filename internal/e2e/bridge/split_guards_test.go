@@ -1,4 +1,4 @@
-package split
+package bridge_test
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aergo/bridge/links"
+	"aergo/bridge/split"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 )
@@ -19,15 +20,15 @@ func TestSplitOnSideBranchNeedsForce(t *testing.T) {
 		repotest.Apply(t, r, `{"op":"put","table":"`+name+`","key":1,"fields":{}}`)
 		repotest.Commit(t, r, name)
 	}
-	plan := func(table string, force bool) (Result, error) {
-		into := []Target{{Name: "low", Address: "low", Rows: "..10"}}
-		return Run(t.Context(), &links.Client{API: r}, Request{Table: table, Into: into, Force: force, DryRun: true})
+	plan := func(table string, force bool) (split.Result, error) {
+		into := []split.Target{{Name: "low", Address: "low", Rows: "..10"}}
+		return split.Run(t.Context(), &links.Client{API: r}, split.Request{Table: table, Into: into, Force: force, DryRun: true})
 	}
 	addTable("orders")
 	repotest.CheckoutNew(t, r, "side")
 	addTable("drafts")
 
-	if _, err := plan("orders", false); !errors.Is(err, ErrSplit) || !strings.Contains(err.Error(), "master would keep a second copy") {
+	if _, err := plan("orders", false); !errors.Is(err, split.ErrSplit) || !strings.Contains(err.Error(), "master would keep a second copy") {
 		t.Errorf("a table that master has too: %v", err)
 	}
 	isWarning := func(note string) bool { return strings.HasPrefix(note, "warning: master keeps its copy") }

@@ -1,4 +1,4 @@
-package walk_test
+package api_test
 
 import (
 	"testing"

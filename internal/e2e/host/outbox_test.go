@@ -1,4 +1,4 @@
-package outbox
+package host_test
 
 import (
 	"errors"
@@ -9,27 +9,28 @@ import (
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/server/notify"
+	"aergo/server/notify/outbox"
 )
 
-func withHook(t *testing.T, s *State) *Hook {
-	_, err := s.Do(Request{Verb: Add, HookConfig: HookConfig{URL: "https://example.org"}}, "ada", time.Time{})
+func withHook(t *testing.T, s *outbox.State) *outbox.Hook {
+	_, err := s.Do(outbox.Request{Verb: outbox.Add, HookConfig: outbox.HookConfig{URL: "https://example.org"}}, "ada", time.Time{})
 	must.Do(t, err)
 	return &s.Hooks[len(s.Hooks)-1]
 }
 
 func TestBounds(t *testing.T) {
-	s := new(State)
+	s := new(outbox.State)
 	h := withHook(t, s)
-	for range MaxHookWaiting + 2 {
+	for range outbox.MaxHookWaiting + 2 {
 		s.Add(notify.Event{Type: notify.BranchMoved}, []string{"ben"})
 	}
-	if len(h.Waiting) != MaxHookWaiting || h.Dropped != 2 || h.Waiting[0] != 1 ||
-		h.Waiting[1] != 4 || len(s.Reader("ben").Waiting) != MaxReaderWaiting {
+	if len(h.Waiting) != outbox.MaxHookWaiting || h.Dropped != 2 || h.Waiting[0] != 1 ||
+		h.Waiting[1] != 4 || len(s.Reader("ben").Waiting) != outbox.MaxReaderWaiting {
 		t.Errorf("%d wait, %d are dropped", len(h.Waiting), h.Dropped)
 	}
 
 	var now time.Time
-	for h.RecordAttempt(Attempt{Event: 1, Time: now, Outcome: Failed}) == Failed {
+	for h.RecordAttempt(outbox.Attempt{Event: 1, Time: now, Outcome: outbox.Failed}) == outbox.Failed {
 		pause, _ := h.Due(now)
 		now = now.Add(pause)
 	}
@@ -37,10 +38,10 @@ func TestBounds(t *testing.T) {
 		t.Errorf("it is given up after %.1f days: %+v", days, h.Recent)
 	}
 
-	for range MaxHooks - 1 {
+	for range outbox.MaxHooks - 1 {
 		withHook(t, s)
 	}
-	if _, err := s.Do(Request{Verb: Add, HookConfig: HookConfig{URL: "https://example.org"}}, "ada", now); err == nil {
+	if _, err := s.Do(outbox.Request{Verb: outbox.Add, HookConfig: outbox.HookConfig{URL: "https://example.org"}}, "ada", now); err == nil {
 		t.Error("there is no end of webhooks")
 	}
 	s.Follow(object.Sum(nil), notify.Heads{})
@@ -50,8 +51,8 @@ func TestBounds(t *testing.T) {
 }
 
 func TestAnEventLastsAsLongAsItIsNamed(t *testing.T) {
-	box := Open(t.TempDir())
-	_, err := box.Change(t.Context(), "team/a", func(s *State) error {
+	box := outbox.Open(t.TempDir())
+	_, err := box.Change(t.Context(), "team/a", func(s *outbox.State) error {
 		withHook(t, s)
 		s.Add(notify.Event{Type: notify.BranchMoved}, nil)
 		return nil
@@ -61,8 +62,8 @@ func TestAnEventLastsAsLongAsItIsNamed(t *testing.T) {
 		t.Errorf("%+v: %v", e, err)
 	}
 
-	_, err = box.Change(t.Context(), "team/a", func(s *State) error {
-		_, err := s.Do(Request{Verb: Remove, Hook: 1}, "ada", time.Time{})
+	_, err = box.Change(t.Context(), "team/a", func(s *outbox.State) error {
+		_, err := s.Do(outbox.Request{Verb: outbox.Remove, Hook: 1}, "ada", time.Time{})
 		return err
 	})
 	must.Do(t, err)

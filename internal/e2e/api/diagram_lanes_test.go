@@ -1,4 +1,4 @@
-package diagram
+package api_test
 
 import (
 	"strings"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"aergo/repo"
+	"aergo/repo/diagram"
 	"aergo/repo/object"
 )
 
@@ -66,8 +67,8 @@ func TestGraph(t *testing.T) {
 			blocks[b.ID], names[b.ID] = b, words[0]
 		}
 		var got []string
-		var l Lanes
-		for _, b := range Ordered(blocks, first) {
+		var l diagram.Lanes
+		for _, b := range diagram.Ordered(blocks, first) {
 			before, own, after := l.Step(b)
 			got = append(append(append(got, before...), own+" "+names[b.ID]), after...)
 		}

@@ -1,4 +1,4 @@
-package sqlsource_test
+package bridge_test
 
 import (
 	"encoding/json"
