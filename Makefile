@@ -6,11 +6,15 @@ export GOLANGCI_LINT ?= bin/golangci-lint
 # The linter as a prerequisite, unless the user has named one of their own.
 LINTER = $(filter bin/golangci-lint,$(GOLANGCI_LINT))
 # Every build tag that guards a file, so that go vet sees them all.
-TAGS = browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,ethereum,official,kubernetes
+TAGS = $(shell sed -n '/build-tags:/{s/.*\[//;s/[] ]//g;p;}' .golangci.yml)
 # The slowest packages start first, so that none is left to run alone at the end.
-PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/tests
+PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/long
+# The packages that docs/architecture.md calls the core. repo tests ops, and executes the stored blocks of every edition.
+CORE = ./repo ./repo/object ./repo/state ./table ./table/cellmerge ./dtt ./branch ./merge ./consensus/dpos
+# Variables that save time, and do not affect the build cache.
+FASTER = $(shell .ci/faster)
 
-.PHONY: build quick test long stress interop bench lint dist reference pictures clean help
+.PHONY: build quick test test-all long stress interop bench lint dist reference pictures clean help
 
 build: ## build aergo and its helper programs into bin/
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-fabric
@@ -18,8 +22,13 @@ build: ## build aergo and its helper programs into bin/
 quick: $(LINTER) ## test with -short and lint what has changed since BASE (default: the branch point from main)
 	@.ci/quick $(BASE)
 
-test: ## test every package; the budget is three minutes on two cores, once compiled
-	@$(GO) run ./.ci/tests -budget=3m -timeout 30m $(PACKAGES)
+test: ## run all stories, the stored releases, and the short tests of the core
+	$(FASTER) $(GO) test -timeout 30m ./cmd/aergo
+	$(FASTER) $(GO) test -short $(CORE)
+
+# Tests of networks and locks often wait, so more packages run at once than there are cores. make lint runs go vet.
+test-all: ## test every package
+	$(FASTER) $(GO) test -vet=off -timeout 30m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) $(PACKAGES)
 
 long: ## run all random rounds, faults at every write, whole networks, large tables
 	@.ci/suites stress long
@@ -35,8 +44,8 @@ bench: ## measure, and rewrite docs/benchmarks; SUITE=list names the benchmarks 
 
 lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags $(TAGS) ./... ./.ci/tests ./.ci/guards
-	$(GOLANGCI_LINT) run ./... ./.ci/tests ./.ci/guards
+	$(GO) vet -tags $(TAGS) ./... ./.ci/long ./.ci/guards
+	$(GOLANGCI_LINT) run ./... ./.ci/long ./.ci/guards
 
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
@@ -52,7 +61,7 @@ clean: ## remove bin/ and dist/
 	rm -rf bin dist
 
 help: ## print this list
-	@awk -F ':.* ## ' '/^[a-z]+:.* ## / { printf "%-9s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.* ## ' '/^[a-z-]+:.* ## / { printf "%-9s %s\n", $$1, $$2 }' Makefile
 
 # Built from source on first use, through the module proxy.
 bin/golangci-lint: .golangci.yml .ci/linter

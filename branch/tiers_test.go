@@ -7,6 +7,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(
+		TestCallsStayWithinTheStepLimit,
+		TestResolvedHistoriesAreTheSameForAll,
+		TestRowsGrowToTheirLimitInBlockOrder,
+		TestRowsThatStayBelowTheirLimitGrowInAnyOrder,
+		TestTreeOfTooManyNodesFallsBackToStages,
+	)
 	tier.NotShort(TestEveryTreeAndNumberOfWorkersGivesTheSameBlock, TestDiscoveryIsOneAfterAnother)
 	m.Run()
 }

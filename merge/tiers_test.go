@@ -7,6 +7,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(TestBasesOfRandomHistories, TestEveryTransactionIsAccountedForByRules, TestPlansOfRandomHistories)
 	tier.NotShort(TestEveryTransactionIsAccountedForByRules)
 	m.Run()
 }

@@ -14,7 +14,6 @@ func TestMain(m *testing.M) {
 		TestCrashWhileValuesMove,
 		TestDamageComesBackFromTheOrigin,
 		TestDeepenCrash,
-		TestEditions,
 		TestFaultAtEveryOperation,
 		TestFilteredClone,
 		TestFlippedBytesAreRefused,

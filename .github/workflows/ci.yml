@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [lint, test, long]
+        target: [lint, test-all, long]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5

@@ -7,6 +7,17 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(
+		TestBombs,
+		TestCloneOverBadLine,
+		TestColumnsTravelToWhoReadsThem,
+		TestLargeHistoriesComeAsTheyLie,
+		TestLongMessages,
+		TestLongMessagesAreNotRead,
+		TestMessagesHaveLimits,
+		TestPartsOverTheWire,
+		TestPusherLearnsOfLimitsAndRights,
+	)
 	tier.NotShort(
 		TestBombs,
 		TestCloneOverBadLine,

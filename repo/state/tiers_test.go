@@ -7,6 +7,20 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(
+		TestAPartOfATreeIsSmallAndSaysWhatIsNotThere,
+		TestAPartOfATreeReadsAsTheWhole,
+		TestBriefCacheShrinks,
+		TestCorruptNodesGiveErrorsNotPanics,
+		TestDiffIsTheModels,
+		TestGroundKeysDoNotMakeEditsDear,
+		TestHistoryDoesNotShow,
+		TestManyEditsOfGroundKeys,
+		TestReadAheadShowsWhatIsThere,
+		TestReadsAreTheModels,
+		TestTrackerAgreesWithGet,
+		TestUpdateIsTheReferenceForRandomEdits,
+	)
 	tier.NotShort(
 		TestDiffInParts,
 		TestGroundKeysDoNotMakeEditsDear,

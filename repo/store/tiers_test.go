@@ -7,6 +7,15 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(
+		TestConformanceInObjectStores,
+		TestCrashAtEveryOperation,
+		TestEveryDamageIsFound,
+		TestFailedWrite,
+		TestFaultAtEveryOperation,
+		TestNamedTailsAreKept,
+		TestRepairSetsBitsRight,
+	)
 	tier.NotShort(TestCrashAtEveryOperation, TestFaultAtEveryOperation, TestConformance)
 	m.Run()
 }

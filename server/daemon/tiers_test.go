@@ -9,6 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.NotUnderRace(TestConversationsHaveALimit, TestPushesHaveALimit, TestTokensHaveALimit)
 	tier.NotShort(
 		TestAMergeWaitsForARevocation,
 		TestDelegates,

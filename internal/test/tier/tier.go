@@ -1,7 +1,7 @@
 // Package tier sizes a test for the run that it is part of. There are three tiers:
 //
 //	short  go test -short, make quick   a smoke test: a few rounds, without the slowest tests
-//	usual  go test, make test           every test, with some of its random rounds
+//	usual  go test, make test-all       every test, with some of its random rounds
 //	long   make long                    every round
 //
 // The long tier is selected by AERGO_TIER=long. make long finds every test that uses [Rounds], [Stride] or
@@ -14,6 +14,8 @@ import (
 	"path"
 	"reflect"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -77,9 +79,31 @@ func (c *Count) AtLeast(all int) {
 	}
 }
 
-// NotShort leaves tests that cannot be made small out of the short tier, unless the command line selects
-// tests with -run or -skip. TestMain calls it before m.Run.
+// NotShort leaves tests that cannot be made small out of the short tier. They still run under the race
+// detector, since they include the busiest networks. TestMain calls it before m.Run.
 func NotShort(tests ...func(*testing.T)) {
+	if !hasRaceDetector() {
+		leaveOutOfShort(tests)
+	}
+}
+
+// NotUnderRace is like NotShort for go test -race -short. It is for tests that do one thing after another
+// thousands of times, where the detector costs much and finds nothing.
+func NotUnderRace(tests ...func(*testing.T)) {
+	if hasRaceDetector() {
+		leaveOutOfShort(tests)
+	}
+}
+
+// hasRaceDetector reports whether the test was built with -race.
+func hasRaceDetector() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
+// leaveOutOfShort leaves tests out of the short tier, unless the command line selects tests with -run or
+// -skip.
+func leaveOutOfShort(tests []func(*testing.T)) {
 	flag.Parse()
 	run, skip := flag.Lookup("test.run").Value, flag.Lookup("test.skip").Value
 	if !testing.Short() || run.String() != "" || skip.String() != "" {

@@ -1,23 +1,39 @@
+// Command long prints the arguments of go test that select the long tier of the module in the current folder:
+//
+//	AERGO_TIER=long go test $(go run ./.ci/long all)
 package main
 
 import (
+	"fmt"
 	"go/ast"
 	"go/build"
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"log"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// longModes maps each option that selects the long tests to a list of functions of package tier. The tests
-// that call these functions are run again. With -long=without-rounds, randomized tests are not run again:
-// they run only in "make test", which tries fewer seeds.
+// longModes maps the command's argument to functions of package tier. The tests that call these functions are
+// run again. without-rounds leaves randomized tests to make test-all, which tries fewer seeds.
 var longModes = map[string][]string{
-	"-long":                {"tier.Stride", "tier.Rounds", "tier.Flag"},
-	"-long=without-rounds": {"tier.Stride"},
+	"all":            {"tier.Stride", "tier.Rounds", "tier.Flag"},
+	"without-rounds": {"tier.Stride"},
+}
+
+func main() {
+	if len(os.Args) != 2 || longModes[os.Args[1]] == nil {
+		log.Fatal("usage: long all|without-rounds")
+	}
+	args, err := longArgs(".", longModes[os.Args[1]])
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(strings.Join(args, " "))
 }
 
 // longArgs returns the arguments of go test for the long tier of the module in root. The tier holds the tests

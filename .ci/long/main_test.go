@@ -31,8 +31,8 @@ func TestLongTierIsFoundInTheSource(t *testing.T) {
 	}
 
 	for mode, tests := range map[string]string{
-		"-long":                "TestDirect|TestLongSoak|TestThroughAFlag|TestThroughAHelper",
-		"-long=without-rounds": "TestDirect|TestLongSoak",
+		"all":            "TestDirect|TestLongSoak|TestThroughAFlag|TestThroughAHelper",
+		"without-rounds": "TestDirect|TestLongSoak",
 	} {
 		got, err := longArgs(".", longModes[mode])
 		want := []string{"-tags", "long", "-run", "^(" + tests + ")$", "./a"}

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package main
-
-// memoryFolder returns "": only Linux has a folder in memory by default.
-func memoryFolder() string { return "" }
