@@ -232,3 +232,6 @@ func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (wal
 	}
 	return found, w.Commit(ctx)
 }
+
+// IsBundle reports whether the archive is a bundle.
+func (f *ArchiveFolder) IsBundle() bool { return f.Manifest.Kind == BundleKind }

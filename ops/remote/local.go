@@ -11,6 +11,7 @@ import (
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -131,17 +132,30 @@ func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 		return nil, err
 	}
 	data, err := l.Objects.Get(ctx, h)
-	if errors.Is(err, store.ErrNotFound) {
-		contents, openErr := blobstore.NewReader(o.repo, o.recipientGate())
-		if openErr != nil {
-			return nil, openErr
-		}
-		// Report a withheld piece of a private file as absent, so that the transfer continues without it.
-		if piece, getErr := contents.Get(ctx, h); !errors.Is(getErr, store.ErrNotFound) && !errors.Is(getErr, blobstore.ErrPrivate) {
-			return piece, getErr
-		}
+	if !errors.Is(err, store.ErrNotFound) {
+		return data, err
 	}
-	return data, err
+
+	// A withheld piece of a private file counts as absent, so that the transfer continues without it. So does
+	// one that a bundle cannot read: it names its author's volumes, but does not promise their contents.
+	piece, failed := o.getPiece(ctx, h)
+	if errors.Is(failed, store.ErrNotFound) || errors.Is(failed, blobstore.ErrPrivate) || failed != nil && o.isBundle() {
+		return nil, err
+	}
+	return piece, failed
+}
+
+func (o localSource) getPiece(ctx context.Context, h object.Hash) ([]byte, error) {
+	contents, err := blobstore.NewReader(o.repo, o.recipientGate())
+	if err != nil {
+		return nil, err
+	}
+	return contents.Get(ctx, h)
+}
+
+func (o localSource) isBundle() bool {
+	archive, ok := crypt.Stored(o.repo.FS).(interface{ IsBundle() bool })
+	return ok && archive.IsBundle()
 }
 
 // Packed implements PackedSource.
