@@ -129,8 +129,8 @@ func unknownOption(err error) string {
 // exclusiveFlags is the annotation with which cobra marks mutually exclusive options.
 const exclusiveFlags = "cobra_annotation_mutually_exclusive"
 
-// CheckFlags reports options that are missing or exclude each other. It runs before cobra's own check, whose
-// errors have no hint.
+// CheckFlags reports options that are missing, are repeated or exclude each other. It runs before cobra's own
+// check, whose errors have no hint.
 func CheckFlags(c *cobra.Command) error {
 	var missing, clash []string
 	hint := "usage: " + c.UseLine()
@@ -152,7 +152,7 @@ func CheckFlags(c *cobra.Command) error {
 	if c.ValidateFlagGroups() != nil {
 		return Usagef(hint, "%s: %s cannot be used together", c.CommandPath(), strings.Join(clash, " and "))
 	}
-	return nil
+	return checkRepeated(c)
 }
 
 func flagNames(c *cobra.Command) []string {

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -41,16 +41,26 @@ func (v *paragraphsValue) Set(paragraph string) error {
 	return v.Value.Set(v.text)
 }
 
-// singleValue refuses a second, different value.
+// singleValue records the distinct values of an option, for [CheckFlags].
 type singleValue struct {
 	pflag.Value
-	isSet bool
+	given []string
 }
 
 func (v *singleValue) Set(text string) error {
-	if v.isSet && text != v.String() {
-		return fmt.Errorf("the option takes one value, and has %q already", v.String())
+	if !slices.Contains(v.given, text) {
+		v.given = append(v.given, text)
 	}
-	v.isSet = true
 	return v.Value.Set(text)
+}
+
+// checkRepeated fails if an option that names one thing was given several.
+func checkRepeated(c *cobra.Command) (err error) {
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if v, ok := f.Value.(*singleValue); ok && len(v.given) > 1 {
+			err = Usagef(c.CommandPath()+" --help describes the option",
+				"%s: --%s takes one value, but has %q and %q", c.CommandPath(), f.Name, v.given[0], v.given[1])
+		}
+	})
+	return err
 }
