@@ -10,7 +10,7 @@ import (
 
 // readOpsTiers returns the tier of each package in the first table of ops/README.md, counted from the top.
 func readOpsTiers(t *testing.T) map[string]int {
-	page, err := os.ReadFile("../../ops/README.md")
+	page, err := os.ReadFile("ops/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -197,7 +197,10 @@ func TestQueryDownloadsAreWholeOrFail(t *testing.T) {
 			t.Errorf("%s: %d lines, want %d", more, got, want)
 		}
 	}
-	for path, want := range map[string]int{numbers("2001", "i", "&format=csv"): 413, numbers("9", "iif(i < 9, i, 'x') + 1", "&format=csv"): 400} {
+	for path, want := range map[string]int{
+		numbers("2001", "i", "&format=csv"):                   413,
+		numbers("9", "iif(i < 9, i, 'x') + 1", "&format=csv"): 400,
+	} {
 		if got := tryGet(t, g, "", path).Code; got != want {
 			t.Errorf("%s: status %d, want %d", path, got, want)
 		}

@@ -1,4 +1,4 @@
-// Package client uses the Go API and nothing else.
+// Package client uses the Go API and nothing else. internal/lint looks at what Go compiles for it.
 package client
 
 import "aergo/repo"

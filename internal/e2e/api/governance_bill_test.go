@@ -94,7 +94,8 @@ func TestOnlyPayersWithoutFundsAreLeftOut(t *testing.T) {
 	bill.ReadClosing([]object.Run{{Count: 2, Verdict: object.VerdictApplied}, {First: 2, Count: 1, Verdict: object.VerdictNoop}})
 	funds := map[string]uint64{"payer 256": 1, "poor": 3}
 	short, err := governance.FindShortfalls(bill.Late, func(payer string) (uint64, error) { return funds[payer], nil })
-	if err != nil || len(short) != 1 || !errors.Is(short[0], governance.ErrFunds) || !strings.Contains(short[0].Error(), "poor needs 8, but has 3") {
+	if err != nil || len(short) != 1 || !errors.Is(short[0], governance.ErrFunds) ||
+		!strings.Contains(short[0].Error(), "poor needs 8, but has 3") {
 		t.Fatalf("the shortfalls are %v: %v", short, err)
 	}
 	if refusals, err := governance.ChooseRefusals(short, items, true); err != nil || len(refusals) != 5 || refusals[object.Hash{2}] != nil {

@@ -19,7 +19,8 @@ import (
 var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemory has")
 
 // TestLongMemory runs commands on a large table, a hundredth of which changes on each of two branches. No
-// command may use more than bench.MaxMiB of memory. With ten million rows the test takes minutes, and 3 GB of disk.
+// command may use more than bench.MaxMiB of memory. With ten million rows the test takes minutes, and 3 GB of
+// disk.
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./internal/e2e/processes -memoryrows 10000000
 func TestLongMemory(t *testing.T) {
