@@ -189,7 +189,9 @@ type TableGuard struct {
 
 // GuardOf returns the [TableGuard] that checks reads of a table that a built-in contract has created, or nil
 // if the table has no such check.
-func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error) {
+//
+// Like newCallState, it is not a method.
+func GuardOf(rt *Runtime, view execution.View, name string) (*TableGuard, error) {
 	by, t, err := rt.guardOfReferences(view, name)
 	if by == nil {
 		return nil, err

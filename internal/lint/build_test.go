@@ -43,7 +43,7 @@ func TestImportingRepoCompilesNoContainerAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The symbols of a generic type's methods look like path.(*Type[arguments]).Method.
-	methods := regexp.MustCompile(`([\w./-]+)\.\(\*(\w+)\[`).FindAllSubmatch(archive, -1)
+	methods := regexp.MustCompile(`(\w+)\.\(\*(\w+)\[`).FindAllSubmatch(archive, -1)
 	if len(methods) == 0 {
 		t.Fatal("not even atomic.Pointer is compiled: Go names its symbols differently, or no longer needs this test")
 	}

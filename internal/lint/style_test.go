@@ -157,7 +157,8 @@ func TestNothingRunsBeforeMain(t *testing.T) {
 	tables := map[string]map[string]bool{} // folder -> package variables
 	var all []*source
 	for _, s := range sources(t) {
-		if s.isTest() || s.path == "internal/problem/sentinel.go" { // this file registers all packages' errors
+		// Only tests import internal/bench, and sentinel.go registers all packages' errors.
+		if s.isTest() || s.folder() == "internal/bench" || s.path == "internal/problem/sentinel.go" {
 			continue
 		}
 		all = append(all, s)

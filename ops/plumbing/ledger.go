@@ -49,7 +49,7 @@ func (r *Repository) OpenStore() (Store, error) {
 		return nil, err
 	}
 	opts := r.packs
-	opts.Named = tailSearch{r}.findTailReference
+	opts.Named = r.findTailReference
 	opts.Columns = r.Config().Version >= editionVersion
 	disk, err := r.opener.Opts.Objects(r.opener, packs, opts)
 	if err != nil {
@@ -113,7 +113,10 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 }
 
 // Loaded returns the cached result of Ledger, or nil if there is none.
-func (r *Repository) Loaded() *branch.Ledger { return r.ledger.Load() }
+func (r *Repository) Loaded() *branch.Ledger {
+	l, _ := r.ledger.Load().(*branch.Ledger)
+	return l
+}
 
 // NewLedger returns a ledger that reads objects from disk. The blocks that it makes cite dir, which defines
 // the permissions.

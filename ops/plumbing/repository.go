@@ -38,9 +38,11 @@ type Repository struct {
 
 // handleState is the state of a handle, and of the handles that [Repository.For] makes from it.
 type handleState struct {
-	config         atomic.Pointer[Config]
-	ledger         atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
-	firstOperation atomic.Uint64                 // the first log entry of Options.Command; 0 until it has written one
+	config atomic.Pointer[Config]
+	// ledger caches the result of Ledger. An atomic.Pointer would make every importer compile wrappers of its
+	// methods.
+	ledger         atomic.Value
+	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
 }
 
 // sharedState is the state that all handles of an open repository have in common.
@@ -175,7 +177,7 @@ func (r *Repository) Release() error {
 	if r.Store != nil {
 		errs = append(errs, r.Store.Close())
 		r.Store = nil
-		r.ledger.Store(nil)
+		r.ledger.Store((*branch.Ledger)(nil))
 	}
 	return errors.Join(errs...)
 }

@@ -18,16 +18,13 @@ import (
 // MaxUndoable is the number of recent operations that can still be undone after a garbage collection.
 const MaxUndoable = 1000
 
-// tailSearch looks for references to the unreadable tail of a pack.
-type tailSearch struct{ *Repository }
-
 // findTailReference describes a reference to an object in the unreadable tail of a pack, or returns "" if
 // there is none. The store calls it before truncating a tail: an unreferenced tail is left over from an
 // interrupted append, whereas a referenced tail is damage.
 //
 // It searches the configuration, refs, pools, inboxes of submitted batches, the record of a change in
 // progress (the intent) and the operations that can be undone. It reads no objects.
-func (r tailSearch) findTailReference(ctx context.Context, t *store.Tail) (by string, err error) {
+func (r *Repository) findTailReference(ctx context.Context, t *store.Tail) (by string, err error) {
 	c, err := ReadConfig(r.FS)
 	if err != nil {
 		return "", Ignore(err, ErrNoRepository) // the repository is still being created
@@ -45,7 +42,7 @@ func (r tailSearch) findTailReference(ctx context.Context, t *store.Tail) (by st
 
 // findTailInRefs looks for a ref whose object may lie in t, the data after the last completed write to the
 // last pack. It returns the path of that ref's file, or "".
-func (r tailSearch) findTailInRefs(ctx context.Context, t *store.Tail) (string, error) {
+func (r *Repository) findTailInRefs(ctx context.Context, t *store.Tail) (string, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return "", err
@@ -78,7 +75,7 @@ func (r tailSearch) findTailInRefs(ctx context.Context, t *store.Tail) (string, 
 
 // findTailInPools looks for a branch's pool, or its inbox of submitted batches, that refers to an object in
 // t, the data after the store's last committed write. It returns the path of that pool or inbox, or "".
-func (r tailSearch) findTailInPools(_ context.Context, t *store.Tail) (string, error) {
+func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, error) {
 	pools, err := r.PendingBranches()
 	if err != nil {
 		return "", err
@@ -130,7 +127,7 @@ func poolRefersTo(p *branch.PendingBatch, t *store.Tail) bool {
 // findTailInLog looks for an operation that refers to an object in t, the data after the store's last commit.
 // It checks the unfinished operation in IntentFile and the operation log. It returns a description of the
 // operation that it finds, or "".
-func (r tailSearch) findTailInLog(ctx context.Context, t *store.Tail) (string, error) {
+func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, error) {
 	stopped, err := r.unfinishedOperation(ctx)
 	if err != nil {
 		return "", err

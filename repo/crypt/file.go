@@ -36,10 +36,10 @@ func (c *Cipher) WrapFile(stored billy.File) billy.File {
 	if c == nil {
 		return stored
 	}
-	return c.newFile(stored, stored.Name())
+	return newFile(c, stored, stored.Name())
 }
 
-func (c *Cipher) newFile(stored billy.File, name string) *file {
+func newFile(c *Cipher, stored billy.File, name string) *file {
 	f := &file{cipher: c, name: name, unsynced: math.MaxInt64}
 	f.stored.Store(&stored)
 	return f

@@ -85,7 +85,7 @@ func (s *filesystem) OpenFile(name string, flag int, perm os.FileMode) (billy.Fi
 		return stored, nil
 	}
 
-	f := s.cipher.newFile(stored, name)
+	f := newFile(s.cipher, stored, name)
 	f.folder, f.path = s.Filesystem, at
 	f.appends = flag&os.O_APPEND != 0
 	return f, nil
@@ -211,7 +211,7 @@ func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, er
 	if s.isMixed && !beginsEncrypted(f) {
 		return stored, nil
 	}
-	plain := s.cipher.newFile(f, name)
+	plain := newFile(s.cipher, f, name)
 	if err := plain.refreshEnd(); err != nil {
 		return nil, err
 	}

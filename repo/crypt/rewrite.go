@@ -104,7 +104,7 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 		return errors.Join(err, old.Close())
 	}
 	if isEncrypted {
-		old = w.Cipher.newFile(old, name)
+		old = newFile(w.Cipher, old, name)
 	}
 
 	temp := path.Join(path.Dir(name), rewriteTemp)
@@ -127,7 +127,7 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 // copyFile encrypts from into the empty file stored, and returns the plain size. Unreadable ranges, such as a
 // torn tail, stay unreadable: they are written under a key that has the right ID, and is then forgotten.
 func (c *Cipher) copyFile(stored billy.File, from io.ReaderAt) (int64, error) {
-	to, buf := c.newFile(stored, stored.Name()), make([]byte, (batchPages-1)*pageDataBytes)
+	to, buf := newFile(c, stored, stored.Name()), make([]byte, (batchPages-1)*pageDataBytes)
 	for {
 		n, readErr := from.ReadAt(buf, to.offset)
 		if _, err := to.Write(buf[:n]); err != nil || errors.Is(readErr, io.EOF) {
