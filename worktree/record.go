@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 )
 
@@ -121,6 +123,13 @@ func (t *Tree) load() error {
 	r := record{Files: map[string]*fileState{}}
 	if err == nil {
 		err = json.Unmarshal(data, &r)
+	}
+	t.isRecordLost = errors.Is(err, crypt.ErrSegment) || errors.As(err, new(*json.SyntaxError))
+	if t.isRecordLost && t.isRepairing {
+		return nil
+	}
+	if t.isRecordLost {
+		return hint.With(fmt.Errorf("list of working files: %w: %w", object.ErrMalformed, err), "run aergo fsck --repair")
 	}
 	if err == nil && r.Version > versionWithPieces {
 		err = fmt.Errorf("list of working files: %w: it has version %d, but this aergo reads version %d",

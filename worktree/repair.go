@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 )
@@ -19,6 +20,9 @@ type DamagedCopy struct {
 // CheckCopies reads the copies and other data that aergo has stored for the working files, and returns the
 // entries that are damaged. It does not use the repository, which may be damaged too.
 func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
+	if t.isRecordLost {
+		return []DamagedCopy{{Path: "the list of working files", Stored: path.Join(ownFolder, recordFile)}}, nil
+	}
 	for tries := 1; ; tries++ {
 		var found []DamagedCopy
 		for _, name := range sortedPaths(t.record.Files) {
@@ -78,7 +82,11 @@ func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) 
 	if err != nil || len(damaged) == 0 {
 		return nil, err
 	}
-	err = t.update(ctx, func() error {
+	err = t.update(ctx, func() (err error) {
+		if t.isRecordLost {
+			done, err = t.replaceRecord(ctx)
+			return err
+		}
 		for _, name := range sortedPaths(t.record.Files) {
 			if isOtherTable(name) || !slices.ContainsFunc(damaged, func(c DamagedCopy) bool { return c.Path == name }) {
 				continue
@@ -92,6 +100,29 @@ func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) 
 		return nil
 	})
 	return done, err
+}
+
+// replaceRecord starts an empty record. No copy can be found without the old record, so all tracked files are
+// moved aside. Only the record knew the external files.
+func (t *Tree) replaceRecord(ctx context.Context) ([]CopyRepair, error) {
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	done := []CopyRepair{{Path: "any file outside the repository's folder", IsLost: true, IsExternal: true}}
+	for _, name := range slices.Sorted(maps.Keys(tracked)) {
+		if isOtherTable(name) || isExternal(name) {
+			continue
+		}
+		repair := CopyRepair{Path: name, IsLost: true}
+		if _, err := t.root.Lstat(name); err == nil {
+			if repair.KeptAs, err = t.moveAside(name); err != nil {
+				return done, fmt.Errorf("%s: %w", name, err)
+			}
+		}
+		done = append(done, repair)
+	}
+	return done, t.writeRecord()
 }
 
 // repairFile repairs the stored copies of a working file, for each of the file's tables.

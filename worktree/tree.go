@@ -60,6 +60,9 @@ type Tree struct {
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
 
+	isRepairing  bool // see OpenToRepair
+	isRecordLost bool // recordFile is damaged
+
 	editsCache    map[string]*edits   // cached comparisons, by path
 	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
 	readStamps    map[string]Stamp    // the size and time of files when they were read, by path
@@ -71,13 +74,22 @@ type Tree struct {
 // Open returns the working files beside a repository, given the open repository and its folder. command is
 // shown to processes that wait for the lock.
 func Open(api repo.API, repository, command string) (*Tree, error) {
+	return openTree(api, repository, command, false)
+}
+
+// OpenToRepair is like Open, but leaves a damaged list of files to CheckCopies and RepairCopies.
+func OpenToRepair(api repo.API, repository, command string) (*Tree, error) {
+	return openTree(api, repository, command, true)
+}
+
+func openTree(api repo.API, repository, command string, isRepairing bool) (*Tree, error) {
 	root, err := os.OpenRoot(filepath.Dir(repository))
 	if err != nil {
 		return nil, err
 	}
 	t := &Tree{
 		api: api, root: root, record: record{Version: firstVersion, Files: map[string]*fileState{}},
-		editsCache: map[string]*edits{}, externalRoots: map[string]*os.Root{},
+		editsCache: map[string]*edits{}, externalRoots: map[string]*os.Root{}, isRepairing: isRepairing,
 	}
 	t.readStamps = map[string]Stamp{}
 	t.cipher = sync.OnceValues(func() (*crypt.Cipher, error) { return repo.CipherOf(context.Background(), api) })

@@ -22,8 +22,7 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	b.ReportMetric(float64(b.Elapsed())/float64(steps), "ns/step")
 }
 
-// dense rearithmetic a contract close to the limit on instructions. It has count
-// functions that are never called
+// dense returns a contract close to the limit on instructions. It has count functions that are never called
 // and that repeat code, where one repetition counts as price instructions.
 func dense(code string, price, count int) string {
 	m := minimalModule("")

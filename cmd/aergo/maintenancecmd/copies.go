@@ -17,7 +17,7 @@ func (a Commands) withWorkingFiles(r repo.API, fn func(*worktree.Tree) error) er
 	if err != nil {
 		return err
 	}
-	t, err := worktree.Open(r, path, "aergo "+a.CommandName)
+	t, err := worktree.OpenToRepair(r, path, "aergo "+a.CommandName)
 	if err != nil {
 		a.UI.Detail("the working files were not checked: %v", err)
 		return nil
