@@ -181,7 +181,9 @@ func TestPostgresProceduresNeedTheRightsOfAPush(t *testing.T) {
 	ada.check(t, "UPDATE notes SET x = 'c'", "UPDATE 1")
 	bob.check(t, "CALL aergo_merge('master'); SELECT ours, theirs, author FROM aergo_conflicts", "[b c ada]")
 	bob.check(t, "CALL aergo_resolve('notes', 1, 'x', 'ours'); SELECT message FROM aergo_log", "[Resolve notes/1 x, as bob has chosen]")
-	bob.check(t, "CALL aergo_switch('master'); CALL aergo_delete_branch('bob+x', force => true)", "42501")
+	bob.check(t, "CALL aergo_switch('master'); CALL aergo_delete_branch('bob+x', force => true)", "23000") // its proposal is open
+	ada.check(t, "CALL aergo_tag('kept', 'bob+x'); SELECT 1", "[1]")
+	ada.check(t, "CALL aergo_delete_branch('bob+x')", "23000") // even if no commit would be lost
 	ada.check(t, "CALL aergo_merge('bob+x'); CALL aergo_delete_branch('bob+x'); SELECT x FROM notes", "[b]")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/proposal"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/sql/procedure"
@@ -80,11 +81,12 @@ func (o operator) DeleteBranch(ctx context.Context, name ref.Name, force bool) (
 	if name == o.t.branch {
 		return ref.Branch{}, hint.With(fmt.Errorf("branch %s: %w", name, repo.ErrCurrent), "call aergo_switch first")
 	}
-	if force && !o.t.db.IsOwn { // a push cannot drop commits either
-		err := fmt.Errorf("branch %s: %w: only the operator can delete a branch by force", name, repo.ErrNotPermitted)
-		return ref.Branch{}, hint.With(err, "merge the branch, and then delete it without force")
-	}
-	return operate(ctx, o, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
+	return operate(ctx, o, name, func(r *repo.Repo) (ref.Branch, error) {
+		if o.t.db.IsOwn {
+			return r.DeleteBranch(ctx, name, force)
+		}
+		return sharing.ApplyBranchEdit(ctx, r.Inside(), repo.BranchEdit{Branch: name, Force: force})
+	})
 }
 
 func (o operator) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
