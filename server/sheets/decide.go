@@ -6,6 +6,7 @@ import (
 
 	"aergo/ops/display"
 	"aergo/ops/explain"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/ops/sheet"
@@ -41,7 +42,15 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out repo.Decision
-	err = s.withSigner(v, viewer, "resolve", func(d *sheet.Session, api repo.API) error {
+	err = s.As(v, "resolve", func(signing *plumbing.Repository, api repo.API) error {
+		if r, ok := api.(*repo.Repo); ok { // a network or another process changes only the checked out branch
+			signing, api = signing.OnBranch(viewer.Branch), repo.Over(r.Inside().OnBranch(viewer.Branch))
+		}
+		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
+		if err != nil {
+			return err
+		}
+
 		req, err := d.Request(v.Context(), table, in.Decision)
 		if err == nil && !in.At.IsZero() {
 			req.Field = in.Column // Request leaves it empty for a typed value, but Seen needs a field

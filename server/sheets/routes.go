@@ -197,17 +197,6 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(struct{}{}), d.Drop(v.Context())
 }
 
-// withSigner calls fn with a sheet session that signs for the caller.
-func (s *server) withSigner(v gateway.Visit, viewer sheet.Viewer, operation string, fn func(*sheet.Session, repo.API) error) error {
-	return s.As(v, operation, func(signing *plumbing.Repository, api repo.API) error {
-		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
-		if err != nil {
-			return err
-		}
-		return fn(d, api)
-	})
-}
-
 func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	var in struct {
 		Message string `json:"message"`
@@ -221,7 +210,11 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out sheet.CommitResult
-	err = s.withSigner(v, viewer, "commit", func(d *sheet.Session, api repo.API) (err error) {
+	err = s.As(v, "commit", func(signing *plumbing.Repository, api repo.API) error {
+		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
+		if err != nil {
+			return err
+		}
 		out, err = d.Commit(v.Context(), api, in.Message)
 		return err
 	})
