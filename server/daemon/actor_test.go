@@ -143,6 +143,19 @@ func TestActorLimitsPushesAndPrivateFiles(t *testing.T) {
 	}
 }
 
+func TestActAsGivesTheHostNoRights(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	opts, err := c.d.optionsByName("shop")
+	must.Do(t, err)
+	err = actAs(t.Context(), holdRepository(t, c.d, "shop"), opts, func(r *repo.Repo) error {
+		return r.Inside().Authorize(t.Context(), access.Push, "master")
+	})
+	if !errors.Is(err, repo.ErrNotPermitted) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func readFiles(ctx context.Context, r *repo.Repo) error {
 	return r.ListFiles(ctx, filetable.ListRequest{At: "master"}, func(f filetable.File) error {
 		return r.ReadFile(ctx, filetable.ReadRequest{Hash: f.Hash, SizeBytes: f.SizeBytes, Count: f.SizeBytes}, func([]byte) error { return nil })

@@ -116,6 +116,7 @@ func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.R
 		return err
 	}
 	defer as.Close()
+	as.Inside().Opts.Actor = r.Inside().Opts.Actor // As turns the host into a local user, as a socket needs
 	return fn(as)
 }
 
