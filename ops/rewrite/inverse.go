@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -38,7 +39,8 @@ type reverter struct {
 	pending *branch.PendingBatch
 	log     revertLog // nil if the edition does not mark reverts
 
-	signedOn branch.Block // caches the block that the last batch was signed on
+	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
+	signedOn    branch.Block                  // caches the block that the last batch was signed on
 }
 
 // inverse collects the operations that undo one transaction.
@@ -58,11 +60,12 @@ func (inv *inverse) addCoincidence(name string, tuple []byte, field string) {
 // newReverter returns a reverter on head, and the changes that the selected transactions have made to rows,
 // oldest first.
 func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) (*reverter, []branch.TxTrace, error) {
-	applied, err := traceItems(ctx, l, head, items)
+	applied, since, err := traceItems(ctx, l, head, items)
 	if err != nil {
 		return nil, nil, err
 	}
 	u := &reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: branch.NewPendingBatch(head)}
+	u.overwritten = sync.OnceValues(func() (map[cell]bool, error) { return findOverwritten(ctx, l, since, applied) })
 	u.records = derived.NewRecords(ctx, l.State(head))
 	u.log, err = readLogFor(ctx, l, head, applied)
 	return u, applied, err
@@ -219,10 +222,16 @@ func (u *reverter) invertEffect(inv *inverse, e *execution.Effect, before, after
 		return u.invertFields(inv, e, put, current, before, after)
 	case !isSameRow(current, before):
 		return newChangedError(name, tuple, "")
-	case inv.isOfContract || before != nil && after != nil: // a replaced row may have numbers
+	case inv.isOfContract || kind == rowkey.KindRow && (hasNumber(before) || hasNumber(after)):
 		inv.addCoincidence(name, tuple, "")
 	}
 	return nil
+}
+
+func isNumber(enc []byte) bool { return !value.Absent(enc) && value.IsNumber(enc) }
+
+func hasNumber(row []byte) bool {
+	return row != nil && slices.ContainsFunc(table.FieldList(row), func(f value.Field) bool { return isNumber(f.Enc) })
 }
 
 // isSameRow reports whether two encoded rows are equal. An absent row is nil.
@@ -254,6 +263,9 @@ func (e *ChangedError) Error() string {
 	return text
 }
 
+// Hint names the way to revert the other changes.
+func (e *ChangedError) Hint() string { return "aergo revert --keep-changed REV reverts the rest" }
+
 // Is makes errors.Is(err, ErrConflict) true.
 func (e *ChangedError) Is(target error) bool { return target == edit.ErrConflict }
 
@@ -274,14 +286,23 @@ func (u *reverter) invertFields(inv *inverse, e *execution.Effect, put table.Op,
 		made, _ := table.Lookup(after, f.Name)
 		now, _ := table.Lookup(current, f.Name)
 		isOld := value.Same(now, was)
+		if isOld && f.Kind == execution.FieldIncr && inv.isInEffect {
+			// Opposite additions leave this one in effect, but someone who set the number back has removed
+			// it.
+			overwritten, err := u.overwritten()
+			if err != nil {
+				return err
+			}
+			isOld = overwritten[cell{string(e.Key), f.Name}] || value.Absent(now)
+		}
 		switch {
 		case value.Same(was, made):
-		case f.Kind == execution.FieldIncr && inv.isInEffect && !value.Absent(now), f.Kind > execution.FieldUnset && !isOld:
+		case f.Kind > execution.FieldUnset && !isOld:
 			if err := u.invertDelta(inv, &put, f, was); err != nil {
 				return err
 			}
 		case isOld:
-			if inv.isOfContract || put.Code == table.Put && value.IsNumber(was) && value.IsNumber(made) {
+			if inv.isOfContract || put.Code == table.Put && (isNumber(was) || isNumber(made)) {
 				inv.addCoincidence(put.Table, put.Tuple, f.Name)
 			}
 		case value.Same(now, made):

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"aergo/branch"
-	"aergo/branch/runset"
-	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -115,62 +112,4 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 		return "Revert batch " + id.Short(), nil
 	}
 	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
-}
-
-// traceItems returns the changes that the selected transactions made to rows, oldest first. Blocks do not
-// store these changes, so it re-executes the blocks that applied the transactions.
-func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.TxTrace, error) {
-	open := runset.ByBatch(items)
-	var blocks [][]branch.TxTrace
-	for b := head; len(open) > 0; {
-		body, err := l.Body(ctx, b)
-		if err != nil {
-			return nil, err
-		}
-		chosen := map[object.Hash][]object.Run{}
-		var inOrder []object.Selection
-		for i := range body.Entries {
-			e := &body.Entries[i]
-			for _, run := range e.Runs {
-				applied := runset.Intersect(open[e.Batch], run)
-				chosen[e.Batch] = append(chosen[e.Batch], applied...)
-				for _, part := range applied {
-					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
-				}
-				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
-				if len(open[e.Batch]) == 0 {
-					delete(open, e.Batch)
-				}
-			}
-		}
-		var traced []branch.TxTrace
-		if inOrder != nil {
-			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
-				if runset.Has(chosen[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
-					traced = append(traced, t)
-				}
-				return nil
-			})
-			if err == nil && !b.Absorbed.IsZero() {
-				traced, err = retraceReverts(ctx, l, traced, inOrder)
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		blocks = append(blocks, traced)
-		if b.Parent.IsZero() {
-			break
-		}
-		b, err = l.Block(ctx, b.Parent)
-		if err != nil {
-			return nil, err
-		}
-	}
-	for batch := range open {
-		return nil, hint.With(fmt.Errorf("changes %s: %w: they are not on this branch", batch.Short(), plumbing.ErrNoRevision),
-			"check out a branch that has these changes, and revert them there; aergo branch lists the branches")
-	}
-	slices.Reverse(blocks)
-	return slices.Concat(blocks...), nil
 }

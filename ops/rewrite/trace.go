@@ -1,0 +1,120 @@
+package rewrite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// traceItems returns the changes that the selected transactions made to rows, oldest first. Blocks do not
+// store these changes, so it re-executes the blocks that applied the transactions.
+// since lists the blocks from head back to the oldest of them.
+func traceItems(
+	ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection,
+) (_ []branch.TxTrace, since []object.Hash, _ error) {
+	open := runset.ByBatch(items)
+	var blocks [][]branch.TxTrace
+	for b := head; len(open) > 0; {
+		body, err := l.Body(ctx, b)
+		if err != nil {
+			return nil, nil, err
+		}
+		chosen := map[object.Hash][]object.Run{}
+		var inOrder []object.Selection
+		for i := range body.Entries {
+			e := &body.Entries[i]
+			for _, run := range e.Runs {
+				applied := runset.Intersect(open[e.Batch], run)
+				chosen[e.Batch] = append(chosen[e.Batch], applied...)
+				for _, part := range applied {
+					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
+				}
+				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
+				if len(open[e.Batch]) == 0 {
+					delete(open, e.Batch)
+				}
+			}
+		}
+		var traced []branch.TxTrace
+		if inOrder != nil {
+			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
+				if runset.Has(chosen[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
+					traced = append(traced, t)
+				}
+				return nil
+			})
+			if err == nil && !b.Absorbed.IsZero() {
+				traced, err = retraceReverts(ctx, l, traced, inOrder)
+			}
+			if err != nil {
+				return nil, nil, err
+			}
+		}
+		blocks, since = append(blocks, traced), append(since, b.ID)
+		if b.Parent.IsZero() {
+			break
+		}
+		b, err = l.Block(ctx, b.Parent)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	for batch := range open {
+		return nil, nil, hint.With(fmt.Errorf("changes %s: %w: they are not on this branch", batch.Short(), plumbing.ErrNoRevision),
+			"check out a branch that has these changes, and revert them there; aergo branch lists the branches")
+	}
+	slices.Reverse(blocks)
+	return slices.Concat(blocks...), since, nil
+}
+
+// cell is a field of the row with a state key.
+type cell struct{ row, field string }
+
+// findOverwritten returns the cells to which a selected transaction has added, and which another transaction
+// has overwritten or deleted afterwards. It executes the blocks in since, which are listed newest first.
+func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash, selected []branch.TxTrace) (map[cell]bool, error) {
+	isSelected := make(map[branch.TxID]bool, len(selected))
+	for i := range selected {
+		isSelected[branch.TxID{Batch: selected[i].Batch.ID, Index: selected[i].Index}] = true
+	}
+
+	added, overwritten := map[string][]string{}, map[cell]bool{} // added has the fields of each row
+	record := func(t branch.TxTrace) error {
+		for _, e := range t.Effects {
+			row := string(e.Key)
+			if isSelected[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] {
+				for _, f := range e.Fields {
+					if f.Kind == execution.FieldIncr && !slices.Contains(added[row], f.Name) {
+						added[row] = append(added[row], f.Name)
+					}
+				}
+				continue
+			}
+			for _, name := range added[row] {
+				sets := func(f execution.FieldEffect) bool { return f.Name == name && f.Kind != execution.FieldIncr }
+				if e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, sets) {
+					overwritten[cell{row, name}] = true
+				}
+			}
+		}
+		return nil
+	}
+
+	for _, id := range slices.Backward(since) {
+		b, err := l.Block(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if err := l.Trace(ctx, b, record); err != nil {
+			return nil, err
+		}
+	}
+	return overwritten, nil
+}
