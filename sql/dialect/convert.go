@@ -233,7 +233,7 @@ func convertFields(all []*expr) {
 			if !e.isString() {
 				continue
 			}
-			if _, ok := decimal.Parse([]byte(e.token.Unquoted())); ok {
+			if _, ok := decimal.Parse([]byte(e.token.Unquoted())); ok || e.isQuotedTruth() {
 				e.conversion = ToNative
 			}
 		}

@@ -3,6 +3,9 @@ package dialect
 import (
 	"slices"
 	"strings"
+	"unicode"
+
+	"aergo/table/value"
 )
 
 // DateCollation is the collation that compares ISO 8601 texts as points in time.
@@ -35,30 +38,47 @@ func (e *expr) collateAsDate() {
 	}
 }
 
-// checkDates refuses an ordering comparison of a date with a text such as '01.03.2024', since the result
+// checkDates refuses a comparison of a date with a text such as '01.03.2024', since the result
 // would be meaningless. A prefix such as '2024-03' is allowed, and sorts before all dates that begin with it.
+// A test for equality may name an exception, if the column has any or the text is a word.
 func (r *resolver) checkDates(e *expr) {
-	if e.op != opBetween && (e.op != opInfix || levelOf(e.word) != levelCompare) {
+	isOrdering := e.op == opBetween || e.op == opInfix && levelOf(e.word) == levelCompare
+	if !isOrdering && e.op != opIn && (e.op != opInfix || !slices.Contains([]string{"=", "==", "!=", "<>"}, e.word)) {
 		return
 	}
 	at := slices.IndexFunc(e.args, func(a *expr) bool { return a.kind.isDate() && a.kind != Dated })
 	if at < 0 {
 		return
 	}
-	digits, next, example := 4, "-", "'2026-01-31' or '2026-01-31 14:30'"
+	shape, example := "0001-01-01 00:00:00", "'2026-01-31' or '2026-01-31 14:30'"
 	if e.args[at].kind == Time {
-		digits, next, example = 2, ":", "'09:30'"
+		shape, example = "00:00:00", "'09:30'"
 	}
 	for _, a := range e.args {
 		if !a.isString() {
 			continue
 		}
 		text := a.token.Unquoted()
-		rest := strings.TrimLeft(text, "0123456789")
-		if text != "" && (len(text)-len(rest) != digits || rest != "" && !strings.HasPrefix(rest, next)) {
+		isMeantAsDate := isOrdering || !e.args[at].odd && strings.IndexFunc(text, unicode.IsDigit) == 0
+		if _, _, isDate := value.ParseDate([]byte(text)); isMeantAsDate && !isDate && !beginsLike(text, shape) {
 			r.refuse(a.token, "write it in ISO 8601: "+example, "%.40s is not a date or time", a.token.Text)
 		}
 	}
+}
+
+// beginsLike reports whether text has digits and separators where the example has, as far as both go, and
+// does not end within a number.
+func beginsLike(text, example string) bool {
+	isDigit := func(c byte) bool { return '0' <= c && c <= '9' }
+	for i := range min(len(text), len(example)) {
+		c, want := text[i], example[i]
+		fits := c == want || isDigit(c) && isDigit(want) || c == 'T' && want == ' '
+		if !fits {
+			return false
+		}
+	}
+	n := len(text)
+	return n == 0 || n >= len(example) || !isDigit(example[n-1]) || !isDigit(example[n])
 }
 
 // kindOfCalendar returns the result kind of a function that computes with dates as Postgres does.

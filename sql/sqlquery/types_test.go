@@ -188,6 +188,7 @@ func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 	r := newRepoWithExceptions(t)
 	execute(t, r, `CREATE TABLE b (id INT PRIMARY KEY, paid BOOL, word TEXT, loose ANY, data BLOB);
 		INSERT INTO b VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'), (3, NULL, NULL, NULL, NULL);
+		CREATE TABLE d (day DATE PRIMARY KEY);
 		CREATE TABLE k (paid BOOL PRIMARY KEY); INSERT INTO k VALUES (true), (false)`)
 	for _, condition := range []string{
 		"paid = 'true'", "'true' = paid", "paid <> 'false'",
@@ -205,6 +206,7 @@ func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 		"loose = true", "loose IS TRUE", "loose",
 		"NOT (NOT loose)", "loose = paid AND loose", "data = 'cafe'",
 		"data NOT IN ('00')", "id + 1 = '2'", "length(word) <> '5'",
+		"ifnull(paid, 0) = 'true'",
 	} {
 		cases{
 			{"SELECT id FROM b WHERE " + condition, "1"},
@@ -230,6 +232,9 @@ func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 		"SELECT 1 FROM k JOIN (SELECT word AS paid FROM b) USING (paid)": "different types",
 		"SELECT 1 FROM k NATURAL JOIN (SELECT loose AS paid FROM b)":     "different types",
 		"SELECT * FROM k EXCEPT SELECT word FROM b":                      "both truth values and texts",
+		"SELECT id FROM t WHERE day < '2024-2-1'":                        "is not a date",
+		"SELECT id FROM t WHERE day < '2024-2'":                          "is not a date",
+		"SELECT 1 FROM d WHERE day <> '01.03.2024'":                      "is not a date",
 	} {
 		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
 		if err == nil || !strings.Contains(err.Error(), want) {
