@@ -159,9 +159,9 @@ func (s *session) resetAll(ctx context.Context) error {
 	if !s.db.IsSwitched() {
 		return nil
 	}
-	if s.block.hasChanges() || len(s.block.savepoints) > 0 {
+	if s.block.isExplicit || s.block.hasChanges() { // a rollback could not return to the branch
 		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first",
-			"RESET ALL cannot leave the branch in a transaction with changes or savepoints")
+			"RESET ALL cannot leave the branch in a transaction")
 	}
 	if _, err := s.commitSoFar(ctx, ""); err != nil {
 		return err

@@ -431,6 +431,7 @@ func TestResetsRestoreTheSession(t *testing.T) {
 	for _, reset := range []string{"DISCARD ALL", "RESET ALL"} {
 		run("SELECT aergo_switch('trial'); INSERT INTO s DEFAULT VALUES")
 		c.check("INSERT INTO s DEFAULT VALUES; "+reset, "25001")
+		c.check("BEGIN; "+reset, "25001", "ROLLBACK", "ROLLBACK")
 		run("SELECT aergo_switch('frozen')")
 		run("SELECT 1 FROM s; " + reset + "; INSERT INTO s VALUES (100)")
 		c.check("SHOW transaction_read_only", "off", "DELETE FROM s", "DELETE 1")
