@@ -159,7 +159,7 @@ func (cl *cloneJob) create(
 	_ = fs.Remove(plumbing.IncomingFile)
 
 	if blobstore.IsIncomplete(r) {
-		if err := fetchCloneFiles(ctx, r, cl.remote.Objects(), cl.files); err != nil {
+		if err := cl.fetchFiles(ctx, r); err != nil {
 			_ = discardClone(r, fs) // err says more
 			return nil, CloneResult{}, fmt.Errorf("download stored files: %w", err)
 		}

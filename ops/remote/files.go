@@ -203,20 +203,27 @@ func wantedFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, er
 
 func isFile(c table.Column) bool { return c.Type == value.TypeFile }
 
-// fetchCloneFiles fetches the file contents of a new clone. Contents that the source lacks too cause only a
-// note, since one lost file would otherwise prevent every clone.
-func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (err error) {
+// fetchFiles fetches the file contents of a new clone, and fails if one is missing. A bundle has none, and a
+// replica is no worse off than its source, so they get only a note.
+func (cl *cloneJob) fetchFiles(ctx context.Context, r *plumbing.Repository) (err error) {
 	if r.Config().Files != "" {
-		files, err = wantedFiles(ctx, r)
+		cl.files, err = wantedFiles(ctx, r)
 		if err != nil {
 			return err
 		}
 	}
-	missing, err := completeFiles(ctx, r, from, files)
-	if err == nil && missing > 0 {
-		r.Opts.Note("the remote lacks the contents of " + words.Count(int64(missing), "stored file", "") + ", and so does this clone")
+	missing, err := completeFiles(ctx, r, cl.remote.Objects(), cl.files)
+	if err != nil || missing == 0 {
+		return err
 	}
-	return err
+
+	lack := "the remote lacks the contents of " + words.Count(int64(missing), "stored file", "")
+	source, isLocal := cl.remote.(localRemote)
+	if can := r.Capabilities(); isLocal && localSource(source).isBundle() || can.OwesContents || can.ManyUsers {
+		r.Opts.Note(lack + ", and so does this copy")
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: %s", blobstore.ErrNotHere, lack), "to do without them, run aergo clone again with --files none")
 }
 
 // FetchPushedFiles fetches the file contents that a pushed head refers to, and sends them to the other
