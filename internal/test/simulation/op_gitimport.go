@@ -30,6 +30,14 @@ func (a *actor) importFromGit() {
 		first[i], second[i] = key+","+older.word, key+","+newer.word
 	}
 
+	if _, err := exec.LookPath("git"); err != nil { // make the same table, so that a seed plays the same steps
+		a.prepare("schema " + codes + " --key id")
+		for _, row := range append(first[:], second[:]...) {
+			a.prepare("put " + codes + " " + strings.Replace(row, ",", " name=", 1))
+		}
+		return
+	}
+
 	var stream []string // in the format of git fast-import
 	for i, c := range []struct {
 		branch  string
