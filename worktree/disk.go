@@ -120,6 +120,9 @@ func (t *Tree) writeFile(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
+	if err := in.MkdirAll(path.Dir(base), 0o755); err != nil { // the user may have deleted the folder too
+		return err
+	}
 	return replaceFile(in, base, data)
 }
 

@@ -18,7 +18,8 @@ func GuardRepeatedFlags(c *cobra.Command) {
 		switch f.Name {
 		case "message", "reason":
 			f.Value = &paragraphsValue{Value: f.Value}
-		case "delete", "delete-anyway", "files", "filter", "grant", "group", "key", "readers", "remove", "rename", "sheet", "table":
+		case "author", "delete", "delete-anyway", "files", "filter", "grant", "group", "key", "null",
+			"readers", "remove", "rename", "sheet", "table":
 			f.Value = &singleValue{Value: f.Value}
 		}
 	})

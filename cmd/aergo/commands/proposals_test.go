@@ -62,6 +62,10 @@ func (d *proposalsAPI) Review(_ context.Context, req proposal.Request) (proposal
 	return d.details.Proposal, nil
 }
 
+func (d *proposalsAPI) Rules(context.Context, string) ([]directory.Protection, error) {
+	return nil, nil
+}
+
 func (d *proposalsAPI) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	d.rule = req
 	return nil, nil

@@ -77,6 +77,6 @@ func (a *commands) open() (host, error) {
 	user.Waiting, user.Progress = nil, nil
 
 	options := func(folder string) (repo.Options, error) { return user.Options(folder), nil }
-	note := func(text string) { a.UI.Note("%s", ui.Clean(text)) }
+	note := func(text string) { a.UI.Warn("%s", ui.Clean(text)) }
 	return host{location, daemon.NewRepositories(location.Root, 0, options), user, note}, nil
 }

@@ -297,7 +297,7 @@ func (a Commands) chooseBranchToPush(ctx context.Context, r repo.API, named ref.
 		return named, err
 	}
 	if current != "" {
-		a.UI.Note("you have no branch %s, so this sends your current branch, %s", ui.Clean(string(named)), current)
+		a.UI.Warn("you have no branch %s, so this sends your current branch, %s", ui.Clean(string(named)), current)
 	}
 	return current, nil
 }
@@ -332,7 +332,12 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 		}
 		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, pushWaitingError(p, formatTarget(args))))
 	}
-	a.noteConflicts(p.Conflicts)
+	for _, c := range p.Conflicts {
+		if !c.Ours.IsZero() { // the remote has reported it
+			c.Ours, c.Theirs = c.Theirs, c.Ours
+		}
+		a.UI.Note("%s", describeTagConflict(c))
+	}
 	if p.Left != "" {
 		return pushWaitingError(p, formatTarget(args))
 	}

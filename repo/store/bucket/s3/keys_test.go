@@ -30,7 +30,8 @@ func setEnvironment(t *testing.T, variables ...string) {
 			t.Setenv(name, "")
 		}
 	}
-	for pair := range slices.Chunk(append([]string{"HOME", t.TempDir(), "USERPROFILE", t.TempDir(), metadataSwitch, "true"}, variables...), 2) {
+	defaults := []string{"HOME", t.TempDir(), "USERPROFILE", t.TempDir(), metadataSwitch, "true"}
+	for pair := range slices.Chunk(append(defaults, variables...), 2) {
 		t.Setenv(pair[0], pair[1])
 	}
 }
