@@ -181,38 +181,44 @@ func (w *callState) traceReferences() {
 
 // TableGuard runs a table's [builtin.Guard] for reads from outside contracts, such as an SQL query. It is not
 // safe for concurrent use.
-type TableGuard struct {
-	state *callState
-	by    *Contract
-	table *openTable
+type TableGuard struct{ *guardChecks }
+
+// guardChecks has functions, and not the callState that they use: see newCallState.
+type guardChecks struct {
+	checkRow    func(tuple []byte) error
+	checkSearch func(from, to []byte) error
 }
 
 // GuardOf returns the [TableGuard] that checks reads of a table that a built-in contract has created, or nil
 // if the table has no such check.
-//
-// Like newCallState, it is not a method.
-func GuardOf(rt *Runtime, view execution.View, name string) (*TableGuard, error) {
+func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error) {
 	by, t, err := rt.guardOfReferences(view, name)
 	if by == nil {
 		return nil, err
 	}
-	return &TableGuard{state: newCallState(rt, view, nil), by: by, table: t}, nil
+	state := newCallState(rt, view, nil)
+	return &TableGuard{&guardChecks{
+		checkRow: func(tuple []byte) error {
+			exists, err := view.Exists(key.RowFromEncoded(t.Name, tuple))
+			if err != nil {
+				return err
+			}
+			return state.checkRow(by, t, tuple, exists)
+		},
+		checkSearch: func(from, to []byte) error { return state.askGuard(by, searchOf(t, from, to)) },
+	}}, nil
 }
 
 // CheckRow returns the reason why a contract's function would be refused if it read the row with the encoded
 // key tuple, or "" if the read is allowed.
 func (g *TableGuard) CheckRow(tuple []byte) (why string, err error) {
-	exists, err := g.state.view.Exists(key.RowFromEncoded(g.table.Name, tuple))
-	if err != nil {
-		return "", err
-	}
-	return splitRefusal(g.state.checkRow(g.by, g.table, tuple, exists))
+	return splitRefusal(g.checkRow(tuple))
 }
 
 // CheckSearch returns the reason why a contract's function would be refused if it searched the encoded keys
 // with from <= key < to, or "" if the search is allowed.
 func (g *TableGuard) CheckSearch(from, to []byte) (why string, err error) {
-	return splitRefusal(g.state.askGuard(g.by, searchOf(g.table, from, to)))
+	return splitRefusal(g.checkSearch(from, to))
 }
 
 func searchOf(t *openTable, from, to []byte) builtin.Read {

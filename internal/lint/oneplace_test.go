@@ -39,11 +39,11 @@ func TestOnlyAccessReadsPermissions(t *testing.T) {
 }
 
 func TestOperationsAskForCapabilities(t *testing.T) {
-	kind := regexp.MustCompile(`\.(Config\(\)\.(Network|Shared)|Opts\.Daemon|Partial\(\) [!=]= nil)$`)
+	kind := regexp.MustCompile(`\.(Config\(\)\.(Network|Shared)|Opts\.Daemon|(Lower|Partial\(\)) [!=]= nil)$`)
 	eachOperationExpr(t, func(s *source, e ast.Expr) {
 		switch e.(type) {
 		case *ast.SelectorExpr, *ast.BinaryExpr:
-			if text := types.ExprString(e); kind.MatchString(text) && s.path != "ops/plumbing/capabilities.go" {
+			if text := types.ExprString(e); kind.MatchString(text) && !isIn(s.path, "ops/plumbing/capabilities.go", "ops/plumbing/overlay.go") {
 				t.Errorf("%s tests %s; use Repository.Capabilities", s.path, text)
 			}
 		}

@@ -164,7 +164,7 @@ func apiName(t reflect.Type) string {
 	}
 	switch t.PkgPath() {
 	case "aergo/ops/edit", "aergo/ops/exchange", "aergo/ops/explain", "aergo/ops/admin", "aergo/ops/maintenance", "aergo/ops/mempool",
-		"aergo/ops/plumbing", "aergo/ops/query", "aergo/ops/remote", "aergo/ops/walk":
+		"aergo/ops/plumbing", "aergo/ops/prover", "aergo/ops/query", "aergo/ops/refedit", "aergo/ops/remote", "aergo/ops/walk":
 		return "repo." + t.Name()
 	}
 	return t.String()

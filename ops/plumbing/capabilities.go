@@ -27,7 +27,7 @@ type Capabilities struct {
 
 // Capabilities returns what the handle can do now.
 func (r *Repository) Capabilities() Capabilities {
-	c, partial, isOverlay := r.config.Load(), r.Partial(), r.lower != nil
+	c, partial, isOverlay := r.config.Load(), r.Partial(), r.Lower != nil
 	return Capabilities{
 		MovesRefs:      !c.Network || isOverlay,
 		DecidesAlone:   !c.Network,

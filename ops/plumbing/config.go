@@ -145,8 +145,8 @@ func (r *Repository) SetConfig(c Config) { r.config.Store(&c) }
 // RefreshConfig reloads the configuration if the file has changed. Another process may have changed the
 // Directory, the owner's key or the boundary of a shallow clone.
 func (r *Repository) RefreshConfig() error {
-	if r.lower != nil { // an overlay uses the boundary of its base
-		if err := r.lower.RefreshConfig(); err != nil {
+	if base := r.Base(); base != r { // an overlay uses the boundary of its base
+		if err := base.RefreshConfig(); err != nil {
 			return err
 		}
 	}

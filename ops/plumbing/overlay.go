@@ -20,7 +20,7 @@ type overlayBase struct {
 	*Repository
 	// Heads returns the branch heads of the overlay, the view of the repository that [Repository.Overlay] has
 	// made for trying out changes. It does not read the overlay's ref files.
-	heads func(ctx context.Context, l *branch.Ledger) ([]DatedBlock, error)
+	Heads func(ctx context.Context, l *branch.Ledger) ([]DatedBlock, error)
 }
 
 // A DatedBlock is the ID and timestamp of a block.
@@ -46,7 +46,7 @@ func (r *Repository) Overlay(
 	}
 	out := &Repository{Opts: r.Opts, borrowed: true, handleState: &handleState{}, sharedState: &sharedState{
 		FS: fs, Refs: ref.NewObserved(refsFS), Log: oplog.New(fs, OperationsFile), Workers: r.Workers, packs: r.packs,
-		Directories: r.Directories, keys: r.keys, Store: r.Store, lower: &overlayBase{r, heads},
+		Directories: r.Directories, keys: r.keys, Store: r.Store, Lower: &overlayBase{r, heads},
 	}}
 	out.opener = out
 	out.nodeCache.Store(r.nodeCache.Load())
@@ -72,7 +72,7 @@ func overlayRefsOf(r *Repository) *overlayRefs {
 // repositories. It passes the change's new refs and shallow boundary to the underlying repository, since both
 // repositories store their objects in the same place.
 func (c *Change) notifyBase(ctx context.Context) error {
-	base := c.Repo.lower
+	base := c.Repo.Lower
 	if base == nil {
 		return nil
 	}
@@ -118,13 +118,8 @@ func (r *Repository) ForgetOverlayRefs() {
 
 // Base returns the repository below an overlay, and otherwise r. It has the objects, keys and indexes.
 func (r *Repository) Base() *Repository {
-	for r.lower != nil {
-		r = r.lower.Repository
+	for r.Lower != nil {
+		r = r.Lower.Repository
 	}
 	return r
-}
-
-// OverlayHeads returns the heads of the branches of r, which must be an overlay.
-func (r *Repository) OverlayHeads(ctx context.Context, l *branch.Ledger) ([]DatedBlock, error) {
-	return r.lower.heads(ctx, l)
 }

@@ -114,13 +114,13 @@ func (r *Repository) IsLinked(b ref.Branch) bool {
 	return err == nil
 }
 
-// BeginPush returns the branch of a name, and records that it is about to be pushed. The caller calls
+// BeginPush returns the checked-out branch, and records that it is about to be pushed. The caller calls
 // withdraw if the remote has certainly refused the push. After a crash or a lost answer the record stays,
 // because the remote may have merged the branch.
-func (r *Repository) BeginPush(ctx context.Context, name ref.Name) (b ref.Branch, withdraw func(), err error) {
+func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func(), err error) {
 	var added []publication
 	err = r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
-		b, err = r.Refs.Branch(ctx, name)
+		b, err = r.CurrentBranch(ctx)
 		if err != nil {
 			return edit, err
 		}

@@ -72,7 +72,7 @@ type sharedState struct {
 	closed  bool
 	packs   store.Options
 
-	lower *overlayBase // nil unless the repository is an overlay
+	Lower *overlayBase // nil unless the repository is an overlay
 }
 
 // Open opens the repository in fs, and rolls back an interrupted operation if there is one. It reads only the

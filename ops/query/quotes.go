@@ -200,7 +200,7 @@ func (t *TableReader) openGuard(ctx context.Context, flaws *quoteFlaws) error {
 	}
 	next := t.snapshot.Next
 	next.Now = max(next.Now, t.repo.Now())
-	guard, err := vm.GuardOf(runtime, branch.NewOverlay(ctx, runtime, t.tree).WithBlock(next), t.id)
+	guard, err := runtime.GuardOf(branch.NewOverlay(ctx, runtime, t.tree).WithBlock(next), t.id)
 	if guard == nil {
 		return err
 	}

@@ -123,7 +123,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, err
 	}
 
-	b, withdraw, err := r.BeginPush(ctx, b.Name)
+	b, withdraw, err := r.OnBranch(b.Name).BeginPush(ctx)
 	if err != nil {
 		return out, err
 	}

@@ -52,7 +52,7 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 	}
 	var err error
 	if !r.Capabilities().Persists {
-		v.heads, err = r.OverlayHeads(ctx, l)
+		v.heads, err = r.Lower.Heads(ctx, l)
 		v.tips = slices.Clone(v.heads)
 		return v, err
 	}

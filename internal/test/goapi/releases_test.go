@@ -24,7 +24,7 @@ var promise = goapi.Promise{
 	Packages: []string{
 		"contract/table", "contract/value", "dtt", "repo", "repo/diagram", "repo/durable", "repo/gather", "repo/key", "repo/local",
 		"repo/lock", "repo/object", "repo/oplog", "repo/ref", "repo/shape", "repo/sqlquery/param", "repo/state", "repo/state/key",
-		"repo/store", "repo/words",
+		"repo/store", "repo/words", "sql/param", "table", "table/value",
 	},
 	// These names are exempt from the promise, since only daemons and delegates use them; see
 	// docs/reference/go.md.
