@@ -31,7 +31,7 @@ func (a *actor) importFromGit() {
 	}
 
 	if _, err := exec.LookPath("git"); err != nil { // make the same table, so that a seed plays the same steps
-		a.prepare("schema " + codes + " --key id")
+		a.prepare(`sql "CREATE TABLE ` + codes + ` (id TEXT PRIMARY KEY, name TEXT)"`)
 		for _, row := range append(first[:], second[:]...) {
 			a.prepare("put " + codes + " " + strings.Replace(row, ",", " name=", 1))
 		}
