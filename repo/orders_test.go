@@ -143,14 +143,13 @@ func revertTwice(t *testing.T, edition uint64) {
 		}
 	}
 
-	// Unless the edition marks reverts, an addition can be reverted any number of times. The other changes
-	// are already undone.
-	want, wantErr := "96", error(nil)
+	// Without marks, the addition seems to be in effect, while the rows are as before.
+	wantErr := repo.ErrConflict
 	if editions.Of(edition).MarkedReverts {
-		want, wantErr = "101", repo.ErrNothing
+		wantErr = repo.ErrNothing
 	}
 	_, err := r.Revert(ctx, second.Batch.String(), "")
-	if got := repotest.Field(t, r, "t", "a", "n"); got != want || !errors.Is(err, wantErr) {
+	if got := repotest.Field(t, r, "t", "a", "n"); got != "101" || !errors.Is(err, wantErr) {
 		t.Errorf("reverting twice gives n = %s, %v", got, err)
 	}
 	repotest.Verify(t, r)

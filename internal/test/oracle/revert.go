@@ -7,7 +7,7 @@ import (
 // Revert returns the transactions that undo txs on head, last first. Additions are subtracted, appended
 // elements are removed, and assigned fields and rows get their old values back. It returns ErrConflict if
 // such a field or row has changed since, ErrNotHere if a transaction is not on the chain, and ErrNothing if
-// there is nothing to undo.
+// there is nothing to undo. A number that is as before counts as changed, unless nothing is left to undo.
 func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	chosen := map[ID]bool{}
 	account := head.Account()
@@ -19,11 +19,12 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	}
 	entries := head.CurrentEntries()
 	slices.Reverse(entries)
-	d := NewDraft(head.State)
+	d, isDoubtful := NewDraft(head.State), false
 	for _, e := range entries {
 		if !chosen[e.Tx.ID] || e.Verdict != Applied {
 			continue
 		}
+		isDoubtful = isDoubtful || hasOldNumber(d.On, e)
 		back, err := inverse(d.On, e)
 		if err != nil {
 			return nil, err
@@ -42,7 +43,26 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	if len(d.Txs) == 0 {
 		return nil, ErrNothing
 	}
+	if isDoubtful {
+		return nil, ErrConflict
+	}
 	return d, nil
+}
+
+// hasOldNumber reports whether e has changed a number, or a whole row with one, that is now as it was before.
+func hasOldNumber(now State, e *Entry) bool {
+	for _, op := range e.ran {
+		before, after, current := e.before[op.Key], e.after[op.Key], now[op.Key]
+		isRowBack := op.isWhole() && current.equal(before) && !after.equal(before)
+		for _, row := range []Row{before, after} {
+			for name, v := range row {
+				if _, isNumber := v.number(); isNumber && (isRowBack || current[name] == before[name] && after[name] != before[name]) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // inverse returns the operations that undo the transaction e on the given current state. They undo its rows
@@ -67,7 +87,7 @@ func inverse(now State, e *Entry) ([]Op, error) {
 		}
 		before, after, current := e.before[key], e.after[key], now[key]
 		switch {
-		case current.equal(before):
+		case current.equal(before), after.equal(before):
 		case (whole || before == nil) && current.equal(after):
 			out = append(out, difference(key, current, before))
 		case whole || current == nil:
@@ -135,7 +155,7 @@ func changes(ops []Op) map[string]*change {
 }
 
 // inverseFields returns the operations that undo changes of individual fields. Each delta is undone by its
-// inverse, whatever the field's current value. Assignments are undone by a single put, provided that the
+// inverse, unless the field is as before. Assignments are undone by a single put, provided that the
 // fields have not changed since.
 func inverseFields(key string, ops []Op, before, after, current Row) ([]Op, error) {
 	did := changes(ops)
@@ -147,14 +167,11 @@ func inverseFields(key string, ops []Op, before, after, current Row) ([]Op, erro
 			out = append(out, Op{Kind: kind, Key: key, Fields: map[string]Value{name: v}})
 		}
 		switch {
+		case before[name] == after[name], before[name] == current[name]:
+		case c.isSet && current[name] != after[name]:
+			return nil, ErrConflict
 		case c.isSet:
-			switch current[name] {
-			case before[name]:
-			case after[name]:
-				put.Fields[name], put.Saw[name] = before[name], current[name]
-			default:
-				return nil, ErrConflict
-			}
+			put.Fields[name], put.Saw[name] = before[name], current[name]
 		case c.isSum:
 			one(Add, Integer(-c.sum))
 		default:
