@@ -200,7 +200,7 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 		}
 	case err != nil:
 		return err
-	case pushed.Created || !pushed.UpToDate || len(pushed.Tags) > 0:
+	case pushed.Created || !pushed.UpToDate || pushed.LocalMoved || len(pushed.Tags) > 0:
 		if err := s.Listener.Pushed(pushed); err != nil {
 			return err
 		}
@@ -216,7 +216,7 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 				"ask an administrator to run aergo erase in the remote repository; then run aergo clone again")
 		}
 	}
-	return nil
+	return pushed.Behind
 }
 
 func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {

@@ -38,6 +38,10 @@ type MergeRequest struct {
 	List bool `json:",omitempty"`
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
+	// IsSameBranch is set if the source is the target's counterpart in another repository, whose open
+	// conflicts the target adopts. IsFromOrigin is set too if that repository is the one that decides; see
+	// origin.go.
+	IsSameBranch, IsFromOrigin bool `json:"-"`
 	// KeepsEmpty makes a merge block even if the source only adds commits without transactions.
 	KeepsEmpty bool `json:"-"`
 	// Orderer, if not nil, signs the instruction that authorizes the merge ([object.Order]), which the
@@ -94,7 +98,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 		if req.Message == "" {
 			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
 		}
-		if out, err = MergeBlock(ctx, c, target, source, req, false); err != nil || out.UpToDate {
+		if out, err = MergeBlock(ctx, c, target, source, req); err != nil || out.UpToDate {
 			return err
 		}
 		return walk.CheckNotBefore(ctx, r, source)
@@ -122,8 +126,6 @@ type mergeJob struct {
 	out    *exchange.MergeResult
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
-	// revoked are the target's transactions that a fast-forward takes back; see MayFollow.
-	revoked []exchange.Exclusion
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
@@ -132,10 +134,9 @@ func (m *mergeJob) choosesSide() bool {
 	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
 }
 
-// MergeBlock merges source into target as part of c. A dry run only computes the report. sameBranch is set if
-// the source is the same branch in another repository, in which case the target adopts its open conflicts.
+// MergeBlock merges source into target as part of c. A dry run only computes the report.
 func MergeBlock(
-	ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool,
+	ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest,
 ) (exchange.MergeResult, error) {
 	out := exchange.MergeResult{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
 	if err := CheckMessage(req.Message); err != nil {
@@ -149,7 +150,7 @@ func MergeBlock(
 
 	m := &mergeJob{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
 	err = m.makePlan(ctx, source)
-	if sameBranch && errors.Is(err, plumbing.ErrBeyond) {
+	if m.IsSameBranch && errors.Is(err, plumbing.ErrBeyond) {
 		err = m.forwardOverGap(ctx, c, source, err)
 		return out, err
 	}
@@ -162,7 +163,11 @@ func MergeBlock(
 		return out, err
 	}
 
-	if err := m.run(ctx, sameBranch); err != nil {
+	if err := m.run(ctx); err != nil {
+		return out, err
+	}
+	if err := m.checkNoCallRepeats(ctx); err != nil {
+		out.Block, out.Height = target.Head, m.plan.Target.Height
 		return out, err
 	}
 
@@ -202,13 +207,15 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 		m.out.Bases = append(m.out.Bases, b.ID)
 	}
 	m.out.Overruled, err = explain.Overruled(ctx, l, head, m.plan.Overruled)
-	// A pusher who still applies revoked transactions needs a head that contains theirs; see MayFollow.
-	m.KeepsEmpty = m.KeepsEmpty || m.IsPushed && slices.ContainsFunc(m.out.Overruled, isRevoked)
+	if err != nil || m.KeepsEmpty {
+		return err
+	}
+	m.KeepsEmpty, err = m.pusherMustFollow(ctx)
 	return err
 }
 
 // run fast-forwards or makes the merge block, and records the new head in the report.
-func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
+func (m *mergeJob) run(ctx context.Context) (err error) {
 	if err := plumbing.CheckUnprotected(m.ledger.Directory, m.target); err != nil && len(m.Approvals) == 0 && !m.DryRun {
 		return err
 	}
@@ -219,16 +226,22 @@ func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 		}
 	}
 
-	out, plan := m.out, m.plan
-	out.FastForward, err = m.canFastForward(ctx, sameBranch)
-	if err != nil {
+	switch can, err := m.canFastForward(ctx, m.plan.MayForward); {
+	case err != nil:
 		return err
+	case can:
+		return m.forward(ctx)
+	case m.IsFromOrigin && m.isCatchingUp():
+		return m.mergeOrFollow(ctx)
 	}
-	if !out.FastForward {
-		return m.makeBlocks(ctx)
-	}
+	return m.makeBlocks(ctx)
+}
+
+// forward records the source as the target's new head.
+func (m *mergeJob) forward(ctx context.Context) error {
+	out, plan := m.out, m.plan
+	out.FastForward = true
 	out.Applied = plan.Replayed
-	out.Excluded = m.revoked
 	out.Inherited = plan.Inherited
 	out.Dropped = plan.Dropped
 	out.Block, out.Height = plan.Source.ID, plan.Source.Height
@@ -316,8 +329,11 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	return nil
 }
 
-// canFastForward reports whether the merge can simply move the target to the source's head.
-func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, error) {
+// canFastForward reports whether the merge can simply move the target to the source's head. allows is the
+// plan's MayForward, or its CanForward.
+func (m *mergeJob) canFastForward(
+	ctx context.Context, allows func(context.Context, *branch.Ledger, ref.Branch) (bool, error),
+) (bool, error) {
 	r := m.repo
 	l := m.ledger
 	head := m.plan.Target
@@ -329,7 +345,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		return false, nil
 	}
 	if !r.IsFiltered() { // a filtered clone can only fast-forward, and has no changes of its own
-		if may, err := m.mayForward(ctx, sameBranch); err != nil || !may {
+		if may, err := allows(ctx, l, m.target); err != nil || !may {
 			return false, err
 		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
@@ -339,7 +355,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 			return false, err
 		}
 	}
-	if !sameBranch && !editions.Of(l.Edition).CellMerge {
+	if !m.IsSameBranch && !editions.Of(l.Edition).CellMerge {
 		// Do not fast-forward to a source that has unresolved conflicts which this branch lacks. Such
 		// conflicts must not change this branch's rows.
 		if same, err := sharesConflicts(ctx, l, head, source); err != nil || !same {
@@ -347,16 +363,6 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		}
 	}
 	return CanAdopt(ctx, r, l, source)
-}
-
-// mayForward reports whether the target branch may be fast-forwarded. Only a pull of the same branch may
-// thereby change values that the target shows; see MayFollow.
-func (m *mergeJob) mayForward(ctx context.Context, sameBranch bool) (may bool, err error) {
-	if !sameBranch || m.IsPushed {
-		return m.plan.MayForward(ctx, m.ledger, m.target)
-	}
-	may, m.revoked, err = MayFollow(ctx, m.ledger, m.plan, m.target)
-	return may, err
 }
 
 // sharesConflicts reports whether every open conflict of source is also open on target, with the same row.

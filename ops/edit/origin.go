@@ -2,53 +2,100 @@ package edit
 
 import (
 	"context"
-	"slices"
+	"fmt"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 )
 
-// MayFollow reports whether b may fast-forward to the source of plan, which is the head of the same branch in
-// another repository. revoked lists the transactions that b has applied and would lose by that.
+// The origin decides, and a clone follows it.
 //
-// A branch normally refuses a fast-forward that changes a value which it shows. There is one exception. A
-// clone has a Directory of its own, so it applies transactions whose key its origin has revoked, and no merge
-// ever takes them back. If the origin has excluded such transactions, the clone takes the origin's head as it
-// is. No value is lost: the head contains b's, and lists every value that it does not show as a conflict.
-func MayFollow(ctx context.Context, l *branch.Ledger, plan *merge.Plan, b ref.Branch) (may bool, revoked []exchange.Exclusion, err error) {
-	may, err = plan.MayForward(ctx, l, b)
-	if err != nil || may || !plan.FastForward || !editions.Of(l.Edition).CellMerge {
-		return may, nil, err
-	}
-	if can, err := plan.CanForward(ctx, l, b); err != nil || !can {
-		return false, nil, err
-	}
+// A sync merges twice, in the clone and at the origin, in opposite orders. Edits of cells end the same either
+// way, except that each side shows its own value of an open cell. Calls and rules do not: of two payments
+// that overdraw an account together, each side would keep its own. Nor do rights, since a clone has a
+// Directory of its own.
+//
+// So once the origin's head contains the clone's, a pull that would leave the two apart ([query.AreApart])
+// takes the origin's head as it is. Nothing is lost, since that head lists every transaction that it has
+// refused.
 
-	revoked, err = findRevoked(ctx, l, plan.Target, plan.Source)
-	if plumbing.IsLacking(err) { // a partial clone cannot tell, and merges as usual
-		return false, nil, nil
-	}
-	return len(revoked) > 0, revoked, err
+// isCatchingUp reports whether the source contains the target, in a merge that chooses no side.
+func (m *mergeJob) isCatchingUp() bool {
+	return m.plan.FastForward && m.Mode == object.ModeExclude && editions.Of(m.ledger.Edition).CellMerge
 }
 
-// findRevoked returns the transactions that ours has applied, and that its descendant theirs has excluded
-// because their author's key is revoked.
-func findRevoked(ctx context.Context, l *branch.Ledger, ours, theirs branch.Block) ([]exchange.Exclusion, error) {
+// mergeOrFollow merges the head of the origin, which contains the target, or else moves the target to it.
+func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
+	report, plan := *m.out, m.plan
+	if err := m.makeBlocks(ctx); err != nil {
+		return err
+	}
+	l := WithWriter(m.ledger, m.writer)
+	merged, err := l.Block(ctx, m.out.Block)
+	if err != nil {
+		return err
+	}
+	if apart, err := query.AreApart(ctx, l.State(merged), l.State(plan.Source)); err != nil || !apart {
+		return err
+	}
+	if can, err := m.canFastForward(ctx, plan.CanForward); err != nil || !can {
+		return err
+	}
+
+	*m.out = report
+	m.out.Overruled = nil
+	m.out.Excluded, err = findRefused(ctx, m.ledger, plan.Target, plan.Source)
+	if err != nil && !plumbing.IsLacking(err) { // a partial clone may not know the reasons
+		return err
+	}
+	return m.forward(ctx)
+}
+
+// findRefused returns the transactions that ours has applied, and that its descendant theirs has excluded.
+func findRefused(ctx context.Context, l *branch.Ledger, ours, theirs branch.Block) ([]exchange.Exclusion, error) {
 	back, err := merge.NewPlan(ctx, l.Chain, l.Edition, theirs, ours)
 	if err != nil {
 		return nil, err
 	}
-	list, err := explain.ExclusionsOf(ctx, l, theirs, back.Overruled)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return !isRevoked(x) }), nil
+	return explain.ExclusionsOf(ctx, l, theirs, back.Overruled)
 }
 
-func isRevoked(x exchange.Exclusion) bool { return x.Reason == object.ReasonRevoked }
+// pusherMustFollow reports whether a push that brings no transaction needs a merge block all the same,
+// because the pusher can follow only a head that contains theirs.
+func (m *mergeJob) pusherMustFollow(ctx context.Context) (bool, error) {
+	if !m.IsPushed || !m.isCatchingUp() || len(m.plan.Spans) > 0 {
+		return false, nil
+	}
+	return query.AreApart(ctx, m.ledger.State(m.plan.Target), m.ledger.State(m.plan.Source))
+}
+
+// RepeatedCallText is part of the error for a push that would run a refused call. The transfer protocol has
+// no code for that error, so the pusher knows it by this text.
+const RepeatedCallText = "was refused here earlier, and would run now"
+
+// checkNoCallRepeats fails if a push applies a call that the target had refused, although nobody has asked
+// for that. The caller may have paid in another way since.
+func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
+	if !m.IsPushed || m.choosesSide() || !editions.Of(m.ledger.Edition).CellMerge {
+		return nil
+	}
+	l := WithWriter(m.ledger, m.writer)
+	after, err := l.Block(ctx, m.out.Block)
+	if err != nil {
+		return err
+	}
+	calls, err := query.FindCalls(ctx, l, m.plan.Target, after, func(was, is conflicts.Status) bool {
+		return was.Waits() && !is.IsAbsent && is.Round <= was.Round
+	})
+	if err != nil || len(calls) == 0 {
+		return err
+	}
+	return fmt.Errorf("merge: %w: the call %s %s", ErrConflict, exchange.TxID(calls[0]), RepeatedCallText)
+}

@@ -6,15 +6,13 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/merge"
-	"aergo/ops/edit"
 	"aergo/repo"
 	"aergo/repo/object"
 )
 
 // A clone has pulled bob's change, and the hub then excludes that change. The clone may take the hub's head
 // only if the reason is bob's revoked key: in an ordinary conflict, it keeps the value that it shows.
-func TestMayFollow(t *testing.T) {
+func TestPullFollowsOriginExceptInOpenCells(t *testing.T) {
 	for name, isRevoked := range map[string]bool{"revoked key": true, "conflict": false} {
 		t.Run(name, func(t *testing.T) {
 			ctx, w := t.Context(), repotest.NewWorld(t)
@@ -32,25 +30,13 @@ func TestMayFollow(t *testing.T) {
 			}
 			_, err = hub.Pull(ctx, repo.PullRequest{Remote: "carol"})
 			must.Do(t, err)
-			_, err = carol.Fetch(ctx, "origin", "")
+			pulled, err := carol.Pull(ctx, repo.PullRequest{})
 			must.Do(t, err)
 
-			l, err := carol.Inside().Ledger(ctx)
-			must.Do(t, err)
-			ours, err := l.Block(ctx, repotest.Head(t, carol))
-			must.Do(t, err)
-			theirs, err := l.Block(ctx, repotest.Head(t, hub))
-			must.Do(t, err)
-			plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, ours, theirs)
-			if err != nil || !plan.FastForward {
-				t.Fatalf("the hub's head does not descend from the clone's: %v", err)
-			}
-
-			may, lost, err := edit.MayFollow(ctx, l, plan, repotest.Branch(t, carol, "master"))
-			must.Do(t, err)
+			may, lost := repotest.Head(t, carol) == repotest.Head(t, hub), pulled.Excluded
 			isListed := len(lost) == 1 && lost[0].Reason == object.ReasonRevoked
 			if may != isRevoked || isListed != isRevoked {
-				t.Errorf("MayFollow = %t, %+v; want %t", may, lost, isRevoked)
+				t.Errorf("followed: %t, %+v; want %t", may, lost, isRevoked)
 			}
 		})
 	}

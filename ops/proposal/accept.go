@@ -236,7 +236,7 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 
 	merged, err := edit.MergeBlock(ctx, a.change, p.target, p.plan.Source, edit.MergeRequest{
 		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.approvals[:min(len(p.approvals), approval.MaxCarried)],
-	}, false)
+	})
 	if err == nil && merged.UpToDate {
 		return refusedf(p.Number, "it has no changes to merge")
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -12,7 +13,7 @@ import (
 // same name.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
-	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have
+	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have; 0 if they bring it nothing
 	Behind uint64 `json:"behind"`         // blocks that the local branch does not have
 	Left   bool   `json:"left,omitempty"` // pushed to this folder by a user who could not merge them
 }
@@ -21,7 +22,7 @@ type Distance struct {
 const DistanceBlocks = 100
 
 // Distances compares the checked out branch with each remote-tracking branch of the same name, and returns a
-// Distance for each that has a different head.
+// Distance for each that differs.
 func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) {
 	current, err := r.CurrentBranch(ctx)
 	if err != nil {
@@ -46,13 +47,10 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 		}
 		_, known := r.Config().Remotes[remote]
 		d := Distance{Name: string(remote) + "/" + string(b.Name), Left: !known}
-		if d.Ahead, err = countBlocksBetween(ctx, r, b.Head.String(), head.String()); err == nil {
-			d.Behind, err = countBlocksBetween(ctx, r, head.String(), b.Head.String())
-		}
-		if err != nil {
+		if err := d.count(ctx, r, head, b.Head); err != nil {
 			return nil, err
 		}
-		if d.Left && d.Behind == 0 {
+		if d.Behind == 0 && (d.Left || d.Ahead == 0) {
 			continue // the push has been merged
 		}
 		out = append(out, d)
@@ -67,4 +65,56 @@ func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, re
 		return nil
 	})
 	return n, err
+}
+
+// count sets the numbers of blocks between two heads.
+func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (err error) {
+	if d.Ahead, err = countBlocksBetween(ctx, r, theirs.String(), ours.String()); err != nil {
+		return err
+	}
+	if d.Behind, err = countBlocksBetween(ctx, r, ours.String(), theirs.String()); err != nil {
+		return err
+	}
+	if d.Ahead == 0 || d.Ahead == DistanceBlocks {
+		return nil
+	}
+	onlyPulls, err := hasOnlyPulled(ctx, r, ours, theirs, d.Ahead)
+	if onlyPulls {
+		d.Ahead = 0
+	}
+	if plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}
+
+// hasOnlyPulled reports whether the last n blocks up to ours only merge blocks that theirs has, to show their
+// own side of a conflict. A push has nothing to send then.
+func hasOnlyPulled(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash, n uint64) (bool, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return false, err
+	}
+	head, err := l.Block(ctx, ours)
+	if err != nil {
+		return false, err
+	}
+	for b := head; n > 0; n-- {
+		if b.Absorbed.IsZero() || b.MergeMode != object.ModeExclude {
+			return false, nil
+		}
+		if isTheirs, err := r.IsAncestor(ctx, b.Absorbed, theirs); err != nil || !isTheirs {
+			return false, err
+		}
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return false, err
+		}
+	}
+
+	pulled, err := l.Block(ctx, head.Absorbed)
+	if err != nil {
+		return false, err
+	}
+	apart, err := AreApart(ctx, l.State(head), l.State(pulled))
+	return err == nil && !apart, err
 }

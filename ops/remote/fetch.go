@@ -349,8 +349,9 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		if err != nil {
 			return err
 		}
-		mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
-		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq, true)
+		mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsSameBranch: true}
+		mergeReq.IsFromOrigin = req.Branch == target.Name && isOrigin(ctx, l, out.Fetched.Remote, fetch.refs.Home)
+		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq)
 		return err
 	})
 	explain.CountOpen(ctx, r, &out.Merged, err)

@@ -104,7 +104,8 @@ func tryMerge(
 		if err != nil {
 			return err
 		}
-		out, err = edit.MergeBlock(ctx, c, theirs, source, req, true)
+		req.IsSameBranch = true
+		out, err = edit.MergeBlock(ctx, c, theirs, source, req)
 		return cmp.Or(err, errDryRun)
 	})
 	return out, plumbing.Ignore(err, errDryRun)

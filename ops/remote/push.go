@@ -77,8 +77,11 @@ type PushResult struct {
 	Branch     ref.Name // the remote's branch
 	Created    bool     // the push created that branch
 	LocalMoved bool     // the local branch was fast-forwarded to the remote's merge
-	// Behind, if not nil, is the reason why the remote's new head could not be stored locally. The push has
-	// succeeded, and the next fetch tries again.
+	// LocalMerged is set if the local branch has merged the remote's new head instead, and shows its own side
+	// of the conflicts.
+	LocalMerged bool
+	// Behind, if not nil, is the reason why the remote's new head could not be stored or merged locally. The
+	// push has succeeded, and the next fetch tries again.
 	Behind    error
 	Tags      []ref.Tag
 	Conflicts []exchange.TagConflict
@@ -91,7 +94,7 @@ type PushResult struct {
 // Push asks a remote to merge a local branch into one of its branches. Only committed work is sent.
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
-// see followRemote.
+// see followRemote. Otherwise it takes the conflicts of its origin.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
 	b, err := req.localBranch(ctx, r)
@@ -153,7 +156,10 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText) {
 		err = hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
 	}
-	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
+	if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.RepeatedCallText) {
+		err = hint.With(err, fmt.Sprintf("to leave it out and keep your later changes, run aergo fetch, aergo reset %s/%s and aergo sync",
+			cmp.Or(name, DefaultName), req.Branch))
+	} else if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
@@ -164,10 +170,12 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, nil
 	}
 	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, &answer)
-	out.Overruled = answer.Merged.Overruled
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
 		explain.CountOpen(ctx, r, &out.Merged, nil)
+		if out.Open > 0 && !out.LocalMoved && b.Name == req.Branch {
+			out.Behind = takeConflicts(ctx, r, home, b, &out)
+		}
 		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
 	}
 	return out, nil
@@ -292,7 +300,7 @@ func fetchPushResult(
 //   - b's pending transactions would no longer apply; or
 //   - the new head changes the verdict that b has on a transaction. Before edition 2, a changed verdict is
 //     accepted if the remote made the merge for this push, and did not overrule any verdict because of an
-//     earlier decision of its own. From edition 2 on, edit.MayFollow decides.
+//     earlier decision of its own. From edition 2 on, [merge.Plan.MayForward] decides.
 func followRemote(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer *exchange.RemoteMergeResult,
 ) (bool, error) {
@@ -320,11 +328,10 @@ func followRemote(
 		if err != nil {
 			return false, err
 		}
-		may, revoked, err := edit.MayFollow(ctx, rc.Ledger, plan, b)
+		may, err := plan.MayForward(ctx, rc.Ledger, b)
 		if err != nil || !may {
 			return false, err
 		}
-		addOverruled(&answer.Merged, revoked)
 	}
 	own, err := edit.CanAdopt(ctx, r, rc.Ledger, head)
 	if err != nil || !own {
@@ -334,18 +341,4 @@ func followRemote(
 	moved.Head = to
 	err = edit.MoveBranch(ctx, c, rc.Ledger, rc.to, b, moved)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
-}
-
-// addOverruled adds to m.Overruled the unresolved exclusions that m does not list yet. A daemon's answer
-// omits the exclusions of earlier merges, but the user must learn why their branch loses these changes.
-func addOverruled(m *exchange.MergeResult, exclusions []exchange.Exclusion) {
-	isListed := map[exchange.TxID]bool{}
-	for _, x := range slices.Concat(m.Excluded, m.Overruled) {
-		isListed[x.Transaction] = true
-	}
-	for _, x := range exclusions {
-		if !x.Decided && !isListed[x.Transaction] {
-			m.Overruled = append(m.Overruled, x)
-		}
-	}
 }

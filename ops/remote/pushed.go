@@ -241,9 +241,9 @@ func mergeReceived(
 	}
 	target := out.Branch
 	var err error
-	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}
+	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true, IsSameBranch: true}
 	mergeReq.KeepsEmpty = out.Created && !r.Capabilities().DecidesAlone // an empty commit may pay for the branch; see requestMerge
-	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq, true)
+	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
 	}

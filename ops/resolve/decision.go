@@ -55,6 +55,9 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 			return err
 		}
 
+		if err := d.checkKeepsOriginsCalls(ctx, head); err != nil {
+			return err
+		}
 		if err := edit.Advance(ctx, c, b, d.head.ID); err != nil || !d.isDryRun {
 			return err
 		}

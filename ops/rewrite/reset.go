@@ -1,10 +1,14 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
+	"aergo/branch/ancestry"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
@@ -39,8 +43,8 @@ type ResetResult struct {
 	Pending uint64 // number of transactions that are pending afterwards
 }
 
-// Reset moves the checked out branch back to an earlier block of its chain. The transactions of the dropped
-// blocks become pending again, unless req.Hard is set.
+// Reset moves the checked out branch back to an earlier block of its chain, or to the head of a remote's
+// branch. The transactions of the dropped blocks become pending again, unless req.Hard is set.
 func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, error) {
 	var out ResetResult
 	r := v.repo
@@ -54,6 +58,9 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 			return err
 		}
 		blocks, err := blocksSince(ctx, c.Ledger, to, on.Head)
+		if errors.Is(err, ErrNotBehind) {
+			blocks, err = blocksBeyondRemote(ctx, c, to, on.Head)
+		}
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, to)
 		}
@@ -81,7 +88,7 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 		if p != nil {
 			out.Pending = p.Count()
 		}
-		if len(blocks) == 0 && !req.Hard {
+		if to.ID == on.Head.ID && !req.Hard {
 			return nil
 		}
 		return setPending(ctx, c, on, p, to)
@@ -142,6 +149,38 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 		}
 	}
 	return blocks, nil
+}
+
+// blocksBeyondRemote returns the blocks of head's own chain with work that to lacks, newest first. It fails
+// with ErrNotBehind unless to is the head of a remote-tracking branch, and may be the head of a branch here.
+func blocksBeyondRemote(ctx context.Context, c *plumbing.Change, to, head branch.Block) (blocks []branch.Block, err error) {
+	if is, err := isRemoteHead(ctx, c.Repo, to.ID); err != nil || !is {
+		return nil, cmp.Or(err, ErrNotBehind)
+	}
+	if can, err := edit.CanAdopt(ctx, c.Repo, c.Ledger, to); err != nil || !can {
+		return nil, cmp.Or(err, ErrNotBehind)
+	}
+	_, own, err := ancestry.Common(ctx, c.Ledger.Node, ancestry.Head{Block: to.Node()}, ancestry.Head{Block: head.Node()})
+	for b := head; err == nil; b, err = c.Ledger.Block(ctx, b.Parent) {
+		if _, isOwn := own[b.ID]; !isOwn {
+			break
+		}
+		// A merge of what the remote has, without a choice of sides, is no work.
+		if _, bringsWork := own[b.Absorbed]; bringsWork || b.Absorbed.IsZero() || b.MergeMode != object.ModeExclude {
+			blocks = append(blocks, b)
+		}
+	}
+	return blocks, err
+}
+
+func isRemoteHead(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool, error) {
+	for remote := range r.Config().Remotes {
+		branches, err := r.Refs.RemoteBranches(ctx, remote)
+		if err != nil || slices.ContainsFunc(branches, func(b ref.RemoteBranch) bool { return b.Head == id }) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // uncommit returns a pending batch with the transactions of blocks, which are given newest first, followed by

@@ -180,6 +180,8 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 		// Everyone who may read the branch can see the commit message, so the message must not contain the
 		// address of the source repository.
 		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
+		req.IsSameBranch = j.remote != ""
+		req.IsFromOrigin = req.IsSameBranch && from.Name == into
 		if j.person != "" {
 			signer, err := r.Signer(ctx, r.Opts.Identity)
 			if err != nil {
@@ -187,7 +189,7 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 			}
 			req.Orderer = &signer
 		}
-		merged, err := edit.MergeBlock(ctx, c, target, source, req, j.remote != "")
+		merged, err := edit.MergeBlock(ctx, c, target, source, req)
 		head = merged.Block
 		return err
 	})

@@ -123,9 +123,10 @@ func (a Commands) Reset() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "reset [REV]",
 		Short: "Move the branch back, keeping its changes uncommitted",
-		Long: `Move the current branch back to an earlier commit. The changes of the later
-commits become uncommitted again. With --hard they are discarded, along with all
-other uncommitted changes. aergo undo reverses a reset.
+		Long: `Move the current branch back to an earlier commit, or to a remote's branch such
+as origin/master. The changes of your other commits become uncommitted again.
+With --hard they are discarded, along with all other uncommitted changes. aergo
+undo reverses a reset.
 
 Without --force, reset refuses to remove a published commit, because its changes
 would count twice if it came back; use aergo revert instead. A commit is

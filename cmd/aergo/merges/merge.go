@@ -185,6 +185,7 @@ type mergeReport struct {
 	refused  bool   // the operation was refused and changed nothing
 	into     string // the target branch, if named explicitly
 	followed bool   // after a push, the local branch moved to the result
+	merged   bool   // the pushed branch has merged the result, and shows its own values
 }
 
 // actionWords holds the words with which a report describes a merge, push, pick, replay or drop.

@@ -111,6 +111,8 @@ func resolveChoices(c repo.OpenCell) string {
 func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
+	case about.merged && !about.followed:
+		shown, listed = "theirs", "ours" // the report has the remote's view
 	case about.action == pushWords() && !about.followed:
 		shown, listed = "remote", "yours"
 		before = strings.TrimSuffix("aergo pull "+about.source, " origin") + ", then "

@@ -248,7 +248,7 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 		return pushWaitingError(pushed, formatTarget(s.args))
 	}
 	s.done.PushedTags = s.reportTags("Pushed", s.done.PushedTags, pushed.Tags)
-	if pushed.UpToDate && !pushed.Created {
+	if pushed.UpToDate && !pushed.Created && !pushed.LocalMoved {
 		return nil
 	}
 	merged := mergedShape(pushed.Merged)
@@ -261,7 +261,9 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if s.done.Pulled != nil {
 		reported = len(s.done.Pulled.Excluded)
 	}
-	if !pushed.Created && len(revokedIn(pushed.Merged)) == 0 && (pushed.FastForward || len(pushed.Excluded) <= reported) {
+	hasLostChanges := pushed.LocalMoved && len(pushed.Excluded)+len(pushed.Overruled) > 0
+	if !pushed.Created && !hasLostChanges && len(revokedIn(pushed.Merged)) == 0 &&
+		(pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
 		return nil
 	}

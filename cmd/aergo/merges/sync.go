@@ -324,6 +324,8 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 	}
 	if errors.Is(p.Behind, branch.ErrUpgrade) {
 		defer a.UI.Note("%s uses a later edition of the merge rules; before you can pull from it, this repository's owner must run aergo upgrade", formatTarget(args))
+	} else if p.Behind != nil {
+		defer a.UI.Warn("the push is done, but your branch lacks its result until you run aergo pull: %v", p.Behind)
 	}
 	if a.UI.JSON {
 		out := PushedJSON{
@@ -358,6 +360,7 @@ func pushWaitingError(p repo.PushResult, where string) error {
 
 func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
 	about := mergeReport{source: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
+	about.merged = p.LocalMerged
 	created, pushed := "Created", "Pushed"
 	if p.DryRun {
 		created, pushed = "Would create", "Would push"

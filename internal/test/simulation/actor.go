@@ -103,7 +103,6 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	a.last = execute()
 	succeeded := a.last.exit == problem.ExitDone
 	a.script.addCommand(a.site, line, a.last)
-	a.noteKeptCalls()
 	switch a.last.exit {
 	case problem.ExitIntegrity, problem.ExitNetwork, problem.ExitBusy, problem.ExitStorage, problem.ExitBug:
 		a.reportFailure("error", line)

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,22 +39,18 @@ func (w *world) converge() {
 	wasListOpen := owner.view.isOpen(keyList)
 	owner.decideForAll(team)
 
-	// Two kinds of conflict can outlive the owner's decisions. A dropped call stays applied on a branch where
-	// it has run, and a schema cell is reopened by a conflicting edit that the owner did not have. A third
-	// kind can be new: a merge does not copy a joined list that a call may have written.
+	// A schema cell can outlive the owner's decisions, if a conflicting edit that the owner did not have
+	// reopens it. Another conflict can be new: a merge does not copy a joined list that a call may have
+	// written.
 	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
 	for _, a := range team {
 		isListSplit := !wasListOpen && a.view.isOpen(keyList)
-		if a.view.hasWaitingCall() || slices.ContainsFunc(a.view.conflicts, ofSchema) || isListSplit {
+		if slices.ContainsFunc(a.view.conflicts, ofSchema) || isListSplit {
 			a.decideForAll(append([]*actor{a}, team...))
 		}
 	}
 
 	for _, a := range team {
-		// A call that stays keeps excluding its rival, even after others have dropped the rival too.
-		if len(w.keptTables) > 0 && len(a.view.conflicts) == 0 && len(a.view.excluded) > 0 {
-			a.must("excluded drop --all", a.decide(everywhere))
-		}
 		w.report(a.checkSameAsHub())
 		w.report(a.checkSameFile(owner))
 		w.report(a.checkSameRegistry(owner))
@@ -122,31 +117,11 @@ func (a *actor) checkSameAsHub() *violation {
 		probe := fmt.Sprintf(`[ -z "$(%[1]s conflicts --json)$(%[1]s excluded --json)" ]`, a.name)
 		return violationf("undecidable", probe, "%s: %v and %v are still open", a.name, a.view.conflicts, a.view.excluded)
 	}
-	own, hub := a.view.contentWithout(a.keptTables...), a.hub.view.contentWithout(a.keptTables...)
+	own, hub := a.view.content(), a.hub.view.content()
 	if own != hub {
 		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s", a.name, own, hub)
 	}
 	return a.checkWorkingFile()
-}
-
-// writtenTables lists the tables that the calls of each contract write.
-var writtenTables = map[string][]string{
-	"bank": {accounts}, "gym": {rounds}, chaincode: {chaincodeState, chaincodeTransactions, chaincode + "_history"},
-}
-
-// noteKeptCalls records the contracts whose calls stay on a branch although somebody has dropped them,
-// according to the last command. A merge cannot undo a call below later commits, so these contracts' tables
-// need not end up the same everywhere. A merge must say so, and all other invariants hold for them.
-func (a *actor) noteKeptCalls() {
-	for _, rest := range strings.Split(a.last.output, `"staying":`)[1:] {
-		var claims json.RawMessage
-		a.check(json.NewDecoder(strings.NewReader(rest)).Decode(&claims))
-		for contract, tables := range writtenTables {
-			if strings.Contains(string(claims), `"call":"`+contract+".") {
-				a.keptTables = append(a.keptTables, tables...)
-			}
-		}
-	}
 }
 
 // checkWorkingFile checks that the working file of the table stock has the same cells as the table.

@@ -1,5 +1,12 @@
 package simulation
 
+import (
+	"fmt"
+	"slices"
+
+	"aergo/repo/editions"
+)
+
 // exchangeFamily returns the simulated operations that exchange commits with the central repository (the
 // hub): sync, pull, push and fetch.
 func exchangeFamily() family {
@@ -13,7 +20,41 @@ func exchangeFamily() family {
 
 func (a *actor) upstream() string { return a.remote + ":" + master }
 
-func (a *actor) sync() bool { return a.run("sync "+a.upstream(), a.syncEffects()...) }
+func (a *actor) sync() bool {
+	if !a.run("sync "+a.upstream(), a.syncEffects()...) {
+		return false
+	}
+	a.report(a.checkUpToDate())
+	return true
+}
+
+// checkUpToDate checks that a clone which has synced master has the hub's conflicts, and the hub's values in
+// all rows without one.
+func (a *actor) checkUpToDate() *violation {
+	if a.repo.current != master || !editions.Of(a.plan.Edition).CellMerge {
+		return nil
+	}
+	summarize := func(v *view) (lines []string) {
+		for _, c := range v.conflicts {
+			lines = append(lines, fmt.Sprint("conflict ", c.rows))
+		}
+		for name, t := range v.tables {
+			for key, row := range t.rows {
+				if !v.isOpen(cell{table: name, row: key}) {
+					lines = append(lines, fmt.Sprint(name, "/", key, row))
+				}
+			}
+		}
+		slices.Sort(lines)
+		return lines
+	}
+	own, hub := summarize(a.view), summarize(a.committedView(a.hub))
+	if slices.Equal(own, hub) {
+		return nil
+	}
+	return violationf("divergence", a.name+" diff origin/master master --exit-code",
+		"after a sync, %s has\n%q\nand the hub has\n%q", a.name, own, hub)
+}
 
 func (a *actor) syncEffects() []effect {
 	return []effect{a.commitPending, a.mergeFrom(a.hubMaster, false), a.pushTo(master, false)}
@@ -58,7 +99,7 @@ func (a *actor) mergeFrom(source func() set, decides bool) effect {
 }
 
 // pushTo returns a function that updates the model after a push to the named branch of the central repository
-// (a.hub). The actor's branch may fast-forward to the merge that the central repository has made.
+// (a.hub). The actor's branch may fast-forward to, or merge, the merge that the central repository has made.
 func (a *actor) pushTo(name string, decides bool) effect {
 	return func() {
 		target := a.hub.repo.branches[name]
@@ -72,6 +113,8 @@ func (a *actor) pushTo(name string, decides bool) effect {
 		}
 		if a.view.head() == a.hub.view.heads[name] {
 			a.branch().committed = target.committed
+		} else if name == a.repo.current && a.view.head() != a.before.head() {
+			a.mergeFrom(func() set { return target.committed }, false)()
 		}
 	}
 }

@@ -308,16 +308,6 @@ func (v *view) isOpen(c cell) bool {
 	return slices.ContainsFunc(v.conflicts, func(open conflict) bool { return slices.ContainsFunc(open.rows, c.overlaps) })
 }
 
-// hasWaitingCall reports whether a conflict concerns a table that contracts write.
-func (v *view) hasWaitingCall() bool {
-	for _, name := range calledTables {
-		if v.isOpen(cell{table: name}) {
-			return true
-		}
-	}
-	return false
-}
-
 // isHidden reports whether the existence of the cell's row or column is in conflict. A value that the branch
 // does not show for that reason is not lost.
 func (v *view) isHidden(c cell) bool {
@@ -327,15 +317,10 @@ func (v *view) isHidden(c cell) bool {
 }
 
 // content returns the tables as text, for comparisons.
-func (v *view) content() string { return v.contentWithout() }
-
-// contentWithout is like content, but leaves out some tables.
-func (v *view) contentWithout(tables ...string) string {
+func (v *view) content() string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(v.tables)) {
-		if !slices.Contains(tables, name) {
-			fmt.Fprintln(&text, *v.tables[name])
-		}
+		fmt.Fprintln(&text, *v.tables[name])
 	}
 	return text.String()
 }

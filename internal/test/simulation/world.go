@@ -93,7 +93,6 @@ type world struct {
 	store   *objectstore.Server // nil unless the hub is in an object store
 
 	ticketNumbers map[string]bool // the numbers that the sequence has issued
-	keptTables    []string        // the tables that may differ for good; see noteKeptCalls
 
 	hasErased      bool   // a value has been erased in the hub
 	passphraseFile string // holds the passphrase of the shared home, if it has one

@@ -1,0 +1,69 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+)
+
+// isOrigin reports whether a remote decides for this repository: it is called origin, or this is its clone.
+func isOrigin(ctx context.Context, l *branch.Ledger, name ref.Name, home exchange.Home) bool {
+	if name == DefaultName {
+		return true
+	}
+	d, err := l.DirectoryAt(ctx, home.Directory) // a stranger's Directory may not be stored
+	return err == nil && l.Directory.MayFollow(d)
+}
+
+// takeConflicts pulls the head that an origin has made of a push, and records the outcome in out. The pushed
+// branch then lists the conflicts that the push reports.
+func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Home, pushed ref.Branch, out *PushResult) error {
+	var pulled exchange.MergeResult
+	err := r.Update(ctx, "push", func(c *plumbing.Change) error {
+		l, _, err := c.Begin(ctx)
+		if err != nil || !editions.Of(l.Edition).CellMerge || !isOrigin(ctx, l, out.Remote, home) {
+			return err
+		}
+		if now, err := r.Refs.Branch(ctx, pushed.Name); err != nil || now != pushed {
+			return plumbing.Ignore(err, ref.ErrNotFound)
+		}
+		head, err := l.Block(ctx, out.Block)
+		if err != nil {
+			return err
+		}
+		message := fmt.Sprintf("Merge %s:%s into %[2]s", cmp.Or(out.Remote, DefaultName), pushed.Name)
+		pulled, err = edit.MergeBlock(ctx, c, pushed, head, edit.MergeRequest{Message: message, IsSameBranch: true, IsFromOrigin: true})
+		return err
+	})
+	if err != nil || pulled.Block.IsZero() {
+		return plumbing.Ignore(err, merge.ErrSchemaConflict) // edition 2 needs a pull that chooses a side
+	}
+	out.LocalMoved, out.LocalMerged = pulled.FastForward, !pulled.FastForward
+	if pulled.FastForward {
+		addOverruled(&out.Merged, pulled.Excluded)
+	}
+	return nil
+}
+
+// addOverruled adds to m.Overruled the unresolved exclusions that m does not list yet. A daemon's answer
+// omits the exclusions of earlier merges, but the user must learn why their branch loses these changes.
+func addOverruled(m *exchange.MergeResult, exclusions []exchange.Exclusion) {
+	isListed := map[exchange.TxID]bool{}
+	for _, x := range slices.Concat(m.Excluded, m.Overruled) {
+		isListed[x.Transaction] = true
+	}
+	for _, x := range exclusions {
+		if !x.Decided && !isListed[x.Transaction] {
+			m.Overruled = append(m.Overruled, x)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/ref"
+	"aergo/table/cellmerge"
+)
+
+// checkKeepsOriginsCalls fails if the blocks that d has made since before discard a call that the origin's
+// branch has applied. Others may have relied on that call, and no merge can undo it below their commits.
+func (d *decisionBuilder) checkKeepsOriginsCalls(ctx context.Context, before branch.Block) error {
+	tracked, err := d.change.Repo.Refs.RemoteBranch(ctx, "origin", d.branch.Name)
+	if err != nil {
+		return plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	l := d.ledger
+	calls, err := query.FindCalls(ctx, l, before, d.head, func(was, is conflicts.Status) bool {
+		return was.Said != cellmerge.GivenUp && is.Said == cellmerge.GivenUp
+	})
+	if err != nil || len(calls) == 0 {
+		return err
+	}
+	origin, err := l.Block(ctx, tracked.Head)
+	if err != nil {
+		return err
+	}
+
+	for _, tx := range calls {
+		batch, err := l.Batch(ctx, tx.Batch)
+		if err != nil {
+			return err
+		}
+		runs, err := l.Verdicts(origin).Runs(ctx, batch.Mark.Height, batch.ID)
+		if err != nil {
+			return err
+		}
+		if verdict, has := runset.VerdictOf(runs, tx.Index); has && verdict.Applied() {
+			return hint.With(fmt.Errorf("cannot discard the call %s: %w: origin has run it", exchange.TxID(tx), plumbing.ErrPublished),
+				"run aergo sync to take the origin's order of calls; to reverse this one, make another call")
+		}
+	}
+	return nil
+}
