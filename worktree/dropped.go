@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"aergo/format"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
 )
 
 // DroppedError reports that a file has edits in dropped columns or in a dropped table. It matches
@@ -60,4 +64,44 @@ func (t *Tree) droppedTable(name string) *DroppedError {
 		return nil
 	}
 	return &DroppedError{Path: name, Table: w.Table}
+}
+
+// listRestored returns the columns that the file and its table have, and the copy lacks. The file may have
+// kept them over a drop that a colleague has undone since.
+func (e *edits) listRestored() (columns []string) {
+	for _, k := range e.File.Rows.Columns() {
+		if e.File.Names[k.Name] == k.Name && !slices.Contains(e.Fresh, k.Name) && !hasColumn(e.Copy, k.Name) {
+			columns = append(columns, k.Name)
+		}
+	}
+	return columns
+}
+
+func hasColumn(f importer.File, name string) bool {
+	return slices.ContainsFunc(f.Rows.Columns(), func(k format.Column) bool { return k.Name == name })
+}
+
+// rebaseRestored limits the edits in a restored column to the cells that the user has changed. Against the
+// copy, each old value would be an edit, and overwrite the colleague's. then is a version from before the
+// drop, and since leads from it to the file. The result is false if then lacks the column.
+func (e *edits) rebaseRestored(column string, then importer.File, since change.List) bool {
+	if !hasColumn(then, column) {
+		return false
+	}
+	edited := since.ByKey()
+	var stale, cleared change.List
+	e.Changes = e.Changes.Where(func(c *format.Change, f *format.FieldChange) bool {
+		if f.Name != column || c.Added || c.Removed || change.FieldIn(edited[string(c.Tuple)], column) != nil {
+			return true
+		}
+		stale = append(stale, format.Change{Tuple: c.Tuple, Fields: []format.FieldChange{{Name: column, Before: f.After}}})
+		return false
+	})
+	for _, c := range since {
+		if f := change.FieldIn(&c, column); f != nil && !c.Added && !c.Removed && f.After == nil {
+			cleared = append(cleared, format.Change{Tuple: c.Tuple, Fields: []format.FieldChange{*f}})
+		}
+	}
+	e.Changes, e.unseen = e.Changes.Then(cleared), e.unseen.Then(stale)
+	return true
 }

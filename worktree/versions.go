@@ -140,7 +140,8 @@ func onlyCell(all change.List) *format.FieldChange {
 // which the user has edited a cell stays, as a new column.
 func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 	e.dropped = change.Names{}
-	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
+	restored := e.listRestored()
+	for i := 0; i < len(w.Wider) && len(e.Fresh)+len(restored) > 0; i++ {
 		v := w.Wider[i]
 		data, err := t.loadContent(v.Copy)
 		if err != nil {
@@ -156,6 +157,7 @@ func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 			return err
 		}
 
+		restored = slices.DeleteFunc(restored, func(column string) bool { return e.rebaseRestored(column, then, since) })
 		fresh := len(e.Fresh)
 		for _, column := range droppedIn(then) {
 			isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, column) != nil }
