@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/aergosql"
+	"aergo/contract/aergosql/inspect"
 	"aergo/contract/cases"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
@@ -17,6 +18,7 @@ import (
 	"aergo/contract/wasm"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/table"
 )
 
@@ -107,6 +109,23 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 	out := TestResult{Warnings: findWarnings(p, env)}
 	out.Result, err = cases.Run(cases.Source{Name: req.Name, Text: source, Language: language.Number}, env)
 	return out, programError(err)
+}
+
+// FindComputedKeys returns the warnings about the keys that a valid contract computes from stored rows.
+func FindComputedKeys(source []byte, schema func(table string) (*table.Schema, error)) []lang.Warning {
+	if wasm.IsModule(string(source)) {
+		return nil
+	}
+	language, isProgram := detectLanguage(source, editions.Latest)
+	if !isProgram {
+		return nil
+	}
+	p, err := language.Compile(string(source))
+	if err != nil { // only an earlier edition accepts it
+		return nil
+	}
+	all := findWarnings(p, cases.Environment{Schema: schema})
+	return slices.DeleteFunc(all, func(w lang.Warning) bool { return w.Kind != inspect.ComputedKey })
 }
 
 // findWarnings returns the likely mistakes in a program, if its language looks for any.

@@ -29,7 +29,7 @@ var wordAdvice = map[string]string{
 // none.
 func AdviceForWord(word string) string { return wordAdvice[word] }
 
-const numberHelp = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(id), 0) + 1 FROM t)"
+const numberHelp = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(id), 0) + 1 FROM t), but two branches would give it to different rows"
 
 // AdviceForLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
 const AdviceForLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"

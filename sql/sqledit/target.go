@@ -124,7 +124,8 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 func (t target) errMissingKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
-		help = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ")"
+		help = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name +
+			"), but two branches would give it to different rows"
 	}
 	return st.ErrorIn(name, help, "a row has no value for key column %s", name)
 }

@@ -8,8 +8,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/contracts"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
 )
 
 // Contract returns the command aergo contract.
@@ -128,6 +130,8 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		if err := a.noteClosed(ctx, r, name, before); err != nil {
 			return err
 		}
+		schema := func(name string) (*table.Schema, error) { return r.Schema(ctx, name, "") }
+		a.noteWarnings(source, contracts.FindComputedKeys([]byte(source.Text), schema))
 		if p.Transactions == 0 {
 			return a.UI.Result(shape.OfPendingSummary(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}

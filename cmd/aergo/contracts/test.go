@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/aergosql/include"
 	"aergo/contract/cases"
+	"aergo/contract/lang"
 	"aergo/contract/wasm"
 	"aergo/ops/contracts"
 	"aergo/repo"
@@ -127,9 +128,7 @@ func (a Commands) printTested(source include.Source, tested contracts.TestResult
 	}
 	t.Close()
 
-	for _, w := range tested.Warnings {
-		a.UI.Note("warning: %s: %s", ui.Clean(source.DescribeLine(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
-	}
+	a.noteWarnings(source, tested.Warnings)
 	a.noteCoverage(source, tested)
 	a.UI.Note("the contract is valid: %s, %s failed", cli.Count(len(tested.Tried), "case", ""), cli.Number(wrong))
 	if wrong > 0 {
@@ -160,4 +159,10 @@ func (a Commands) noteCoverage(source include.Source, tested contracts.TestResul
 	reached := tested.Lines - len(tested.Missed)
 	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s",
 		100*reached/tested.Lines, reached, cli.Count(tested.Lines, "line", ""), ui.Clean(missed))
+}
+
+func (a Commands) noteWarnings(source include.Source, warnings []lang.Warning) {
+	for _, w := range warnings {
+		a.UI.Note("warning: %s: %s", ui.Clean(source.DescribeLine(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
+	}
 }

@@ -21,6 +21,7 @@ func Warnings(p *syntax.Program, keyOf func(table string) []string) []lang.Warni
 		w.checkComparisons(f)
 		w.checkRecursion(f)
 		w.checkLoops(f)
+		w.checkComputedKeys(f)
 		w.checkQuotedSearches(f)
 	}
 	for _, f := range w.reachableFrom(w.filterFunctions(func(f *syntax.Function) bool { return f.Head.Reentrant })...) {

@@ -126,7 +126,7 @@ func (p *parser) adviceOn(wanted string) string {
 	case word == "select" && wanted == "(":
 		return "put the query in parentheses: (SELECT ...)"
 	case word == "auto_increment" || word == "serial" || word == "autoincrement":
-		return "keys are not generated automatically; compute one, as in (SELECT coalesce(max(id), 0) + 1 FROM table)"
+		return "keys are not generated automatically; let the caller choose one, since two branches would compute the same number"
 	}
 	return ""
 }
