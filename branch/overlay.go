@@ -27,6 +27,7 @@ type Overlay struct {
 	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
 	changed *dirtyrows.Rows  // receives all changes; may be nil
 	trace   *dirtyrows.Trace // receives all reads and changes; may be nil
+	read    *[]string        // receives the keys of the existing rows that are looked up; may be nil
 	next    NextBlock
 	txContext
 }
@@ -88,6 +89,9 @@ func (d *Overlay) Prefetch(keys [][]byte, workers int) error {
 func (d *Overlay) get(k []byte) (dirtyrows.Row, error) {
 	r, err := d.find(k)
 	d.trace.Read(k, r)
+	if d.read != nil && r.Exists {
+		*d.read = append(*d.read, string(k))
+	}
 	return r, err
 }
 

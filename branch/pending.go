@@ -146,25 +146,59 @@ func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w 
 	if err := x.checkAllApplied(); err != nil {
 		return x, err
 	}
-	return x, l.checkRebase(ctx, x, p.Base, head)
+	if p.Base == head.ID {
+		return x, nil
+	}
+	// The check is here rather than in the code that moves branches, because a server moves a branch even if
+	// its pending transactions no longer apply. They retain their base, and so fail until they are discarded.
+	return x, l.CheckMove(ctx, w, PendingMove{Moved: p, All: p, Head: head, Before: state.New(x.nodes, head.Header.State), After: x.State()})
 }
 
-// checkRebase calls Ledger.CheckRebase if x has run the pending transactions on a head other than base, the
-// block on which they were made. The check is here rather than in the code that moves branches, because a
-// server moves a branch even if its pending transactions no longer apply. Such transactions retain their
-// base, and so fail the check until they are discarded.
-func (l *Ledger) checkRebase(ctx context.Context, x *Executor, base object.Hash, head Block) error {
-	if l.CheckRebase == nil || base == head.ID || base.IsZero() {
+// PendingMove describes pending transactions that have run elsewhere than on their base.
+type PendingMove struct {
+	Moved, All    *PendingBatch // All has run on Head, and ends with the transactions of Moved
+	Head          Block
+	Before, After state.Tree // the states around Moved
+}
+
+// CheckMove calls Ledger.CheckRebase and Ledger.CheckCalls.
+func (l *Ledger) CheckMove(ctx context.Context, w store.Writer, m PendingMove) error {
+	if l.CheckRebase == nil || m.Moved.Base.IsZero() {
 		return nil
 	}
-	old, err := l.Block(ctx, base)
+	base, err := l.Block(ctx, m.Moved.Base)
 	if errors.Is(err, store.ErrNotFound) { // a shallow clone may lack the old base
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return l.CheckRebase(ctx, state.New(x.nodes, old.Header.State), state.New(x.nodes, head.Header.State), x.State())
+	err = l.CheckRebase(ctx, state.New(w, base.Header.State), m.Before, m.After)
+	if err != nil || l.CheckCalls == nil || m.Moved.Calls == nil {
+		return err
+	}
+
+	was, err := m.Moved.storeCalls(w, base)
+	if err != nil {
+		return err
+	}
+	now, err := m.All.storeCalls(w, m.Head)
+	if err != nil {
+		return err
+	}
+	withWrites := *l
+	withWrites.Chain, withWrites.Nodes = Chain{Objects: w}, nil
+	return l.CheckCalls(ctx, &withWrites, was, now)
+}
+
+// storeCalls returns p, which has calls, as a batch on head that TraceBatch can read from w.
+func (p *PendingBatch) storeCalls(w store.Writer, head Block) (Batch, error) {
+	batch, open := p.unsignedBatch()
+	batch.Mark, batch.Author.Key, batch.TimeMillis = head.Mark(), p.Calls.Key, p.TimeMillis
+	if open == nil {
+		return batch, nil
+	}
+	return batch, w.Put(object.KindChunk, object.Sum(open), open)
 }
 
 // resumePending stores the chunk of transactions that p is still filling, executes the pending transactions

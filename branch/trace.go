@@ -17,6 +17,7 @@ type TxTrace struct {
 	Effects []execution.Effect
 	Before  [][]byte              // row before each effect; nil if absent
 	After   [][]byte              // row after each effect; nil if absent
+	Read    []string              // keys of the existing rows that it has looked up
 	Output  *execution.CallOutput // result and events of a call, or nil
 	Revert  *object.Revert        // set if the transaction is marked as a revert
 	// IsOfContract is set for a contract call, and for a transaction that is marked as the revert of a call.
@@ -84,6 +85,8 @@ func (l *Ledger) TraceBatch(ctx context.Context, batch Batch, fn func(TxTrace) e
 
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(TxTrace) error) error {
 	trace := func(index uint64, tx *object.Transaction, dict any) error {
+		var read []string
+		overlay.read = &read
 		out := &execution.Outcome{}
 		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
@@ -91,7 +94,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
 			return nil
 		}
-		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Output()}
+		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Read: read, Output: out.Output()}
 		t.IsOfContract = tx.Kind == object.TransactionCall || tx.RevertsCall()
 		if mark, ok := tx.Revert(); ok {
 			t.Revert = &mark

@@ -51,6 +51,7 @@ type Request struct {
 type Result struct {
 	Block     branch.Block
 	Entries   []object.Entry
+	HasCalls  bool
 	Applied   uint64 // applied in full, including Noop and Resolved
 	Noop      uint64 // applied, but changed nothing
 	Resolved  uint64 // decided by merge logic
@@ -207,7 +208,7 @@ func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, erro
 
 	m.draft.Orders = []object.Hash{order}
 	m.result.Block, err = m.ledger.Seal(ctx, m.writer, m.draft, m.Signer)
-	m.result.Entries = m.draft.Run.Entries()
+	m.result.Entries, m.result.HasCalls = m.draft.Run.Entries(), m.draft.Run.HasCalls()
 	return m.result, err
 }
 

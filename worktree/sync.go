@@ -9,6 +9,8 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
@@ -169,6 +171,14 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	}
 
 	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
+	if errors.Is(err, renumber.ErrOtherRow) { // the remote's calls keep their keys, so ours must run there
+		switch err := s.push(ctx, &pulled, true); {
+		case errors.Is(err, repo.ErrNotPermitted), errors.Is(err, plumbing.ErrProtected): // the pull's hint covers that
+		case err != nil:
+			return err
+		}
+		pulled, err = s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
+	}
 	switch {
 	case errors.Is(err, ref.ErrNotFound): // the push creates the branch there
 	case err != nil:

@@ -166,6 +166,7 @@ func declinedKinds() []Kind {
 		{ID: "remote.waits", Exit: ExitNo, Code: "waits", Hint: "ask the remote's owner to merge it; aergo status in that folder shows the command"},
 		{ID: "sharing.unfit", Exit: ExitNo, Code: "unfit", Hint: "aergo help share explains which repositories can be shared"},
 		{ID: "resolve.changed", Exit: ExitNo, Code: "changed", Hint: "aergo conflicts shows its present values"},
+		{ID: "renumber.other-row", Exit: ExitNo, Code: "conflict", Hint: "nothing was changed; pick the call that creates the row by its ID, which aergo show COMMIT lists, and make the later changes again with the new key"},
 		{ID: "repo.conflict", Exit: ExitNo, Code: "conflict", Hint: "merge without --strict and resolve the conflicts afterwards, or choose a side with --ours or --theirs"},
 		{ID: "repo.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo status shows the current branch and its uncommitted changes"},
 		{ID: "merge.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo log shows the commits that the branch already has"},

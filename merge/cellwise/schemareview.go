@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/branch"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -96,8 +97,9 @@ func (p *planner) reviewSchemas() {
 	wanted := map[string]bool{}
 	for _, r := range reviews {
 		wanted[r.key] = true
+		mayBeNew := func(side int, fields ...string) bool { return p.mayBeNew(r, side, fields...) }
 		for side := range 2 {
-			p.listPossibleObjections(r, side)
+			r.listPossibleObjections(p.ledger.Runtime, side, mayBeNew)
 			r.defaults[side] = newDefaults(r.schemas[side], r.schemas[1-side])
 		}
 		for side := range 2 {
@@ -128,10 +130,10 @@ func (p *planner) reviewSchemas() {
 
 // listPossibleObjections finds possible schema conflicts: each drop and each type change on the opposite side
 // of the merge that may conflict with a change on the given side. It adds an [objection] for each. The given
-// side's conflicting transaction is looked up later.
-func (p *planner) listPossibleObjections(r *tableReview, side int) {
+// side's conflicting transaction is looked up later. mayBeNew reports whether a side may have changed fields.
+func (r *tableReview) listPossibleObjections(runtime branch.Runtime, side int, mayBeNew func(side int, fields ...string) bool) {
 	own, other := r.schemas[side], r.schemas[1-side]
-	if other.IsDropped() && !own.IsDropped() && p.mayBeNew(r, 1-side, table.DroppedField) {
+	if other.IsDropped() && !own.IsDropped() && mayBeNew(1-side, table.DroppedField) {
 		r.objections = append(r.objections, &objection{side: side, fields: differingFields(own, other)})
 	}
 
@@ -141,10 +143,10 @@ func (p *planner) listPossibleObjections(r *tableReview, side int) {
 		if ownColumn.Dropped || own.IsDropped() || !isDeclared && !takesAnyField(own) {
 			continue
 		}
-		if otherColumn.Dropped && p.mayBeNew(r, 1-side, table.DroppedPart.Field(id), table.ColumnField(id)) {
-			r.objections = append(r.objections, &objection{side: side, part: table.DroppedPart, id: id, fields: p.fieldsUsing(r, side, id)})
+		if otherColumn.Dropped && mayBeNew(1-side, table.DroppedPart.Field(id), table.ColumnField(id)) {
+			r.objections = append(r.objections, &objection{side: side, part: table.DroppedPart, id: id, fields: r.fieldsUsing(runtime, side, id)})
 		}
-		if table.TypePart.Differs(ownColumn, otherColumn) && p.mayBeNew(r, 1-side, table.TypePart.Field(id), table.ColumnField(id)) {
+		if table.TypePart.Differs(ownColumn, otherColumn) && mayBeNew(1-side, table.TypePart.Field(id), table.ColumnField(id)) {
 			r.objections = append(r.objections, &objection{side: side, part: table.TypePart, id: id})
 		}
 
@@ -194,7 +196,7 @@ func differingFields(own, other table.StoredSchema) []string {
 // fieldsUsing returns the schema fields that define or use the column with the given ID, and that differ
 // between the given side of the merge and the other side. A difference in the column's position does not
 // count, since reordering a table's columns changes the position of every column.
-func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
+func (r *tableReview) fieldsUsing(runtime branch.Runtime, side int, id string) []string {
 	own, other := r.schemas[side], r.schemas[1-side]
 	mine, _ := own.Column(id)
 	theirs, isDeclared := other.Column(id)
@@ -202,7 +204,7 @@ func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
 		ruleID, isRule := table.RuleID(field)
 		switch {
 		case isRule:
-			return !slices.Contains(p.ledger.Runtime.RuleColumns(value.Field{Name: ruleID, Enc: own[field]}), id)
+			return !slices.Contains(runtime.RuleColumns(value.Field{Name: ruleID, Enc: own[field]}), id)
 		case field == table.KeyField || table.IsIndexField(field):
 			isColumn := func(e []byte) bool { return value.Same(e, value.AppendText(nil, id)) }
 			return !slices.ContainsFunc(slices.Collect(value.Elements(own[field])), isColumn)

@@ -18,6 +18,7 @@ import (
 	"aergo/ops/proposal"
 	"aergo/ops/refedit"
 	"aergo/ops/remote"
+	"aergo/ops/renumber"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -147,6 +148,7 @@ func codeMappings() []codeMapping {
 		{CodeUnmergeable, edit.ErrKeyChanged, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, merges.ErrSchemaConflict, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, execution.ErrResolver, "run aergo pull to merge here first, then push again"},
+		{CodeUnmergeable, renumber.ErrOtherRow, ""},
 		{CodeForeign, branch.ErrForeign, "only clones of the same repository can exchange commits"},
 		{CodeSignature, key.ErrBadSignature, ""},
 		{CodeInvalid, branch.ErrInvalid, ""},

@@ -232,9 +232,9 @@ func (m *mergeJob) run(ctx context.Context) (err error) {
 	case can:
 		return m.forward(ctx)
 	case m.IsFromOrigin && m.isCatchingUp():
-		return m.mergeOrFollow(ctx)
+		return m.followIfRenumbered(ctx, m.mergeOrFollow(ctx))
 	}
-	return m.makeBlocks(ctx)
+	return m.followIfRenumbered(ctx, m.makeBlocks(ctx))
 }
 
 // forward records the source as the target's new head.
@@ -305,6 +305,10 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		return err
 	}
 
+	if err := m.checkRowsOfCalls(ctx, res); err != nil {
+		return err
+	}
+
 	withWrites := WithWriter(l, m.writer)
 	if len(out.Overruled) > 0 { // the merge may have resolved some of these exclusions
 		out.Overruled, err = explain.Overruled(ctx, withWrites, res.Block, m.plan.Overruled)
@@ -362,7 +366,11 @@ func (m *mergeJob) canFastForward(
 			return false, err
 		}
 	}
-	return CanAdopt(ctx, r, l, source)
+	if can, err := CanAdopt(ctx, r, l, source); err != nil || !can || !m.IsPushed {
+		return can, err
+	}
+	// Others may rely on the keys that calls have given to rows here.
+	return plumbing.NewRenumberChecker(l).KeepsKeys(ctx, head, source)
 }
 
 // sharesConflicts reports whether every open conflict of source is also open on target, with the same row.

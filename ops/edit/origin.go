@@ -50,8 +50,13 @@ func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
 	}
 
 	*m.out = report
+	return m.follow(ctx)
+}
+
+// follow moves the target to the source, and reports the target's transactions that the source has refused.
+func (m *mergeJob) follow(ctx context.Context) (err error) {
 	m.out.Overruled = nil
-	m.out.Excluded, err = findRefused(ctx, m.ledger, plan.Target, plan.Source)
+	m.out.Excluded, err = findRefused(ctx, m.ledger, m.plan.Target, m.plan.Source)
 	if err != nil && !plumbing.IsLacking(err) { // a partial clone may not know the reasons
 		return err
 	}

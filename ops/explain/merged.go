@@ -37,6 +37,9 @@ type MergeBlocks struct {
 // Report adds to m the cells that the merge leaves open, and the target's transactions that the merge has
 // undone. It reads only the open cells that the merge has changed, or that the exclusions in m name.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
+	if err := g.reportAnswers(ctx, l, m); err != nil {
+		return UndecidedCounts{}, err
+	}
 	first, err := g.findFirstConflicts(ctx, l)
 	if err != nil {
 		return UndecidedCounts{}, err

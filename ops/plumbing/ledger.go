@@ -11,6 +11,8 @@ import (
 	"aergo/contract/vm"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/merge/cellwise"
+	"aergo/ops/renumber"
 	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -134,11 +136,16 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 		Directories: r.Directories,
 		Keys:        r.keys,
 		Mergers:     merge.Mergers,
-		CheckRebase: merge.CheckPendingDrops,
-		Logics:      compileLogic,
-		Edition:     edition,
-		Executed:    &r.executed,
-		Erased:      r.Erasures,
+		CheckRebase: func(ctx context.Context, from, to, result state.Tree) error {
+			return merge.ReviewPending(ctx, r.runtimeOf(edition), cellwise.Move{From: from, To: to, Result: result})
+		},
+		CheckCalls: func(ctx context.Context, l *branch.Ledger, was, now branch.Batch) error {
+			return NewRenumberChecker(l).CheckPending(ctx, was, now)
+		},
+		Logics:   compileLogic,
+		Edition:  edition,
+		Executed: &r.executed,
+		Erased:   r.Erasures,
 	}
 	if r.Capabilities().AwaitsFinality {
 		r.nodeCache.CompareAndSwap(nil, state.NewCache(l.Objects, networkCacheBytes))
@@ -254,4 +261,9 @@ func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Sig
 			"run the command on a delegate's node; aergo network status lists them")
 	}
 	return branch.Signer{}, fmt.Errorf("key %q: %w: the repository belongs to key %x", name, ErrNotPermitted, l.Directory.Owner.Key[:4])
+}
+
+// NewRenumberChecker returns a checker for l that passes over the history which a partial clone lacks.
+func NewRenumberChecker(l *branch.Ledger) renumber.Checker {
+	return renumber.Checker{Ledger: l, IsLacking: IsLacking}
 }

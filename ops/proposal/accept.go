@@ -16,6 +16,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -246,7 +247,9 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
 		return refusedf(p.Number, "it conflicts with %s; %s must merge %s into it, resolve the conflicts and propose again", p.Into, p.Author, p.Into)
 	}
-
+	if errors.Is(err, renumber.ErrOtherRow) {
+		return refusedf(p.Number, "%v; %s must make the calls again on a new branch from %s, and propose that", err, p.Author, p.Into)
+	}
 	if err != nil {
 		return err
 	}

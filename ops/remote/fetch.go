@@ -355,5 +355,5 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		return err
 	})
 	explain.CountOpen(ctx, r, &out.Merged, err)
-	return out, err
+	return out, advisePuller(err)
 }

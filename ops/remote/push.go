@@ -19,6 +19,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -163,7 +164,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
-		return out, fmt.Errorf("remote: %w", err)
+		return out, fmt.Errorf("remote: %w", advisePusher(err))
 	}
 
 	if out.Left != "" {
@@ -227,7 +228,7 @@ func isRefusal(err error) bool {
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
 		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
-		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours,
+		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }

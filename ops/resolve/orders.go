@@ -202,11 +202,28 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		out.Needs, err = o.findDependencies(ctx, items, res.Excluded)
 		return err
 	}
+	if o.kind == object.OrderPick {
+		if err := o.reviewPick(ctx, res); err != nil {
+			return err
+		}
+	}
 	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
 	if len(res.Excluded) == 0 || res.Applied > 0 {
 		o.head = res.Block
 	}
 	return nil
+}
+
+// reviewPick refuses a cherry-pick for the conflicts that no precondition shows.
+func (o orderStep) reviewPick(ctx context.Context, res *merge.Result) error {
+	l := edit.WithWriter(o.ledger, o.change.Writer)
+	if err := merge.ReviewPick(ctx, l, o.head, res); err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	if !res.HasCalls {
+		return nil
+	}
+	return plumbing.NewRenumberChecker(l).CheckPick(ctx, res.Block)
 }
 
 // withoutResults returns items, the transactions selected for a cherry-pick, without the excluded

@@ -37,7 +37,9 @@ type reverter struct {
 	overlay *branch.Overlay
 	records *derived.Records
 	pending *branch.PendingBatch
-	log     revertLog // nil if the edition does not mark reverts
+	log     revertLog   // nil if the edition does not mark reverts
+	oldest  object.Hash // the first block with a reverted transaction
+	kept    keptTables
 
 	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
 	signedOn    branch.Block                  // caches the block that the last batch was signed on
@@ -66,6 +68,10 @@ func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items
 	}
 	u := &reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: branch.NewPendingBatch(head)}
 	u.overwritten = sync.OnceValues(func() (map[cell]bool, error) { return findOverwritten(ctx, l, since, applied) })
+	u.oldest = head.ID
+	if len(since) > 0 {
+		u.oldest = since[len(since)-1]
+	}
 	u.records = derived.NewRecords(ctx, l.State(head))
 	u.log, err = readLogFor(ctx, l, head, applied)
 	return u, applied, err
@@ -110,6 +116,9 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 // revert adds the inverse of t to the pending batch. looksUndone reports that the inverse is empty; the error
 // then says whether that may be a coincidence.
 func (u *reverter) revert(t *branch.TxTrace) (looksUndone bool, err error) {
+	if err := u.kept.check(t); err != nil {
+		return false, err
+	}
 	inv := inverse{isOfContract: t.IsOfContract}
 	if mark, adds := markOfInverse(t); adds && u.log != nil {
 		if u.log.isDone(mark) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/merge/cellwise"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -37,17 +38,27 @@ type SkippedTx struct {
 // that were appended, and restores fields and rows. If such a field or row has changed since, Revert fails
 // with ErrConflict and changes nothing.
 func (v Service) Revert(ctx context.Context, name, message string) (edit.CommitResult, error) {
-	out, err := revert(ctx, v.repo, name, message, false)
+	out, err := revert(ctx, v.repo, name, message, nil)
 	return out.Committed, err
 }
 
 // RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
-// since, or if its inverse would break a rule.
+// since, or if its inverse would break a rule. It skips a whole table if there is a conflict about its
+// schema.
 func (v Service) RevertUnchanged(ctx context.Context, name, message string) (RevertResult, error) {
-	return revert(ctx, v.repo, name, message, true)
+	kept := keptTables{}
+	for {
+		out, err := revert(ctx, v.repo, name, message, kept)
+		var conflict *cellwise.MoveError
+		if !errors.As(err, &conflict) || kept[conflict.Table] != nil {
+			return out, err
+		}
+		kept[conflict.Table] = conflict
+	}
 }
 
-func revert(ctx context.Context, r *plumbing.Repository, name, message string, skipChanged bool) (out RevertResult, err error) {
+// revert skips transactions only if kept is not nil.
+func revert(ctx context.Context, r *plumbing.Repository, name, message string, kept keptTables) (out RevertResult, err error) {
 	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
 		b, head, err := c.OnCurrentBranch(ctx)
 		if err != nil {
@@ -72,7 +83,8 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		if err != nil {
 			return err
 		}
-		out.Kept, err = u.revertAll(applied, w, skipChanged)
+		u.kept = kept
+		out.Kept, err = u.revertAll(applied, w, kept != nil)
 		if err != nil {
 			return err
 		}
@@ -80,6 +92,9 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		current := edit.Current{Branch: b, Head: head, Pending: u.pending}
 		block, batch, err := edit.CommitPending(ctx, c, current, edit.CommitRequest{Message: message})
 		if err != nil {
+			return err
+		}
+		if err := u.reviewSchemas(edit.WithWriter(l, w), head, block, name); err != nil {
 			return err
 		}
 		out.Committed = edit.CommittedAs(b.Name, block, batch)

@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,6 +120,9 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 			return nil, err
 		}
 		err = setPending(ctx, c, on, p, on.Head)
+		if err == nil {
+			return nil, checkPopped(ctx, c, on, stashed)
+		}
 		var excluded *branch.ExcludedError
 		if !errors.As(err, &excluded) {
 			return nil, err
@@ -153,10 +157,33 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		if p, err = concatPending(c.Writer, before, apply); err != nil {
 			return nil, err
 		}
-		return left, setPending(ctx, c, on, p, on.Head)
+		if err := setPending(ctx, c, on, p, on.Head); err != nil {
+			return nil, err
+		}
+		return left, checkPopped(ctx, c, on, apply)
 	})
 	out.InTheWay = blockingRows
 	return out, err
+}
+
+// checkPopped checks the transactions from a stash, which setPending has just added to c, like pending ones
+// whose branch has moved.
+func checkPopped(ctx context.Context, c *plumbing.Change, on edit.Current, popped *branch.PendingBatch) (err error) {
+	if len(c.Pools) == 0 || c.Pools[0].Pending == nil {
+		return nil
+	}
+	l := edit.WithWriter(c.Ledger, c.Writer)
+	m := branch.PendingMove{Moved: popped, Head: on.Head}
+	if m.All, err = concatPending(c.Writer, on.Pending, popped); err != nil {
+		return err
+	}
+	if m.Before, err = l.PendingState(ctx, cmp.Or(on.Pending, branch.NewPendingBatch(on.Head)), on.Head); err != nil {
+		return err
+	}
+	if m.After, err = l.PendingState(ctx, c.Pools[0].Pending, on.Head); err != nil {
+		return err
+	}
+	return l.CheckMove(ctx, c.Writer, m)
 }
 
 // DropStash deletes stash n, or the newest stash if n is 0.

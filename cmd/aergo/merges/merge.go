@@ -40,6 +40,8 @@ type MergedJSON struct {
 	Open        uint64            `json:"open,omitempty"` // exclusions that remain unresolved afterwards
 	// Doubled lists incoming rows that the target already has under a differently spelled key.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
+	// ChangedAnswers lists the first few calls that answer otherwise in the merge.
+	ChangedAnswers []string `json:"changed_answers,omitempty"`
 	CellReportJSON
 
 	Incoming []IncomingJSON `json:"incoming,omitempty"`
@@ -70,6 +72,9 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 	}
 	for _, d := range m.Doubled {
 		out.Doubled = append(out.Doubled, shape.RowKey{Table: d.Table, Key: shape.Key(d.Key)})
+	}
+	for _, tx := range m.ChangedAnswers {
+		out.ChangedAnswers = append(out.ChangedAnswers, shape.TxID(tx))
 	}
 	out.Source = shape.Optional(m.Source)
 	return out
@@ -222,6 +227,7 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 // conflicts that remain.
 func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.noteDoubled(m)
+	a.noteAnswers(m)
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
 	a.printOpenCells(m, about)
@@ -238,6 +244,12 @@ func (a Commands) noteDoubled(m repo.MergeResult) {
 	for _, d := range m.Doubled {
 		a.UI.Note("%s exists twice, with keys that are spelled differently; to combine them, run aergo schema %s --merge-keys",
 			cli.RowName(d.Table, d.Key), d.Table)
+	}
+}
+
+func (a Commands) noteAnswers(m repo.MergeResult) {
+	for _, tx := range m.ChangedAnswers {
+		a.UI.Note("call %s has another answer or other events in the merge; aergo why %s shows the call", tx, tx)
 	}
 }
 

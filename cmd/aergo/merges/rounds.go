@@ -265,6 +265,7 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if !pushed.Created && !hasLostChanges && len(revokedIn(pushed.Merged)) == 0 &&
 		(pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
+		s.noteAnswers(pushed.Merged)
 		return nil
 	}
 	return s.printPushed(pushed, formatTarget(s.args), false)

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/must"
+	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -14,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// checkMove calls CheckPendingDrops for a branch with a pending transaction whose head moves over the
+// checkMove calls ReviewPending for a branch with a pending transaction whose head moves over the
 // transaction arrived. It returns the exclusion, or the zero value if the move is allowed.
 func checkMove(t *testing.T, arrived, pending []table.Spec) object.Exclusion {
 	t.Helper()
@@ -32,7 +33,7 @@ func checkMove(t *testing.T, arrived, pending []table.Spec) object.Exclusion {
 	to := commit(arrived)
 	result := commit(pending)
 
-	err := CheckPendingDrops(t.Context(), b.State(from), b.State(to), b.State(result))
+	err := ReviewPending(t.Context(), b.Runtime, cellwise.Move{From: b.State(from), To: b.State(to), Result: b.State(result)})
 	var excluded *branch.ExcludedError
 	if errors.As(err, &excluded) {
 		return excluded.Exclusions[0]

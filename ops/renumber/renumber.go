@@ -1,0 +1,205 @@
+// Package renumber finds transactions that would reach another row than their author meant, because a
+// contract call that runs again gives its new row another key:
+//
+//	ours:   t1: call bill(Ash)       creates invoices/1
+//	theirs: t2: call bill(Birch)     creates invoices/1, and invoices/2 when it runs again
+//	        t3: call settle(1, 900)  would book Birch's payment on Ash's invoice
+//
+// A row is identified by the call that created it. So the check follows each row that t3 used back to its
+// creator t2, which an earlier merge may have brought, and compares both runs of both transactions.
+//
+// It decides only whether a command makes a block. Validation never runs it.
+package renumber
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/keytext"
+)
+
+// ErrOtherRow is wrapped by every [Error].
+var ErrOtherRow = problem.New("renumber.other-row", "a change would reach another row than its author meant")
+
+// Error describes the first transaction that would reach another row.
+type Error struct {
+	Tx     branch.TxID
+	Before object.Hash // the source's last block without Tx
+	Fork   object.Hash // the last block that is on both chains
+
+	was, now string // the row's state keys; now is empty if its call has not created it here
+}
+
+const afterCommit = ", made after commit "
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("%v: %s.%d%s%s, %s", ErrOtherRow, e.Tx.Batch.Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
+}
+
+func (e *Error) Unwrap() error { return ErrOtherRow }
+
+func (e *Error) describeKeys() string {
+	if e.now == "" {
+		return "uses " + formatRow(e.was) + ", but the call that created that row does not create it here"
+	}
+	return "uses " + formatRow(e.was) + ", but that row becomes " + formatRow(e.now)
+}
+
+func formatRow(row string) string {
+	_, name, tuple, _ := rowkey.Split([]byte(row)) // the runtime has made the key
+	components, _ := rowkey.Decode(tuple)
+	return name + "/" + keytext.Format(components)
+}
+
+// ParseBefore returns the short form of Error.Before, if err is an Error. It reads the message, which is all
+// that a remote sends.
+func ParseBefore(err error) (commit string, ok bool) {
+	if !errors.Is(err, ErrOtherRow) {
+		return "", false
+	}
+	_, rest, ok := strings.Cut(err.Error(), afterCommit)
+	commit, _, _ = strings.Cut(rest, ",")
+	return commit, ok && strings.Trim(commit, "0123456789abcdef") == ""
+}
+
+// Checker runs the check on the blocks of a ledger.
+type Checker struct {
+	Ledger *branch.Ledger
+	// IsLacking recognizes the errors for history that a partial clone lacks, which is then not compared.
+	IsLacking func(error) bool
+}
+
+// CheckMerge returns an *Error if the block made, which merges source into target, applies a transaction to
+// another row than source did. It executes nothing unless a table that calls write has new rows.
+func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Block) error {
+	j, err := c.newJob(ctx, source, made)
+	if err != nil {
+		return err
+	}
+	creates, err := j.hasNewRow(target, made, anyRow)
+	if err == nil && !creates {
+		creates, err = j.hasNewRow(j.fork, source, anyRow)
+	}
+	if err != nil || !creates {
+		return err
+	}
+	if err := j.readIncoming(made); err != nil {
+		return err
+	}
+	return j.check()
+}
+
+// CheckPick is like CheckMerge for a cherry-pick, where the source of a batch is the block that it was signed
+// on.
+func (c Checker) CheckPick(ctx context.Context, made branch.Block) error {
+	body, err := c.Ledger.Body(ctx, made)
+	if err != nil {
+		return err
+	}
+	isChecked := map[object.Hash]bool{} // in a range of commits, the last one covers the others
+	for _, e := range slices.Backward(body.Entries) {
+		if isChecked[e.Batch] {
+			continue
+		}
+		batch, err := c.Ledger.Batch(ctx, e.Batch)
+		if err != nil {
+			return err
+		}
+		j, err := c.newBatchJob(ctx, batch, made)
+		if err != nil {
+			return c.ignoreLacking(err)
+		}
+		j.seen = isChecked
+		if err := j.readIncoming(made); err != nil {
+			return err
+		}
+		if err := j.check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckPending implements branch.Ledger.CheckCalls.
+func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error {
+	head, err := c.Ledger.Block(ctx, now.Mark.Block)
+	if err != nil {
+		return err
+	}
+	j, err := c.newBatchJob(ctx, was, head)
+	if err != nil {
+		return c.ignoreLacking(err)
+	}
+	j.incoming[was.ID] = []object.Run{{Count: was.Count}}
+	j.ours = append(j.ours, stretch{batch: now, skipped: now.Count - was.Count})
+
+	err = j.check()
+	if found := new(Error); errors.As(err, &found) {
+		why := object.Exclusion{Index: found.Tx.Index, Reason: object.ReasonContract, Found: []byte("it " + found.describeKeys())}
+		return &branch.ExcludedError{Exclusions: []object.Exclusion{why}}
+	}
+	return err
+}
+
+// KeepsKeys reports whether the rows that the calls of head have created have the same keys in next, which
+// contains head.
+func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, error) {
+	if next.Parent == head.ID {
+		return true, nil
+	}
+	j, err := c.newJob(ctx, head, next)
+	if err != nil {
+		return false, err
+	}
+	if creates, err := j.hasNewRow(j.fork, head, anyRow); err != nil || !creates {
+		return err == nil, err
+	}
+
+	var uses []use
+	for i := range j.theirs {
+		footprints, err := j.trace(&j.theirs[i])
+		if c.ignoreLacking(err) != nil {
+			return false, err
+		}
+		for _, f := range footprints {
+			if f.isCall && len(f.created) > 0 {
+				uses = append(uses, use{creator: f, user: f})
+			}
+		}
+	}
+	here, err := j.traceOurs(uses)
+	differs := func(u use) bool { return !slices.Equal(u.creator.created, here[u.creator.tx].created) }
+	return !slices.ContainsFunc(uses, differs), c.ignoreLacking(err)
+}
+
+func anyRow(string) bool { return true }
+
+// hasNewRow reports whether to has a wanted row that from lacks, in a table that calls write.
+func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (bool, error) {
+	errFound := errors.New("found")
+	for _, name := range j.tables {
+		prefix := rowkey.TablePrefix(name)
+		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		err := state.DiffWithin(j.ctx, j.Ledger.State(from), j.Ledger.State(to), rows, func(k, before, _ []byte) error {
+			if before == nil && isWanted(string(k)) {
+				return errFound
+			}
+			return nil
+		})
+		if errors.Is(err, errFound) {
+			return true, nil
+		}
+		if j.ignoreLacking(err) != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
