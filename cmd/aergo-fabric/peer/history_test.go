@@ -157,16 +157,12 @@ func TestPushAndPull(t *testing.T) {
 	wantEvents(t, atOrigin, "clone 1", "end 1")
 	wantEvents(t, atClone, "origin 1", "end 1") // the first is in a block below the stream's start
 
-	// After a conflict each side keeps its own transaction, until one side drops it and pulls again.
-	before := repotest.Head(t, clone.Repo).String()
+	// In a conflict the origin decides: the clone loses the transaction that was refused there, and keeps the other.
 	origin.commit("get a", "put a origin")
 	c.commit("get a", "put a clone")
 	c.commit("put b 2")
 	exchange()
 	origin.want("range _ _", "a=origin b=2")
-	c.want("range _ _", "a=clone b=2")
-	must.Do(t, errorOf(clone.Reset(t.Context(), repo.ResetRequest{To: before, Hard: true, Force: true})))
-	must.Do(t, errorOf(clone.Pull(t.Context(), repo.PullRequest{})))
 	c.want("range _ _", "a=origin b=2")
 	repotest.Sound(t, clone.Repo)
 }
