@@ -1,4 +1,4 @@
-// Package admin encodes the records that give a branch its merge logic. It neither compiles nor runs the
+// Package founding encodes the records that give a branch its merge logic. It neither compiles nor runs the
 // logic.
 //
 // The merge logic is fixed by the branch's first block, the founding block, which has no transactions. Its

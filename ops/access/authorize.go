@@ -102,7 +102,7 @@ func (r request) allowIf(isAllowed bool, needed directory.Permission) error {
 	if isAllowed {
 		return nil
 	}
-	refusal := error(ErrNotPermitted)
+	refusal := ErrNotPermitted
 	if r.branch != directory.AnyBranch {
 		refusal = fmt.Errorf("branch %s: %w", r.branch, refusal)
 	}

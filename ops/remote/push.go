@@ -148,15 +148,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), unknownVersionText) {
-		err = hint.With(err, hintTooNew)
-	}
-	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && editions.Of(r.Config().Edition).NeedsUpgrade {
-		err = hint.With(err, hintNotUpgraded)
-	}
-	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText) {
-		err = hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
-	}
+	err = adviseOnEditions(err, editions.Of(r.Config().Edition).NeedsUpgrade)
 	if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.RepeatedCallText) {
 		err = hint.With(err, fmt.Sprintf("to leave it out and keep your later changes, run aergo fetch, aergo reset %s/%s and aergo sync",
 			cmp.Or(name, DefaultName), req.Branch))
@@ -342,4 +334,17 @@ func followRemote(
 	moved.Head = to
 	err = edit.MoveBranch(ctx, c, rc.Ledger, rc.to, b, moved)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
+}
+
+// adviseOnEditions adds a hint to a push's error if the cause is the edition or version of either side.
+func adviseOnEditions(err error, needsUpgrade bool) error {
+	switch {
+	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText):
+		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
+	case errors.Is(err, branch.ErrUpgrade), needsUpgrade && branch.FaultOf(err) == branch.FaultLater:
+		return hint.With(err, hintNotUpgraded)
+	case errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), unknownVersionText):
+		return hint.With(err, hintTooNew)
+	}
+	return err
 }

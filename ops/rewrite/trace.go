@@ -86,7 +86,7 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 	}
 
 	added, overwritten := map[string][]string{}, map[cell]bool{} // added has the fields of each row
-	record := func(t branch.TxTrace) error {
+	record := func(t branch.TxTrace) {
 		for _, e := range t.Effects {
 			row := string(e.Key)
 			if isSelected[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] {
@@ -104,7 +104,6 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 				}
 			}
 		}
-		return nil
 	}
 
 	for _, id := range slices.Backward(since) {
@@ -112,7 +111,11 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 		if err != nil {
 			return nil, err
 		}
-		if err := l.Trace(ctx, b, record); err != nil {
+		err = l.Trace(ctx, b, func(t branch.TxTrace) error {
+			record(t)
+			return nil
+		})
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -69,7 +69,7 @@ func TestZeroActorChangesNothing(t *testing.T) {
 
 			before := folders()
 			results := nobody.MethodByName(method.Name).Call(args)
-			if err, _ := results[len(results)-1].Interface().(error); !errors.Is(err, repo.ErrNotPermitted) {
+			if err, _ := reflect.TypeAssert[error](results[len(results)-1]); !errors.Is(err, repo.ErrNotPermitted) {
 				t.Errorf("the error is %v", err)
 			}
 			if folders() != before {

@@ -20,7 +20,7 @@ func TestEachLimitHasItsOwnError(t *testing.T) {
 		"stores 2 bytes":         {MaxStored: 1},
 		"sends 3 bytes":          {MaxSent: 2},
 	} {
-		it := governance.BillItem{Payer: "ada", Usage: governance.Usage{4, 2, 3}, Offer: offer}
+		it := governance.BillItem{Payer: "ada", Usage: governance.Usage{Steps: 4, Stored: 2, Sent: 3}, Offer: offer}
 		err := it.SetPrice(10)
 		if want == "" && err != nil || want != "" && (!errors.Is(err, governance.ErrFeeLimit) || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%+v: got %v, want %q", offer, err, want)
