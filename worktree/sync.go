@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/repo"
@@ -171,7 +172,9 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	}
 
 	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
-	if errors.Is(err, renumber.ErrOtherRow) { // the remote's calls keep their keys, so ours must run there
+	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
+	// erasure to its newer commits.
+	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
 		switch err := s.push(ctx, &pulled, true); {
 		case errors.Is(err, repo.ErrNotPermitted), errors.Is(err, plumbing.ErrProtected): // the pull's hint covers that
 		case err != nil:

@@ -66,7 +66,10 @@ func recomputeErasure(
 		return Findings{}, fmt.Errorf("%w: it covers %d rows", ErrOther, len(rows))
 	}
 	rows[0].Heads = heads
-	return RewriteRow(ctx, r, l, w, r.Erasures(), rows[0])
+	rows[0].isDeclared = false // erasures never cross in a network
+	d := newRedaction(l, w, r.Erasures(), rows[0])
+	err := d.rewriteHistory(ctx, r)
+	return d.out, err
 }
 
 // rowTargets returns a Target for each row that an erasure covers.
@@ -85,7 +88,7 @@ func rowsWith(erased []erasure.Value, reason string) []Target {
 		if values[at] == nil {
 			values[at] = map[cell]bool{}
 			all = append(all, Target{
-				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{},
+				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{}, isDeclared: true,
 				Is: func(field string, enc []byte) bool { return values[at][cell{field, object.Sum(enc)}] },
 			})
 		}

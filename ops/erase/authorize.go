@@ -15,7 +15,19 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
+
+// HintAdministrator says how to push commits that need an erasure which the remote refuses.
+const HintAdministrator = "run aergo pull with aergo 0.5 or later, and push again; if that fails too, run aergo reset REV, " +
+	"where REV is the commit before the erased ones, and commit again"
+
+// MaySign reports whether the signer of e now administers the repository of d, or one that it was cloned
+// from.
+func MaySign(d *directory.Directory, e erasure.SignedRecord, nowMillis uint64) bool {
+	e.Tag = &object.Tag{Tagger: e.Tagger, TimeMillis: nowMillis}
+	return canAdminister(e, d, d)
+}
 
 // Authorize fails with ErrNotYours if the signer of a new erasure may not erase from one of its blocks, or if
 // the erasure replaces an object of a block that it does not list. It considers only local blocks and
@@ -29,13 +41,16 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 	if err != nil {
 		return err
 	}
+	if !canAdminister(e, l.Directory, l.Directory, signers) {
+		return fmt.Errorf("%w: key %x is not an administrator's", ErrNotYours, e.Tagger.Key[:4])
+	}
 	return authorize(ctx, r, l, e, received, func(cited *directory.Directory) bool {
 		return canAdminister(e, cited, l.Directory, signers)
 	})
 }
 
 // AuthorizeStored is like Authorize, but for an erasure that is already in effect, in this repository or in
-// the one being cloned. Such an erasure stays valid after its signer stops being an administrator: the values
+// its origin. Such an erasure stays valid after its signer stops being an administrator: the values
 // are gone, so the history could otherwise never be cloned or verified again.
 func AuthorizeStored(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
 	signers, err := signersDirectory(ctx, l, e)
@@ -43,7 +58,7 @@ func AuthorizeStored(ctx context.Context, r *plumbing.Repository, l *branch.Ledg
 		return err
 	}
 	return authorize(ctx, r, l, e, received, func(cited *directory.Directory) bool {
-		return canAdminister(e, cited, signers) || canAdminister(e, cited, l.Directory)
+		return wasAdministrator(e, signers, cited) || canAdminister(e, cited, signers) || canAdminister(e, cited, l.Directory)
 	})
 }
 
@@ -73,6 +88,9 @@ func authorize(
 		b, err := l.Block(ctx, id)
 		if err != nil {
 			return err
+		}
+		if b.Branch.IsZero() {
+			return madeUpError(id) // nothing is erased from a Directory
 		}
 		may, ok := known[b.Directory]
 		if !ok {
@@ -135,7 +153,7 @@ func localObjects(ctx context.Context, r *plumbing.Repository, l *branch.Ledger,
 	out := map[object.Hash]bool{}
 	for _, id := range ids {
 		b, err := l.Block(ctx, id)
-		if err == nil && !b.Branch.IsZero() {
+		if err == nil {
 			err = ignoreLacking(addObjects(ctx, l.Chain, b, out))
 		}
 		if err != nil {
@@ -210,14 +228,31 @@ func Sign(
 			Message: reason, TimeMillis: now, Extensions: part.Extensions(),
 		}
 		t.Name = erasure.Prefix + object.Sum(t.Encode()).Short()
-		data := t.Encode()
-		id := object.Sum(data)
-		sig := signer.Private.Sign(key.DomainTag, l.Directory.Lineage, id)
-		if err := w.PutSealed(object.KindTag, id, data, sig[:]); err != nil {
+		id, err := putTag(w, &t, signer)
+		if err != nil {
 			return nil, err
 		}
 		c.SetTag(ref.Tag{}, ref.Tag{Name: ref.Name(t.Name), Object: id, Block: t.Block})
 		out = append(out, erasure.SignedRecord{ID: id, Tag: &t, Record: &part})
 	}
 	return out, nil
+}
+
+// wasAdministrator reports whether signers, the Directory that e cites, shows e's signer as an administrator
+// of the repository of d, or of one that it was cloned from.
+func wasAdministrator(e erasure.SignedRecord, signers, d *directory.Directory) bool {
+	for at := signers; at != nil; at = at.Source() {
+		if d.Answers(at.Genesis) != nil && canAdminister(e, at, signers) {
+			return true
+		}
+	}
+	return false
+}
+
+// putTag signs and stores a tag, and returns its hash.
+func putTag(w store.Writer, t *object.Tag, signer branch.Signer) (object.Hash, error) {
+	data := t.Encode()
+	id := object.Sum(data)
+	sig := signer.Private.Sign(key.DomainTag, t.Lineage, id)
+	return id, w.PutSealed(object.KindTag, id, data, sig[:])
 }

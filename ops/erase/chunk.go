@@ -93,6 +93,9 @@ func (d *redaction) redactOperation(op *table.Op) bool {
 	for i := range op.Fields {
 		arg := &op.Fields[i]
 		set(&arg.Seen, d.replacementHash(arg.Seen))
+		if op.Code == table.Incr && d.keepsAmounts {
+			continue
+		}
 		fresh := d.redactValue(arg.Name, arg.Value)
 		if op.Code == table.Incr && !value.IsNumber(fresh) {
 			fresh = value.AppendUint(nil, 0)

@@ -55,10 +55,12 @@ type Request struct {
 
 // Result describes a completed erasure.
 type Result struct {
-	Tags   []ref.Name // tags that record the erasure and travel with the history
+	Tags   []ref.Name // tags that record the erasure and travel with the history; none if only unpushed commits were made again
 	Values uint64
 	Blocks uint64 // blocks that can no longer be executed
 	Here   bool   // erased only locally: the repository's network still has the values
+	// Calls are the contract calls, as BATCH.INDEX, whose arguments still hold an erased value.
+	Calls []string `json:",omitempty"`
 }
 
 const maxReasonBytes = 200
@@ -83,9 +85,18 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	case r.Boundary() != nil && !r.IsPruned():
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
+	isResumed := r.Capabilities().Persists && IsInterrupted(r)
+	if isResumed {
+		if err := Finish(ctx, r); err != nil {
+			return out, err
+		}
+	}
 	out, found, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
 		return resolveTarget(ctx, r, req)
 	})
+	if errors.Is(err, errNoValues) && isResumed {
+		return out, nil
+	}
 	if errors.Is(err, errNoValues) {
 		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
 			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
@@ -106,10 +117,11 @@ type targetResolver func(context.Context, *plumbing.Repository) (Target, error)
 func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, found Findings, err error) {
 	if !r.Capabilities().Persists {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
-			found, err = findAndRewrite(ctx, c, resolve)
+			d, err := out.findAndRewrite(ctx, c, resolve)
 			if err != nil {
 				return err
 			}
+			found = d.out
 			return out.sign(ctx, c, reason, found.Record)
 		})
 		return out, found, err
@@ -128,7 +140,16 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err := emptyPools(c); err != nil {
 			return err
 		}
-		found, err = findAndRewrite(ctx, c, resolve)
+		d, err := out.findAndRewrite(ctx, c, resolve)
+		if err != nil {
+			return err
+		}
+		found = d.out
+		err = recommitUnpushed(ctx, c, d)
+		if errors.Is(err, errNeedsTag) {
+			out.Here = hasNetwork(c.Ledger.Directory)
+			err = out.sign(ctx, c, reason, found.Record)
+		}
 		if err != nil {
 			return err
 		}
@@ -137,11 +158,7 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err := eraseTypedValues(ctx, r, found); err != nil {
 			return err
 		}
-		if err := markErasing(r); err != nil {
-			return err
-		}
-		out.Here = hasNetwork(c.Ledger.Directory)
-		return out.sign(ctx, c, reason, found.Record)
+		return markErasing(r)
 	})
 	switch {
 	case err == nil:
@@ -191,24 +208,33 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 	return func() { unlockMempool(); unlockRepo() }, nil
 }
 
-// findAndRewrite finds the values to erase, and rewrites the objects that hold them.
-func findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResolver) (Findings, error) {
+// findAndRewrite finds the values to erase, rewrites the objects that hold them, and sets e's counts and
+// calls.
+func (e *Result) findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResolver) (*redaction, error) {
 	want, err := resolve(ctx, c.Repo)
 	if err != nil {
-		return Findings{}, err
+		return nil, err
 	}
 	l, w, err := c.Begin(ctx)
 	if err != nil {
-		return Findings{}, err
+		return nil, err
 	}
-	found, err := RewriteRow(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
-	if err == nil && len(found.Record.Values) == 0 {
-		err = errNoValues
+	d := newRedaction(l, w, c.Repo.Erasures(), want)
+	if err := d.rewriteHistory(ctx, c.Repo); err != nil {
+		return nil, err
 	}
-	if err == nil && c.Repo.IsPruned() {
-		err = checkAfterBoundary(ctx, c.Repo, l, found.Record)
+	found := d.out.Record
+	if len(found.Values) == 0 {
+		return nil, errNoValues
 	}
-	return found, err
+	if c.Repo.IsPruned() {
+		if err := checkAfterBoundary(ctx, c.Repo, l, found); err != nil {
+			return nil, err
+		}
+	}
+	e.Values, e.Blocks = uint64(len(found.Values)), uint64(len(found.Blocks))
+	e.Calls, err = d.findCalls(ctx)
+	return d, err
 }
 
 // checkAfterBoundary fails if a value to be erased occurs in the part of the history that this repository has
@@ -249,18 +275,35 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return nil
 }
 
-// sign signs the erasure record in the argument found, and sets e's counts and tag names.
+// sign signs the erasure record in the argument found, and sets e's tag names.
 func (e *Result) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
 	signer, err := c.Repo.Signer(ctx, c.Repo.Opts.Identity)
 	if err != nil {
 		return err
 	}
-	e.Values, e.Blocks = uint64(len(found.Values)), uint64(len(found.Blocks))
 	signed, err := Sign(ctx, c, c.Repo.Erasures(), signer, reason, found)
 	for _, part := range signed {
 		e.Tags = append(e.Tags, ref.Name(part.Name))
 	}
-	return err
+	canBeSent := c.Repo.Config().Remotes["origin"] != "" && !hasNetwork(c.Ledger.Directory)
+	if err != nil || !canBeSent || !IsConfirmed(ctx, c.Repo, c.Ledger, signed[0]) {
+		return err
+	}
+	return durable.Touch(c.Repo.FS, query.UnsentErasureFile)
+}
+
+// NoteSent records that the origin has the local erasures, unless one of an administrator is among the tags
+// that it lacks.
+func NoteSent(ctx context.Context, r *plumbing.Repository, lacks func(ref.Name) bool) {
+	if _, err := r.FS.Stat(query.UnsentErasureFile); err != nil {
+		return
+	}
+	all, err := plumbing.ReadErasures(ctx, r)
+	l, ledgerErr := r.Ledger(ctx)
+	isUnsent := func(e erasure.SignedRecord) bool { return lacks(ref.Name(e.Name)) && IsConfirmed(ctx, r, l, e) }
+	if err == nil && ledgerErr == nil && !slices.ContainsFunc(all, isUnsent) {
+		_ = r.FS.Remove(query.UnsentErasureFile) // the next exchange tries again
+	}
 }
 
 // erasingFile exists from just before an erasure is recorded until all replaced objects have been removed.

@@ -5,62 +5,47 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/plumbing"
-	"aergo/repo/object"
 )
 
 // An erasure that arrives from another repository affects the pending transactions in three ways. They may
 // contain an erased value. Their preconditions may refer to one, and would then fail on the erased state. And
 // their stored result is a state that contains the value, even if they only change other rows.
 
-// rewritePools adds to c a rewrite of each branch's uncommitted transactions that discards the stored result
-// of executing them. It returns the new contents, for redactPending to erase values from.
-func rewritePools(c *plumbing.Change) ([]*branch.PendingBatch, error) {
+// rewritePools removes the erased values from the uncommitted transactions of all branches and stashes, and
+// discards the stored results of executing them.
+func (x *recommit) rewritePools(ctx context.Context) error {
+	c := x.change
 	names, err := c.Repo.PendingBranches()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var pools []*branch.PendingBatch
 	for _, name := range names {
 		contents, err := c.Repo.PendingJournal(name).Load()
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if plumbing.PendingIn(contents) == nil {
-			continue
+		pool := plumbing.PoolEdit{Branch: name, From: contents}
+		if plumbing.PendingIn(contents) != nil {
+			pool.Pending, pool.IsRewrite = plumbing.ClonePending(contents.Pending), true
+			if err := x.rewritePending(ctx, pool.Pending); err != nil {
+				return err
+			}
 		}
-		pending := plumbing.ClonePending(contents.Pending)
-		pending.Done = branch.PendingResult{}
-		pools = append(pools, pending)
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: contents, Pending: pending, IsRewrite: true})
+		c.Pools = append(c.Pools, pool)
 	}
-	return pools, nil
+	return nil
 }
 
-// redactPending removes the values from pending transactions. It must be called after rewriteHistory, which
-// collects the hashes by which preconditions refer to the values.
-func (d *redaction) redactPending(ctx context.Context, p *branch.PendingBatch) error {
-	for i, chunk := range p.Closed {
-		data, err := d.loadRedactedChunk(ctx, d.writer, chunk.Hash)
-		if err != nil {
-			return err
-		}
-		if data == nil {
-			continue
-		}
-		p.Closed[i].Hash = object.Sum(data)
-		if err := d.writer.Put(object.KindChunk, p.Closed[i].Hash, data); err != nil {
-			return err
-		}
+func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) error {
+	p.Done = branch.PendingResult{}
+	if base, ok := x.replaced[p.Base]; ok {
+		p.Base = base.ID
 	}
-	if p.Open.Count() == 0 {
-		return nil
-	}
-
-	data, err := d.redactChunk(p.Open.Encode())
-	if err != nil || data == nil {
+	if err := x.rewriteChunks(ctx, p.Closed); err != nil || p.Open.Count() == 0 {
 		return err
 	}
-	chunk, err := object.DecodeChunk(data)
+
+	chunk, err := x.rewriteChunk(p.Open.Encode())
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package erase
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -27,15 +26,12 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return err
 	}
-	lacking := slices.DeleteFunc(known, func(e erasure.SignedRecord) bool {
-		return slices.ContainsFunc(tags, func(t ref.Tag) bool { return t.Object == e.ID })
-	})
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return err
 	}
 
-	for _, e := range erasure.Join(lacking) {
+	for _, e := range erasure.Join(notAmong(known, tags)) {
 		for _, want := range rowTargets(e) {
 			d := newRedaction(l, scratch, r.Erasures(), want)
 			for _, id := range blocks {

@@ -40,11 +40,10 @@ type Target struct {
 	// Nulls is the set of fields whose type cannot hold the placeholder text of an erasure. Their erased
 	// values become null instead.
 	Nulls map[string]bool
-	// Done holds the erasures that are arriving from another repository. They have already made copies of
-	// some objects. Such a copy is rewritten again only if it still has one of the values to erase.
-	Done *erasure.Set
 	// Heads are additional blocks whose history is searched, besides that of the refs.
 	Heads []object.Hash
+
+	isDeclared bool // Is goes by the list of a tag, which may have the text of another erasure
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.
@@ -64,23 +63,18 @@ type redaction struct {
 	out       Findings
 	states    map[object.Hash]object.Hash // replacement of each visited root; zero if unchanged
 	chunks    map[object.Hash]object.Hash
-	replaced  map[object.Hash]bool // states, chunks and access lists that the record replaces
+	replaced  map[object.Hash]bool // access lists that the record replaces
 	values    map[erasure.Value]bool
 	newHashes map[string][]byte // maps precondition hashes of values and rows to their erased versions
 	useNulls  bool              // replace all values with null, to keep a chunk small enough
+	encodings [][]byte          // the values that were found
+
+	keepsAmounts bool // leave increments alone: in unpushed work, an amount equals an erased value by chance
+	blanksHashes bool // zero the hashes in all preconditions on the row
 }
 
-// RewriteRow searches every block that is reachable from a ref for the values, and rewrites the objects that
-// hold them. known holds the existing erasures, whose replacement values are left unchanged.
-func RewriteRow(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target,
-) (Findings, error) {
-	d := newRedaction(l, w, known, want)
-	err := d.rewriteHistory(ctx, r)
-	return d.out, err
-}
-
-// rewriteHistory does the work of RewriteRow.
+// rewriteHistory searches every block that is reachable from a ref for the values, and rewrites the objects
+// that hold them.
 func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) error {
 	heads, err := walk.Heads(ctx, r)
 	if err != nil {
@@ -117,7 +111,10 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Tar
 // rewriteState rewrites a block's state if the row to erase from, or one of that row's open conflicts, has
 // one of the values to erase.
 func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
-	root := b.Header.State
+	return d.rewriteRoot(ctx, b.Header.State)
+}
+
+func (d *redaction) rewriteRoot(ctx context.Context, root object.Hash) error {
 	if _, done := d.states[root]; done {
 		return nil
 	}
@@ -126,21 +123,14 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 		return err
 	}
 	edits, err := d.stateEdits(ctx, d.ledger.Objects, root)
-	at := d.Done.Resolve(root)
-	if err == nil && at != root {
-		if len(edits) > 0 {
-			d.states[root] = at
-		}
-		edits, err = d.stateEdits(ctx, d.writer, at)
-	}
 	if err != nil || len(edits) == 0 {
 		return err
 	}
-	next, err := state.New(d.writer, at).Update(ctx, d.writer, edits, 1)
+	next, err := state.New(d.writer, root).Update(ctx, d.writer, edits, 1)
 	if err != nil {
 		return err
 	}
-	d.states[root], d.replaced[root] = next.Root(), true
+	d.states[root] = next.Root()
 	d.out.Record.States = append(d.out.Record.States, erasure.Replacement{Object: root, By: next.Root()})
 	return nil
 }
@@ -227,6 +217,7 @@ func (d *redaction) redactValue(field string, enc []byte) []byte {
 	v := erasure.Value{Table: d.Table, Key: string(d.Tuple), Field: field, Hash: object.Sum(enc), Empty: d.Nulls[field]}
 	if !d.values[v] {
 		d.values[v] = true
+		d.encodings = append(d.encodings, bytes.Clone(enc))
 		d.out.Record.Values = append(d.out.Record.Values, v)
 		d.out.Words = append(d.out.Words, string(value.AppendPlain(nil, enc)))
 	}
@@ -241,7 +232,7 @@ func (d *redaction) redactValue(field string, enc []byte) []byte {
 // isErasureText reports whether a value is the placeholder text that an erasure leaves.
 func (d *redaction) isErasureText(enc []byte) bool {
 	text, ok := value.AsText(enc)
-	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
+	return ok && (string(text) == erasure.Text(d.Reason) || !d.isDeclared && d.erased.IsText(string(text)))
 }
 
 // recordHash maps the hash of a value or row before the erasure to its hash after the erasure. These are the
@@ -254,6 +245,9 @@ func (d *redaction) recordHash(before, after []byte) {
 // replacementHash takes seen, the hash by which a precondition identifies a value or row. If the erasure
 // changes that value or row, it returns the hash of the changed version. Otherwise it returns seen.
 func (d *redaction) replacementHash(seen []byte) []byte {
+	if d.blanksHashes && len(seen) > 0 {
+		return make([]byte, len(seen))
+	}
 	if fresh, ok := d.newHashes[string(seen)]; ok {
 		return fresh
 	}
@@ -267,7 +261,7 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 	if err != nil {
 		return ignoreLacking(err)
 	}
-	touched, replaced := !d.states[b.Header.State].IsZero(), d.replaced[b.Header.State]
+	touched := !d.states[b.Header.State].IsZero()
 	for _, id := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if id.IsZero() {
 			continue
@@ -288,19 +282,14 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 			if err != nil {
 				return err
 			}
-			touched, replaced = touched || !by.IsZero(), replaced || d.replaced[chunk.Hash]
+			touched = touched || !by.IsZero()
 		}
 	}
-	if touched {
-		if err := d.dropAccessLists(b.Header.Access); err != nil {
-			return err
-		}
-		replaced = replaced || d.replaced[b.Header.Access]
+	if !touched {
+		return nil
 	}
-	if replaced || touched && d.Done.Of(b.ID) == nil {
-		d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
-	}
-	return nil
+	d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
+	return d.dropAccessLists(b.Header.Access)
 }
 
 // dropAccessLists replaces a block's access lists, if it has any, with an empty record. The lists may reveal
@@ -311,7 +300,7 @@ func (d *redaction) dropAccessLists(h object.Hash) error {
 		return nil
 	}
 	by, data := erasure.NoLists()
-	if d.Done.Resolve(h) == h && d.erased.Resolve(h) == h {
+	if d.erased.Resolve(h) == h {
 		d.replaced[h] = true
 		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	}
@@ -333,12 +322,6 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 	}
 	d.chunks[h] = object.Hash{}
 	data, err := d.loadRedactedChunk(ctx, d.ledger.Objects, h)
-	if at := d.Done.Resolve(h); err == nil && at != h {
-		if data != nil {
-			d.chunks[h] = at
-		}
-		data, err = d.loadRedactedChunk(ctx, d.writer, at)
-	}
 	if err != nil || data == nil {
 		return d.chunks[h], err
 	}
@@ -346,7 +329,7 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 	if err := d.writer.Put(object.KindChunk, by, data); err != nil {
 		return object.Hash{}, err
 	}
-	d.chunks[h], d.replaced[h] = by, true
+	d.chunks[h] = by
 	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	return by, nil
 }
@@ -358,6 +341,11 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 	if err != nil {
 		return nil, ignoreLacking(err)
 	}
+	return d.redactToFit(data)
+}
+
+// redactToFit is like redactChunk, but leaves out the text of the erasure if the chunk has no room for it.
+func (d *redaction) redactToFit(data []byte) ([]byte, error) {
 	if !bytes.Contains(data, d.Tuple) {
 		return nil, nil
 	}

@@ -1,50 +1,77 @@
 package erase
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
 )
 
-// An erasure replaces an object wherever it occurs, and the replacement cannot be checked without the
-// original. A writer may erase from the blocks of their own clone, but nothing shows that the hashes in their
-// tag come from these blocks: a made-up tag could replace the receiver's current state, or its Directory. So
-// a daemon takes erasures only from administrators.
-//
-// There is one exception. A clone that fetches an erasure applies it to its unpushed blocks, and signs a tag
-// for them (see ApplyToLocalBlocks). Without that tag its work could never be pushed. Its replacements cannot
-// be checked either, which SECURITY.md lists as a known limit.
+// Up to aergo 0.4, writers signed erasures for the commits of their clones: of values of their own, or to
+// continue an administrator's erasure. The tags that an origin has stored stay in effect.
 
-// HintAdministrator says how to push commits that need an erasure which the remote refuses.
-const HintAdministrator = "ask an administrator to pull from your clone and push; or run aergo reset REV, " +
-	"where REV is the commit before the erased ones, and commit again"
-
-// FindIndependent returns the erasures in fresh that cannot be a clone's continuation of the erasures in
-// known, because they list a further value. If known is empty, it returns all of them.
-func FindIndependent(known, fresh []erasure.SignedRecord) []erasure.SignedRecord {
-	if len(known) == 0 {
-		return fresh
+// IsConfirmed reports whether the signer of e has administered the origin of l's repository, by the version
+// of its Directory that either e or l knows. A repository that is no clone is its own origin.
+func IsConfirmed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord) bool {
+	origin := l.Directory
+	if origin.Upstream != nil && !r.Capabilities().ManyUsers && r.Capabilities().DecidesAlone {
+		origin = origin.Upstream
 	}
-	erased := map[erasure.Value]bool{}
-	for _, e := range known {
-		for _, v := range e.Record.Values {
-			erased[identityOf(v)] = true
-		}
-	}
-	isNew := func(v erasure.Value) bool { return !erased[identityOf(v)] }
-
-	// A large erasure has several tags, and the values may all be in the first.
-	withNewValues := slices.DeleteFunc(slices.Clone(fresh), func(e erasure.SignedRecord) bool {
-		return !slices.ContainsFunc(e.Record.Values, isNew)
-	})
-	return slices.DeleteFunc(slices.Clone(fresh), func(e erasure.SignedRecord) bool {
-		return !slices.ContainsFunc(withNewValues, e.IsJoinedWith)
-	})
+	signers, _ := signersDirectory(ctx, l, e) // if it cannot be read, it confirms nothing
+	return wasAdministrator(e, signers, origin) || canAdminister(e, origin, l.Directory)
 }
 
-// identityOf returns v with Empty cleared. Two erasures then compare equal on a value even if one replaced it
-// with text and the other removed it.
-func identityOf(v erasure.Value) erasure.Value {
-	v.Empty = false
-	return v
+// confirmedValues returns the values that administrators have erased.
+func (a *Arrival) confirmedValues(ctx context.Context, l *branch.Ledger) (valueSet, error) {
+	known, err := plumbing.ReadErasures(ctx, a.repo)
+	values := valueSet{}
+	for _, e := range slices.Concat(known, a.Fresh) {
+		if IsConfirmed(ctx, a.repo, l, e) {
+			for _, v := range e.Record.Values {
+				values[v] = true
+			}
+		}
+	}
+	return values, err
+}
+
+type valueSet map[erasure.Value]bool
+
+func (s valueSet) covers(e erasure.SignedRecord) bool {
+	return !slices.ContainsFunc(e.Record.Values, func(v erasure.Value) bool { return !s[v] })
+}
+
+// checkWriters refuses a writer's erasure of a value that occurs in shared blocks which no erasure lists.
+func (a *Arrival) checkWriters(ctx context.Context, work *recommit) error {
+	confirmed, err := a.confirmedValues(ctx, work.ledger)
+	if err != nil {
+		return err
+	}
+	for _, s := range a.steps {
+		if confirmed.covers(s.SignedRecord) || IsConfirmed(ctx, a.repo, work.ledger, s.SignedRecord) {
+			continue
+		}
+		for _, id := range s.blocks {
+			if work.shared[id] && a.signed.Of(id) == nil {
+				return fmt.Errorf("tag %s: commit %s: %w", s.Name, id.Short(), ErrNotYours)
+			}
+		}
+	}
+	return nil
+}
+
+// AbandonUnsent gives up the writers' continuations that the sender, which must be the origin, lacks and will
+// refuse. It reports whether there are any. Apply then commits the work again that depends on them.
+func (a *Arrival) AbandonUnsent(ctx context.Context, l *branch.Ledger) (bool, error) {
+	if len(a.unsent) == 0 {
+		return false, nil
+	}
+	confirmed, err := a.confirmedValues(ctx, l)
+	a.abandoned = setOf(slices.DeleteFunc(erasure.Join(a.unsent), func(e erasure.SignedRecord) bool {
+		return !confirmed.covers(e) || IsConfirmed(ctx, a.repo, l, e)
+	})...)
+	return a.abandoned != nil, err
 }

@@ -40,6 +40,8 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	}
 	st.Branch, st.Tag, st.Lacking, st.Volumes = h.Branch, h.Tag, r.Partial(), r.Config().Volumes
 	st.Away, st.Values = blobstore.OfflineVolumes(r), r.Config().Values == plumbing.InVolumes
+	_, err = r.FS.Stat(query.UnsentErasureFile)
+	st.HasUnsentErasure = err == nil
 	if st.Unexecuted, err = r.Unexecuted(); err != nil {
 		return st, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -93,7 +94,43 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err := checkProtectedHeads(ctx, r, l); err != nil {
 		return v.out, err
 	}
+	if err := noteErasures(ctx, r, l, ids, heads); err != nil {
+		return v.out, err
+	}
 	return v.out, walk.MarkExecuted(ctx, r, ids)
+}
+
+// noteErasures says which of the verified blocks rest on whose erasure, instead of on their authors'
+// signatures.
+func noteErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, verified, heads []object.Hash) error {
+	all, err := plumbing.ReadErasures(ctx, r)
+	if err != nil {
+		return err
+	}
+	for _, e := range erasure.Join(all) {
+		listed, count := new(erasure.Set).With(e), 0
+		for _, id := range verified {
+			if listed.Of(id) != nil {
+				count++
+			}
+		}
+		replacesHead := slices.ContainsFunc(heads, func(id object.Hash) bool {
+			head, err := l.Block(ctx, id)
+			return err == nil && listed.Resolve(head.Header.State) != head.Header.State
+		})
+		if count == 0 && !replacesHead {
+			continue
+		}
+		line := fmt.Sprintf("%s's erasure %s vouches for %d of the commits", e.Tagger.Name, e.Name, count)
+		if replacesHead {
+			line += ", and has replaced the rows of a head"
+		}
+		if !erase.IsConfirmed(ctx, r, l, e) {
+			line += "; it is unconfirmed, because no administrator of the origin has signed it"
+		}
+		r.Opts.Note(line)
+	}
+	return nil
 }
 
 // Progress is counted in transactions if a history has at most fewBlocks blocks and at least manyTransactions

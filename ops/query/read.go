@@ -365,6 +365,9 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	})
 }
 
+// UnsentErasureFile exists from the signing of an erasure until the origin is seen to have it.
+const UnsentErasureFile = "unsent-erasure"
+
 // Status is the state of the branch or tag that is checked out.
 type Status struct {
 	Branch  ref.Name // checked out branch; empty if a tag is checked out
@@ -377,6 +380,8 @@ type Status struct {
 	// Unexecuted describes the blocks that a clone accepted from its remote without executing them. It is nil
 	// if all blocks have been executed locally.
 	Unexecuted *plumbing.UnexecutedBlocks
+	// HasUnsentErasure is set if an erasure that was made here has not reached the origin.
+	HasUnsentErasure bool `json:",omitempty"`
 	// Open is the number of excluded transactions that wait for a decision. The search is bounded, so old
 	// transactions may not be counted.
 	Open uint64

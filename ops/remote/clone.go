@@ -16,6 +16,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/ops/blobstore"
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
@@ -401,6 +402,7 @@ func (cl *cloneJob) withErasures(ctx context.Context, r *plumbing.Repository, rc
 	if err != nil {
 		return err
 	}
+	erased.isCloning, erased.isJudged = true, true
 	rc.From.Replacement = r.Erasures().Resolve
 	if err := erased.receive(ctx, rc); err != nil {
 		return err
@@ -408,7 +410,7 @@ func (cl *cloneJob) withErasures(ctx context.Context, r *plumbing.Repository, rc
 	if err := admit(); err != nil {
 		return err
 	}
-	return erased.admit(ctx, nil, rc.Ledger, rc.blocks)
+	return erased.admit(ctx, nil, rc, erase.Sender{})
 }
 
 // checkFinality verifies the remote's Finality. It returns nil if no network runs the remote.

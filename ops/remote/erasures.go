@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -31,10 +30,12 @@ var errNotErased = problem.New("repo.not-erased-there", "the other repository ha
 // immediately, since they hide nothing. Replacements for stored objects apply only in finish, after the
 // signers' permissions have been checked and the exchange has succeeded.
 type incomingErasures struct {
-	repo   *plumbing.Repository
-	fresh  []erasure.SignedRecord
-	stored []erasure.Record // for each of fresh, the replacements of objects that are stored here
-	final  *erasure.Set     // fresh combined with the repository's own erasures
+	*erase.Arrival
+	repo      *plumbing.Repository
+	stored    erasure.Record // the replacements of objects that are stored here
+	isCloning bool
+	isJudged  bool     // the origin has accepted the erasures, and so has judged their signers
+	notes     []string // printed if the exchange succeeds
 }
 
 // isErasure reports whether t has the name of an erasure tag.
@@ -75,31 +76,25 @@ func readIncomingErasures(
 	if err != nil {
 		return nil, err
 	}
-	e := &incomingErasures{repo: r, fresh: fresh}
-	if len(e.fresh) == 0 {
-		return e, nil
-	}
-
-	erasure.Sort(e.fresh)
-	e.final, err = erase.Combine(ctx, r, e.fresh)
+	arrival, err := erase.NewArrival(ctx, r, fresh, tags)
 	if err != nil {
 		return nil, err
 	}
+	e := &incomingErasures{Arrival: arrival, repo: r}
+	if len(fresh) == 0 {
+		return e, nil
+	}
 
 	var absent []erasure.SignedRecord
-	for _, signed := range e.fresh {
-		here := erasure.Record{}
-		rest := erasure.Record{Blocks: signed.Record.Blocks}
-		here.States, rest.States, err = partitionStored(ctx, l.Objects, signed.Record.States)
-		if err != nil {
+	for _, signed := range e.Fresh {
+		states, otherStates, statesErr := partitionStored(ctx, l.Objects, signed.Record.States)
+		chunks, otherChunks, chunksErr := partitionStored(ctx, l.Objects, signed.Record.Chunks)
+		if err := errors.Join(statesErr, chunksErr); err != nil {
 			return nil, err
 		}
-		here.Chunks, rest.Chunks, err = partitionStored(ctx, l.Objects, signed.Record.Chunks)
-		if err != nil {
-			return nil, err
-		}
-		e.stored = append(e.stored, here)
-		absent = append(absent, erasure.SignedRecord{ID: signed.ID, Tag: signed.Tag, Record: &rest})
+		e.stored.States, e.stored.Chunks = append(e.stored.States, states...), append(e.stored.Chunks, chunks...)
+		signed.Record = &erasure.Record{States: otherStates, Chunks: otherChunks, Blocks: signed.Record.Blocks}
+		absent = append(absent, signed)
 	}
 	r.SetErasures(r.Erasures().With(absent...))
 	return e, nil
@@ -121,44 +116,41 @@ func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Re
 	return here, rest, nil
 }
 
-// receive receives the blocks that authorize the erasures, and the objects that replace locally stored
-// objects. It computes the replacements that the other repository no longer has.
-func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
-	reproduce := sync.OnceValue(func() error { return erase.Reproduce(ctx, e.repo, rc.Ledger, rc.to, e.fresh) })
-	// replace skips a replacement that a later erasure has replaced in turn, since it no longer exists.
-	replace := func(p erasure.Replacement, fetch func(context.Context, object.Hash) error) error {
-		if e.final.Resolve(p.Object) != p.By {
-			return nil
-		}
-		missing := fetch(ctx, p.By)
-		if branch.FaultOf(missing) != branch.FaultMissing && !errors.Is(missing, plumbing.ErrRemotePartial) {
-			return missing
-		}
-		if err := reproduce(); err != nil && !plumbing.IsLacking(err) { // a filtered clone may lack the erased row
-			return err
-		}
-		if has, err := rc.to.Has(ctx, p.By); err != nil || has {
-			return err
-		}
-		return missing
+// receive computes the replacements of the objects that are stored here, and receives the Directories that
+// the erasures cite.
+func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) (err error) {
+	if len(e.Fresh) == 0 {
+		return nil
 	}
-
-	for i, signed := range e.fresh {
+	if e.isCloning || e.repo.IsFiltered() {
+		err = e.download(ctx, rc)
+	} else {
+		err = e.Recompute(ctx, rc.to, CheckedSource{From: rc.From.From})
+	}
+	if err != nil {
+		return err
+	}
+	for _, signed := range e.Fresh {
 		if err := rc.receiveAll(ctx, signed.Block); err != nil {
 			return err
 		}
-		for _, p := range e.stored[i].States {
-			if err := replace(p, rc.walker().State); err != nil {
-				return fmt.Errorf("tag %s: %w", signed.Name, err)
-			}
-		}
-		for _, p := range e.stored[i].Chunks {
-			if err := replace(p, rc.receiveReplacedChunk); err != nil {
-				return fmt.Errorf("tag %s: %w", signed.Name, err)
-			}
+	}
+	rc.erasures = e.Set
+	return nil
+}
+
+// download receives the replacements of stored objects for a clone that lacks the rows to compute them from.
+func (e *incomingErasures) download(ctx context.Context, rc *Receiver) error {
+	for _, p := range e.stored.States {
+		if err := rc.walker().State(ctx, e.Set.Resolve(p.Object)); err != nil {
+			return err
 		}
 	}
-	rc.erasures = e.final
+	for _, p := range e.stored.Chunks {
+		if err := rc.receiveReplacedChunk(ctx, e.Set.Resolve(p.Object)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -180,27 +172,36 @@ func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store
 	return erase.View(r, rc.Ledger, rc.to, rc.erasures)
 }
 
-// admit checks that the signers of the incoming erasures were authorized, and erases the same values in
-// blocks that only this repository has. The transfer's blocks must already have been received. c is nil while
-// a new clone is being made.
-func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledger, received []object.Hash) error {
-	if len(e.fresh) == 0 {
-		return nil
-	}
+// admit checks that the signers of the incoming erasures were authorized, and erases the same values from the
+// work that only this repository has. rc must have received the transfer's blocks. c is nil in a new clone.
+func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, rc *Receiver, from erase.Sender) (err error) {
 	authorize := erase.Authorize
-	if c == nil {
+	if e.isJudged {
 		authorize = erase.AuthorizeStored
 	}
-	for _, signed := range erasure.Join(e.fresh) {
-		if err := authorize(ctx, e.repo, l, signed, received...); err != nil {
+	e.notes = nil
+	for _, signed := range erasure.Join(e.Fresh) {
+		if err := authorize(ctx, e.repo, rc.Ledger, signed, rc.blocks...); err != nil {
 			return fmt.Errorf("tag %s: %w", signed.Name, err)
 		}
+		e.notes = append(e.notes, erase.Describe(signed))
+		if e.isJudged && !erase.IsConfirmed(ctx, e.repo, rc.Ledger, signed) {
+			e.repo.Opts.Note(fmt.Sprintf("the erasure %s is unconfirmed, because %s signed it as no administrator", signed.Name, signed.Tagger.Name))
+		}
 	}
-	if c == nil || e.repo.CheckCanExecute() != nil {
+	if e.isCloning || e.repo.IsFiltered() {
 		return nil
 	}
-	var err error
-	e.final, err = erase.ApplyToLocalBlocks(ctx, c, e.fresh)
+
+	hasAbandoned := false
+	if from.IsOrigin {
+		hasAbandoned, err = e.AbandonUnsent(ctx, rc.Ledger)
+	}
+	if err != nil || len(e.Fresh) == 0 && !hasAbandoned {
+		return err
+	}
+	notes, err := e.Apply(ctx, c, from)
+	e.notes, rc.erasures = append(e.notes, notes...), e.Set
 	return err
 }
 
@@ -208,11 +209,15 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *bra
 // nil. On success, finish puts the erasures into effect and removes the replaced objects, retaining the
 // received blocks even if no ref points to them yet. On failure it restores the repository's own erasures.
 func (e *incomingErasures) finish(ctx context.Context, failure error, received ...object.Hash) error {
-	if e == nil || len(e.fresh) == 0 {
+	isUnfinished := failure == nil && e.repo.Capabilities().DecidesAlone && erase.IsInterrupted(e.repo)
+	if len(e.Fresh)+len(e.notes) == 0 && !isUnfinished {
 		return failure
 	}
 	if failure != nil {
 		return errors.Join(failure, e.repo.LoadErasures(context.WithoutCancel(ctx)))
+	}
+	for _, note := range slices.Compact(e.notes) {
+		e.repo.Opts.Note(note)
 	}
 	if err := erase.Finish(ctx, e.repo, received...); err != nil {
 		return errors.Join(err, e.repo.LoadErasures(ctx))
@@ -248,12 +253,12 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 	if len(left) == 0 {
 		return false, nil
 	}
-	tags := slices.DeleteFunc(refs.Tags, func(t ref.Tag) bool {
+	tags := slices.DeleteFunc(slices.Clone(refs.Tags), func(t ref.Tag) bool {
 		return !slices.ContainsFunc(left, func(c exchange.TagConflict) bool { return c.Name == t.Name })
 	})
 
-	erased, err := readIncomingErasures(ctx, r, l, other.Objects(), tags)
-	if err != nil || len(erased.fresh) == 0 {
+	erased, err := readIncomingErasures(ctx, r, l, other.Objects(), refs.Tags)
+	if err != nil || len(erased.Fresh) == 0 {
 		return false, err
 	}
 	defer func() { err = erased.finish(ctx, err) }()
@@ -265,11 +270,24 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 		if err := erased.receive(ctx, rc); err != nil {
 			return err
 		}
-		if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+		if err := erased.admit(ctx, c, rc, erase.Sender{}); err != nil {
 			return err
 		}
 		_, _, err = rc.setTags(ctx, c, tags)
 		return err
 	})
 	return err == nil, err
+}
+
+// settleErasures follows a successful push. It fetches the tags by which the remote has extended the pushed
+// erasures, without which its new head cannot be read, and records whether the origin has all erasures.
+func (p *PushResult) settleErasures(ctx context.Context, r *plumbing.Repository, remote string) {
+	if slices.ContainsFunc(p.Tags, isErasure) {
+		_, _ = Fetch(ctx, r, remote, p.Branch) // if the tags are needed, receiving the head fails and says so
+	}
+	if p.Remote == DefaultName {
+		erase.NoteSent(ctx, r, func(tag ref.Name) bool {
+			return slices.ContainsFunc(p.Conflicts, func(c exchange.TagConflict) bool { return c.Name == tag })
+		})
+	}
 }

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -89,6 +91,14 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	if err = f.listRefs(ctx, other); err == nil {
 		err = f.transfer(ctx, other.Objects())
 	}
+	if err == nil && name == DefaultName {
+		erase.NoteSent(ctx, f.repo, func(tag ref.Name) bool {
+			return !slices.ContainsFunc(f.refs.Tags, func(t ref.Tag) bool { return t.Name == tag })
+		})
+	}
+	if errors.Is(err, erase.ErrErased) || errors.Is(err, errNotErased) {
+		err = f.explainErased(err)
+	}
 	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
 		err = gapError{cmp.Or(string(name), remote), err}
 	}
@@ -152,8 +162,7 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if f.followsDirectory {
 		f.heads = append(f.heads, f.refs.Directory)
 	}
-	f.erased, err = readIncomingErasures(ctx, r, l, from, f.refs.Tags)
-	if err != nil {
+	if err := f.readErasures(ctx, l, from); err != nil {
 		return err
 	}
 	defer func() { err = f.erased.finish(ctx, err, f.heads...) }()
@@ -203,7 +212,7 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	if err := rc.CheckTimes(ctx, f.repo, append(blocksOf(f.refs.Tags), f.heads...)...); err != nil {
 		return err
 	}
-	if err := f.erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+	if err := f.admitErasures(ctx, c, rc); err != nil {
 		return err
 	}
 	return rc.checkHeads(ctx, f.finality, f.refs.Directory, f.branches)
@@ -354,6 +363,9 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq)
 		return err
 	})
+	if fetch.isPrunedAway(req, target.Name, err) {
+		out.Merged, err = fetch.recommit(ctx, target.Name, err)
+	}
 	explain.CountOpen(ctx, r, &out.Merged, err)
 	return out, advisePuller(err)
 }

@@ -159,6 +159,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, fmt.Errorf("remote: %w", advisePusher(err))
 	}
 
+	out.settleErasures(ctx, r, req.Remote)
 	if out.Left != "" {
 		return out, nil
 	}

@@ -47,13 +47,13 @@ func Receive(
 	}
 
 	var left []exchange.TagConflict
-	switch {
-	case !r.Capabilities().Persists: // a network erases only by agreement, on a delegate's proposal
+	if r.Capabilities().Persists {
+		req.Tags, left, err = withoutUnauthorized(ctx, r, from, req.Tags, mayPushErasures(ctx, r), req.Head)
+	} else { // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
-	case access.Authorize(own.Directory, r.Opts.Actor, access.Administer, access.AllBranches, r.Now) != nil:
-		if req.Tags, left, err = withoutIndependentErasures(ctx, r, own, from, req); err != nil {
-			return out, err
-		}
+	}
+	if err != nil {
+		return out, err
 	}
 	erased, err := readIncomingErasures(ctx, r, own, from, req.Tags)
 	if err != nil {
@@ -140,15 +140,12 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 			return err
 		}
 	}
-	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); errors.Is(err, erase.ErrNotYours) {
-		return hint.With(err, "every push from this clone sends that tag; run aergo clone again, and make your changes there")
-	} else if err != nil {
-		return err
-	}
 	if err := erase.CheckPushed(ctx, r, rc.Ledger, rc.blocks, req.Tags); err != nil {
 		return err
 	}
-	rc.erasures = erased.final
+	if err := erased.admit(ctx, c, rc, erase.Sender{IsPusher: true, Heads: []object.Hash{req.Head}}); err != nil {
+		return err
+	}
 	c.Ledger, c.Writer = rc.executionView(r)
 	return nil
 }

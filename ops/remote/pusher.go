@@ -3,10 +3,12 @@ package remote
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -15,38 +17,39 @@ import (
 	"aergo/repo/ref"
 )
 
-// withoutIndependentErasures separates the tags of a push from the erasures that only an administrator may
-// bring: see [erase.FindIndependent]. It fails if a pushed block needs such an erasure, because the pusher no
-// longer has that block's original objects.
-func withoutIndependentErasures(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, req exchange.RemoteMerge,
+// withoutUnauthorized separates another repository's tags from the new erasures that no present administrator
+// has signed, or from all new erasures if mayErase is false. It fails if the history of heads needs such an
+// erasure, because the sender no longer has the original objects.
+func withoutUnauthorized(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, tags []ref.Tag, mayErase bool, heads ...object.Hash,
 ) (others []ref.Tag, refused []exchange.TagConflict, err error) {
-	fresh, err := readFreshErasures(ctx, r, l, from, req.Tags)
-	if err != nil || len(fresh) == 0 {
-		return req.Tags, nil, err
-	}
-	known, err := plumbing.ReadErasures(ctx, r)
+	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+	fresh, err := readFreshErasures(ctx, r, l, from, tags)
+	if err != nil {
+		return nil, nil, err
+	}
+	fresh = slices.DeleteFunc(fresh, func(e erasure.SignedRecord) bool { return mayErase && erase.MaySign(l.Directory, e, r.Now()) })
+	if len(fresh) == 0 {
+		return tags, nil, nil
+	}
 
-	independent := new(erasure.Set).With(erase.FindIndependent(known, fresh)...)
-	for _, t := range req.Tags {
-		if independent.Contains(t.Object) {
+	unauthorized := new(erasure.Set).With(fresh...)
+	for _, t := range tags {
+		if unauthorized.Contains(t.Object) {
 			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
 		} else {
 			others = append(others, t)
 		}
 	}
-	if len(refused) == 0 {
-		return others, nil, nil
-	}
-	return others, refused, checkNoneErased(ctx, l, from, req.Head, independent)
+	return others, refused, checkNoneErased(ctx, l, from, heads, unauthorized)
 }
 
-// checkNoneErased fails with erase.ErrNotYours if one of the erasures lists a block that head leads to and
+// checkNoneErased fails with erase.ErrNotYours if one of the erasures lists a block that heads lead to and
 // that l lacks. It reads only headers.
-func checkNoneErased(ctx context.Context, l *branch.Ledger, from exchange.Source, head object.Hash, erasures *erasure.Set) error {
+func checkNoneErased(ctx context.Context, l *branch.Ledger, from exchange.Source, heads []object.Hash, erasures *erasure.Set) error {
 	seen := walk.HashSet{}
 	w := walk.Walker{
 		From: CheckedSource{From: from},
@@ -63,5 +66,15 @@ func checkNoneErased(ctx context.Context, l *branch.Ledger, from exchange.Source
 			return seen.Add(ctx, kind, h)
 		},
 	}
-	return w.Headers(ctx, head)
+	return w.Headers(ctx, heads...)
+}
+
+// mayPushErasures reports whether r's actor is an administrator. In a shared folder their key may have to
+// extend the erasures.
+func mayPushErasures(ctx context.Context, r *plumbing.Repository) bool {
+	var err error
+	if r.Capabilities().ManyUsers && r.Opts.Actor == access.LocalUser() {
+		r, err = r.Identified(ctx)
+	}
+	return err == nil && r.Authorize(ctx, access.Administer, access.AllBranches) == nil
 }

@@ -14,7 +14,9 @@ import (
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -57,12 +59,21 @@ func (f forgery) directoryState(r *repo.Repo) object.Hash {
 	return f.block(r, home.Directory).Header.State
 }
 
-// forge lets Bob sign a made-up erasure.
-func (f forgery) forge(record erasure.Record) {
+// forge gives r a made-up erasure, which r's user signs.
+func (f forgery) forge(r *repo.Repo, record erasure.Record) {
 	f.Helper()
-	must.Do(f, f.bob.Inside().Update(f.Context(), "erase", func(c *plumbing.Change) error {
-		_, err := erase.Sign(f.Context(), c, nil, repotest.Signer("bob"), "forged", record)
-		return err
+	signer := repotest.Signer(r.Inside().Opts.Identity)
+	must.Do(f, r.Inside().Update(f.Context(), "erase", func(c *plumbing.Change) error {
+		l, w, err := c.Begin(f.Context())
+		must.Do(f, err)
+		tag := object.Tag{
+			Lineage: l.Directory.Lineage, Name: erasure.Prefix + "forged", Block: l.Directory.ID, Tagger: signer.Identity,
+			Message: "forged", TimeMillis: c.Repo.Now(), Extensions: record.Extensions(),
+		}
+		id := object.Sum(tag.Encode())
+		seal := signer.Private.Sign(key.DomainTag, tag.Lineage, id)
+		c.SetTag(ref.Tag{}, ref.Tag{Name: ref.Name(tag.Name), Object: id, Block: tag.Block})
+		return w.PutSealed(object.KindTag, id, tag.Encode(), seal[:])
 	}))
 }
 
@@ -108,7 +119,7 @@ func TestWriterCannotChangeADaemonByAnErasure(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newForgery(t)
-			f.forge(record(f))
+			f.forge(f.bob, record(f))
 			pushed, err := f.push(f.bob)
 			must.Do(t, err)
 			if len(pushed.Conflicts) != 1 {
@@ -128,6 +139,7 @@ func TestWriterCannotChangeADaemonByAnErasure(t *testing.T) {
 func TestWriterPushesAnErasedChangeAfterCommittingItAgain(t *testing.T) {
 	f := newForgery(t)
 	commitNotes(t, f.bob, "a secret", "first")
+	f.world.Clone("bob", "copy", "carol") // published commits are erased by a tag
 	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
 	must.Do(t, err)
 	f.commit(f.bob, "last")
@@ -135,7 +147,7 @@ func TestWriterPushesAnErasedChangeAfterCommittingItAgain(t *testing.T) {
 		t.Fatalf("the push ends with %v, want %v", err, erase.ErrNotYours)
 	}
 
-	_, err = f.bob.Reset(t.Context(), repo.ResetRequest{To: "origin/master"})
+	_, err = f.bob.Reset(t.Context(), repo.ResetRequest{To: "origin/master", Force: true})
 	must.Do(t, err)
 	repotest.Commit(t, f.bob, "again")
 	_, err = f.push(f.bob)
@@ -153,9 +165,6 @@ func TestWriterPushesAnErasedChangeAfterAmendingIt(t *testing.T) {
 	repotest.Commit(t, f.bob, "notes")
 	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
 	must.Do(t, err)
-	if _, err := f.push(f.bob); !errors.Is(err, erase.ErrNotYours) {
-		t.Fatalf("the push ends with %v, want %v", err, erase.ErrNotYours)
-	}
 
 	repotest.Apply(t, f.bob, `{"op":"put","table":"t","key":"x","fields":{"note":"last"}}`)
 	_, err = f.bob.Amend(t.Context(), repo.CommitRequest{Message: "again"}, false)
@@ -201,7 +210,7 @@ func TestPushRefusedForTooManyStepsPublishesNothing(t *testing.T) {
 	f.wantUnpublishedAfter(branch.ErrSteps)
 }
 
-func TestDaemonTakesTheErasureThatAPullHasSigned(t *testing.T) {
+func TestPullSignsNoErasure(t *testing.T) {
 	f := newForgery(t)
 	f.commit(f.hub, "second")
 	repotest.Apply(t, f.bob, `{"op":"put","table":"t","key":"y","fields":{"note":"beside it"}}`)
@@ -213,13 +222,13 @@ func TestDaemonTakesTheErasureThatAPullHasSigned(t *testing.T) {
 
 	pushed, err := f.push(f.bob)
 	must.Do(t, err)
-	if len(pushed.Tags) != 1 || len(pushed.Conflicts) > 0 {
+	if len(pushed.Tags) > 0 || len(pushed.Conflicts) > 0 {
 		t.Errorf("the hub takes the tags %v, and refuses %v", pushed.Tags, pushed.Conflicts)
 	}
 	repotest.Verify(t, f.world.Clone("hub", "later", "carol"))
 }
 
-func TestAdministratorPushesAWritersErasure(t *testing.T) {
+func TestAdministratorPushesAWritersErasedWork(t *testing.T) {
 	f := newForgery(t)
 	commitNotes(t, f.bob, "a secret", "first")
 	_, err := f.bob.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})

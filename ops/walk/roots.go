@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"aergo/branch"
@@ -93,7 +94,7 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 	left := plumbing.MaxUndoable
 	deleted := map[string]bool{}
 	for entry, err := range r.Log.List(ctx) {
-		if err != nil || entry.Verb == plumbing.PruneOp {
+		if err != nil || entry.Verb == plumbing.PruneOp || isErasure(r, entry.Verb, entry.Refs) {
 			return err
 		}
 		for _, ch := range entry.Refs {
@@ -273,3 +274,12 @@ func (e *MissingError) Error() string { return fmt.Sprintf("%s %s is missing", e
 
 // Is makes errors.Is(err, store.ErrCorrupt) true.
 func (e *MissingError) Is(target error) bool { return target == store.ErrCorrupt }
+
+// isErasure reports whether an operation has made or received an erasure. No undo goes back past it, and the
+// blocks that only earlier operations name may hold the erased values.
+func isErasure(r *plumbing.Repository, verb string, refs []oplog.Change) bool {
+	return verb == "erase" || r.Erasures() != nil && slices.ContainsFunc(refs, func(ch oplog.Change) bool {
+		var t ref.Tag
+		return strings.HasPrefix(ch.Name, "tags/") && json.Unmarshal(ch.After, &t) == nil && r.Erasures().Contains(t.Object)
+	})
+}

@@ -25,6 +25,8 @@ type Status struct {
 	Network    *FinalityStatus   `json:"network,omitempty"` // set in a repository that delegates run
 	Open       uint64            `json:"open,omitempty"`    // excluded transactions that are not decided yet
 	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // set in a repository of an earlier edition
+	// UnsentErasure is set if an erasure that was made here has not reached the origin.
+	UnsentErasure bool `json:"unsent_erasure,omitempty"`
 }
 
 // Upgrade says that a repository can be upgraded to a later edition.
@@ -149,7 +151,7 @@ type BlockDetails struct {
 func OfStatus(st repo.Status) Status {
 	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
-		Lacking: OfPartialClone(st.Lacking), Unexecuted: OfUnexecutedBlocks(st.Unexecuted), Open: st.Open,
+		Lacking: OfPartialClone(st.Lacking), Unexecuted: OfUnexecutedBlocks(st.Unexecuted), Open: st.Open, UnsentErasure: st.HasUnsentErasure,
 	}
 	if o := st.Outdated; o != nil {
 		out.Upgrade = &Upgrade{From: o.Edition, To: repo.NewEdition, Missing: o.Missing}

@@ -259,6 +259,7 @@ func (a *attempt) pushErased() error {
 	r := a.startWork()
 	repotest.Put(a.t, r, a.id, "n", 1)
 	repotest.Put(a.t, r, a.id, "n", 2)
+	a.check(repo.AsRemote(r).Refs(a.t.Context())) // only published commits need a tag
 	must.Do(a.t, a.erase(r))
 	return errorOf(r.Push(a.t.Context(), repo.PushRequest{Branch: a.branch}))
 }

@@ -111,6 +111,9 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	for _, paragraph := range tables.DescribeUntracked(out.Untracked) {
 		a.printParagraph(paragraph)
 	}
+	if st.HasUnsentErasure {
+		a.UI.Printf("An erasure has not reached origin, which still has the values: run aergo sync\n")
+	}
 	share.New(a.App).PrintUnexecuted(st.Unexecuted)
 	share.New(a.App).PrintLacking(st.Lacking)
 	a.printOutdated(st)

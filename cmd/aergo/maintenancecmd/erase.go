@@ -2,13 +2,18 @@ package maintenancecmd
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/link"
+	"aergo/ops/erase"
 	"aergo/repo"
+	"aergo/repo/ref"
 )
 
 // ErasedJSON is the result of aergo erase.
@@ -45,6 +50,9 @@ anyway.`,
 }
 
 func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) error {
+	if err := a.pullBeforeErasing(ctx, r); err != nil {
+		return err
+	}
 	e, err := r.Erase(ctx, req)
 	if err != nil {
 		return err
@@ -54,14 +62,58 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 			a.UI.Note("the proofs with which the row was quoted still contain its values, because calls cannot be changed")
 		}
 	}
+	if err := a.printErased(e); err != nil || len(e.Calls) == 0 {
+		return err
+	}
+	a.After(ctx, r)
+	return cli.WithHint("the arguments of calls cannot be erased; see what remains with aergo why "+e.Calls[0],
+		fmt.Errorf("erased from the table, but not from the arguments of %s: %s%.0w",
+			cli.Count(uint64(len(e.Calls)), "call", ""), strings.Join(e.Calls[:min(len(e.Calls), maxNamedCalls)], ", "), erase.ErrFinal))
+}
+
+const maxNamedCalls = 10
+
+// pullBeforeErasing brings the origin's newest commits, so that the erasure covers them. If the origin cannot
+// be reached, it extends the erasure when that is pushed.
+func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
+	remotes, err := r.Remotes(ctx)
+	if err != nil || !slices.ContainsFunc(remotes, func(to repo.RemoteInfo) bool { return to.Name == "origin" }) {
+		return err
+	}
+	pulled, err := r.Pull(ctx, repo.PullRequest{})
+	switch {
+	case errors.Is(err, ref.ErrNotFound):
+	case err != nil && len(pulled.Fetched.Branches) > 0: // the origin's current values would count as earlier ones
+		return err
+	case err != nil:
+		a.UI.Note("could not pull first: %v", err)
+	case !pulled.UpToDate:
+		a.UI.Note("pulled from origin first")
+		a.After(ctx, r)
+		if len(pulled.Excluded) > 0 {
+			return cli.WithHint("see them with aergo conflicts, and then run aergo erase again",
+				fmt.Errorf("nothing was erased, because the pull has left conflicts%.0w", repo.ErrConflict))
+		}
+	}
+	return nil
+}
+
+func (a Commands) printErased(e repo.EraseResult) error {
 	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
 	for _, name := range e.Tags {
 		out.Tags = append(out.Tags, string(name))
 	}
-	if a.UI.JSON {
+	values, commits := cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "commit", "")
+	switch {
+	case a.UI.JSON:
 		return a.UI.PrintJSON(out)
+	case e.Values == 0:
+		a.UI.Printf("Finished an interrupted erasure\n")
+	case len(e.Tags) == 0:
+		a.UI.Printf("Erased %s from %s, by committing the unpushed work again\n", values, commits)
+	default:
+		a.UI.Printf("Erased %s from %s, recorded in tag %s\n", values, commits, out.Tags[0])
 	}
-	a.UI.Printf("Erased %s from %s, recorded in tag %s\n", cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "commit", ""), out.Tags[0])
 	if e.Here {
 		a.UI.Printf("Only this clone is affected: to erase them in its network, run the command in the folder of a delegate\n")
 	}

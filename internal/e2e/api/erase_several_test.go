@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -164,4 +165,63 @@ func TestFetchFromACloneThatLacksAnErasure(t *testing.T) {
 	_, err = informed.Fetch(ctx, "stale", "side")
 	must.Do(t, err)
 	checkErased(t, informed, w.Paths["informed"])
+}
+
+// Two administrators erase one value at once, for different reasons. Either side may learn of the other
+// first.
+func TestErasuresOfOneValueCross(t *testing.T) {
+	t.Parallel()
+	for _, pullsFirst := range []bool{false, true} {
+		ctx, w := t.Context(), repotest.NewWorld(t)
+		a := newRepoWithLeak(t, w)
+		b, idle := w.Clone("a", "b", "ada"), w.Clone("a", "idle", "bob")
+		eraseSecret(t, b)
+		eraseRow(t, a, "x")
+		if pullsFirst {
+			_, err := b.Pull(ctx, repo.PullRequest{})
+			must.Do(t, err)
+		}
+		_, err := b.Push(ctx, repo.PushRequest{})
+		must.Do(t, err)
+
+		checkErased(t, a, w.Paths["a"])
+		for name, r := range map[string]*repo.Repo{"b": b, "idle": idle} {
+			_, err = r.Pull(ctx, repo.PullRequest{})
+			must.Do(t, err)
+			checkErased(t, r, w.Paths[name])
+		}
+	}
+}
+
+// A fetch that commits work again crashes at each write in turn. The work must then arrive exactly once.
+func TestFetchOfAnErasureSurvivesCrashes(t *testing.T) {
+	t.Parallel()
+	ctx, w := t.Context(), repotest.NewWorld(t)
+	a := newRepoWithLeak(t, w)
+	b, _ := w.CloneOf("b", "bob", repo.CloneRequest{From: "a", Branch: "feature"})
+	for range 2 {
+		repotest.Apply(t, b, `{"op":"incr","table":"t","key":"w","fields":{"n":1}}`)
+		repotest.Commit(t, b, "mine")
+	}
+	must.Do(t, b.Close())
+	eraseSecret(t, a)
+
+	for crash, isDone := 1, false; !isDone; crash++ {
+		image := w.Paths["b"].(*faultfs.FS).Clone()
+		r, err := repo.Open(image, w.Options("bob"))
+		must.Do(t, err)
+		image.SetPlan(faultfs.CrashAt(crash))
+		_, err = r.Fetch(ctx, "", "")
+		isDone = err == nil
+		_ = r.Close()
+
+		after := image.SyncedClone()
+		r, err = repo.Open(after, w.Options("bob"))
+		must.Do(t, err)
+		_, err = r.Fetch(ctx, "", "")
+		must.Do(t, err)
+		repotest.WantField(t, r, "w", "n", "2")
+		checkErased(t, r, after)
+		must.Do(t, r.Close())
+	}
 }

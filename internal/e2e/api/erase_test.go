@@ -230,9 +230,7 @@ func TestErasuresFollowChangesOfAdministrators(t *testing.T) {
 
 	_, err = b.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "z", Reason: "too late"})
 	must.Do(t, err) // the clone has not learned of the demotion
-	if _, err := b.Push(t.Context(), repo.PushRequest{}); !errors.Is(err, redact.ErrNotYours) {
-		t.Errorf("the push of a former administrator's erasure gives %v", err)
-	}
+	wantErasureRefused(t, b)
 }
 
 // TestEraseInEveryKindOfClone checks that an erasure holds in shallow and filtered clones, in bundles and in
@@ -322,7 +320,7 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 }
 
 // TestForgedErasures forges an erasure tag by which a mere writer replaces a chunk made in another
-// repository. Both pushing and cloning the forged history must fail.
+// repository. A push must not bring the tag, and cloning the forged history must fail.
 func TestForgedErasures(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -358,13 +356,7 @@ func TestForgedErasures(t *testing.T) {
 		ref.Tag{Name: ref.Name(forged.Name), Object: id, Block: forged.Block}))
 	b, err = repo.Open(w.Paths["b"], w.Options("bob", "b"))
 	must.Do(t, err)
-	before := repotest.Snapshot(t, w.Paths["a"])
-	if _, err := b.Push(t.Context(), repo.PushRequest{}); !errors.Is(err, redact.ErrNotYours) {
-		t.Errorf("a push gives %v", err)
-	}
-	if repotest.Snapshot(t, w.Paths["a"]) != before {
-		t.Error("the refused push has changed something")
-	}
+	wantErasureRefused(t, b)
 	repotest.Sound(t, a)
 	if _, _, err := w.TryClone("c", "carol", repo.CloneRequest{From: "b"}); err == nil {
 		t.Error("a clone takes the forged erasure")
@@ -425,9 +417,8 @@ func TestEraseIsFinishedLater(t *testing.T) {
 	}
 }
 
-// TestARepeatedEraseForgetsNoInterruptedOne repeats an erasure after a crash, as a user would. The repeated
-// command must keep the marker of the interrupted erasure, so that gc still removes the value.
-func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
+// TestEraseFinishesAnInterruptedErasure repeats an erasure after a crash, as a user would.
+func TestEraseFinishesAnInterruptedErasure(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
@@ -449,14 +440,11 @@ func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
 	r, err := repo.Open(after, repotest.Options(t))
 	must.Do(t, err)
 	defer r.Close()
-	if _, err := r.Erase(t.Context(), req); !errors.Is(err, repo.ErrNothing) {
-		t.Fatal(err)
-	}
-	if !redact.IsInterrupted(r.Inside()) {
-		t.Error("nothing says any more that the value is still stored")
-	}
-	_, err = r.GC(t.Context())
+	_, err = r.Erase(t.Context(), req)
 	must.Do(t, err)
+	if in := repotest.Holders(t, after, secret); len(in) > 0 || redact.IsInterrupted(r.Inside()) {
+		t.Errorf("the erasure is unfinished, and the secret is in %v", in)
+	}
 	checkErased(t, r, after)
 }
 
@@ -469,4 +457,14 @@ func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
 	must.Do(t, err)
 	eraseSecret(t, r)
 	repotest.Branch(t, r, "goods.damaged")
+}
+
+// wantErasureRefused pushes, and checks that the remote refuses one tag and takes none.
+func wantErasureRefused(t *testing.T, r *repo.Repo) {
+	t.Helper()
+	pushed, err := r.Push(t.Context(), repo.PushRequest{})
+	must.Do(t, err)
+	if len(pushed.Tags) > 0 || len(pushed.Conflicts) != 1 {
+		t.Errorf("the remote takes the tags %v, and refuses %v", pushed.Tags, pushed.Conflicts)
+	}
 }

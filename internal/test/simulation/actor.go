@@ -116,6 +116,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 		return false
 	}
 
+	a.forgetLeftOut()
 	modelBefore := a.repo.copy()
 	switch {
 	case succeeded:
@@ -132,6 +133,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	if a.view.operation != a.before.operation {
 		a.undoLog = append(a.undoLog, modelBefore)
 	}
+	a.dateCommits()
 	a.report(a.checkPublished(modelBefore))
 	a.checkAndRecord(a.site)
 	a.checkAndRecord(a.hub)

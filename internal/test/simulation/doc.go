@@ -93,8 +93,6 @@
 //
 //   - Removing a person whose commits are on their way to the hub through a colleague or a proposal. The hub
 //     then excludes these commits, and the colleague loses their rows by following the hub.
-//   - Replacing a key that may have signed an erasure of a colleague's unpushed commits. The hub then refuses
-//     the pushes of the clones that have this erasure, and their owners must clone again.
 //   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
 //   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
 //

@@ -130,7 +130,8 @@ func (r *repository) committed() set {
 // set of edits that the block includes.
 type model struct {
 	edits    []*edit
-	versions map[string]set // by block ID, which is opaque to the model
+	versions map[string]set     // by block ID, which is opaque to the model
+	signedAt map[*origin]uint64 // when each unpushed edit was signed
 }
 
 // record numbers e, adds it to the model, and returns the stored edit.

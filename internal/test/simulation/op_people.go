@@ -21,7 +21,7 @@ func peopleFamily() family {
 func (a *actor) leaveAndReturn() bool {
 	defer a.suspendCrash()()
 	owner := a.actor(a.team[0], a.random.Uint64())
-	if a.site == owner.site || a.hasWorkInTransit() || a.maySignForOthers() || !a.commitWrite() || !owner.must("share remove "+a.identity) {
+	if a.site == owner.site || a.hasWorkInTransit() || !a.commitWrite() || !owner.must("share remove "+a.identity) {
 		return false
 	}
 
@@ -38,7 +38,7 @@ func (a *actor) leaveAndReturn() bool {
 // more, but the commit must still count if a colleague brings it to the hub.
 func (a *actor) changeKey() bool {
 	defer a.suspendCrash()()
-	if a.site == a.team[0] || a.maySignForOthers() || !a.commitWrite() {
+	if a.site == a.team[0] || !a.commitWrite() {
 		return false
 	}
 
@@ -62,7 +62,7 @@ func (a *actor) sendByCourier() {
 func (a *actor) changeOwnerKey() bool {
 	defer a.suspendCrash()()
 	hub, newKey := a.actor(a.hub, 0), a.newWord(a.identity)
-	if a.maySignForOthers() || !a.commitWrite() || !hub.rotateOwnerTo(newKey) {
+	if !a.commitWrite() || !hub.rotateOwnerTo(newKey) {
 		return false
 	}
 
@@ -135,15 +135,6 @@ func (a *actor) hasWorkInTransit() bool {
 	clones := append([]int{a.repo.clone}, a.formerClones...)
 	return slices.ContainsFunc(a.model.list(elsewhere.minus(a.hubMaster())), func(e *edit) bool {
 		return e.origin == nil || slices.Contains(clones, e.origin.clone)
-	})
-}
-
-// maySignForOthers reports whether the actor's clone may sign, or have signed, an erasure of another clone's
-// unpushed commit. After the actor's key is replaced, the hub refuses the pushes of all clones that have the
-// tag. The model cannot tell which clones these are, so the story erase_replaced_key covers the case.
-func (a *actor) maySignForOthers() bool {
-	return a.hasErased && slices.ContainsFunc(a.model.list(a.repo.committed().minus(a.hubMaster())), func(e *edit) bool {
-		return e.origin != nil && e.origin.clone != a.repo.clone
 	})
 }
 

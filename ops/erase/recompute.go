@@ -1,0 +1,173 @@
+package erase
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// A recomputation erases the values that other repositories' erasures declare from the objects stored here.
+// Erasing is deterministic, so an honest tag names the same replacements.
+type recomputation struct {
+	repo   *plumbing.Repository
+	ledger *branch.Ledger
+	writer store.Writer
+
+	applied    *erasure.Set                  // the repository's erasures, and the replacements computed so far
+	versions   map[object.Hash][]object.Hash // the replacements that were computed for each object
+	redactions []*redaction
+}
+
+// rewrite erases the values of e from the history, and from the other stored objects that e names.
+func (x *recomputation) rewrite(ctx context.Context, e erasure.SignedRecord) (found erasure.Record, err error) {
+	for _, want := range rowTargets(e) {
+		// A stored block may have no ref, as after a fetch by address.
+		if want.Heads, err = selectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
+			return found, err
+		}
+		l, w := View(x.repo, x.ledger, x.writer, x.applied)
+		d := newRedaction(l, w, x.applied, want)
+		if err := d.rewriteHistory(ctx, x.repo); err != nil {
+			return found, err
+		}
+		if err := d.rewriteListed(ctx, e.Record); err != nil {
+			return found, err
+		}
+		x.redactions = append(x.redactions, d)
+		found = d.out.Record
+	}
+	for _, p := range replacementsOf(&found) {
+		x.versions[p.Object] = append(x.versions[p.Object], p.By)
+	}
+	return found, nil
+}
+
+// rewriteListed rewrites the stored objects that a record replaces. A shallow clone has some of them without
+// their blocks.
+func (d *redaction) rewriteListed(ctx context.Context, listed *erasure.Record) error {
+	for _, p := range replacementsOf(listed) {
+		has, err := d.writer.Has(ctx, p.Object)
+		if err != nil {
+			return err
+		}
+		if !has {
+			continue
+		}
+		data, err := d.writer.Get(ctx, p.Object)
+		if err != nil {
+			return err
+		}
+		switch kind, _ := object.KindOf(data); kind {
+		case object.KindChunk:
+			_, err = d.rewriteChunk(ctx, p.Object)
+		case object.KindAccess:
+			err = d.dropAccessLists(p.Object)
+		default:
+			err = d.rewriteRoot(ctx, p.Object)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func selectStored(ctx context.Context, in store.Reader, all []object.Hash) (stored []object.Hash, err error) {
+	for _, h := range all {
+		has, err := in.Has(ctx, h)
+		if err != nil {
+			return nil, err
+		}
+		if has {
+			stored = append(stored, h)
+		}
+	}
+	return stored, nil
+}
+
+// confirm checks claimed replacements of stored objects that differ from those computed first. known are the
+// erasures in effect. An honest signer may have had another part of the history, which has two effects:
+//   - An object may hold a value of an erasure that does not list it.
+//   - A precondition may name a version of the row that only one side has. Such a chunk is taken from the
+//     sender, if nothing but preconditions on the erased rows differ.
+func (x recomputation) confirm(
+	ctx context.Context, known *erasure.Set, fresh []erasure.SignedRecord, claims []erasure.Replacement, from object.Getter,
+) error {
+	x.applied, x.redactions = known, nil
+	for _, e := range fresh {
+		found, err := x.rewrite(ctx, e)
+		if err != nil {
+			return err
+		}
+		listed := setOf(e)
+		isUnlisted := func(p erasure.Replacement) bool { return listed.Resolve(p.Object) == p.Object }
+		x.applied = withReplacements(x.applied, e, slices.DeleteFunc(replacementsOf(&found), isUnlisted))
+	}
+
+	for _, p := range claims {
+		if slices.Contains(x.versions[p.Object], p.By) {
+			continue
+		}
+		claimed, err := from.Get(ctx, p.By)
+		if err != nil {
+			return fmt.Errorf("the replacement of object %s: %w", p.Object.Short(), err)
+		}
+		ours, err := x.writer.Get(ctx, x.applied.Resolve(p.Object))
+		if err != nil {
+			return err
+		}
+		ours = withoutPreconditions(ours, fresh)
+		if ours == nil || !bytes.Equal(ours, withoutPreconditions(claimed, fresh)) {
+			return madeUpError(p.Object)
+		}
+		if err := x.writer.Put(object.KindChunk, p.By, claimed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withoutPreconditions returns a chunk in which the preconditions on erased rows are blank, or nil if data is
+// not a chunk.
+func withoutPreconditions(data []byte, erasures []erasure.SignedRecord) []byte {
+	for _, e := range erasures {
+		for _, want := range rowTargets(e) {
+			want.Is = func(string, []byte) bool { return false }
+			d := newRedaction(nil, nil, nil, want)
+			d.blanksHashes = true
+			blank, err := d.redactChunk(data)
+			if err != nil {
+				return nil
+			}
+			if blank != nil {
+				data = blank
+			}
+		}
+	}
+	return data
+}
+
+func madeUpError(h object.Hash) error {
+	return hint.With(fmt.Errorf("object %s: %w%.0w", h.Short(), ErrOther, branch.FaultTag),
+		"nothing was changed; tell the repository's owner, who can list the sender's erasures with aergo tag")
+}
+
+func replacementsOf(r *erasure.Record) []erasure.Replacement {
+	return slices.Concat(r.States, r.Chunks)
+}
+
+func setOf(all ...erasure.SignedRecord) *erasure.Set { return (*erasure.Set)(nil).With(all...) }
+
+// withReplacements returns s with further replacements, which no tag needs to list, on behalf of e.
+func withReplacements(s *erasure.Set, e erasure.SignedRecord, more []erasure.Replacement) *erasure.Set {
+	e.Record = &erasure.Record{States: more}
+	return s.With(e)
+}

@@ -1,0 +1,339 @@
+package erase
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/branch/runset"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// remake returns the block that takes the place of a block, which is that block itself unless it is stale.
+func (x *recommit) remake(ctx context.Context, id object.Hash) (branch.Block, error) {
+	if made, ok := x.replaced[id]; ok {
+		return made, nil
+	}
+	b, err := x.ledger.Block(ctx, id)
+	if err != nil || !x.stale[id] {
+		return b, err
+	}
+	body, err := x.ledger.Body(ctx, b)
+	if err != nil {
+		return b, err
+	}
+	head, err := x.remake(ctx, b.Parent)
+	if err != nil {
+		return b, err
+	}
+
+	if !b.Absorbed.IsZero() {
+		x.replaced[id], err = x.remakeMerge(ctx, head, b, body)
+		return x.replaced[id], err
+	}
+	can, err := x.canRepeatDecision(ctx, head, body)
+	if err != nil {
+		return b, err
+	}
+	if !can {
+		x.notef("left out the resolution %s, whose conflict has changed; see aergo conflicts", id.Short())
+		x.replaced[id] = head
+		return head, nil
+	}
+	for _, entry := range body.Entries {
+		if head, err = x.remakeEntry(ctx, head, body, entry); err != nil {
+			return b, err
+		}
+	}
+	x.replaced[id] = head
+	return head, nil
+}
+
+// canRepeatDecision reports whether a block that replays or drops transactions can be repeated whole on head.
+// It may apply a copy of a transaction that it drops, and a part of it would lose the change or count it
+// twice. The result is true for other blocks.
+func (x *recommit) canRepeatDecision(ctx context.Context, head branch.Block, body *object.Body) (bool, error) {
+	decides := map[uint64]bool{}
+	for i, id := range body.Orders {
+		order, err := x.ledger.Order(ctx, id)
+		if err != nil {
+			return false, err
+		}
+		if order.Kind != object.OrderPick {
+			decides[uint64(i+1)] = true
+		}
+	}
+	if len(decides) == 0 {
+		return true, nil
+	}
+
+	for _, entry := range body.Entries {
+		old, err := x.ledger.Batch(ctx, entry.Batch)
+		if err != nil || len(old.Originals()) > 0 && x.stale[old.Mark.Block] { // it stands in for a call of a stale batch
+			return false, err
+		}
+		if old.ByMerge() || old.IsSystem() {
+			continue
+		}
+		batch, ok, err := x.remakeBatch(ctx, old)
+		if err != nil || !ok {
+			return false, err
+		}
+		verdicts, err := x.ledger.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
+		settled := runset.Subtract(runset.Union(entry.Runs), runset.Only(verdicts, object.VerdictExcluded))
+		if err != nil || decides[entry.Order] && len(settled) > 0 {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// remakeMerge repeats the merge b on head. If that is refused, the source stays on a branch of its own.
+func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *object.Body) (branch.Block, error) {
+	source, err := x.remake(ctx, b.Absorbed)
+	if err != nil {
+		return head, err
+	}
+	var req edit.MergeRequest
+	if len(body.Orders) > 0 {
+		order, err := x.ledger.Order(ctx, body.Orders[0])
+		if err != nil {
+			return head, err
+		}
+		req.Message = order.Message
+		if order.Mode != object.ModeResolve { // a merge finds its branch's logic itself
+			req.Mode = order.Mode
+		}
+	}
+	merged, err := x.merge(ctx, head, source, req)
+	if err != nil {
+		name := source.ID.Short()
+		if !x.shared[source.ID] {
+			name = string(x.setAside(source))
+		}
+		x.notef("could not repeat the merge %s (%v); run aergo merge %s", b.ID.Short(), err, name)
+		return head, ctx.Err()
+	}
+	return merged, nil
+}
+
+// merge merges source into head, and moves no ref.
+func (x *recommit) merge(ctx context.Context, head, source branch.Block, req edit.MergeRequest) (branch.Block, error) {
+	target := x.on
+	target.Name, target.Head = erasure.Prefix+"work", head.ID // the branch's pending transactions follow later
+	req.IsSameBranch = true
+	unapplied := &plumbing.Change{Repo: x.change.Repo, Ledger: x.ledger, Writer: x.writer}
+	out, err := edit.MergeBlock(ctx, unapplied, target, source, req)
+	if err != nil {
+		return head, err
+	}
+	return x.ledger.Block(ctx, out.Block)
+}
+
+// remakeEntry repeats on head what a stale block did with one batch.
+func (x *recommit) remakeEntry(ctx context.Context, head branch.Block, body *object.Body, entry object.Entry) (branch.Block, error) {
+	old, err := x.ledger.Batch(ctx, entry.Batch)
+	if err != nil || old.ByMerge() || old.IsSystem() { // these follow from the other batches
+		return head, err
+	}
+	batch, ok, err := x.remakeBatch(ctx, old)
+	if err != nil || !ok {
+		return head, err
+	}
+	if entry.Order > 0 {
+		order, err := x.ledger.Order(ctx, body.Orders[entry.Order-1])
+		if err != nil {
+			return head, err
+		}
+		if order.Kind != object.OrderPick {
+			decided, _, err := x.order(ctx, head, order.Kind, batch, entry.Runs)
+			return decided, err
+		}
+	}
+
+	made, err := x.commitAgain(ctx, head, batch, entry)
+	if err != nil || made.ID == head.ID || !x.isOnOrigin && !x.hasGaps {
+		return made, err
+	}
+	return made, x.review(ctx, old, made)
+}
+
+// commitAgain commits the transactions that an entry names, from their new batch.
+func (x *recommit) commitAgain(ctx context.Context, head branch.Block, batch branch.Batch, entry object.Entry) (branch.Block, error) {
+	made, waiting, err := x.commit(ctx, head, batch, entry.Runs)
+	if err == nil && waiting <= len(entry.Excluded) {
+		return made, nil
+	}
+	// A rule may refuse a row with the erasure's text, which the origin has since corrected.
+	if newer, ok := x.mergeOrigin(ctx, head); ok {
+		if retried, left, retryErr := x.commit(ctx, newer, batch, entry.Runs); retryErr == nil && (err != nil || left < waiting) {
+			made, waiting, err = retried, left, nil
+			x.isOnOrigin = true
+			x.notef("merged the origin's %s before the commit %q, which does not apply to the erased row", x.on.Name, batch.Message)
+		}
+	}
+	if waiting > len(entry.Excluded) {
+		x.notef("some changes of the commit %q no longer apply, and wait; see aergo conflicts", batch.Message)
+	}
+	return made, err
+}
+
+// mergeOrigin merges the origin's head of the branch into head, and reports whether that was possible.
+func (x *recommit) mergeOrigin(ctx context.Context, head branch.Block) (branch.Block, bool) {
+	at := slices.IndexFunc(x.heads, func(b branch.Block) bool { return b.ID == x.from.Branches[x.on.Name] })
+	if at < 0 {
+		return head, false
+	}
+	merged, err := x.merge(ctx, head, x.heads[at], edit.MergeRequest{Message: "Merge the origin's " + string(x.on.Name)})
+	return merged, err == nil
+}
+
+// remakeBatch returns the batch that takes the place of old. ok is false if another clone has to sign it.
+func (x *recommit) remakeBatch(ctx context.Context, old branch.Batch) (batch branch.Batch, ok bool, err error) {
+	if made, known := x.batches[old.ID]; known {
+		return made, made.Batch != nil, nil
+	}
+	if is, err := x.isBatchStale(ctx, old); err != nil || !is {
+		return old, true, err
+	}
+	if _, isOurs := x.authors[old.ID]; !isOurs {
+		x.batches[old.ID], x.leftOut = branch.Batch{}, append(x.leftOut, old)
+		x.hasGaps = true
+		return old, false, nil
+	}
+	seen, err := x.remake(ctx, old.Mark.Block)
+	if err != nil {
+		return old, false, err
+	}
+	batch, err = x.signAgain(ctx, old, seen)
+	x.batches[old.ID], x.authors[batch.ID] = batch, x.authors[old.ID]
+	return batch, true, err
+}
+
+// signAgain signs the transactions of a batch without the erased values, as made on the block seen.
+func (x *recommit) signAgain(ctx context.Context, old branch.Batch, seen branch.Block) (branch.Batch, error) {
+	_, author, err := x.signers(ctx, old)
+	if err != nil {
+		return old, err
+	}
+	record := *old.Batch
+	record.Mark, record.Chunks = seen.Mark(), slices.Clone(old.Chunks)
+	if err := x.rewriteChunks(ctx, record.Chunks); err != nil {
+		return old, err
+	}
+	return branch.PutBatch(x.writer, &record, author)
+}
+
+func (x *recommit) signers(ctx context.Context, batch branch.Batch) (sealer, author branch.Signer, err error) {
+	sealer, author, err = edit.Signers(ctx, x.change.Repo, x.ledger, x.authors[batch.ID])
+	if author.Identity.Key == batch.Author.Key {
+		author.Identity.Name = batch.Author.Name
+	}
+	return sealer, author, err
+}
+
+// commit makes a block on head with some transactions of a batch, and returns how many of them wait. If an
+// ordinary commit results in the same batch, it makes that, since only such a block can be amended or reset.
+func (x *recommit) commit(ctx context.Context, head branch.Block, batch branch.Batch, runs []object.Run) (branch.Block, int, error) {
+	sealer, author, err := x.signers(ctx, batch)
+	if err != nil {
+		return head, 0, err
+	}
+	_, isOurs := x.authors[batch.ID]
+	if isOurs && batch.Mark.Block == head.ID && author.Identity == batch.Author && runset.Count(runs) == batch.Count {
+		p, now := branch.NewPendingBatch(head), x.change.Repo.Now()
+		p.Closed, p.Values = batch.Chunks, batch.NamesValues()
+		offer, _ := batch.Offer() // with another offer, the batch is not the same
+		made, signed, err := x.ledger.Commit(ctx, x.writer, p, branch.CommitRequest{
+			Branch: x.on.ID, Head: head, Author: author, Sealer: sealer, Message: batch.Message, Authored: batch.TimeMillis, Now: now, Offer: offer,
+		})
+		if err == nil && signed.ID == batch.ID {
+			return made, 0, nil
+		}
+	}
+	return x.order(ctx, head, object.OrderPick, batch, runs)
+}
+
+// order picks, replays or drops some transactions of a batch, and returns how many of them wait.
+func (x *recommit) order(
+	ctx context.Context, head branch.Block, kind object.OrderKind, batch branch.Batch, runs []object.Run,
+) (branch.Block, int, error) {
+	out, err := x.sealOrder(ctx, head, kind, batch, runs)
+	if err != nil {
+		return head, 0, plumbing.Ignore(err, merge.ErrNothing)
+	}
+	return out.Block, len(out.Excluded), nil
+}
+
+func (x *recommit) sealOrder(
+	ctx context.Context, head branch.Block, kind object.OrderKind, batch branch.Batch, runs []object.Run,
+) (*merge.Result, error) {
+	sealer, err := x.change.Repo.Sealer(ctx, x.ledger)
+	if err != nil {
+		return nil, err
+	}
+	s := merge.Selection{Target: head, Kind: kind}
+	for _, run := range runs {
+		s.Items = append(s.Items, object.Selection{Batch: batch.ID, First: run.First, Count: run.Count})
+	}
+	req := merge.Request{Branch: x.on.ID, Message: batch.Message, Signer: sealer, Now: x.change.Repo.Now()}
+	if _, isOurs := x.authors[batch.ID]; isOurs && kind == object.OrderPick {
+		req.Message = fmt.Sprintf("%.1000s%s", batch.Message, ownTrailer)
+	}
+	return merge.Select(ctx, x.ledger, x.writer, s, req)
+}
+
+// rewriteChunks puts the result of rewriteChunk in the place of each chunk.
+func (x *recommit) rewriteChunks(ctx context.Context, chunks []object.ChunkRef) error {
+	for i := range chunks {
+		data, err := x.writer.Get(ctx, chunks[i].Hash)
+		if err != nil {
+			return err
+		}
+		c, err := x.rewriteChunk(data)
+		if err != nil {
+			return err
+		}
+		data = c.Encode()
+		chunks[i].Hash = object.Sum(data)
+		if err := x.writer.Put(object.KindChunk, chunks[i].Hash, data); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rewriteChunk returns a chunk without the erased values, in which reverts name the new batches.
+func (x *recommit) rewriteChunk(data []byte) (*object.Chunk, error) {
+	for _, d := range x.redactions {
+		redacted, err := d.redactToFit(data)
+		if err != nil {
+			return nil, err
+		}
+		if redacted != nil {
+			data = redacted
+		}
+	}
+	c, err := object.DecodeChunk(data)
+	if err != nil {
+		return nil, err
+	}
+	for _, tx := range c.Transactions {
+		for i, e := range tx.Extensions {
+			if id, index, ok := tx.RevertedCall(); ok && e.ID == object.ExtensionCallRevert && x.batches[id].Batch != nil {
+				tx.Extensions[i] = object.CallRevertExtension(x.batches[id].ID, index)
+			}
+			if r, ok := tx.Revert(); ok && e.ID == object.ExtensionRevert && x.batches[r.Original.Batch].Batch != nil {
+				now := x.batches[r.Original.Batch]
+				r.Original.Batch, r.Original.MarkHeight = now.ID, now.Mark.Height
+				tx.Extensions[i] = r.Extension()
+			}
+		}
+	}
+	return c, nil
+}
