@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -99,18 +100,7 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 	if err != nil {
 		return head, err
 	}
-	var req edit.MergeRequest
-	if len(body.Orders) > 0 {
-		order, err := x.ledger.Order(ctx, body.Orders[0])
-		if err != nil {
-			return head, err
-		}
-		req.Message = order.Message
-		if order.Mode != object.ModeResolve { // a merge finds its branch's logic itself
-			req.Mode = order.Mode
-		}
-	}
-	merged, err := x.merge(ctx, head, source, req)
+	merged, err := x.repeatMerge(ctx, head, source, body)
 	if err != nil {
 		name := source.ID.Short()
 		if !x.shared[source.ID] {
@@ -120,6 +110,29 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 		return head, ctx.Err()
 	}
 	return merged, nil
+}
+
+// repeatMerge merges source into head as the order in body did. It fails if that order used merge logic which
+// head lacks, since the usual rules would give other values.
+func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, body *object.Body) (branch.Block, error) {
+	if len(body.Orders) == 0 {
+		return x.merge(ctx, head, source, edit.MergeRequest{})
+	}
+	order, err := x.ledger.Order(ctx, body.Orders[0])
+	if err != nil {
+		return head, err
+	}
+	if order.Mode != object.ModeResolve {
+		return x.merge(ctx, head, source, edit.MergeRequest{Message: order.Message, Mode: order.Mode})
+	}
+	logic, err := x.ledger.MergeLogic(ctx, head, x.on.ID)
+	if err != nil {
+		return head, err
+	}
+	if logic == nil {
+		return head, errors.New("it needs the merge logic of its branch")
+	}
+	return x.merge(ctx, head, source, edit.MergeRequest{Message: order.Message})
 }
 
 // merge merges source into head, and moves no ref.
