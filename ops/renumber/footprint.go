@@ -1,6 +1,7 @@
 package renumber
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -35,6 +36,9 @@ type footprint struct {
 	created []string // ascending
 }
 
+// errErased is the error for a block that no longer executes, because values have been erased from it.
+var errErased = errors.New("the block has erased values")
+
 // trace executes s again.
 func (j *job) trace(s *stretch) (all []*footprint, err error) {
 	add := func(t branch.TxTrace) error {
@@ -66,8 +70,11 @@ func (j *job) trace(s *stretch) (all []*footprint, err error) {
 
 	if s.batch.Batch != nil {
 		err = j.Ledger.TraceBatch(j.ctx, s.batch, add)
-	} else {
-		err = j.Ledger.Trace(j.ctx, s.block, add)
+		return all, err
+	}
+	err = j.Ledger.Trace(j.ctx, s.block, add)
+	if errors.Is(err, branch.ErrInvalid) && j.Ledger.IsVouchedFor(j.ctx, s.block) {
+		err = errErased
 	}
 	return all, err
 }

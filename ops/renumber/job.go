@@ -36,8 +36,9 @@ type use struct {
 	creator, user *footprint
 }
 
-func (c Checker) ignoreLacking(err error) error {
-	if c.IsLacking(err) || errors.Is(err, store.ErrNotFound) {
+// ignoreUnknowable returns nil if err is about history that is missing or erased, and so cannot be compared.
+func (c Checker) ignoreUnknowable(err error) error {
+	if c.IsLacking(err) || errors.Is(err, store.ErrNotFound) || errors.Is(err, errErased) {
 		return nil
 	}
 	return err
@@ -49,7 +50,7 @@ func (c Checker) newJob(ctx context.Context, theirs, ours branch.Block) (*job, e
 	j.chunks.Chain = l.Chain
 	for _, b := range []branch.Block{theirs, ours} {
 		tables, err := l.Runtime.Written(branch.NewOverlay(ctx, l.Runtime, l.State(b)))
-		if c.ignoreLacking(err) != nil {
+		if c.ignoreUnknowable(err) != nil {
 			return nil, err
 		}
 		j.tables = append(j.tables, tables...)
@@ -68,7 +69,7 @@ func (c Checker) newJob(ctx context.Context, theirs, ours branch.Block) (*job, e
 		parent, err := l.Block(ctx, b.Parent)
 		if err != nil {
 			j.fork = theirs
-			return j, c.ignoreLacking(err)
+			return j, c.ignoreUnknowable(err)
 		}
 		*chain = append(*chain, stretch{parent: parent, block: *b})
 		*b = parent
@@ -116,7 +117,7 @@ func (j *job) listBatches(s *stretch) (batches []object.Hash, _ error) {
 	}
 	body, err := j.Ledger.Body(j.ctx, s.block)
 	if err != nil {
-		return nil, j.ignoreLacking(err)
+		return nil, j.ignoreUnknowable(err)
 	}
 	for i := range body.Entries {
 		batches = append(batches, body.Entries[i].Batch)
@@ -132,7 +133,7 @@ func (j *job) check() error {
 	}
 	here, err := j.traceOurs(uses)
 	if err != nil {
-		return j.ignoreLacking(err)
+		return j.ignoreUnknowable(err)
 	}
 
 	slices.SortStableFunc(uses, func(a, b use) int { return b.user.age - a.user.age })
@@ -175,7 +176,7 @@ func (j *job) findUses() (uses []use, _ error) {
 
 		// A merge takes only the batches of a clone's blocks, so these blocks need not be valid here.
 		footprints, err := j.trace(s)
-		if j.ignoreLacking(err) != nil && !errors.Is(err, branch.ErrInvalid) {
+		if j.ignoreUnknowable(err) != nil && !errors.Is(err, branch.ErrInvalid) {
 			return nil, err
 		}
 		for _, f := range slices.Backward(footprints) {

@@ -115,7 +115,7 @@ func (c Checker) CheckPick(ctx context.Context, made branch.Block) error {
 		}
 		j, err := c.newBatchJob(ctx, batch, made)
 		if err != nil {
-			return c.ignoreLacking(err)
+			return c.ignoreUnknowable(err)
 		}
 		j.seen = isChecked
 		if err := j.readIncoming(made); err != nil {
@@ -136,7 +136,7 @@ func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error 
 	}
 	j, err := c.newBatchJob(ctx, was, head)
 	if err != nil {
-		return c.ignoreLacking(err)
+		return c.ignoreUnknowable(err)
 	}
 	j.incoming[was.ID] = []object.Run{{Count: was.Count}}
 	j.ours = append(j.ours, stretch{batch: now, skipped: now.Count - was.Count})
@@ -166,7 +166,7 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 	var uses []use
 	for i := range j.theirs {
 		footprints, err := j.trace(&j.theirs[i])
-		if c.ignoreLacking(err) != nil {
+		if c.ignoreUnknowable(err) != nil {
 			return false, err
 		}
 		for _, f := range footprints {
@@ -177,7 +177,7 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 	}
 	here, err := j.traceOurs(uses)
 	differs := func(u use) bool { return !slices.Equal(u.creator.created, here[u.creator.tx].created) }
-	return !slices.ContainsFunc(uses, differs), c.ignoreLacking(err)
+	return !slices.ContainsFunc(uses, differs), c.ignoreUnknowable(err)
 }
 
 func anyRow(string) bool { return true }
@@ -197,7 +197,7 @@ func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (
 		if errors.Is(err, errFound) {
 			return true, nil
 		}
-		if j.ignoreLacking(err) != nil {
+		if j.ignoreUnknowable(err) != nil {
 			return false, err
 		}
 	}
