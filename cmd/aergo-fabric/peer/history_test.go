@@ -157,7 +157,8 @@ func TestPushAndPull(t *testing.T) {
 	wantEvents(t, atOrigin, "clone 1", "end 1")
 	wantEvents(t, atClone, "origin 1", "end 1") // the first is in a block below the stream's start
 
-	// In a conflict the origin decides: the clone loses the transaction that was refused there, and keeps the other.
+	// In a conflict the origin decides: the clone loses the transaction that was refused there, and keeps the
+	// other.
 	origin.commit("get a", "put a origin")
 	c.commit("get a", "put a clone")
 	c.commit("put b 2")
