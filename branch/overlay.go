@@ -171,6 +171,9 @@ func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded 
 // transaction runs.
 func (d *Overlay) Effects() []execution.Effect { return d.out.Effects }
 
+// RowAfter returns the row that effect i of the last transaction leaves, or nil if it leaves none.
+func (d *Overlay) RowAfter(i int) []byte { return rowOrNil(d.after[i].Data, d.after[i].Exists) }
+
 // Decide runs a transaction and returns its verdict, with the exclusion, if any. If the transaction is
 // applied, its changes stay in the overlay.
 func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *object.Exclusion, error) {

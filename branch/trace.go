@@ -26,10 +26,16 @@ type TxTrace struct {
 
 // Trace executes the transactions of b again, serially, and calls fn for each transaction that changes rows,
 // emits events or returns a result. fn may retain its argument.
+func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) error {
+	return l.Replay(ctx, b, func(overlay *Overlay, span *Span) error { return l.traceSpan(ctx, overlay, span, fn) })
+}
+
+// Replay prepares an overlay on which the transactions of b run as they did in b, and calls run for each span
+// that b executes. run must run the span's transactions, and keep their changes.
 //
 // A block of a clone is judged by that clone's Directory. Such a block can be on a branch of this repository
 // if the owner made it and has changed their key since.
-func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) error {
+func (l *Ledger) Replay(ctx context.Context, b Block, run func(*Overlay, *Span) error) error {
 	cited, err := l.DirectoryAt(ctx, b.Directory)
 	if err == nil && !l.Directory.Native(cited, b.Header) {
 		clone := *l
@@ -65,7 +71,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) err
 			continue
 		}
 		overlay.WithAuthor(spans[i].Batch.Actor(), p.cited)
-		if err := l.traceSpan(ctx, overlay, &spans[i], fn); err != nil {
+		if err := run(overlay, &spans[i]); err != nil {
 			return err
 		}
 	}

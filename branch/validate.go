@@ -39,6 +39,11 @@ func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	return atBlock(b, err)
 }
 
+// IsVouchedFor reports whether b is accepted even if it fails to execute, because an erasure lists it.
+func (l *Ledger) IsVouchedFor(b Block) bool {
+	return !b.Branch.IsZero() && l.Erased.Now().Of(b.ID) != nil
+}
+
 // AreValid reports whether Validate accepts all of the blocks. For many small blocks it is much cheaper,
 // because it verifies their signatures as one batch, and executes them in the same memory.
 func (l *Ledger) AreValid(ctx context.Context, blocks []Block) bool {

@@ -6,7 +6,7 @@ import "aergo/repo/object"
 // had been entered instead. The resulting state root is then not the root in the block's header, but the
 // replacement that the erasure lists for that root. The costs of the block's transactions and the hashes of
 // conflicting values may differ too. If anything else differs, the block is accepted on the strength of the
-// erasure's signature, provided that the signer administers this repository or an upstream repository.
+// erasure's signature. The signer's right to erase from the block was judged when the erasure arrived.
 
 // Source returns the current erasures of a repository. A nil Source has none.
 type Source func() *Set

@@ -25,13 +25,19 @@ import (
 // Prefix begins the names of the tags that record erasures.
 const Prefix = "erased-"
 
-// Value identifies an erased value. Hash is the SHA-256 of its encoding.
+// Value identifies an erased value. Hash is the SHA-256 of its encoding, or the result of [ArgumentHash].
 type Value struct {
 	Table string
 	Key   string // encoded key of the row
 	Field string // name of the field in the row
 	Hash  object.Hash
 	Empty bool // the column holds no text, so the value is removed rather than replaced
+}
+
+// ArgumentHash returns the Hash of a [Value] that says: the erased value enc is also replaced where it is an
+// argument of the call at the given index of a chunk. Calls that no Value names in this way stay as they are.
+func ArgumentHash(chunk object.Hash, index uint64, enc []byte) object.Hash {
+	return object.Sum(append(object.AppendUint(object.AppendHash([]byte{0xff}, chunk), index), enc...)) // no value begins with 0xff
 }
 
 // Replacement names an object and the object that is stored in its place.
@@ -44,6 +50,9 @@ type Record struct {
 	Chunks []Replacement // chunks, and access lists (replaced by NoLists)
 	Blocks []object.Hash // blocks that were made with the values
 }
+
+// Replacements returns the replacements of states, and then the others.
+func (r *Record) Replacements() []Replacement { return slices.Concat(r.States, r.Chunks) }
 
 // NoLists returns the hash and the encoding of the record that replaces erased access lists.
 func NoLists() (object.Hash, []byte) {

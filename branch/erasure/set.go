@@ -3,6 +3,7 @@ package erasure
 import (
 	"cmp"
 	"crypto/subtle"
+	"encoding/binary"
 	"maps"
 	"slices"
 
@@ -32,8 +33,13 @@ type Set struct {
 	replaced map[object.Hash]object.Hash
 	blocks   map[object.Hash]*object.Tag // affected blocks, each with its erasure
 	texts    map[string]bool
+	values   map[Value]bool
+	sum      object.Hash
 	newest   uint64
 }
+
+// SetOf returns the set of the given erasures, of which the last is the latest.
+func SetOf(all ...SignedRecord) *Set { return (*Set)(nil).With(all...) }
 
 // With returns a set that also has the given erasures, which must be later than the erasures in s.
 func (s *Set) With(more ...SignedRecord) *Set {
@@ -41,27 +47,36 @@ func (s *Set) With(more ...SignedRecord) *Set {
 		return s
 	}
 	out := &Set{
-		tags: map[object.Hash]bool{}, replaced: map[object.Hash]object.Hash{}, blocks: map[object.Hash]*object.Tag{}, texts: map[string]bool{},
+		tags: map[object.Hash]bool{}, replaced: map[object.Hash]object.Hash{}, blocks: map[object.Hash]*object.Tag{},
+		texts: map[string]bool{}, values: map[Value]bool{},
 	}
 	if s != nil {
 		maps.Copy(out.tags, s.tags)
 		maps.Copy(out.replaced, s.replaced)
 		maps.Copy(out.blocks, s.blocks)
 		maps.Copy(out.texts, s.texts)
+		maps.Copy(out.values, s.values)
 		out.newest = s.newest
 	}
 	for _, e := range more {
 		out.tags[e.ID] = true
 		out.newest = max(out.newest, e.TimeMillis)
 		out.texts[Text(e.Message)] = true
-		for _, list := range [...][]Replacement{e.Record.States, e.Record.Chunks} {
-			for _, p := range list {
-				out.replaced[p.Object] = p.By
-			}
+		for _, v := range e.Record.Values {
+			v.Empty = false
+			out.values[v] = true
+		}
+		for _, p := range e.Record.Replacements() {
+			out.replaced[p.Object] = p.By
 		}
 		for _, h := range e.Record.Blocks {
 			out.blocks[h] = e.Tag
 		}
+	}
+
+	binary.BigEndian.PutUint64(out.sum[:], uint64(len(out.replaced)))
+	for id := range out.tags {
+		subtle.XORBytes(out.sum[:], out.sum[:], id[:])
 	}
 	return out
 }
@@ -115,13 +130,17 @@ func (s *Set) Of(block object.Hash) *object.Tag {
 // IsText reports whether text is the replacement text of an erasure in the set.
 func (s *Set) IsText(text string) bool { return s != nil && s.texts[text] }
 
-// Sum returns a fingerprint of the set that does not depend on the order of its erasures.
+// Erases reports whether the set erases a value, whatever it puts in its place.
+func (s *Set) Erases(v Value) bool {
+	v.Empty = false
+	return s != nil && s.values[v]
+}
+
+// Sum returns a fingerprint of the set that does not depend on the order of its erasures. It differs while a
+// transfer has put only some of their replacements into effect.
 func (s *Set) Sum() object.Hash {
-	var sum object.Hash
-	if s != nil {
-		for id := range s.tags {
-			subtle.XORBytes(sum[:], sum[:], id[:])
-		}
+	if s == nil {
+		return object.Hash{}
 	}
-	return sum
+	return s.sum
 }

@@ -130,9 +130,6 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 		return nil
 	}
 	chain := (&walk.Walker{From: remote.CheckedSource{From: from}}).Chain()
-	erasures := r.Erasures()
-	erased := func(h object.Hash) bool { return erasures.Resolve(h) != h }
-
 	for _, b := range branches {
 		if has, err := c.Writer.Has(ctx, b.Head); has || err != nil {
 			continue
@@ -145,7 +142,7 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 		if err != nil {
 			continue
 		}
-		if err := mempool.RelayedTo(r).Put(ctx, c.Writer, body.Entries, erased); err != nil {
+		if err := mempool.RelayedTo(r).Put(ctx, r, c.Writer, body.Entries); err != nil {
 			return err
 		}
 	}

@@ -209,7 +209,7 @@ func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (wal
 		}
 		found[h] = struct{}{}
 		b.out.Objects++
-		return w.PutSealed(kind, r.Erasures().Resolve(h), data, seal)
+		return w.PutSealed(kind, r.ReplacementOf(h), data, seal)
 	}
 	heads := []object.Hash{directory}
 	for _, br := range b.out.Branches {

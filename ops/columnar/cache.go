@@ -4,7 +4,6 @@ import (
 	"maps"
 	"sync"
 
-	"aergo/branch/erasure"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 )
@@ -34,9 +33,9 @@ type sharedCacheKey struct {
 // A cached column thus serves every revision that has the same rows. The cache is safe for concurrent use:
 // shared.mu guards it.
 type cache struct {
-	shared   *sharedCache
-	erasures *erasure.Set // the erasures in force when the columns were read
-	isUsed   bool         // shared may hold columns of this cache
+	shared  *sharedCache
+	version object.Hash // the ContentVersion in which the columns were read
+	isUsed  bool        // shared may hold columns of this cache
 }
 
 // cacheKey names one column of the rows in a subtree of the state ([state.Part]). If field is zero, it names
@@ -72,23 +71,23 @@ func (c *cache) drop() {
 	}
 }
 
-// get returns a cached column. erasures is the set of erasures (removals of values from history) now in
-// effect. If it has changed since the columns were read, get first drops all cached columns.
-func (c *cache) get(k cacheKey, erasures *erasure.Set) (Vector, bool) {
+// get returns a cached column. If the repository's ContentVersion has changed since the columns were read,
+// get first drops them all.
+func (c *cache) get(k cacheKey, version object.Hash) (Vector, bool) {
 	c.shared.mu.Lock()
 	defer c.shared.mu.Unlock()
-	if c.erasures != erasures { // an erasure changes the rows that a hash refers to
+	if c.version != version {
 		c.drop()
-		c.erasures = erasures
+		c.version = version
 	}
 	return c.shared.get(sharedCacheKey{c, k})
 }
 
 // put caches a column, which must not be modified afterwards.
-func (c *cache) put(k cacheKey, v Vector, erasures *erasure.Set) {
+func (c *cache) put(k cacheKey, v Vector, version object.Hash) {
 	c.shared.mu.Lock()
 	defer c.shared.mu.Unlock()
-	if _, has := c.shared.young[sharedCacheKey{c, k}]; !has && c.erasures == erasures {
+	if _, has := c.shared.young[sharedCacheKey{c, k}]; !has && c.version == version {
 		c.shared.add(sharedCacheKey{c, k}, v)
 		c.isUsed = true
 	}

@@ -19,7 +19,7 @@ type shareJob struct {
 	from, to []byte // range of encoded row keys; a nil to means no upper bound
 
 	table    []byte      // prefix of the table's state keys
-	erasures object.Hash // fingerprint of the erasures, which change the rows behind a hash
+	contents object.Hash // the repository's ContentVersion
 	parts    []object.Hash
 }
 
@@ -39,7 +39,7 @@ func (j *shareJob) layout(c *codec.Codec) {
 	c.Bytes(&j.from)
 	c.Bytes(&j.to)
 	c.Bytes(&j.table)
-	c.Array(j.erasures[:])
+	c.Array(j.contents[:])
 	codec.Slice(c, &j.parts, func(h *object.Hash) { c.Array(h[:]) })
 }
 

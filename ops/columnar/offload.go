@@ -114,7 +114,7 @@ func (s *scan) runShare(sh *share, model *summary) {
 	_, all := s.table.rows.State()
 	job := &shareJob{
 		fields: s.fields, where: s.where, by: model.by, measures: model.measures, maxBytes: model.maxBytes,
-		from: s.from, to: s.to, table: all.From, erasures: s.erasures.Sum(),
+		from: s.from, to: s.to, table: all.From, contents: s.version,
 	}
 	var affinity []byte
 	for _, part := range sh.parts {
@@ -217,7 +217,7 @@ func RunSummary(job []byte, d Daemon) ([]byte, error) {
 func (j *shareJob) fetchParts(d Daemon) ([][][]byte, error) {
 	var columns []string // cache name prefix of each column; the zero field is the keys
 	for _, f := range slices.Concat([]Field{{}}, j.fields) {
-		columns = append(columns, "column "+string(j.erasures[:])+string(codec.Encode(f.layout))+string(j.table))
+		columns = append(columns, "column "+string(j.contents[:])+string(codec.Encode(f.layout))+string(j.table))
 	}
 	nameOf := func(part, column int) string { return columns[column] + string(j.parts[part][:]) }
 

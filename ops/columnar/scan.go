@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"aergo/branch/erasure"
+	"aergo/repo/object"
 	"aergo/repo/state"
 )
 
@@ -28,7 +28,7 @@ type scan struct {
 
 	table    *Table
 	cache    *cache
-	erasures *erasure.Set
+	version  object.Hash
 	fields   []Field
 	where    []Condition
 	from, to []byte // range of encoded row keys; a nil to means no upper bound
@@ -53,7 +53,7 @@ type task struct {
 func newScan(r *Reader, from, to []byte) *scan {
 	rows := r.table.rows
 	s := &scan{
-		table: r.table, cache: cacheOf(rows.Repository()), erasures: rows.Erasures, fields: r.filter.fields, where: r.filter.where,
+		table: r.table, cache: cacheOf(rows.Repository()), version: rows.Version, fields: r.filter.fields, where: r.filter.where,
 		from: slices.Clone(from), to: to,
 	}
 	s.ctx, s.cancel = context.WithCancel(r.ctx)
@@ -180,10 +180,10 @@ func (s *scan) cachedRows(part state.Part) (*Batch, bool) {
 	b := newBatch(len(s.fields))
 
 	var ok bool
-	b.Keys, ok = s.cache.get(k, s.erasures)
+	b.Keys, ok = s.cache.get(k, s.version)
 	for i := 0; ok && i < len(s.fields); i++ {
 		k.field = s.fields[i]
-		b.Columns[i], ok = s.cache.get(k, s.erasures)
+		b.Columns[i], ok = s.cache.get(k, s.version)
 	}
 	return b, ok
 }
@@ -203,7 +203,7 @@ func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 	keep := func(field Field, read *Vector) Vector {
 		v := read.Clone()
 		if !s.table.shown {
-			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.ID(), field: field}, v, s.erasures)
+			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.ID(), field: field}, v, s.version)
 		}
 		return v
 	}

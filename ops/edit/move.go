@@ -62,8 +62,7 @@ func rebasePending(
 }
 
 // currentPool returns the pending transactions of b as a [plumbing.PoolEdit]. If c already holds an edit that
-// rewrites them, as when a push brings an erasure of values, it returns that edit. Otherwise it returns an
-// edit that changes nothing.
+// rewrites them, it returns that edit. Otherwise it returns an edit that changes nothing.
 func currentPool(ctx context.Context, c *plumbing.Change, b ref.Branch) (plumbing.PoolEdit, error) {
 	if i := slices.IndexFunc(c.Pools, isRewriteOf(b.Name)); i >= 0 {
 		return c.Pools[i], nil

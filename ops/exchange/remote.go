@@ -146,8 +146,7 @@ type Walk struct {
 	States, Bodies []object.Hash
 
 	Known func(ctx context.Context, h object.Hash) (bool, error)
-	// InPlaceOf returns the hash of the object that replaces h after an erasure, or h itself if there is
-	// none.
+	// InPlaceOf returns the hash of the object that is stored in the place of h, or h itself.
 	InPlaceOf func(h object.Hash) object.Hash
 	// Headers says that only the headers of blocks are needed.
 	Headers bool

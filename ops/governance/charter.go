@@ -9,7 +9,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"aergo/branch"
-	"aergo/branch/erasure"
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
@@ -55,7 +54,7 @@ type Charter struct {
 // a block of the Directory, and the argument head is a block of the default branch.
 func CharterAt(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
 	cache := plumbing.Shared(r, newCharterCache)
-	at := charterKey{service, head, r.Erasures()}
+	at := charterKey{service, head, r.ContentVersion()}
 	if c, ok := cache.Get(at); ok {
 		return c, nil
 	}
@@ -287,11 +286,10 @@ func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[
 	return priorities, nil
 }
 
-// charterKey is the key under which a [Charter], the rules for the delegates' next block, is cached. It
-// includes the erasures, because an erasure changes the contents of old states.
+// charterKey is the key under which a [Charter], the rules for the delegates' next block, is cached.
 type charterKey struct {
 	service, head object.Hash
-	erased        *erasure.Set
+	contents      object.Hash // the repository's ContentVersion
 }
 
 // charterCacheSize is the number of [Charter] values that are cached. It is enough for the blocks that are

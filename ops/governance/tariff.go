@@ -11,7 +11,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
-	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/ops/plumbing"
@@ -45,7 +44,7 @@ type head struct {
 // TariffAt returns the tariff for the delegate's turn that builds on tree, a Tree of Life. It returns nil if
 // that turn charges no fees.
 func TariffAt(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
-	cache, at := plumbing.Shared(r, newTariffCache), tariffKey{tree, r.Erasures()}
+	cache, at := plumbing.Shared(r, newTariffCache), tariffKey{tree, r.ContentVersion()}
 	if t, ok := cache.Get(at); ok {
 		return t, nil
 	}
@@ -78,8 +77,8 @@ func readTariff(ctx context.Context, r *plumbing.Repository, tree *directorytree
 
 // tariffKey is the cache key of a tariff. It holds every input that the tariff depends on.
 type tariffKey struct {
-	tree   *directorytree.Tree
-	erased *erasure.Set
+	tree     *directorytree.Tree
+	contents object.Hash // the repository's ContentVersion
 }
 
 // tariffCacheSize is the number of cached tariffs. Each belongs to one Tree of Life, and the number is enough

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"aergo/branch/erasure"
 	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/contract/vm"
@@ -94,22 +93,22 @@ func (c *contractIndexes) Plan(t *relation.Table, prefix []byte, where []lang.Co
 	slices.SortStableFunc(plans, func(a, b plan) int { return b.rank() - a.rank() })
 
 	return func(ctx context.Context, tree state.Tree, most int) ([][]byte, bool) {
-		erasures := c.repo.Erasures()
-		if !followsErasures(ctx, tree, erasures) {
+		contents := c.repo.ContentVersion()
+		if !isAsStored(ctx, c.repo, tree) {
 			return nil, false
 		}
-		tuples, ok := open.find(ctx, query.NewTableReader(c.repo, tree, t.Name, erasures), plans, most)
-		return tuples, ok && c.repo.Erasures() == erasures
+		tuples, ok := open.find(ctx, query.NewTableReader(c.repo, tree, t.Name, contents), plans, most)
+		return tuples, ok && c.repo.ContentVersion() == contents
 	}
 }
 
-// followsErasures reports whether a tree is read under the same erasures as the repository has stored. Index
+// isAsStored reports whether a tree is read under the same erasures as the repository has stored. Index
 // files are named by the repository's erasures, so they are valid only for such a tree. The two can differ,
 // since a fetch executes blocks under erasures that it has not stored yet. An erasure replaces only the roots
 // of states, so it is enough to check the root.
-func followsErasures(ctx context.Context, tree state.Tree, erasures *erasure.Set) bool {
+func isAsStored(ctx context.Context, r *plumbing.Repository, tree state.Tree) bool {
 	root, err := tree.Reader().Get(ctx, tree.Root())
-	return err == nil && object.Sum(root) == erasures.Resolve(tree.Root())
+	return err == nil && object.Sum(root) == r.ReplacementOf(tree.Root())
 }
 
 // find tries the index searches in plans in order, and returns the keys from the first search whose number of
@@ -145,7 +144,8 @@ func findInBlock(ctx context.Context, l *Lookup, s Search, most int) ([][]byte, 
 	tree, _ := l.table.State()
 	if x := l.finder.open[l.folder.id]; x != nil {
 		x.tree = state.New(tree.Reader(), x.tree.Root())
-		if x.tree.Root() != tree.Root() && !followsErasures(ctx, x.tree, l.table.Erasures) {
+		r := l.table.Repository()
+		if x.tree.Root() != tree.Root() && (!isAsStored(ctx, r, x.tree) || r.ContentVersion() != l.table.Version) {
 			l.close()
 		}
 	}

@@ -35,7 +35,7 @@ type folder struct {
 }
 
 func folderOf(t *query.TableReader, d *Definition) folder {
-	r, erased := t.Repository(), t.Erasures.Sum()
+	r, erased := t.Repository(), t.Version
 	id := d.id(t.ID(), erased)
 	path := filepath.Join(r.Opts.DerivedPath, indexesFolder, prefixOf(erased)+id.String()[:32])
 	return folder{repo: r, erased: erased, cipher: r.Cipher(), id: id, path: path}
@@ -150,7 +150,7 @@ func (f folder) write(ctx context.Context, draft billy.File, n fileName, all ent
 	// An erasure is recorded first, and then removes all index files. So either the check below sees the
 	// erasure, or the erasure sees the index file that was just written, and removes it.
 	f.repo.RefreshErasures(ctx)
-	if f.repo.Erasures().Sum() != f.erased {
+	if f.repo.ContentVersion() != f.erased {
 		f.remove(n)
 		return unavailableError(errors.New("values were erased while it was being built"))
 	}

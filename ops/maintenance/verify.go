@@ -94,21 +94,25 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err := checkProtectedHeads(ctx, r, l); err != nil {
 		return v.out, err
 	}
-	if err := noteErasures(ctx, r, l, ids, heads); err != nil {
+	if err := checkErasures(ctx, r, l, ids, heads); err != nil {
 		return v.out, err
 	}
 	return v.out, walk.MarkExecuted(ctx, r, ids)
 }
 
-// noteErasures says which of the verified blocks rest on whose erasure, instead of on their authors'
-// signatures.
-func noteErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, verified, heads []object.Hash) error {
+// checkErasures checks the signers of the erasures, and says which of the verified blocks rest on their
+// signatures instead of on those of the authors.
+func checkErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, verified, heads []object.Hash) error {
 	all, err := plumbing.ReadErasures(ctx, r)
 	if err != nil {
 		return err
 	}
 	for _, e := range erasure.Join(all) {
-		listed, count := new(erasure.Set).With(e), 0
+		if err := erase.AuthorizeStored(ctx, r, l, e); err != nil {
+			return fmt.Errorf("tag %s: %w", e.Name, err)
+		}
+
+		listed, count := erasure.SetOf(e), 0
 		for _, id := range verified {
 			if listed.Of(id) != nil {
 				count++
@@ -217,15 +221,6 @@ func (v *verification) startBlocks(ctx context.Context, req VerifyRequest) ([]ob
 	heads, err := walk.Heads(ctx, v.repo)
 	if err != nil {
 		return nil, err
-	}
-	erased, err := plumbing.ReadErasures(ctx, v.repo)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range erasure.Join(erased) {
-		if err := erase.AuthorizeStored(ctx, v.repo, v.repo.Loaded(), e); err != nil {
-			return nil, fmt.Errorf("tag %s: %w", e.Name, err)
-		}
 	}
 	tags, err := v.repo.Refs.Tags(ctx)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"aergo/branch"
-	"aergo/branch/erasure"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -310,20 +309,20 @@ func (m *RelayedBatches) ReadBatch(ctx context.Context, from branch.Chain, id ob
 }
 
 // ChunksOver returns a getter that serves relayed chunks from memory, and all other chunks from stored. It
-// returns the same bytes as stored would, so a chunk that an erasure has replaced is read from stored.
+// returns the same bytes as stored would, so a chunk that the store has replaced is read from stored.
 func ChunksOver(r *plumbing.Repository, stored object.Getter) object.Getter {
-	return relayedChunks{RelayedTo(r), r.Erasures(), stored}
+	return relayedChunks{RelayedTo(r), r, stored}
 }
 
 type relayedChunks struct {
 	relayed *RelayedBatches
-	erased  *erasure.Set
+	repo    *plumbing.Repository
 	stored  object.Getter
 }
 
 // Get implements object.Getter.
 func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) {
-	if data, _ := c.relayed.object(id); data != nil && c.erased.Resolve(id) == id {
+	if data, _ := c.relayed.object(id); data != nil && c.repo.ReplacementOf(id) == id {
 		return data, nil
 	}
 	return c.stored.Get(ctx, id)
@@ -332,8 +331,8 @@ func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) 
 // Put writes the verified relayed batches that a block's entries name, with their chunks, so that they need
 // not be fetched one by one. An object may be stored only if all objects that it refers to are stored. So Put
 // skips a batch if it refers to long values, if the block on which it was signed is missing, or if the
-// function erased returns true for one of its chunks.
-func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry, erased func(object.Hash) bool) error {
+// store has replaced one of its chunks.
+func (m *RelayedBatches) Put(ctx context.Context, r *plumbing.Repository, w store.Writer, entries []object.Entry) error {
 	m.mu.Lock()
 	held := make([]*relayedBatch, 0, len(entries))
 	for i := range entries {
@@ -353,7 +352,7 @@ func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []obje
 			}
 			hasMark[b.Mark.Block] = has
 		}
-		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return erased(c.Hash) }) {
+		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return r.ReplacementOf(c.Hash) != c.Hash }) {
 			continue
 		}
 

@@ -22,6 +22,13 @@ func (r *Repository) Erasures() *erasure.Set {
 	return r.Base().erased.Load()
 }
 
+// ContentVersion changes whenever a hash may come to refer to other contents, which only an erasure causes. A
+// cache of data that was derived from objects has it in its keys.
+func (r *Repository) ContentVersion() object.Hash { return r.Erasures().Sum() }
+
+// ReplacementOf returns the hash of the object that the store has in the place of h, or h itself.
+func (r *Repository) ReplacementOf(h object.Hash) object.Hash { return r.Erasures().Resolve(h) }
+
 // SetErasures makes the object store follow the erasures in s: a read of an erased object returns the object
 // that replaces it.
 func (r *Repository) SetErasures(s *erasure.Set) {
@@ -45,8 +52,7 @@ func (r *Repository) LoadErasures(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var none *erasure.Set
-	r.SetErasures(none.With(all...))
+	r.SetErasures(erasure.SetOf(all...))
 	return nil
 }
 

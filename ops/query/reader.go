@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/branch/erasure"
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -17,7 +17,7 @@ type Reader struct {
 	r         *plumbing.Repository
 	nodes     *state.Cache
 	snapshots map[string]Snapshot
-	erasures  *erasure.Set // the erasures at the time of the first read
+	version   object.Hash // the repository's ContentVersion at the time of the first read
 
 	resolve func(ctx context.Context, rev string) (string, error) // nil if every revision may be read
 }
@@ -53,7 +53,7 @@ func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	if q.nodes == nil {
-		q.nodes, q.erasures = state.NewCache(s.Ledger.Objects, readerCacheBytes), q.r.Erasures()
+		q.nodes, q.version = state.NewCache(s.Ledger.Objects, readerCacheBytes), q.r.ContentVersion()
 	}
 	s.Tree = s.Tree.Cached(q.nodes)
 	q.snapshots[rev] = s
@@ -86,7 +86,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	}
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
-		Name: name, Schema: schema, Erasures: q.erasures,
+		Name: name, Schema: schema, Version: q.version,
 		repo: q.r, snapshot: s, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
 	}, err
 }
@@ -103,9 +103,9 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type TableReader struct {
 	Name   string
 	Schema *table.Schema // nil if there is none; shared with other readers
-	// Erasures holds the erasures that are known to be applied to the rows. Data that was derived from the
-	// rows is valid only as long as this set of erasures stays the same.
-	Erasures *erasure.Set
+	// Version is the [plumbing.Repository.ContentVersion] of the rows. Data that was derived from them is valid
+	// only as long as it stays the same.
+	Version object.Hash
 
 	repo     *plumbing.Repository
 	snapshot Snapshot // the state that Schema was read from
@@ -117,12 +117,12 @@ type TableReader struct {
 }
 
 // NewTableReader returns a reader of the stored rows of the table with the given ID, in any state of r and
-// under the given erasures. It checks neither the right to read the rows, nor whether a linked ledger's rows
+// in the given Version. It checks neither the right to read the rows, nor whether a linked ledger's rows
 // are proven.
-func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, erasures *erasure.Set) *TableReader {
+func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, version object.Hash) *TableReader {
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
-		Name: id, Erasures: erasures,
+		Name: id, Version: version,
 		repo: r, tree: tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix), flaws: &quoteFlaws{},
 	}
 }

@@ -320,7 +320,7 @@ func (cl *cloneJob) Abandon(fs billy.Filesystem) error {
 // Fill implements plumbing.Initializer. It receives and validates the history, and then sets the refs.
 func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
 	rc := NewReceiver(r, l, w, cl.remote.Objects())
-	rc.Transfer, rc.isCloning = cl.out.Transfer, true
+	rc.Transfer = cl.out.Transfer
 	verified, err := cl.checkFinality(ctx, rc.Ledger)
 	if err != nil {
 		return err
@@ -403,7 +403,6 @@ func (cl *cloneJob) withErasures(ctx context.Context, r *plumbing.Repository, rc
 		return err
 	}
 	erased.isCloning, erased.isJudged = true, true
-	rc.From.Replacement = r.Erasures().Resolve
 	if err := erased.receive(ctx, rc); err != nil {
 		return err
 	}

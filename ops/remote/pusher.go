@@ -36,7 +36,7 @@ func withoutUnauthorized(
 		return tags, nil, nil
 	}
 
-	unauthorized := new(erasure.Set).With(fresh...)
+	unauthorized := erasure.SetOf(fresh...)
 	for _, t := range tags {
 		if unauthorized.Contains(t.Object) {
 			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})

@@ -142,21 +142,13 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock
 		return b.fetchReplacement(ctx, other.Block)
 	}
 	err = b.explain(ctx, other.Block, err)
-	if errors.Is(err, erase.ErrErased) && !b.isErased(ctx, other.Block) {
+	if errors.Is(err, erase.ErrErased) && b.erased.Of(other.ID) == nil {
 		return err
 	}
 	if err := b.fetchTrees(ctx, other.Block); err != nil {
 		return walk.WithBlock(other.Block, err)
 	}
 	return b.validator.Check(ctx, other)
-}
-
-// isErased reports whether an erasure accounts for a block that no longer executes. The signer of an erasure
-// that is already in effect, here or in the repository being cloned, need not be an administrator any more.
-// Otherwise the history could never be cloned again once that person has left or changed their key.
-func (b *rebuilder) isErased(ctx context.Context, block branch.Block) bool {
-	isInEffect := b.rc.erasures == nil || b.rc.isCloning
-	return isInEffect && b.erased.Of(block.ID) != nil || b.validator.Ledger.IsVouchedFor(ctx, block)
 }
 
 // explain returns erase.ErrErased if a block failed validation and was made on a state that an erasure has

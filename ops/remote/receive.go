@@ -37,8 +37,6 @@ type Receiver struct {
 	// to it. It is nil unless the clone is shallow.
 	isWithin func(object.Hash) (bool, error)
 	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
-	// isCloning is set while the Receiver fills a new clone.
-	isCloning bool
 	// unverified, if not nil, collects signatures to be verified as a batch. The owner of the Receiver must
 	// verify them before it commits.
 	unverified *key.Verifier
@@ -54,7 +52,7 @@ type Receiver struct {
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
 		Ledger:   withObjects(l, r.Reader(w)),
-		From:     CheckedSource{from, new(atomic.Bool), r.Erasures().Resolve},
+		From:     CheckedSource{from, new(atomic.Bool), r.ReplacementOf},
 		to:       w,
 		progress: r.Opts.Progress,
 		begin:    func() error { return durable.Touch(r.FS, plumbing.IncomingFile) },
@@ -135,7 +133,7 @@ func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source,
 	w := exchange.Walk{
 		Heads:     heads,
 		Known:     l.Objects.Has,
-		InPlaceOf: r.Erasures().Resolve,
+		InPlaceOf: r.ReplacementOf,
 		Rows:      p.Rows(),
 		Headers:   len(p.BoundarySet()) > 0,
 		Rebuilt:   p == nil,

@@ -73,7 +73,7 @@ func (j *job) trace(s *stretch) (all []*footprint, err error) {
 		return all, err
 	}
 	err = j.Ledger.Trace(j.ctx, s.block, add)
-	if errors.Is(err, branch.ErrInvalid) && j.Ledger.IsVouchedFor(j.ctx, s.block) {
+	if errors.Is(err, branch.ErrInvalid) && j.Ledger.IsVouchedFor(s.block) {
 		err = errErased
 	}
 	return all, err

@@ -119,7 +119,7 @@ func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) 
 			return err
 		}
 
-		if on.Pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0], c.Repo.Erasures()), on.Pending); err != nil {
+		if on.Pending, err = concatPending(c.Writer, pendingFromBatch(c.Repo, old.batches[0]), on.Pending); err != nil {
 			return err
 		}
 		on.Pending.Base = on.Head.ID

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/erasure"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -32,12 +31,12 @@ func concatPending(w store.Writer, first, second *branch.PendingBatch) (*branch.
 	return out, nil
 }
 
-// pendingFromBatch returns a pending batch with the transactions of b. It names erased chunks by their
-// replacements, so that the next commit does not depend on the erasure.
-func pendingFromBatch(b branch.Batch, erased *erasure.Set) *branch.PendingBatch {
+// pendingFromBatch returns a pending batch with the transactions of b. It names chunks as r stores them, so
+// that the next commit does not depend on a replacement.
+func pendingFromBatch(r *plumbing.Repository, b branch.Batch) *branch.PendingBatch {
 	chunks := slices.Clone(b.Chunks)
 	for i := range chunks {
-		chunks[i].Hash = erased.Resolve(chunks[i].Hash)
+		chunks[i].Hash = r.ReplacementOf(chunks[i].Hash)
 	}
 	return &branch.PendingBatch{Closed: chunks, Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }

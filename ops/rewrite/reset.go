@@ -195,7 +195,7 @@ func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pe
 			return nil, hint.With(fmt.Errorf("commit %s: %w: its changes were cherry-picked from another commit", b.ID.Short(), ErrShared),
 				hintKeepCommit)
 		}
-		if pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0], c.Repo.Erasures()), pending); err != nil {
+		if pending, err = concatPending(c.Writer, pendingFromBatch(c.Repo, old.batches[0]), pending); err != nil {
 			return nil, err
 		}
 	}

@@ -59,7 +59,7 @@ func (o *rowOrder) appendRow(rank, tuple []byte) span {
 // view was cached.
 func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
-	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Erasures.Sum(), v)
+	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Version, v)
 	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root && o.covers(n) {
 		return o, nil
 	}

@@ -65,7 +65,7 @@ func (s *segment) appendTexts(dst [][]byte, column int) [][]byte {
 // segmentSet caches the decoded rows of a table, as one [segment] for each range of rows. Cache.lockScans
 // guards it.
 type segmentSet struct {
-	erasures  object.Hash // the erasures at the time of reading; an erasure changes the rows behind a hash
+	version   object.Hash // the ContentVersion in which the rows were read
 	byPart    map[object.Hash]*segment
 	sizeBytes int
 }
@@ -153,9 +153,9 @@ func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bo
 // cachedSegments returns a set with the decoded rows ([segment]) that are cached for the given parts of the
 // state. The set omits the cached rows of all other parts.
 func (g *grid) cachedSegments(name string, parts []state.Part) *segmentSet {
-	set := &segmentSet{erasures: g.Erasures.Sum(), byPart: make(map[object.Hash]*segment, len(parts))}
+	set := &segmentSet{version: g.Version, byPart: make(map[object.Hash]*segment, len(parts))}
 	old, ok := g.session.cache.segments.get(name).(*segmentSet)
-	if !ok || old.erasures != set.erasures {
+	if !ok || old.version != set.version {
 		return set
 	}
 	for _, part := range parts {

@@ -216,10 +216,10 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	case cell == nil:
 		return "", false
 	case r.IsHidden() && !a.deletesRow():
-		isErased := func(x Alternative) bool {
+		isLaterDeletion := func(x Alternative) bool {
 			return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) && !m.isStandInForCalls(x.By)
 		}
-		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isErased)
+		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isLaterDeletion)
 	case a.Exact && (a.Field != Existence || a.deletesRow()) && counts() && !r.matchesSource(a):
 		return a.Field, true
 	case a.Field == Existence && a.Replaces: // the op has unset the fields that it does not name
