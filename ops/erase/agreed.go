@@ -1,7 +1,6 @@
 package erase
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,81 +42,42 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	if r.Erasures().Contains(e.ID) {
 		return nil // already applied, so it cannot be recomputed
 	}
-	found, err := recomputeErasure(ctx, r, l, w, e)
+	d, err := search(ctx, r, l, w, e)
 	if err != nil {
 		return err
 	}
-	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
-	isFullClone := r.Capabilities().WholeHistory
-	if !isCoveredBy(want.Values, got.Values, isFullClone) || !isCoveredBy(want.States, got.States, isFullClone) ||
-		!isCoveredBy(want.Chunks, got.Chunks, isFullClone) || !isCoveredBy(want.Blocks, got.Blocks, isFullClone) {
+	want, got, isWhole := e.Record, &d.out.Record, r.Capabilities().WholeHistory
+	if !covers(want, got) || isWhole && !covers(got, want) { // a partial clone finds only a part
 		return ErrOther
 	}
 	return nil
 }
 
-// recomputeErasure searches for the values that the erasure e removes, and rewrites the objects that hold
-// them. It fails unless e covers exactly one row.
-func recomputeErasure(
+// search finds the values that e erases in the history of the refs and of heads, and rewrites the objects
+// that hold them.
+func search(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.SignedRecord, heads ...object.Hash,
-) (Findings, error) {
-	rows := rowTargets(e)
-	if len(rows) != 1 {
-		return Findings{}, fmt.Errorf("%w: it covers %d rows", ErrOther, len(rows))
+) (*redaction, error) {
+	if !isOfOneRow(e.Record) || len(e.Record.Values) == 0 {
+		return nil, fmt.Errorf("%w: it must cover one row", ErrOther)
 	}
-	rows[0].Heads = heads
-	rows[0].isDeclared = false // erasures never cross in a network
-	d := newRedaction(l, w, r.Erasures(), rows[0])
-	err := d.rewriteHistory(ctx, r)
-	return d.out, err
+	d := newRedaction(r.WithoutIndexes(l), w, r.Erasures(), targetOf(e.Record.Values, e.Message))
+	d.Heads = heads
+	return d, d.rewriteHistory(ctx, r)
 }
 
-// rowTargets returns a Target for each row that an erasure covers.
-func rowTargets(e erasure.SignedRecord) []Target { return rowsWith(e.Record.Values, e.Message) }
-
-func rowsWith(erased []erasure.Value, reason string) []Target {
-	type row struct{ table, key string }
-	type cell struct {
-		field string
-		hash  object.Hash
-	}
-	values := map[row]map[cell]bool{}
-	var all []Target
-	for _, v := range erased {
-		at := row{v.Table, v.Key}
-		if values[at] == nil {
-			values[at] = map[cell]bool{}
-			all = append(all, Target{
-				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{}, isDeclared: true,
-				Is: func(field string, enc []byte) bool { return values[at][cell{field, object.Sum(enc)}] },
-			})
-		}
-		values[at][cell{v.Field, v.Hash}] = true
-		all[slices.IndexFunc(all, func(w Target) bool { return w.Table == v.Table && string(w.Tuple) == v.Key })].Nulls[v.Field] = v.Empty
-	}
-	return all
+// covers reports whether a record has all entries of another.
+func covers(all, part *erasure.Record) bool {
+	return containsAll(all.Values, part.Values) && containsAll(all.States, part.States) &&
+		containsAll(all.Chunks, part.Chunks) && containsAll(all.Blocks, part.Blocks)
 }
 
-func sortedRecord(r *erasure.Record) erasure.Record {
-	byObject := func(a, b erasure.Replacement) int { return a.Object.Compare(b.Object) }
-	return erasure.Record{
-		Values: slices.SortedFunc(slices.Values(r.Values), func(a, b erasure.Value) int {
-			return cmp.Or(cmp.Compare(a.Field, b.Field), a.Hash.Compare(b.Hash))
-		}),
-		States: slices.SortedFunc(slices.Values(r.States), byObject),
-		Chunks: slices.SortedFunc(slices.Values(r.Chunks), byObject),
-		Blocks: slices.SortedFunc(slices.Values(r.Blocks), object.Hash.Compare),
+func containsAll[T comparable](all, part []T) bool {
+	has := make(map[T]bool, len(all))
+	for _, x := range all {
+		has[x] = true
 	}
-}
-
-// isCoveredBy compares record, a list that an erasure states, with found, the same list as this node has
-// computed it. In a full clone it reports whether the two are equal, and in a partial clone whether found is
-// a subset of record.
-func isCoveredBy[T comparable](record, found []T, isFullClone bool) bool {
-	if isFullClone {
-		return slices.Equal(record, found)
-	}
-	return !slices.ContainsFunc(found, func(x T) bool { return !slices.Contains(record, x) })
+	return !slices.ContainsFunc(part, func(x T) bool { return !has[x] })
 }
 
 // ApplyAgreed applies the erasures that the delegates have agreed on, as part of c. It also searches the
@@ -128,11 +88,11 @@ func ApplyAgreed(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed
 		return err
 	}
 	for _, e := range erasure.Join(fresh) {
-		found, err := recomputeErasure(ctx, c.Repo, l, w, e, heads...)
+		d, err := search(ctx, c.Repo, l, w, e, heads...)
 		if err != nil {
 			return err
 		}
-		if err := eraseTypedValues(ctx, c.Repo, found); err != nil {
+		if err := d.eraseTypedValues(ctx, c.Repo); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table/value"
 )
@@ -36,10 +35,10 @@ type Arrival struct {
 	isCrossed bool
 }
 
-// A step is a fresh erasure, with the local blocks that it affects.
+// A step is a fresh erasure, with what it affects here.
 type step struct {
 	erasure.SignedRecord
-	blocks []object.Hash
+	found erasure.Record
 }
 
 // Sender describes the repository from which erasures arrive.
@@ -59,7 +58,7 @@ func NewArrival(ctx context.Context, r *plumbing.Repository, fresh []erasure.Sig
 	all := slices.Concat(known, fresh)
 	erasure.Sort(all)
 	erasure.Sort(fresh)
-	a := &Arrival{Fresh: fresh, Set: setOf(all...), known: setOf(known...), unsent: notAmong(known, tags)}
+	a := &Arrival{Fresh: fresh, Set: erasure.SetOf(all...), known: erasure.SetOf(known...), unsent: notAmong(known, tags)}
 	a.repo, a.signed = r, a.Set
 	return a, nil
 }
@@ -83,17 +82,18 @@ func (a *Arrival) Recompute(ctx context.Context, w store.Writer, from object.Get
 	a.recomputation = recomputation{repo: a.repo, ledger: l, writer: w, applied: a.known, versions: map[object.Hash][]object.Hash{}}
 	a.Set, a.steps = a.signed, nil
 	fresh := erasure.Join(a.Fresh)
+	a.covered = erasure.SetOf(fresh...)
 	for _, e := range fresh {
 		if err := a.addStep(ctx, e); err != nil {
 			return err
 		}
 	}
 
-	stored, err := selectStored(ctx, a.ledger.Objects, slices.Collect(maps.Keys(setOf(fresh...).Replaced())))
+	stored, err := selectStored(ctx, a.ledger.Objects, slices.Collect(maps.Keys(a.covered.Replaced())))
 	if err != nil {
 		return err
 	}
-	unsent := setOf(a.unsent...)
+	unsent := erasure.SetOf(a.unsent...)
 	var crossed, doubtful []erasure.Replacement
 	for _, h := range stored {
 		switch by := a.signed.Resolve(h); {
@@ -117,15 +117,12 @@ func (a *Arrival) Recompute(ctx context.Context, w store.Writer, from object.Get
 }
 
 func (a *Arrival) addStep(ctx context.Context, e erasure.SignedRecord) error {
-	if rows := len(rowTargets(e)); rows > 1 {
-		return madeUpError(e.ID)
-	}
 	found, err := a.rewrite(ctx, e)
 	if err != nil {
 		return fmt.Errorf("tag %s: %w", e.Name, err)
 	}
-	a.applied = withReplacements(a.applied, e, replacementsOf(&found))
-	a.steps = append(a.steps, step{e, found.Blocks})
+	a.applied = withReplacements(a.applied, e, found.Replacements())
+	a.steps = append(a.steps, step{e, found})
 	return nil
 }
 
@@ -172,7 +169,7 @@ func (a *Arrival) Apply(ctx context.Context, c *plumbing.Change, from Sender) (n
 		return nil, err
 	}
 	for _, d := range a.redactions {
-		if err := eraseTypedValues(ctx, a.repo, d.out); err != nil {
+		if err := d.eraseTypedValues(ctx, a.repo); err != nil {
 			return nil, err
 		}
 	}
@@ -217,14 +214,15 @@ func (a *Arrival) applyToBlocks(ctx context.Context, c *plumbing.Change, work *r
 // extend signs further tags for the affected blocks that the fresh erasures do not cover, except those in
 // skip.
 func (a *Arrival) extend(ctx context.Context, c *plumbing.Change, l *branch.Ledger, skip map[object.Hash]bool) error {
-	listed := setOf(a.Fresh...)
 	for _, s := range a.steps {
 		named, err := selectStored(ctx, a.ledger.Objects, s.Record.Blocks)
 		if err != nil {
 			return err
 		}
-		more, done := erasure.Record{Values: s.Record.Values}, map[object.Hash]bool{}
-		for _, id := range slices.Concat(s.blocks, named) {
+		isDeclared := func(v erasure.Value) bool { return slices.Contains(s.Record.Values, v) }
+		arguments := slices.DeleteFunc(slices.Clone(s.found.Values), isDeclared)
+		more, done := erasure.Record{Values: slices.Concat(s.Record.Values, arguments)}, map[object.Hash]bool{}
+		for _, id := range slices.Concat(s.found.Blocks, named) {
 			if skip[id] || done[id] {
 				continue
 			}
@@ -233,7 +231,7 @@ func (a *Arrival) extend(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 			if err != nil {
 				return err
 			}
-			if differs || listed.Of(id) == nil || a.isCrossed && len(named) == 0 { // no tag has the step of unifyReasons yet
+			if differs || a.covered.Of(id) == nil || a.isCrossed && len(named) == 0 { // no tag has the step of unifyReasons yet
 				more.Blocks = append(more.Blocks, id)
 			}
 		}
@@ -288,8 +286,7 @@ func (a *Arrival) addDifferences(
 func Describe(e erasure.SignedRecord) string {
 	var cells []string
 	for _, v := range e.Record.Values {
-		k, _ := rowkey.Decode([]byte(v.Key))
-		cells = append(cells, fmt.Sprintf("%s %v %s", v.Table, k, v.Field))
+		cells = append(cells, describeRow(v.Table, []byte(v.Key))+" "+v.Field)
 	}
 	slices.Sort(cells)
 	return fmt.Sprintf("%s has erased earlier values of %s: %q", e.Tagger.Name, strings.Join(slices.Compact(cells), ", "), e.Message)

@@ -3,58 +3,209 @@ package erase
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
-// findCalls returns the calls in the affected blocks whose arguments hold an erased value, as BATCH.INDEX.
-// Arguments are never rewritten: a merge runs a call again, and would then change other rows in other ways.
-func (d *redaction) findCalls(ctx context.Context) (calls []string, err error) {
-	seen := map[object.Hash]bool{}
-	for _, id := range d.out.Record.Blocks {
-		b, err := d.ledger.Block(ctx, id)
-		if err != nil {
-			return nil, err
-		}
-		body, err := d.ledger.Body(ctx, b)
-		if err != nil {
-			return nil, err
-		}
-		for _, entry := range body.Entries {
-			if seen[entry.Batch] {
-				continue
-			}
-			seen[entry.Batch] = true
-			found, err := d.findCallsIn(ctx, entry.Batch)
-			if err != nil {
-				return nil, err
-			}
-			calls = append(calls, found...)
-		}
-	}
-	return calls, nil
+// A merge runs a call again, so an erased value is replaced among its arguments only if the call then does the
+// same, apart from erased cells. The signer tries that in every block that ran the call, and names each
+// replaced argument in the tag (see [erasure.ArgumentHash]). So everybody computes the same chunks, whichever
+// blocks they have, and a tag that names no argument changes no call.
+//
+// Whoever receives the tag tries the named arguments too, and refuses it if another row would change. In work
+// that the tag does not cover, they decide about the calls that change the erased row as the signer would.
+
+// An argument is an erased value that is passed to one call, once or several times.
+type argument struct {
+	call     string // as BATCH.INDEX
+	field    string // the erased field that has the value
+	isTried  bool
+	isOfRow  bool   // the call changes the erased row
+	isNumber bool   // or true or false: such a value may equal an erased one by chance
+	isLeft   bool   // it equals the value by chance, or a tag covers the call and has left it
+	obstacle string // what the call does differently without the value; empty for nothing
 }
 
-func (d *redaction) findCallsIn(ctx context.Context, id object.Hash) (calls []string, err error) {
-	batch, err := d.ledger.Batch(ctx, id)
+// A call is a contract call at its place in a chunk.
+type call struct {
+	name  string // as BATCH.INDEX
+	chunk object.Hash
+	index uint64
+	tx    *object.Transaction
+	args  [][]byte
+}
+
+// readCall returns the call in tx, or false if tx is no valid call. dict holds the names of its chunk.
+func readCall(chunk object.Hash, index uint64, tx *object.Transaction, dict any) (call, bool) {
+	if tx.Kind != object.TransactionCall {
+		return call{}, false
+	}
+	decoded, err := vm.ReadCall(tx, dict)
 	if err != nil {
-		return nil, err
+		return call{}, false
 	}
-	index := 0
-	for i := range batch.Chunks {
-		c, err := d.ledger.Chunk(ctx, batch, i)
-		if err != nil {
-			return nil, err
+	return call{chunk: chunk, index: index, tx: tx, args: decoded.Args}, true
+}
+
+// with returns the transaction of c with other arguments. They end the payload.
+func (c call) with(args [][]byte) *object.Transaction {
+	tx := *c.tx
+	tx.Payload = slices.Concat(tx.Payload[:len(tx.Payload)-len(slices.Concat(c.args...))], slices.Concat(args...))
+	return &tx
+}
+
+func (c call) hashOf(arg []byte) object.Hash { return erasure.ArgumentHash(c.chunk, c.index, arg) }
+
+// redactCall replaces the arguments of c that the tag names, or that have passed all trials. It reports
+// whether there are any.
+func (d *redaction) redactCall(c call) bool {
+	args := slices.Clone(c.args)
+	for i, arg := range args {
+		h := c.hashOf(arg)
+		field, isReplaced := d.declared[h]
+		if a := d.arguments[h]; !isReplaced && a != nil {
+			field, isReplaced = a.field, a.isTried && !a.isLeft && a.obstacle == "" && (a.isOfRow || d.declared == nil)
 		}
-		for _, tx := range c.Transactions {
-			holds := func(enc []byte) bool { return len(enc) > minWordBytes && bytes.Contains(tx.Payload, enc) }
-			if tx.Kind == object.TransactionCall && slices.ContainsFunc(d.encodings, holds) {
-				calls = append(calls, fmt.Sprintf("%s.%d", id.Short(), index))
+		if !isReplaced {
+			continue
+		}
+		args[i] = d.redactValue(field, arg)
+		if !bytes.Equal(args[i], arg) && d.addValue(field, h) {
+			d.out.arguments++
+		}
+	}
+	if slices.EqualFunc(args, c.args, bytes.Equal) {
+		return false
+	}
+	*c.tx = *c.with(args)
+	return true
+}
+
+// eachTransaction calls fn for the transactions of a span. c.args is nil unless the transaction is a call.
+func (d *redaction) eachTransaction(
+	ctx context.Context, runtime branch.Runtime, span *branch.Span, fn func(index uint64, c call, dict any) error,
+) error {
+	chunks, start := span.Batch.Chunks, uint64(0)
+	visit := func(index uint64, tx *object.Transaction, dict any) error {
+		for index >= start+chunks[0].Count {
+			chunks, start = chunks[1:], start+chunks[0].Count
+		}
+		c, isCall := readCall(chunks[0].Hash, index-start, tx, dict)
+		c.tx = tx
+		if isCall {
+			c.name = fmt.Sprintf("%s.%d", span.Batch.ID.Short(), index)
+		}
+		return fn(index, c, dict)
+	}
+	return d.ledger.Transactions(ctx, span.Batch, span.First, span.Count, branch.WithNames(runtime, visit))
+}
+
+// tryCalls runs b again if one of its calls may have an erased value, and tries each without it.
+func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
+	isCovered := d.declared != nil && (d.covered == nil || d.covered.Of(b.ID) != nil)
+	needsTrials, err := d.noteArguments(ctx, b, isCovered)
+	if err != nil || !needsTrials {
+		return ignoreLacking(err)
+	}
+	edition, err := branch.EditionOf(b)
+	if err != nil {
+		return err
+	}
+
+	err = d.ledger.Replay(ctx, b, func(overlay *branch.Overlay, span *branch.Span) error {
+		return d.trySpan(ctx, d.ledger.RuntimeOf(edition), trial{overlay: overlay, span: span, isCovered: isCovered})
+	})
+	if errors.Is(err, branch.ErrInvalid) && !errors.Is(err, ErrOther) { // it no longer executes, after an earlier erasure
+		return nil
+	}
+	return ignoreLacking(err)
+}
+
+// noteArguments records the arguments in b that have a known erased value, and reports whether b has calls to
+// try. The signer tries them all, since a value that was overwritten in the same block is in no state.
+func (d *redaction) noteArguments(ctx context.Context, b branch.Block, isCovered bool) (needsTrials bool, err error) {
+	body, err := d.ledger.Body(ctx, b)
+	if err != nil {
+		return false, err
+	}
+	note := func(_ uint64, c call, _ any) error {
+		for _, arg := range c.args {
+			_, isErased := d.declared[object.Sum(arg)]
+			switch {
+			case d.declared == nil:
+				needsTrials = true
+				if slices.ContainsFunc(d.texts, func(text []byte) bool { return bytes.Contains(arg, text) }) {
+					d.argumentOf(c, arg)
+				}
+			case isErased && isCovered:
+				_, isNamed := d.declared[c.hashOf(arg)]
+				d.argumentOf(c, arg).isLeft, needsTrials = true, needsTrials || isNamed
+			case isErased:
+				needsTrials = true
 			}
-			index++
+		}
+		return nil
+	}
+
+	for _, entry := range body.Entries {
+		batch, err := d.ledger.Batch(ctx, entry.Batch)
+		if err != nil {
+			return false, err
+		}
+		for _, run := range entry.Runs {
+			if err := d.eachTransaction(ctx, d.ledger.Runtime, &branch.Span{Batch: batch, First: run.First, Count: run.Count}, note); err != nil {
+				return false, err
+			}
 		}
 	}
-	return calls, nil
+	return needsTrials, nil
+}
+
+func (d *redaction) argumentOf(c call, arg []byte) *argument {
+	h := c.hashOf(arg)
+	if d.arguments[h] == nil {
+		d.arguments[h] = &argument{call: c.name, isNumber: isNumberOrBool(arg)}
+	}
+	return d.arguments[h]
+}
+
+func isNumberOrBool(enc []byte) bool {
+	return value.IsNumber(enc) || value.KindOf(enc) == value.KindBool
+}
+
+// listCalls returns the calls that keep an erased value. Unless keepsCalls is set, it fails if one of them
+// changes the erased row and cannot do so without the value.
+func (d *redaction) listCalls(keepsCalls bool) (calls []string, err error) {
+	var obstacles []string
+	for _, a := range d.arguments {
+		if a.isLeft || a.isTried && a.obstacle == "" {
+			continue
+		}
+		calls = append(calls, a.call)
+		if a.isOfRow && !a.isNumber && !keepsCalls {
+			obstacles = append(obstacles, fmt.Sprintf("without the value of %s, call %s %s", a.field, a.call, a.obstacle))
+		}
+	}
+	if len(obstacles) > 0 {
+		return nil, hint.With(fmt.Errorf("nothing was erased: %s%.0w", slices.Min(obstacles), ErrFinal),
+			"add --keep-calls to erase the rest; if the call has copied the value, erasing that row afterwards removes it from the call too")
+	}
+	slices.Sort(calls)
+	return slices.Compact(calls), nil
+}
+
+// isFileArgument reports whether name refers to a file that is an argument of a call in the chunk.
+func isFileArgument(c *object.Chunk, name string) bool {
+	ref, ok := object.ParseFileName(name)
+	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {
+		return tx.Kind == object.TransactionCall && bytes.Contains(tx.Payload, value.AppendFile(nil, ref))
+	})
 }

@@ -17,21 +17,31 @@ type fixedNames map[string]int
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// redactChunk returns a chunk with the erased values removed, or nil if it has none. Preconditions on these
+// redactChunk returns the chunk h with the erased values removed, or nil if it has none. Preconditions on these
 // values are changed to match their replacements.
-func (d *redaction) redactChunk(data []byte) ([]byte, error) {
+func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {
 		return nil, err
 	}
+	isCall := func(tx object.Transaction) bool { return tx.Kind == object.TransactionCall }
+	if !bytes.Contains(data, d.Tuple) && !slices.ContainsFunc(c.Transactions, isCall) {
+		return nil, nil
+	}
+
 	names := fixedNames{}
 	for i, name := range c.Names {
 		names[name] = i
 	}
-	decoder, builder := table.NewDecoder(table.NewDict(c.Names)), table.NewBuilder(names)
+	dict := table.NewDict(c.Names)
+	decoder, builder := table.NewDecoder(dict), table.NewBuilder(names)
 	long, changed := map[string]bool{}, false
 	for i := range c.Transactions {
 		tx := &c.Transactions[i]
+		if call, ok := readCall(h, uint64(i), tx, dict); ok {
+			changed = d.redactCall(call) || changed
+			continue
+		}
 		ops, err := decoder.Decode(tx.Payload)
 		if tx.Kind != object.TransactionOperations || err != nil {
 			continue // not row operations, or undecodable and so never applied
@@ -63,20 +73,11 @@ func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 		return nil, nil
 	}
 	for i, name := range c.Names { // a name in the dictionary would keep its object alive
-		if object.IsStored(name) && !long[name] && !isArgument(c, name) {
+		if object.IsStored(name) && !long[name] && !isFileArgument(c, name) {
 			c.Names[i] = fmt.Sprintf("erased.%d", i)
 		}
 	}
 	return c.Encode(), nil
-}
-
-// isArgument reports whether name refers to a file that is an argument of a call in the chunk. Calls are
-// never rewritten.
-func isArgument(c *object.Chunk, name string) bool {
-	ref, ok := object.ParseFileName(name)
-	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {
-		return tx.Kind == object.TransactionCall && bytes.Contains(tx.Payload, value.AppendFile(nil, ref))
-	})
 }
 
 // redactOperation removes the erased values from an operation, and reports whether it changed anything.

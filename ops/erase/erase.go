@@ -51,6 +51,8 @@ type Request struct {
 	Table, Key string
 	Fields     []string // empty for all fields
 	Reason     string
+	// KeepsCalls leaves a value in the arguments of calls that need it, instead of refusing the erasure.
+	KeepsCalls bool `json:",omitempty"`
 }
 
 // Result describes a completed erasure.
@@ -155,7 +157,7 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		}
 		// Erase the values from the operation log and the drafts first: once the erasure is recorded, the
 		// values could not be found again after a crash.
-		if err := eraseTypedValues(ctx, r, found); err != nil {
+		if err := d.eraseTypedValues(ctx, r); err != nil {
 			return err
 		}
 		return markErasing(r)
@@ -171,17 +173,16 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 
 // eraseTypedValues removes the found values from records of user input: the command arguments in the
 // operation log, and the drafts of sheets.
-func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Findings) error {
-	for _, want := range rowsWith(found.Record.Values, "") {
-		authors, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
-		for _, name := range authors {
-			r.Opts.Note(fmt.Sprintf("removed an erased value from the draft of %q", name))
-		}
-		if err != nil {
-			return err
-		}
+func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository) error {
+	want := targetOf(d.out.Record.Values, "")
+	authors, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
+	for _, name := range authors {
+		r.Opts.Note(fmt.Sprintf("removed an erased value from the draft of %q", name))
 	}
-	return r.Log.Forget(ctx, found.Words)
+	if err != nil {
+		return err
+	}
+	return r.Log.Forget(ctx, d.out.Words)
 }
 
 // hasNetwork reports whether delegates run a repository, or one that it was cloned from.
@@ -219,21 +220,21 @@ func (e *Result) findAndRewrite(ctx context.Context, c *plumbing.Change, resolve
 	if err != nil {
 		return nil, err
 	}
-	d := newRedaction(l, w, c.Repo.Erasures(), want)
+	d := newRedaction(c.Repo.WithoutIndexes(l), w, c.Repo.Erasures(), want)
 	if err := d.rewriteHistory(ctx, c.Repo); err != nil {
 		return nil, err
 	}
 	found := d.out.Record
+	e.Values, e.Blocks = uint64(len(found.Values)-d.out.arguments), uint64(len(found.Blocks))
+	if e.Calls, err = d.listCalls(want.KeepsCalls); err != nil {
+		return nil, err
+	}
 	if len(found.Values) == 0 {
 		return nil, errNoValues
 	}
 	if c.Repo.IsPruned() {
-		if err := checkAfterBoundary(ctx, c.Repo, l, found); err != nil {
-			return nil, err
-		}
+		err = checkAfterBoundary(ctx, c.Repo, l, found)
 	}
-	e.Values, e.Blocks = uint64(len(found.Values)), uint64(len(found.Blocks))
-	e.Calls, err = d.findCalls(ctx)
 	return d, err
 }
 
@@ -325,7 +326,7 @@ func IsInterrupted(r *plumbing.Repository) bool {
 // resolveTarget returns the [Target] that says which values a request erases: every value of the requested
 // fields except their current values.
 func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
-	out := Target{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
+	out := Target{Table: req.Table, Reason: req.Reason, KeepsCalls: req.KeepsCalls, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
 	if err != nil {
 		return out, err

@@ -2,9 +2,11 @@ package erase
 
 import (
 	"context"
+	"slices"
 
 	"aergo/branch"
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 )
 
 // An erasure that arrives from another repository affects the pending transactions in three ways. They may
@@ -37,6 +39,11 @@ func (x *recommit) rewritePools(ctx context.Context) error {
 }
 
 func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) error {
+	open := p.Open.Encode()
+	if err := x.tryPending(ctx, p, open); err != nil {
+		return err
+	}
+
 	p.Done = branch.PendingResult{}
 	if base, ok := x.replaced[p.Base]; ok {
 		p.Base = base.ID
@@ -45,7 +52,7 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 		return err
 	}
 
-	chunk, err := x.rewriteChunk(p.Open.Encode())
+	chunk, err := x.rewriteChunk(object.Sum(open), open)
 	if err != nil {
 		return err
 	}
@@ -55,6 +62,34 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 	}
 	for i := range chunk.Transactions {
 		p.Open.Add(&chunk.Transactions[i])
+	}
+	return nil
+}
+
+// tryPending decides about the arguments of pending calls. open is the chunk of p that is not stored.
+func (x *recommit) tryPending(ctx context.Context, p *branch.PendingBatch, open []byte) error {
+	if p.Calls == nil {
+		return nil
+	}
+	base, err := x.ledger.Block(ctx, p.Base)
+	if err != nil {
+		return err
+	}
+	batch := &object.Batch{Chunks: p.Closed, Count: p.Count()}
+	if n := uint64(p.Open.Count()); n > 0 {
+		batch.Chunks = append(slices.Clone(p.Closed), object.ChunkRef{Hash: object.Sum(open), Count: n})
+		if err := x.writer.Put(object.KindChunk, object.Sum(open), open); err != nil { // Finish removes it again
+			return err
+		}
+	}
+
+	span := &branch.Span{Batch: branch.Batch{Batch: batch}, Count: batch.Count}
+	for _, d := range x.redactions {
+		overlay := branch.NewOverlay(ctx, d.ledger.Runtime, d.ledger.State(base))
+		overlay.WithBlock(branch.After(base, x.change.Repo.Now())).WithAuthor(p.Calls.Key, d.ledger.Directory)
+		if err := d.trySpan(ctx, d.ledger.Runtime, trial{overlay: overlay, span: span}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -32,12 +32,10 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 
 	for _, e := range erasure.Join(notAmong(known, tags)) {
-		for _, want := range rowTargets(e) {
-			d := newRedaction(l, scratch, r.Erasures(), want)
-			for _, id := range blocks {
-				if err := d.checkBlock(ctx, id); err != nil {
-					return fmt.Errorf("block %s: %w", id.Short(), err)
-				}
+		d := newRedaction(l, scratch, r.Erasures(), targetOf(e.Record.Values, e.Message))
+		for _, id := range blocks {
+			if err := d.checkBlock(ctx, id); err != nil {
+				return fmt.Errorf("block %s: %w", id.Short(), err)
 			}
 		}
 	}

@@ -21,39 +21,61 @@ type recomputation struct {
 	ledger *branch.Ledger
 	writer store.Writer
 
+	covered    *erasure.Set                  // the erasures that are being recomputed
 	applied    *erasure.Set                  // the repository's erasures, and the replacements computed so far
 	versions   map[object.Hash][]object.Hash // the replacements that were computed for each object
 	redactions []*redaction
 }
 
+// targetOf returns the Target for the values of a tag, which are those of one row.
+func targetOf(values []erasure.Value, reason string) Target {
+	want, has := Target{Reason: reason, Nulls: map[string]bool{}, declared: map[object.Hash]string{}}, map[erasure.Value]bool{}
+	for _, v := range values {
+		want.Table, want.Tuple, want.Nulls[v.Field], want.declared[v.Hash] = v.Table, []byte(v.Key), v.Empty, v.Field
+		has[erasure.Value{Field: v.Field, Hash: v.Hash}] = true
+	}
+	want.Is = func(field string, enc []byte) bool { return has[erasure.Value{Field: field, Hash: object.Sum(enc)}] }
+	return want
+}
+
+func isOfOneRow(r *erasure.Record) bool {
+	return !slices.ContainsFunc(r.Values, func(v erasure.Value) bool { return v.Table != r.Values[0].Table || v.Key != r.Values[0].Key })
+}
+
 // rewrite erases the values of e from the history, and from the other stored objects that e names.
 func (x *recomputation) rewrite(ctx context.Context, e erasure.SignedRecord) (found erasure.Record, err error) {
-	for _, want := range rowTargets(e) {
-		// A stored block may have no ref, as after a fetch by address.
-		if want.Heads, err = selectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
-			return found, err
-		}
-		l, w := View(x.repo, x.ledger, x.writer, x.applied)
-		d := newRedaction(l, w, x.applied, want)
-		if err := d.rewriteHistory(ctx, x.repo); err != nil {
-			return found, err
-		}
-		if err := d.rewriteListed(ctx, e.Record); err != nil {
-			return found, err
-		}
-		x.redactions = append(x.redactions, d)
-		found = d.out.Record
+	if !isOfOneRow(e.Record) {
+		return found, madeUpError(e.ID)
 	}
-	for _, p := range replacementsOf(&found) {
+	if len(e.Record.Values) == 0 {
+		return found, nil
+	}
+
+	l, w := View(x.repo, x.repo.WithoutIndexes(x.ledger), x.writer, x.applied)
+	d := newRedaction(l, w, x.applied, targetOf(e.Record.Values, e.Message))
+	d.covered = x.covered
+	// A stored block may have no ref, as after a fetch by address.
+	if d.Heads, err = selectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
+		return found, err
+	}
+	if err := d.rewriteHistory(ctx, x.repo); err != nil {
+		return found, err
+	}
+	if err := d.rewriteListed(ctx, e.Record); err != nil {
+		return found, err
+	}
+
+	x.redactions = append(x.redactions, d)
+	for _, p := range d.out.Record.Replacements() {
 		x.versions[p.Object] = append(x.versions[p.Object], p.By)
 	}
-	return found, nil
+	return d.out.Record, nil
 }
 
 // rewriteListed rewrites the stored objects that a record replaces. A shallow clone has some of them without
 // their blocks.
 func (d *redaction) rewriteListed(ctx context.Context, listed *erasure.Record) error {
-	for _, p := range replacementsOf(listed) {
+	for _, p := range listed.Replacements() {
 		has, err := d.writer.Has(ctx, p.Object)
 		if err != nil {
 			return err
@@ -107,9 +129,9 @@ func (x recomputation) confirm(
 		if err != nil {
 			return err
 		}
-		listed := setOf(e)
+		listed := erasure.SetOf(e)
 		isUnlisted := func(p erasure.Replacement) bool { return listed.Resolve(p.Object) == p.Object }
-		x.applied = withReplacements(x.applied, e, slices.DeleteFunc(replacementsOf(&found), isUnlisted))
+		x.applied = withReplacements(x.applied, e, slices.DeleteFunc(found.Replacements(), isUnlisted))
 	}
 
 	for _, p := range claims {
@@ -139,17 +161,14 @@ func (x recomputation) confirm(
 // not a chunk.
 func withoutPreconditions(data []byte, erasures []erasure.SignedRecord) []byte {
 	for _, e := range erasures {
-		for _, want := range rowTargets(e) {
-			want.Is = func(string, []byte) bool { return false }
-			d := newRedaction(nil, nil, nil, want)
-			d.blanksHashes = true
-			blank, err := d.redactChunk(data)
-			if err != nil {
-				return nil
-			}
-			if blank != nil {
-				data = blank
-			}
+		d := newRedaction(nil, nil, nil, targetOf(e.Record.Values, e.Message))
+		d.Is, d.blanksHashes = func(string, []byte) bool { return false }, true
+		blank, err := d.redactChunk(object.Hash{}, data)
+		if err != nil {
+			return nil
+		}
+		if blank != nil {
+			data = blank
 		}
 	}
 	return data
@@ -160,14 +179,8 @@ func madeUpError(h object.Hash) error {
 		"nothing was changed; tell the repository's owner, who can list the sender's erasures with aergo tag")
 }
 
-func replacementsOf(r *erasure.Record) []erasure.Replacement {
-	return slices.Concat(r.States, r.Chunks)
-}
-
-func setOf(all ...erasure.SignedRecord) *erasure.Set { return (*erasure.Set)(nil).With(all...) }
-
 // withReplacements returns s with further replacements, which no tag needs to list, on behalf of e.
 func withReplacements(s *erasure.Set, e erasure.SignedRecord, more []erasure.Replacement) *erasure.Set {
-	e.Record = &erasure.Record{States: more}
+	e.Record = &erasure.Record{Values: e.Record.Values, States: more}
 	return s.With(e)
 }

@@ -42,14 +42,21 @@ type Target struct {
 	Nulls map[string]bool
 	// Heads are additional blocks whose history is searched, besides that of the refs.
 	Heads []object.Hash
+	// KeepsCalls is as in [Request].
+	KeepsCalls bool
 
-	isDeclared bool // Is goes by the list of a tag, which may have the text of another erasure
+	// declared maps the hashes of a tag's values to their fields. It is nil for an erasure that has no tag yet.
+	// A tag may list the text of another erasure.
+	declared map[object.Hash]string
+	covered  *erasure.Set // lists the blocks about whose calls a tag has decided; nil for all blocks
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.
 type Findings struct {
 	Record erasure.Record
 	Words  []string // the values as people type them
+
+	arguments int // how many of the record's values name an argument
 }
 
 // redaction finds the erased values of one row, and rewrites the objects that contain them.
@@ -67,7 +74,10 @@ type redaction struct {
 	values    map[erasure.Value]bool
 	newHashes map[string][]byte // maps precondition hashes of values and rows to their erased versions
 	useNulls  bool              // replace all values with null, to keep a chunk small enough
-	encodings [][]byte          // the values that were found
+
+	fields    map[object.Hash]string    // the field of each value that was found, by its hash
+	texts     [][]byte                  // those of the values that are too long to occur by chance
+	arguments map[object.Hash]*argument // by erasure.ArgumentHash
 
 	keepsAmounts bool // leave increments alone: in unpushed work, an amount equals an erased value by chance
 	blanksHashes bool // zero the hashes in all preconditions on the row
@@ -84,7 +94,7 @@ func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) 
 	if err != nil {
 		return err
 	}
-	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.rewriteTransactions} {
+	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.tryCalls, d.rewriteTransactions} {
 		step := r.CountProgress("erasing", len(ids))
 		for _, id := range ids {
 			b, err := d.ledger.Block(ctx, id)
@@ -105,6 +115,7 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Tar
 		ledger: l, writer: w, erased: known, Target: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
 		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, replaced: map[object.Hash]bool{},
 		values: map[erasure.Value]bool{}, newHashes: map[string][]byte{},
+		fields: map[object.Hash]string{}, arguments: map[object.Hash]*argument{},
 	}
 }
 
@@ -211,28 +222,47 @@ func (d *redaction) redactRow(row []byte) ([]byte, error) {
 
 // redactValue returns the replacement for a field's value, or enc itself if the value is not to be erased.
 func (d *redaction) redactValue(field string, enc []byte) []byte {
-	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isErasureText(enc) || !d.Is(field, enc) {
+	if !d.isErased(field, enc) {
 		return enc
 	}
-	v := erasure.Value{Table: d.Table, Key: string(d.Tuple), Field: field, Hash: object.Sum(enc), Empty: d.Nulls[field]}
-	if !d.values[v] {
-		d.values[v] = true
-		d.encodings = append(d.encodings, bytes.Clone(enc))
-		d.out.Record.Values = append(d.out.Record.Values, v)
-		d.out.Words = append(d.out.Words, string(value.AppendPlain(nil, enc)))
+	if h := object.Sum(enc); d.addValue(field, h) {
+		word := value.AppendPlain(nil, enc)
+		d.fields[h], d.out.Words = field, append(d.out.Words, string(word))
+		if len(word) >= minWordBytes && !isNumberOrBool(enc) {
+			d.texts = append(d.texts, word)
+		}
 	}
-	fresh := value.AppendNull(nil)
-	if !d.Nulls[field] && !d.useNulls {
-		fresh = value.AppendText(nil, erasure.Text(d.Reason))
-	}
+	fresh := d.replacement(field)
 	d.recordHash(enc, fresh)
 	return fresh
+}
+
+func (d *redaction) isErased(field string, enc []byte) bool {
+	return !value.Absent(enc) && value.KindOf(enc) != value.KindNull && !d.isErasureText(enc) && d.Is(field, enc)
+}
+
+// addValue lists a value in the erasure's record, and reports whether it is new.
+func (d *redaction) addValue(field string, h object.Hash) bool {
+	v := erasure.Value{Table: d.Table, Key: string(d.Tuple), Field: field, Hash: h, Empty: d.Nulls[field]}
+	if d.values[v] {
+		return false
+	}
+	d.values[v], d.out.Record.Values = true, append(d.out.Record.Values, v)
+	return true
+}
+
+// replacement returns the value that takes the place of a field's erased values.
+func (d *redaction) replacement(field string) []byte {
+	if d.Nulls[field] || d.useNulls {
+		return value.AppendNull(nil)
+	}
+	return value.AppendText(nil, erasure.Text(d.Reason))
 }
 
 // isErasureText reports whether a value is the placeholder text that an erasure leaves.
 func (d *redaction) isErasureText(enc []byte) bool {
 	text, ok := value.AsText(enc)
-	return ok && (string(text) == erasure.Text(d.Reason) || !d.isDeclared && d.erased.IsText(string(text)))
+	return ok && (string(text) == erasure.Text(d.Reason) || d.declared == nil && d.erased.IsText(string(text)))
 }
 
 // recordHash maps the hash of a value or row before the erasure to its hash after the erasure. These are the
@@ -341,18 +371,15 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 	if err != nil {
 		return nil, ignoreLacking(err)
 	}
-	return d.redactToFit(data)
+	return d.redactToFit(h, data)
 }
 
 // redactToFit is like redactChunk, but leaves out the text of the erasure if the chunk has no room for it.
-func (d *redaction) redactToFit(data []byte) ([]byte, error) {
-	if !bytes.Contains(data, d.Tuple) {
-		return nil, nil
-	}
-	fresh, err := d.redactChunk(data)
+func (d *redaction) redactToFit(h object.Hash, data []byte) ([]byte, error) {
+	fresh, err := d.redactChunk(h, data)
 	d.useNulls = len(fresh) > object.MaxSizeBytes
 	if d.useNulls {
-		fresh, err = d.redactChunk(data)
+		fresh, err = d.redactChunk(h, data)
 		d.useNulls = false
 	}
 	return fresh, err

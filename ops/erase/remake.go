@@ -308,7 +308,7 @@ func (x *recommit) rewriteChunks(ctx context.Context, chunks []object.ChunkRef) 
 		if err != nil {
 			return err
 		}
-		c, err := x.rewriteChunk(data)
+		c, err := x.rewriteChunk(chunks[i].Hash, data)
 		if err != nil {
 			return err
 		}
@@ -321,10 +321,10 @@ func (x *recommit) rewriteChunks(ctx context.Context, chunks []object.ChunkRef) 
 	return nil
 }
 
-// rewriteChunk returns a chunk without the erased values, in which reverts name the new batches.
-func (x *recommit) rewriteChunk(data []byte) (*object.Chunk, error) {
+// rewriteChunk returns the chunk h without the erased values, in which reverts name the new batches.
+func (x *recommit) rewriteChunk(h object.Hash, data []byte) (*object.Chunk, error) {
 	for _, d := range x.redactions {
-		redacted, err := d.redactToFit(data)
+		redacted, err := d.redactToFit(h, data)
 		if err != nil {
 			return nil, err
 		}

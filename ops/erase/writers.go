@@ -54,7 +54,7 @@ func (a *Arrival) checkWriters(ctx context.Context, work *recommit) error {
 		if confirmed.covers(s.SignedRecord) || IsConfirmed(ctx, a.repo, work.ledger, s.SignedRecord) {
 			continue
 		}
-		for _, id := range s.blocks {
+		for _, id := range s.found.Blocks {
 			if work.shared[id] && a.signed.Of(id) == nil {
 				return fmt.Errorf("tag %s: commit %s: %w", s.Name, id.Short(), ErrNotYours)
 			}
@@ -70,7 +70,7 @@ func (a *Arrival) AbandonUnsent(ctx context.Context, l *branch.Ledger) (bool, er
 		return false, nil
 	}
 	confirmed, err := a.confirmedValues(ctx, l)
-	a.abandoned = setOf(slices.DeleteFunc(erasure.Join(a.unsent), func(e erasure.SignedRecord) bool {
+	a.abandoned = erasure.SetOf(slices.DeleteFunc(erasure.Join(a.unsent), func(e erasure.SignedRecord) bool {
 		return !confirmed.covers(e) || IsConfirmed(ctx, a.repo, l, e)
 	})...)
 	return a.abandoned != nil, err

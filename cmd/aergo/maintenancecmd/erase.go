@@ -11,7 +11,6 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/link"
-	"aergo/ops/erase"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -26,7 +25,7 @@ type ErasedJSON struct {
 
 // Erase returns the command aergo erase.
 func (a Commands) Erase() *cobra.Command {
-	var reason string
+	var req repo.EraseRequest
 	c := &cobra.Command{
 		Use:   "erase TABLE KEY [FIELD...]",
 		Short: "Erase a row's earlier values from the whole history",
@@ -37,14 +36,19 @@ so change or delete them first.
 This cannot be undone. A signed tag records what was erased, when, by whom and
 why, and each value is replaced by "erased: " and the reason. The value's hash
 stays, and a short value can be guessed from it, so change a leaked password
-anyway.`,
+anyway.
+
+The values are also replaced in the arguments of calls. If a call that changes
+the row would then do something else, nothing is erased.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
 		Args:    cli.ExpectArgs(2, -1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			return a.erase(ctx, r, repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
+			req.Table, req.Key, req.Fields = args[0], args[1], args[2:]
+			return a.erase(ctx, r, req)
 		}),
 	}
-	c.Flags().StringVar(&reason, "reason", "", "replace the values with the reason `TEXT`")
+	c.Flags().StringVar(&req.Reason, "reason", "", "replace the values with the reason `TEXT`")
+	c.Flags().BoolVar(&req.KeepsCalls, "keep-calls", false, "leave the values in calls that need them, and erase the rest")
 	_ = c.MarkFlagRequired("reason")
 	return c
 }
@@ -59,16 +63,14 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 	}
 	if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
 		if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
-			a.UI.Note("the proofs with which the row was quoted still contain its values, because calls cannot be changed")
+			a.UI.Note("the proofs with which the row was quoted still contain its values")
 		}
 	}
-	if err := a.printErased(e); err != nil || len(e.Calls) == 0 {
-		return err
+	if len(e.Calls) > 0 {
+		a.UI.Note("an erased value stays in the arguments of %s: %s; see aergo why %s",
+			cli.Count(uint64(len(e.Calls)), "call", ""), strings.Join(e.Calls[:min(len(e.Calls), maxNamedCalls)], ", "), e.Calls[0])
 	}
-	a.After(ctx, r)
-	return cli.WithHint("the arguments of calls cannot be erased; see what remains with aergo why "+e.Calls[0],
-		fmt.Errorf("erased from the table, but not from the arguments of %s: %s%.0w",
-			cli.Count(uint64(len(e.Calls)), "call", ""), strings.Join(e.Calls[:min(len(e.Calls), maxNamedCalls)], ", "), erase.ErrFinal))
+	return a.printErased(e)
 }
 
 const maxNamedCalls = 10
