@@ -51,12 +51,8 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	now := r.Now()
-	changes, err := fillDefaults(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
-	if err != nil {
-		return mempool.Submission{}, err
-	}
-	p, err := pendingDirectoryChanges(ctx, l, head, changes)
+	commit := branch.CommitRequest{Head: head, Author: author}
+	p, err := prepareChange(ctx, r, l, req, &commit)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -64,12 +60,12 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	batch, err := l.SignDirectory(scratch, p, branch.CommitRequest{Head: head, Author: author, Message: req.Message, Authored: now, Now: now})
+	batch, err := l.SignDirectory(scratch, p, commit)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
 	// Validate the change now: the author would not be told later that the next block cannot hold it.
-	if err := l.CheckDirectory(ctx, scratch, head, batch, now); err != nil {
+	if err := l.CheckDirectory(ctx, scratch, head, batch, commit.Now); err != nil {
 		return mempool.Submission{}, permissionError(err, batch.Author)
 	}
 	return loadSubmission(ctx, scratch, batch)

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/access"
 	"aergo/ops/edit"
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
@@ -65,6 +67,8 @@ type DirectoryChange struct {
 	// Owner is the keyring name of the owner's new key when that key is rotated. If it is empty, the name is
 	// unchanged.
 	Owner string
+	// Confirms names the tags of erasures for which the signer vouches. Changes may then be empty.
+	Confirms []ref.Name `json:",omitempty"`
 }
 
 // DirectoryChangeResult identifies the block and the batch of a change of the Directory.
@@ -188,18 +192,12 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		if err != nil {
 			return err
 		}
-		now := r.Now()
-		changes, err := fillDefaults(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
+		commit := branch.CommitRequest{Head: head, Author: author, Sealer: sealer}
+		p, err := prepareChange(ctx, r, l, req, &commit)
 		if err != nil {
 			return err
 		}
-		p, err := pendingDirectoryChanges(ctx, l, head, changes)
-		if err != nil {
-			return err
-		}
-		block, batch, err := l.CommitDirectory(ctx, w, p, branch.CommitRequest{
-			Head: head, Author: author, Sealer: sealer, Message: req.Message, Authored: now, Now: now,
-		})
+		block, batch, err := l.CommitDirectory(ctx, w, p, commit)
 		if err != nil {
 			return permissionError(err, author.Identity)
 		}
@@ -219,8 +217,47 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 	return out, err
 }
 
-// pendingDirectoryChanges converts changes to a pending batch on top of the Directory's head. It fails with
-// ErrNothing if they have no effect.
+// prepareChange returns the transactions of a change, and sets the time and the message of its commit, which
+// lists erasures (see [erase.List]). It fails with ErrNothing if the change has no effect.
+func prepareChange(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, req DirectoryChange, commit *branch.CommitRequest,
+) (*branch.PendingBatch, error) {
+	now := r.Now()
+	commit.Message, commit.Authored, commit.Now = req.Message, now, now
+	changes, err := fillDefaults(l.Directory, commit.Author, max(now, commit.Head.TimeMillis+1), req.Changes)
+	if err != nil {
+		return nil, err
+	}
+	p, err := pendingDirectoryChanges(ctx, l, commit.Head, changes)
+	if err != nil {
+		return nil, err
+	}
+
+	accepted, err := plumbing.ReadErasures(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var confirmed []erasure.SignedRecord
+	for _, name := range req.Confirms {
+		at := slices.IndexFunc(accepted, func(e erasure.SignedRecord) bool { return e.Name == string(name) })
+		if at < 0 {
+			return nil, hint.With(fmt.Errorf("erasure %s: %w", name, ref.ErrNotFound), "aergo verify --all names the unconfirmed erasures")
+		}
+		if !access.Allows(l.Directory, commit.Author.Identity.Key, access.Administer, access.AllBranches, now) {
+			return nil, notAdminError(commit.Author.Identity)
+		}
+		confirmed = append(confirmed, accepted[at])
+	}
+	commit.Message = erase.List(ctx, l, *commit, accepted, confirmed)
+
+	if p.Count() == 0 && (confirmed == nil || commit.Message == req.Message) {
+		return nil, hint.With(fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing),
+			"no action is needed; aergo directory show lists the current users, permissions and settings")
+	}
+	return p, nil
+}
+
+// pendingDirectoryChanges converts changes to a pending batch on top of the Directory's head.
 func pendingDirectoryChanges(
 	ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change,
 ) (*branch.PendingBatch, error) {
@@ -251,10 +288,6 @@ func pendingDirectoryChanges(
 		case changed:
 			p.Open.Add(&tx)
 		}
-	}
-	if p.Count() == 0 {
-		return nil, hint.With(fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing),
-			"no action is needed; aergo directory show lists the current users, permissions and settings")
 	}
 	return p, nil
 }

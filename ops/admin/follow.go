@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/key"
@@ -35,13 +37,17 @@ func mustFollowAgain(l *branch.Ledger) bool {
 // (its source). The argument shown is a block of the source's Directory, which c must have received and
 // validated. Follow adds a block to the clone's Directory that records shown as the source's newest known
 // Directory block. It does nothing if shown is not from the clone's source, if shown changes nothing that
-// contracts can see (except once after an upgrade), or if the caller cannot seal blocks in this repository.
+// contracts can see and lists no erasure (except once after an upgrade), or if the caller cannot seal blocks in
+// this repository.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)
-	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) ||
-		source.IsSameToContracts(l.Directory.Source()) && !mustFollowAgain(l) {
+	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) {
 		return err
+	}
+	if source.IsSameToContracts(l.Directory.Source()) && !mustFollowAgain(l) &&
+		len(erase.Listed(ctx, edit.WithWriter(l, c.Writer), source, l.Directory.Source().Height)) == 0 {
+		return nil
 	}
 
 	chain := branch.Chain{Objects: c.Writer}

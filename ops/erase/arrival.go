@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,9 @@ import (
 	"aergo/table/value"
 )
 
+// ErrNeedsSignature is returned if a clone can take an erasure only by signing another, which no fetch does.
+var ErrNeedsSignature = errors.New("the erasure must be extended to another erasure, or to commits from clones of this repository")
+
 // An Arrival takes in the erasures that a push or a fetch brings. The caller calls Recompute before it
 // receives blocks, Apply afterwards, and [Finish] once the change is made.
 type Arrival struct {
@@ -24,6 +28,7 @@ type Arrival struct {
 	Set   *erasure.Set           // all erasures, by which the received blocks are read
 
 	recomputation
+	all    []erasure.SignedRecord // the local and the fresh erasures
 	known  *erasure.Set
 	signed *erasure.Set           // known and Fresh
 	unsent []erasure.SignedRecord // the local erasures that the sender lacks
@@ -33,6 +38,7 @@ type Arrival struct {
 	// isCrossed is set if an unsent and a fresh erasure replace the same object. Each replacement still has
 	// the values of the other erasure, so a third tag has to name the object without both.
 	isCrossed bool
+	maySign   bool // this repository is the origin for the erasures, or its user has asked
 }
 
 // A step is a fresh erasure, with what it affects here.
@@ -43,10 +49,11 @@ type step struct {
 
 // Sender describes the repository from which erasures arrive.
 type Sender struct {
-	IsOrigin bool
-	IsPusher bool
-	Heads    []object.Hash            // blocks that it has; they need not be stored here
-	Branches map[ref.Name]object.Hash // the heads of its branches
+	IsOrigin  bool
+	IsPusher  bool
+	MayExtend bool                     // the user has asked to sign further tags, if a clone needs them
+	Heads     []object.Hash            // blocks that it has; they need not be stored here
+	Branches  map[ref.Name]object.Hash // the heads of its branches
 }
 
 // NewArrival returns the Arrival of the erasures in fresh, from a repository that has the given tags.
@@ -58,7 +65,7 @@ func NewArrival(ctx context.Context, r *plumbing.Repository, fresh []erasure.Sig
 	all := slices.Concat(known, fresh)
 	erasure.Sort(all)
 	erasure.Sort(fresh)
-	a := &Arrival{Fresh: fresh, Set: erasure.SetOf(all...), known: erasure.SetOf(known...), unsent: notAmong(known, tags)}
+	a := &Arrival{Fresh: fresh, all: all, Set: erasure.SetOf(all...), known: erasure.SetOf(known...), unsent: notAmong(known, tags)}
 	a.repo, a.signed = r, a.Set
 	return a, nil
 }
@@ -182,21 +189,23 @@ func (a *Arrival) applyToBlocks(ctx context.Context, c *plumbing.Change, work *r
 	}
 	isHost := a.repo.Capabilities().ManyUsers || work.from.IsPusher && !a.repo.Capabilities().Attended
 	if isHost || work.ledger.Directory.Upstream == nil {
+		a.maySign = true
 		return a.extend(ctx, c, work.ledger, nil)
 	}
 	if err := work.findStale(ctx); err != nil {
 		return err
 	}
-	isFork := work.hasClones
+	isFromClone := false
 	for _, e := range a.Fresh {
 		signers, err := work.ledger.DirectoryAt(ctx, e.Block)
 		if err != nil {
 			return err
 		}
-		isFork = isFork || !work.from.IsOrigin && isCloneOf(signers, work.ledger.Directory)
+		isFromClone = isFromClone || !work.from.IsOrigin && isCloneOf(signers, work.ledger.Directory)
 	}
+	a.maySign = work.from.MayExtend || work.from.IsPusher || isFromClone
 	switch {
-	case isFork:
+	case work.hasClones || isFromClone:
 		return a.extend(ctx, c, work.ledger, nil)
 	case work.hasStale && !work.from.IsOrigin:
 		return hint.With(fmt.Errorf("a clone with unpushed commits takes an erasure only from its origin%.0w", ErrErased),
@@ -239,6 +248,10 @@ func (a *Arrival) extend(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 			continue
 		}
 
+		if !a.maySign {
+			return hint.With(fmt.Errorf("tag %s: %w%.0w", s.Name, ErrNeedsSignature, ErrErased),
+				"an administrator can sign that, and pull, with aergo erase --extend")
+		}
 		signer, err := a.repo.Sealer(ctx, l)
 		if err != nil {
 			return err

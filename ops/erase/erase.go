@@ -301,7 +301,7 @@ func NoteSent(ctx context.Context, r *plumbing.Repository, lacks func(ref.Name) 
 	}
 	all, err := plumbing.ReadErasures(ctx, r)
 	l, ledgerErr := r.Ledger(ctx)
-	isUnsent := func(e erasure.SignedRecord) bool { return lacks(ref.Name(e.Name)) && IsConfirmed(ctx, r, l, e) }
+	isUnsent := func(e erasure.SignedRecord) bool { return lacks(ref.Name(e.Name)) && !isByWriter(ctx, r, l, e) }
 	if err == nil && ledgerErr == nil && !slices.ContainsFunc(all, isUnsent) {
 		_ = r.FS.Remove(query.UnsentErasureFile) // the next exchange tries again
 	}

@@ -13,45 +13,26 @@ import (
 // Up to aergo 0.4, writers signed erasures for the commits of their clones: of values of their own, or to
 // continue an administrator's erasure. The tags that an origin has stored stay in effect.
 
-// IsConfirmed reports whether the signer of e has administered the origin of l's repository, by the version
-// of its Directory that either e or l knows. A repository that is no clone is its own origin.
-func IsConfirmed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord) bool {
-	origin := l.Directory
-	if origin.Upstream != nil && !r.Capabilities().ManyUsers && r.Capabilities().DecidesAlone {
-		origin = origin.Upstream
-	}
-	signers, _ := signersDirectory(ctx, l, e) // if it cannot be read, it confirms nothing
-	return wasAdministrator(e, signers, origin) || canAdminister(e, origin, l.Directory)
+// isByWriter reports whether e has never counted at the origin.
+func isByWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord) bool {
+	return !hasCounted(ctx, l, e, originOf(r, l))
 }
 
-// confirmedValues returns the values that administrators have erased.
-func (a *Arrival) confirmedValues(ctx context.Context, l *branch.Ledger) (valueSet, error) {
-	known, err := plumbing.ReadErasures(ctx, a.repo)
-	values := valueSet{}
-	for _, e := range slices.Concat(known, a.Fresh) {
-		if IsConfirmed(ctx, a.repo, l, e) {
-			for _, v := range e.Record.Values {
-				values[v] = true
-			}
-		}
+// continuations returns a function that reports whether an erasure only has values that administrators have
+// erased.
+func (a *Arrival) continuations(ctx context.Context, l *branch.Ledger) func(erasure.SignedRecord) bool {
+	byWriter := func(e erasure.SignedRecord) bool { return isByWriter(ctx, a.repo, l, e) }
+	confirmed := erasure.SetOf(slices.DeleteFunc(slices.Clone(a.all), byWriter)...)
+	return func(e erasure.SignedRecord) bool {
+		return !slices.ContainsFunc(e.Record.Values, func(v erasure.Value) bool { return !confirmed.Erases(v) })
 	}
-	return values, err
-}
-
-type valueSet map[erasure.Value]bool
-
-func (s valueSet) covers(e erasure.SignedRecord) bool {
-	return !slices.ContainsFunc(e.Record.Values, func(v erasure.Value) bool { return !s[v] })
 }
 
 // checkWriters refuses a writer's erasure of a value that occurs in shared blocks which no erasure lists.
 func (a *Arrival) checkWriters(ctx context.Context, work *recommit) error {
-	confirmed, err := a.confirmedValues(ctx, work.ledger)
-	if err != nil {
-		return err
-	}
+	isContinuation := a.continuations(ctx, work.ledger)
 	for _, s := range a.steps {
-		if confirmed.covers(s.SignedRecord) || IsConfirmed(ctx, a.repo, work.ledger, s.SignedRecord) {
+		if isContinuation(s.SignedRecord) {
 			continue
 		}
 		for _, id := range s.found.Blocks {
@@ -65,13 +46,13 @@ func (a *Arrival) checkWriters(ctx context.Context, work *recommit) error {
 
 // AbandonUnsent gives up the writers' continuations that the sender, which must be the origin, lacks and will
 // refuse. It reports whether there are any. Apply then commits the work again that depends on them.
-func (a *Arrival) AbandonUnsent(ctx context.Context, l *branch.Ledger) (bool, error) {
+func (a *Arrival) AbandonUnsent(ctx context.Context, l *branch.Ledger) bool {
 	if len(a.unsent) == 0 {
-		return false, nil
+		return false
 	}
-	confirmed, err := a.confirmedValues(ctx, l)
+	isContinuation := a.continuations(ctx, l)
 	a.abandoned = erasure.SetOf(slices.DeleteFunc(erasure.Join(a.unsent), func(e erasure.SignedRecord) bool {
-		return !confirmed.covers(e) || IsConfirmed(ctx, a.repo, l, e)
+		return !isContinuation(e) || !isByWriter(ctx, a.repo, l, e)
 	})...)
-	return a.abandoned != nil, err
+	return a.abandoned != nil
 }

@@ -130,7 +130,7 @@ func checkErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 			line += ", and has replaced the rows of a head"
 		}
 		if !erase.IsConfirmed(ctx, r, l, e) {
-			line += "; it is unconfirmed, because no administrator of the origin has signed it"
+			line += "; it is " + erase.DescribeUnconfirmed(e)
 		}
 		r.Opts.Note(line)
 	}

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/admin"
+	"aergo/ops/erase"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
@@ -148,10 +150,28 @@ func mayBeVoterError(err error) bool {
 	return errors.Is(err, directory.ErrBadChange) || errors.Is(err, directory.ErrInvalid)
 }
 
+// sign signs a change whose message lists the remote's erasures, as a change in its own folder would.
+func (d *Directory) sign(ctx context.Context, req admin.DirectoryChange) (mempool.Submission, error) {
+	l, err := admin.RefreshedLedger(ctx, d.scratch)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	accepted, err := readFreshErasures(ctx, d.scratch, l, d.peer.remote.Objects(), d.peer.refs.Tags)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	author, err := d.scratch.Signer(ctx, cmp.Or(req.As, d.scratch.Opts.Identity))
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	req.Message = erase.List(ctx, l, branch.CommitRequest{Author: author, Message: req.Message, Now: d.scratch.Now()}, accepted, nil)
+	return admin.SignDirectory(ctx, d.scratch, req)
+}
+
 // signAndSubmit signs a change and submits it. It retries as long as concurrent changes conflict with it.
 func (d *Directory) signAndSubmit(ctx context.Context, to admin.Governor, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 	for {
-		s, err := admin.SignDirectory(ctx, d.scratch, req)
+		s, err := d.sign(ctx, req)
 		if err != nil {
 			return admin.DirectoryChangeResult{}, err
 		}

@@ -174,7 +174,7 @@ func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store
 
 // admit checks that the signers of the incoming erasures were authorized, and erases the same values from the
 // work that only this repository has. rc must have received the transfer's blocks. c is nil in a new clone.
-func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, rc *Receiver, from erase.Sender) (err error) {
+func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, rc *Receiver, from erase.Sender) error {
 	authorize := erase.Authorize
 	if e.isJudged {
 		authorize = erase.AuthorizeStored
@@ -186,19 +186,16 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, rc *Re
 		}
 		e.notes = append(e.notes, erase.Describe(signed))
 		if e.isJudged && !erase.IsConfirmed(ctx, e.repo, rc.Ledger, signed) {
-			e.repo.Opts.Note(fmt.Sprintf("the erasure %s is unconfirmed, because %s signed it as no administrator", signed.Name, signed.Tagger.Name))
+			e.repo.Opts.Note("the erasure " + signed.Name + " is " + erase.DescribeUnconfirmed(signed))
 		}
 	}
 	if e.isCloning || e.repo.IsFiltered() {
 		return nil
 	}
 
-	hasAbandoned := false
-	if from.IsOrigin {
-		hasAbandoned, err = e.AbandonUnsent(ctx, rc.Ledger)
-	}
-	if err != nil || len(e.Fresh) == 0 && !hasAbandoned {
-		return err
+	hasAbandoned := from.IsOrigin && e.AbandonUnsent(ctx, rc.Ledger)
+	if len(e.Fresh) == 0 && !hasAbandoned {
+		return nil
 	}
 	notes, err := e.Apply(ctx, c, from)
 	e.notes, rc.erasures = append(e.notes, notes...), e.Set

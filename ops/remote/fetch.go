@@ -43,6 +43,9 @@ type PullRequest struct {
 	Mode    object.Mode
 	Strict  bool
 	Message string
+	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a pull
+	// fails.
+	ExtendsErasures bool `json:",omitempty"`
 }
 
 // PullResult is the result of a pull.
@@ -66,9 +69,10 @@ func Fetch(ctx context.Context, r *plumbing.Repository, remote string, branch re
 
 // fetchJob holds the state of one fetch.
 type fetchJob struct {
-	repo  *plumbing.Repository
-	only  ref.Name // the only branch to fetch; empty for all
-	depth uint64   // if not 0, deepen a shallow clone to this depth
+	repo      *plumbing.Repository
+	only      ref.Name // the only branch to fetch; empty for all
+	depth     uint64   // if not 0, deepen a shallow clone to this depth
+	mayExtend bool     // see PullRequest.ExtendsErasures
 
 	finality         *verifiedFinality
 	refs             exchange.RemoteRefs
@@ -327,7 +331,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		return out, err
 	}
 	req.Branch = cmp.Or(req.Branch, target.Name)
-	fetch := &fetchJob{repo: r, only: req.Branch}
+	fetch := &fetchJob{repo: r, only: req.Branch, mayExtend: req.ExtendsErasures}
 	out.Fetched, err = fetch.run(ctx, req.Remote)
 	if err != nil {
 		return out, err

@@ -62,7 +62,7 @@ func (f *fetchJob) admitErasures(ctx context.Context, c *plumbing.Change, rc *Re
 	if f.erased.Set == nil {
 		return nil
 	}
-	from := erase.Sender{Heads: blocksOf(f.refs.Tags), Branches: map[ref.Name]object.Hash{}}
+	from := erase.Sender{Heads: blocksOf(f.refs.Tags), Branches: map[ref.Name]object.Hash{}, MayExtend: f.mayExtend}
 	from.IsOrigin = f.isTrusted() || isOrigin(ctx, rc.Ledger, f.out.Remote, f.refs.Home) // also under another address, or as a bundle
 	for _, b := range f.refs.Branches {
 		from.Heads, from.Branches[b.Name] = append(from.Heads, b.Head), b.Head
@@ -81,6 +81,9 @@ func (f *fetchJob) admitErasures(ctx context.Context, c *plumbing.Change, rc *Re
 
 // explainErased gives the hint for a fetch that fails because one side lacks an erasure.
 func (f *fetchJob) explainErased(err error) error {
+	if errors.Is(err, erase.ErrNeedsSignature) {
+		return err
+	}
 	if f.isTrusted() {
 		return hint.With(fmt.Errorf("%w%.0w", err, erase.ErrErased), "the remote lacks an erasure: send it with aergo push, and then pull")
 	}

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// withoutUnauthorized separates another repository's tags from the new erasures that no present administrator
-// has signed, or from all new erasures if mayErase is false. It fails if the history of heads needs such an
+// withoutUnauthorized separates another repository's tags from the new erasures that do not count here (see
+// [erase.Counts]), or from all new erasures if mayErase is false. It fails if the history of heads needs such an
 // erasure, because the sender no longer has the original objects.
 func withoutUnauthorized(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, tags []ref.Tag, mayErase bool, heads ...object.Hash,
@@ -31,7 +31,7 @@ func withoutUnauthorized(
 	if err != nil {
 		return nil, nil, err
 	}
-	fresh = slices.DeleteFunc(fresh, func(e erasure.SignedRecord) bool { return mayErase && erase.MaySign(l.Directory, e, r.Now()) })
+	fresh = slices.DeleteFunc(fresh, func(e erasure.SignedRecord) bool { return mayErase && erase.Counts(ctx, r, l, e) })
 	if len(fresh) == 0 {
 		return tags, nil, nil
 	}

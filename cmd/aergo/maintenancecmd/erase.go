@@ -26,6 +26,7 @@ type ErasedJSON struct {
 // Erase returns the command aergo erase.
 func (a Commands) Erase() *cobra.Command {
 	var req repo.EraseRequest
+	var extends bool
 	c := &cobra.Command{
 		Use:   "erase TABLE KEY [FIELD...]",
 		Short: "Erase a row's earlier values from the whole history",
@@ -41,15 +42,25 @@ anyway.
 The values are also replaced in the arguments of calls. If a call that changes
 the row would then do something else, nothing is erased.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
-		Args:    cli.ExpectArgs(2, -1),
+		Args: func(c *cobra.Command, args []string) error {
+			if extends {
+				return cli.ExpectArgs(0, 0)(c, args)
+			}
+			return cli.ExpectArgs(2, -1)(c, args)
+		},
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			if extends {
+				return a.extendErasures(ctx, r)
+			}
 			req.Table, req.Key, req.Fields = args[0], args[1], args[2:]
 			return a.erase(ctx, r, req)
 		}),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "replace the values with the reason `TEXT`")
 	c.Flags().BoolVar(&req.KeepsCalls, "keep-calls", false, "leave the values in calls that need them, and erase the rest")
-	_ = c.MarkFlagRequired("reason")
+	c.Flags().BoolVar(&extends, "extend", false, "only pull, and sign the tags that the origin's erasures need here")
+	c.MarkFlagsOneRequired("reason", "extend")
+	c.MarkFlagsMutuallyExclusive("reason", "extend")
 	return c
 }
 
@@ -75,6 +86,33 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 
 const maxNamedCalls = 10
 
+func (a Commands) extendErasures(ctx context.Context, r repo.API) error {
+	before, err := r.Tags(ctx)
+	if err != nil {
+		return err
+	}
+	pulled, err := r.Pull(ctx, repo.PullRequest{ExtendsErasures: true})
+	if err != nil {
+		return err
+	}
+	after, err := r.Tags(ctx)
+	if err != nil {
+		return err
+	}
+
+	out := ErasedJSON{Tags: []string{}}
+	for _, t := range after {
+		isNamed := func(other ref.Tag) bool { return other.Name == t.Name }
+		if !slices.ContainsFunc(before, isNamed) && !slices.ContainsFunc(pulled.Fetched.Tags, isNamed) {
+			out.Tags = append(out.Tags, string(t.Name))
+		}
+	}
+	if len(pulled.Excluded) > 0 {
+		a.UI.Note("the pull has left conflicts; see them with aergo conflicts")
+	}
+	return a.UI.Result(out, "Pulled from origin, and signed %s\n", cli.Count(uint64(len(out.Tags)), "tag", ""))
+}
+
 // pullBeforeErasing brings the origin's newest commits, so that the erasure covers them. If the origin cannot
 // be reached, it extends the erasure when that is pushed.
 func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
@@ -82,7 +120,7 @@ func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
 	if err != nil || !slices.ContainsFunc(remotes, func(to repo.RemoteInfo) bool { return to.Name == "origin" }) {
 		return err
 	}
-	pulled, err := r.Pull(ctx, repo.PullRequest{})
+	pulled, err := r.Pull(ctx, repo.PullRequest{ExtendsErasures: true})
 	switch {
 	case errors.Is(err, ref.ErrNotFound):
 	case err != nil && len(pulled.Fetched.Branches) > 0: // the origin's current values would count as earlier ones

@@ -73,7 +73,7 @@ repository, which can be on another machine, and your key signs the change.`,
 	}
 	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
-	c.AddCommand(newDirectoryEvidence(a), &cobra.Command{
+	c.AddCommand(newDirectoryConfirm(a), newDirectoryEvidence(a), &cobra.Command{
 		Use: "key [NAME]", Short: "Print your public key, to send to an administrator", Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), cli.Arg(args, 0)) },
 	})

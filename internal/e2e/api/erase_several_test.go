@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/erase"
 	"aergo/repo"
 )
 
@@ -62,7 +64,10 @@ func TestErasuresThatCross(t *testing.T) {
 	b := w.Clone("a", "b", "ada")
 	eraseRow(t, b, "x")
 	eraseRow(t, a, "y")
-	_, err := b.Pull(t.Context(), repo.PullRequest{})
+	if _, err := b.Pull(t.Context(), repo.PullRequest{}); !errors.Is(err, erase.ErrNeedsSignature) {
+		t.Fatalf("a plain pull ends with %v", err)
+	}
+	_, err := b.Pull(t.Context(), repo.PullRequest{ExtendsErasures: true})
 	must.Do(t, err)
 	checkErased(t, b, w.Paths["b"])
 	_, err = b.Push(t.Context(), repo.PushRequest{})
@@ -178,7 +183,7 @@ func TestErasuresOfOneValueCross(t *testing.T) {
 		eraseSecret(t, b)
 		eraseRow(t, a, "x")
 		if pullsFirst {
-			_, err := b.Pull(ctx, repo.PullRequest{})
+			_, err := b.Pull(ctx, repo.PullRequest{ExtendsErasures: true})
 			must.Do(t, err)
 		}
 		_, err := b.Push(ctx, repo.PushRequest{})
