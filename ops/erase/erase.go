@@ -174,7 +174,10 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 // eraseTypedValues removes the found values from records of user input: the command arguments in the
 // operation log, and the drafts of sheets.
 func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository) error {
-	want := targetOf(d.out.Record.Values, "")
+	want := d.Target
+	if d.declared == nil {
+		want = targetOf(d.out.Record.Values, "")
+	}
 	authors, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
 	for _, name := range authors {
 		r.Opts.Note(fmt.Sprintf("removed an erased value from the draft of %q", name))
@@ -182,7 +185,22 @@ func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository
 	if err != nil {
 		return err
 	}
-	return r.Log.Forget(ctx, d.out.Words)
+
+	words := d.out.Words
+	for entry, err := range r.Log.List(ctx) { // of a pruned value, only the tag's hash is left
+		if err != nil {
+			return err
+		}
+		for _, arg := range entry.Args {
+			_, assigned, _ := strings.Cut(arg, "=")
+			for _, word := range [...]string{arg, assigned} {
+				if _, ok := d.declared[object.Sum(value.AppendText(nil, word))]; ok && !slices.Contains(words, word) {
+					words = append(words, word)
+				}
+			}
+		}
+	}
+	return r.Log.Forget(ctx, words)
 }
 
 // hasNetwork reports whether delegates run a repository, or one that it was cloned from.

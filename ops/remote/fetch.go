@@ -198,7 +198,12 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 }
 
 // admit stores and validates the fetched blocks.
-func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) error {
+func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) (err error) {
+	if f.depth != 0 {
+		if rc.From.Computed, err = erase.ComputeLacking(ctx, f.repo, CheckedSource{From: rc.From.From}, f.refs.Tags); err != nil {
+			return err
+		}
+	}
 	if err := f.erased.receive(ctx, rc); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type Receiver struct {
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
 		Ledger:   withObjects(l, r.Reader(w)),
-		From:     CheckedSource{from, new(atomic.Bool), r.ReplacementOf},
+		From:     CheckedSource{From: from, Failed: new(atomic.Bool), Replacement: r.ReplacementOf},
 		to:       w,
 		progress: r.Opts.Progress,
 		begin:    func() error { return durable.Touch(r.FS, plumbing.IncomingFile) },
@@ -403,6 +403,8 @@ type CheckedSource struct {
 	Failed *atomic.Bool
 	// Replacement, if not nil, maps an erased object to its replacement. See package erasure.
 	Replacement func(object.Hash) object.Hash
+	// Computed, if not nil, has replacements that the source lacks.
+	Computed object.Getter
 }
 
 func (c CheckedSource) replacementOf(h object.Hash) object.Hash {
@@ -429,6 +431,11 @@ func (c CheckedSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 func (c CheckedSource) get(ctx context.Context, original object.Hash) ([]byte, error) {
 	h := c.replacementOf(original)
 	data, err := c.From.Get(ctx, h)
+	if errors.Is(err, store.ErrNotFound) && c.Computed != nil {
+		if computed, err := c.Computed.Get(ctx, h); err == nil {
+			return computed, nil
+		}
+	}
 	if plumbing.IsLacking(err) {
 		return nil, fmt.Errorf("object %s: %w, and does not have it: %w", h.Short(), plumbing.ErrRemotePartial, err)
 	}
