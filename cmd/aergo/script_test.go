@@ -59,7 +59,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise -race delays each exit by a second
 			env.Values[storyKey{}] = &story{
 				locks: map[string]func(){}, snapshots: map[string]string{}, services: map[string]*service{},
-				chains: map[object.Hash]*chains.Chain{}, ctx: env.T().(testing.TB).Context(),
+				chains: map[object.Hash]*chains.Chain{}, t: env.T().(testing.TB), ctx: env.T().(testing.TB).Context(),
 			}
 			env.Defer(func() {
 				for _, release := range env.Values[storyKey{}].(*story).locks {
@@ -85,7 +85,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds,
 			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
-			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant,
+			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
 		},
 	}
 }
@@ -94,6 +94,7 @@ type storyKey struct{}
 
 // story is the state that the script commands keep while a story runs.
 type story struct {
+	t         testing.TB
 	ctx       context.Context
 	locks     map[string]func()
 	snapshots map[string]string

@@ -13,6 +13,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -66,6 +67,28 @@ func TestMadeUpErasureIsRefusedAtEveryEntrance(t *testing.T) {
 				t.Errorf("%d erasures are in effect", n)
 			}
 		}
+	}
+}
+
+// The owner declares an argument of a call, which then pays somebody else in a merge.
+func TestErasureOfAnArgumentThatIsAKeyIsRefused(t *testing.T) {
+	ctx, f := t.Context(), newForgery(t)
+	must.Do(t, errorOf(f.hub.SetContract(ctx, "bank", []byte(`CREATE TABLE paid (id TEXT PRIMARY KEY);
+		CREATE FUNCTION pay(who TEXT) AS INSERT INTO paid (id) VALUES (who); END;`))))
+	repotest.Commit(t, f.hub, "bank")
+	first := value.AppendText(nil, "first")
+	must.Do(t, errorOf(f.hub.Call(ctx, repo.CallRequest{Call: table.Call{Contract: "bank", Function: "pay", Args: [][]byte{first}}})))
+	repotest.Commit(t, f.hub, "paid")
+	paid := f.block(f.hub, repotest.Head(t, f.hub))
+	ada := f.world.Clone("hub", "ada", "ada")
+
+	record := declaring("first", erasure.Record{Blocks: []object.Hash{paid.ID}})
+	argument := record.Values[0]
+	argument.Hash = erasure.ArgumentHash(f.chunkOf(paid), 0, first)
+	record.Values = append(record.Values, argument)
+	f.forge(ada, record)
+	if _, err := ada.Push(ctx, repo.PushRequest{}); !errors.Is(err, erase.ErrOther) {
+		t.Errorf("the push ends with %v", err)
 	}
 }
 
