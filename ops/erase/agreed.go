@@ -77,7 +77,7 @@ func containsAll[T comparable](all, part []T) bool {
 	for _, x := range all {
 		has[x] = true
 	}
-	return !slices.ContainsFunc(part, func(x T) bool { return !has[x] })
+	return len(part) <= len(all) && !slices.ContainsFunc(part, func(x T) bool { return !has[x] })
 }
 
 // ApplyAgreed applies the erasures that the delegates have agreed on, as part of c. It also searches the
