@@ -71,7 +71,7 @@ func TestPushToAStoreRefusesMadeUpAndWritersErasures(t *testing.T) {
 		}
 
 		forgeErasure(t, filepath.Join(ada.folder, "prices"), filepath.Join(ada.folder, "home"))
-		if ada.run(t.Context(), "-C", "prices", "push"); !strings.Contains(ada.err.String(), erase.ErrOther.Error()) {
+		if code := ada.run(t.Context(), "-C", "prices", "push"); code == 0 || !strings.Contains(ada.err.String(), erase.ErrOther.Error()) {
 			t.Errorf("the push of a made-up erasure says: %s", ada.err.String())
 		}
 		ada.must("clone", store, "later")

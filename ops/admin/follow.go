@@ -37,8 +37,8 @@ func mustFollowAgain(l *branch.Ledger) bool {
 // (its source). The argument shown is a block of the source's Directory, which c must have received and
 // validated. Follow adds a block to the clone's Directory that records shown as the source's newest known
 // Directory block. It does nothing if shown is not from the clone's source, if shown changes nothing that
-// contracts can see and lists no erasure (except once after an upgrade), or if the caller cannot seal blocks in
-// this repository.
+// contracts can see and lists no erasure (except once after an upgrade), or if the caller cannot seal blocks
+// in this repository.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)

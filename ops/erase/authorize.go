@@ -82,8 +82,8 @@ func authorize(
 		return nil // executing the local blocks will detect any other replacement
 	}
 
-	// A listed block that never arrives may have been committed again with the same batch. The new block is not
-	// listed, so it must execute as signed with the replaced chunk.
+	// A listed block that never arrives may have been committed again with the same batch. The new block is
+	// not listed, so it must execute as signed with the replaced chunk.
 	hasAbsent := len(stored) < len(e.Record.Blocks)
 	inUse, err := localObjects(ctx, r, l, received, func(b branch.Block) bool { return hasAbsent && !b.Branch.IsZero() && mayEraseFrom(b) })
 	for _, p := range others {

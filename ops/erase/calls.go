@@ -15,8 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// A merge runs a call again, so an erased value is replaced among its arguments only if the call then does the
-// same, apart from erased cells. The signer tries that in every block that ran the call, and names each
+// A merge runs a call again, so an erased value is replaced among its arguments only if the call then does
+// the same, apart from erased cells. The signer tries that in every block that ran the call, and names each
 // replaced argument in the tag (see [erasure.ArgumentHash]). So everybody computes the same chunks, whichever
 // blocks they have, and a tag that names no argument changes no call.
 //

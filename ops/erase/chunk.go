@@ -17,8 +17,8 @@ type fixedNames map[string]int
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// redactChunk returns the chunk h with the erased values removed, or nil if it has none. Preconditions on these
-// values are changed to match their replacements.
+// redactChunk returns the chunk h with the erased values removed, or nil if it has none. Preconditions on
+// these values are changed to match their replacements.
 func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {

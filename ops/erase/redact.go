@@ -45,8 +45,8 @@ type Target struct {
 	// KeepsCalls is as in [Request].
 	KeepsCalls bool
 
-	// declared maps the hashes of a tag's values to their fields. It is nil for an erasure that has no tag yet.
-	// A tag may list the text of another erasure.
+	// declared maps the hashes of a tag's values to their fields. It is nil for an erasure that has no tag
+	// yet. A tag may list the text of another erasure.
 	declared map[object.Hash]string
 	covered  *erasure.Set // lists the blocks about whose calls a tag has decided; nil for all blocks
 }

@@ -19,7 +19,8 @@ import (
 // a Directory lists the erasures that count until then, so they outlive their signers' rights, and a former
 // administrator gains nothing by backdating.
 //
-// Releases up to 0.4 listed nothing. Their tags stay in effect, but may be unconfirmed: see [AuthorizeStored].
+// Releases up to 0.4 listed nothing. Their tags stay in effect, but may be unconfirmed: see
+// [AuthorizeStored].
 
 // listPrefix begins each line of a commit message that lists the hash of an erasure's tag.
 const listPrefix = "Erasure: "
@@ -45,7 +46,8 @@ func counts(ctx context.Context, l *branch.Ledger, e erasure.SignedRecord, d *di
 	return false
 }
 
-// hasCounted reports whether e counts in the repository of d, or did so by d or by the Directory that e cites.
+// hasCounted reports whether e counts in the repository of d, or did so by d or by the Directory that e
+// cites.
 func hasCounted(ctx context.Context, l *branch.Ledger, e erasure.SignedRecord, d *directory.Directory) bool {
 	for _, at := range [...]*directory.Directory{citedBy(ctx, l, e), d} {
 		for ; at != nil; at = at.Source() {

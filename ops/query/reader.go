@@ -103,8 +103,8 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type TableReader struct {
 	Name   string
 	Schema *table.Schema // nil if there is none; shared with other readers
-	// Version is the [plumbing.Repository.ContentVersion] of the rows. Data that was derived from them is valid
-	// only as long as it stays the same.
+	// Version is the [plumbing.Repository.ContentVersion] of the rows. Data that was derived from them is
+	// valid only as long as it stays the same.
 	Version object.Hash
 
 	repo     *plumbing.Repository

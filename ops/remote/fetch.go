@@ -43,8 +43,8 @@ type PullRequest struct {
 	Mode    object.Mode
 	Strict  bool
 	Message string
-	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a pull
-	// fails.
+	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a
+	// pull fails.
 	ExtendsErasures bool `json:",omitempty"`
 }
 

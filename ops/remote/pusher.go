@@ -18,8 +18,8 @@ import (
 )
 
 // withoutUnauthorized separates another repository's tags from the new erasures that do not count here (see
-// [erase.Counts]), or from all new erasures if mayErase is false. It fails if the history of heads needs such an
-// erasure, because the sender no longer has the original objects.
+// [erase.Counts]), or from all new erasures if mayErase is false. It fails if the history of heads needs such
+// an erasure, because the sender no longer has the original objects.
 func withoutUnauthorized(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, tags []ref.Tag, mayErase bool, heads ...object.Hash,
 ) (others []ref.Tag, refused []exchange.TagConflict, err error) {

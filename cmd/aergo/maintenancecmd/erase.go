@@ -44,6 +44,7 @@ the row would then do something else, nothing is erased.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
 		Args: func(c *cobra.Command, args []string) error {
 			if extends {
+				c.Flags().Lookup("reason").Changed = true // the extended erasures have their reasons
 				return cli.ExpectArgs(0, 0)(c, args)
 			}
 			return cli.ExpectArgs(2, -1)(c, args)
@@ -59,8 +60,7 @@ the row would then do something else, nothing is erased.`,
 	c.Flags().StringVar(&req.Reason, "reason", "", "replace the values with the reason `TEXT`")
 	c.Flags().BoolVar(&req.KeepsCalls, "keep-calls", false, "leave the values in calls that need them, and erase the rest")
 	c.Flags().BoolVar(&extends, "extend", false, "only pull, and sign the tags that the origin's erasures need here")
-	c.MarkFlagsOneRequired("reason", "extend")
-	c.MarkFlagsMutuallyExclusive("reason", "extend")
+	_ = c.MarkFlagRequired("reason")
 	return c
 }
 
