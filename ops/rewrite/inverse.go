@@ -40,6 +40,7 @@ type reverter struct {
 	log     revertLog   // nil if the edition does not mark reverts
 	oldest  object.Hash // the first block with a reverted transaction
 	kept    keptTables
+	drops   map[string]*drop // by table
 
 	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
 	signedOn    branch.Block                  // caches the block that the last batch was signed on
@@ -66,15 +67,23 @@ func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items
 	if err != nil {
 		return nil, nil, err
 	}
-	u := &reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: branch.NewPendingBatch(head)}
+	u := &reverter{ctx: ctx, ledger: l}
 	u.overwritten = sync.OnceValues(func() (map[cell]bool, error) { return findOverwritten(ctx, l, since, applied) })
 	u.oldest = head.ID
 	if len(since) > 0 {
 		u.oldest = since[len(since)-1]
 	}
 	u.records = derived.NewRecords(ctx, l.State(head))
-	u.log, err = readLogFor(ctx, l, head, applied)
-	return u, applied, err
+	return u, applied, nil
+}
+
+// begin starts an empty batch of inverses on head.
+func (u *reverter) begin(head branch.Block, applied []branch.TxTrace, kept keptTables, drops map[string]*drop) (err error) {
+	l := u.ledger
+	u.overlay, u.pending = branch.NewOverlay(u.ctx, l.Runtime, l.State(head)), branch.NewPendingBatch(head)
+	u.kept, u.drops = kept, drops
+	u.log, err = readLogFor(u.ctx, l, head, applied)
+	return err
 }
 
 // revertAll adds the inverses of transactions to the pending batch, newest first. If skipChanged is set, it
@@ -84,12 +93,14 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 	allLookUndone := true
 	for i := len(applied) - 1; i >= 0; i-- {
 		t := &applied[i]
+		if err := u.markDrops(w, t.Effects); err != nil {
+			return nil, err
+		}
 		looksUndone, err := u.revert(t)
-		isRefused := errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused)
 		switch {
 		case errors.Is(err, edit.ErrConflict) && wroteOnlyResults(u.records, t):
 			continue
-		case isRefused && skipChanged:
+		case isRefusal(err) && skipChanged:
 			kept = append(kept, newSkippedTx(t, err))
 		case err != nil:
 			refusal = fmt.Errorf("revert %s.%d: %w", t.Batch.ID.Short(), t.Index, err)
@@ -103,14 +114,22 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 		}
 	}
 
+	if err := u.markDrops(w, nil); err != nil {
+		return nil, err
+	}
+
 	switch {
-	case allLookUndone:
+	case allLookUndone && u.pending.Count() == 0:
 		return nil, fmt.Errorf("revert: %w: its changes have already been undone, or offset by later ones", plumbing.ErrNothing)
 	case u.pending.Count() == 0:
 		return kept, hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
 			"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
 	}
 	return kept, nil
+}
+
+func isRefusal(err error) bool {
+	return errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused)
 }
 
 // revert adds the inverse of t to the pending batch. looksUndone reports that the inverse is empty; the error
@@ -180,7 +199,18 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
 		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
 	}
-	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
+	if err := u.add(&tx); err != nil {
+		return err
+	}
+	if isMarked {
+		u.log.add(markedTx{Revert: mark})
+	}
+	return nil
+}
+
+// add runs tx, and adds it to the pending batch.
+func (u *reverter) add(tx *object.Transaction) error {
+	_, excluded, err := u.overlay.Try(tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {
 		return err
 	}
@@ -190,10 +220,7 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 		}
 		return fmt.Errorf("%w: %s", edit.ErrConflict, excluded.Reason)
 	}
-	u.pending.Open.Add(&tx)
-	if isMarked {
-		u.log.add(markedTx{Revert: mark})
-	}
+	u.pending.Open.Add(tx)
 	return nil
 }
 
@@ -214,7 +241,7 @@ func (u *reverter) invertEffect(inv *inverse, e *execution.Effect, before, after
 
 	isWholeRow := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
 	switch {
-	case isSameRow(before, after):
+	case isSameRow(before, after), u.drops[name].isOfTable() && (kind == rowkey.KindSchema || u.drops[name].isEmptied):
 		return nil
 	case isWholeRow && isSameRow(current, after):
 		op, _ := table.DiffRows(name, tuple, current, before)
@@ -305,7 +332,7 @@ func (u *reverter) invertFields(inv *inverse, e *execution.Effect, put table.Op,
 			isOld = overwritten[cell{string(e.Key), f.Name}] || value.Absent(now)
 		}
 		switch {
-		case value.Same(was, made):
+		case value.Same(was, made), put.Code == table.Define && u.drops[put.Table].hides(f.Name):
 		case f.Kind > execution.FieldUnset && !isOld:
 			if err := u.invertDelta(inv, &put, f, was); err != nil {
 				return err

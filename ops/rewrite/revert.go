@@ -83,18 +83,36 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		if err != nil {
 			return err
 		}
-		u.kept = kept
-		out.Kept, err = u.revertAll(applied, w, kept != nil)
-		if err != nil {
+		var block branch.Block
+		var batch branch.Batch
+		commit := func(drops map[string]*drop) (err error) {
+			if err := u.begin(head, applied, kept, drops); err != nil {
+				return err
+			}
+			if out.Kept, err = u.revertAll(applied, w, kept != nil); err != nil {
+				return err
+			}
+			on := edit.Current{Branch: b, Head: head, Pending: u.pending}
+			block, batch, err = edit.CommitPending(ctx, c, on, edit.CommitRequest{Message: message})
 			return err
 		}
 
-		current := edit.Current{Branch: b, Head: head, Pending: u.pending}
-		block, batch, err := edit.CommitPending(ctx, c, current, edit.CommitRequest{Message: message})
+		// The plain inverse shows whether the revert is whole, and which definitions it removes. See [drop].
+		drops, err := findDropped(ctx, l, head, applied)
 		if err != nil {
 			return err
 		}
+		if err := commit(drops); err != nil {
+			return err
+		}
 		if err := u.reviewSchemas(edit.WithWriter(l, w), head, block, name); err != nil {
+			return err
+		}
+		removes, err := addRemoved(ctx, edit.WithWriter(l, w), head, block, drops)
+		if err == nil && removes {
+			err = commit(drops)
+		}
+		if err != nil {
 			return err
 		}
 		out.Committed = edit.CommittedAs(b.Name, block, batch)
