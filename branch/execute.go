@@ -103,7 +103,6 @@ type Executor struct {
 	stage          *stage
 
 	isOpaque bool // see IsOpaque
-	hasCalls bool
 	isTimed  bool // a call has read the block's height or time
 }
 
@@ -191,9 +190,6 @@ func (x *Executor) Entries() []object.Entry { return x.entries }
 
 // Receipts returns the receipts so far.
 func (x *Executor) Receipts() *object.Receipts { return &x.receipts }
-
-// HasCalls reports whether x has run a contract call.
-func (x *Executor) HasCalls() bool { return x.hasCalls }
 
 // Tree returns the transaction tree of everything run so far.
 func (x *Executor) Tree() dtt.Tree {
@@ -418,7 +414,6 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 			receipt.Written = d.written
 		}
 		x.receipts.Add(1, receipt)
-		x.hasCalls = x.hasCalls || it.tx != nil && it.tx.Kind == object.TransactionCall
 		span := &spans[it.span]
 		e := x.entryFor(span.Batch.ID, span.Order)
 		n := len(e.Runs)

@@ -51,7 +51,6 @@ type Request struct {
 type Result struct {
 	Block     branch.Block
 	Entries   []object.Entry
-	HasCalls  bool
 	Applied   uint64 // applied in full, including Noop and Resolved
 	Noop      uint64 // applied, but changed nothing
 	Resolved  uint64 // decided by merge logic
@@ -208,7 +207,7 @@ func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, erro
 
 	m.draft.Orders = []object.Hash{order}
 	m.result.Block, err = m.ledger.Seal(ctx, m.writer, m.draft, m.Signer)
-	m.result.Entries, m.result.HasCalls = m.draft.Run.Entries(), m.draft.Run.HasCalls()
+	m.result.Entries = m.draft.Run.Entries()
 	return m.result, err
 }
 

@@ -13,9 +13,6 @@ import (
 
 // checkRowsOfCalls refuses a merge that applies a transaction to another row than its author meant.
 func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) error {
-	if !res.HasCalls {
-		return nil
-	}
 	err := plumbing.NewRenumberChecker(WithWriter(m.ledger, m.writer)).CheckMerge(ctx, m.plan.Target, m.plan.Source, res.Block)
 	if found := new(renumber.Error); errors.As(err, &found) {
 		return hint.With(err, "merge the commits before it with aergo merge "+found.Before.Short()+

@@ -14,6 +14,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/renumber"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -214,7 +215,7 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		nodes = state.NewBriefCache(l.Objects, lineCacheBytes)
 	}
 	tree := l.State(on.Head).Cached(nodes)
-	overlay := branch.NewOverlay(ctx, l.Runtime, tree).WithRows(on.Changes).WithBlock(p.Next(on.Head))
+	overlay := branch.NewOverlay(ctx, renumber.GuardSubmission(l.Runtime), tree).WithRows(on.Changes).WithBlock(p.Next(on.Head))
 	w := &lineWriter{
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},

@@ -1,9 +1,12 @@
 package renumber
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/runset"
@@ -15,12 +18,13 @@ import (
 type job struct {
 	Checker
 	ctx          context.Context
-	fork         branch.Block
-	ours, theirs []stretch // newest first
-	tables       []string  // the tables that calls may write, sorted
+	fork, head   branch.Block // head is the last block of ours
+	ours, theirs []stretch    // newest first
+	tables       []string     // the tables that calls may write, sorted
 	incoming     map[object.Hash][]object.Run
 	seen         map[object.Hash]bool // the batches of theirs
 	chunks       branch.ChunkReader
+	hasGaps      bool // some of the history is missing or erased
 }
 
 // stretch is a part of a chain: a block, or a batch that runs on parent.
@@ -30,15 +34,17 @@ type stretch struct {
 	skipped       uint64 // leading transactions of batch that the other chain's batch lacks
 }
 
-// use says that on theirs an incoming transaction, the user, has used a row that a call has created.
+// use says that on theirs an incoming transaction, the user, has used a row that a call has created. creator
+// is nil if the row was created in a gap of the history, or before it.
 type use struct {
 	row           string
 	creator, user *footprint
 }
 
-// ignoreUnknowable returns nil if err is about history that is missing or erased, and so cannot be compared.
-func (c Checker) ignoreUnknowable(err error) error {
-	if c.IsLacking(err) || errors.Is(err, store.ErrNotFound) || errors.Is(err, errErased) {
+// noteGap sets j.hasGaps and returns nil if err is about history that is missing or erased.
+func (j *job) noteGap(err error) error {
+	if j.IsLacking(err) || errors.Is(err, store.ErrNotFound) || errors.Is(err, errErased) {
+		j.hasGaps = true
 		return nil
 	}
 	return err
@@ -46,11 +52,11 @@ func (c Checker) ignoreUnknowable(err error) error {
 
 func (c Checker) newJob(ctx context.Context, theirs, ours branch.Block) (*job, error) {
 	l := c.Ledger
-	j := &job{Checker: c, ctx: ctx, incoming: map[object.Hash][]object.Run{}, seen: map[object.Hash]bool{}}
+	j := &job{Checker: c, ctx: ctx, head: ours, incoming: map[object.Hash][]object.Run{}, seen: map[object.Hash]bool{}}
 	j.chunks.Chain = l.Chain
 	for _, b := range []branch.Block{theirs, ours} {
 		tables, err := l.Runtime.Written(branch.NewOverlay(ctx, l.Runtime, l.State(b)))
-		if c.ignoreUnknowable(err) != nil {
+		if j.noteGap(err) != nil {
 			return nil, err
 		}
 		j.tables = append(j.tables, tables...)
@@ -69,7 +75,7 @@ func (c Checker) newJob(ctx context.Context, theirs, ours branch.Block) (*job, e
 		parent, err := l.Block(ctx, b.Parent)
 		if err != nil {
 			j.fork = theirs
-			return j, c.ignoreUnknowable(err)
+			return j, j.noteGap(err)
 		}
 		*chain = append(*chain, stretch{parent: parent, block: *b})
 		*b = parent
@@ -88,7 +94,9 @@ func (c Checker) newBatchJob(ctx context.Context, batch branch.Batch, ours branc
 	if err != nil {
 		return nil, err
 	}
-	j.theirs = slices.Insert(j.theirs, 0, stretch{parent: mark, batch: batch})
+	if len(j.tables) > 0 {
+		j.theirs = slices.Insert(j.theirs, 0, stretch{parent: mark, batch: batch})
+	}
 	return j, nil
 }
 
@@ -111,48 +119,86 @@ func (j *job) readIncoming(made branch.Block) error {
 	return nil
 }
 
-func (j *job) listBatches(s *stretch) (batches []object.Hash, _ error) {
+// listBatches returns the batches of s, except those in a gap.
+func (j *job) listBatches(s *stretch) (batches []branch.Batch, _ error) {
 	if s.batch.Batch != nil {
-		return []object.Hash{s.batch.ID}, nil
+		return []branch.Batch{s.batch}, nil
 	}
 	body, err := j.Ledger.Body(j.ctx, s.block)
 	if err != nil {
-		return nil, j.ignoreUnknowable(err)
+		return nil, j.noteGap(err)
 	}
 	for i := range body.Entries {
-		batches = append(batches, body.Entries[i].Batch)
+		batch, err := j.Ledger.Batch(j.ctx, body.Entries[i].Batch)
+		if err != nil {
+			return batches, j.noteGap(err)
+		}
+		batches = append(batches, batch)
 	}
 	return batches, nil
 }
 
 // check returns an *Error for the first use that reaches another row on ours.
 func (j *job) check() error {
+	if has, err := j.hasCalls(); err != nil || !has {
+		return err
+	}
 	uses, err := j.findUses()
 	if err != nil || len(uses) == 0 {
 		return err
 	}
 	here, err := j.traceOurs(uses)
 	if err != nil {
-		return j.ignoreUnknowable(err)
+		return err
 	}
 
-	slices.SortStableFunc(uses, func(a, b use) int { return b.user.age - a.user.age })
+	slices.SortFunc(uses, func(a, b use) int { return cmp.Or(b.user.age-a.user.age, strings.Compare(a.row, b.row)) })
 	for _, u := range uses {
-		now, isAstray, err := j.compare(u, here[u.creator.tx], here[u.user.tx])
+		found := &Error{Tx: u.user.tx, Before: u.user.before, Fork: j.fork.ID, was: u.row}
+		found.isUnknown = u.creator == nil || j.hasGaps && here[u.creator.tx].rows == nil
+		var isAstray bool
+		if found.isUnknown {
+			isAstray, err = j.compareContents(u)
+		} else {
+			found.now, isAstray, err = j.compare(u, here[u.creator.tx], here[u.user.tx])
+		}
 		if err != nil {
 			return err
 		}
 		if isAstray {
-			return &Error{Tx: u.user.tx, Before: u.user.before, Fork: j.fork.ID, was: u.row, now: now}
+			return found
 		}
 	}
 	return nil
 }
 
+// hasCalls reports whether theirs has a call. That is much faster to find out than to execute its blocks.
+func (j *job) hasCalls() (bool, error) {
+	stopAtCall := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
+		if tx.Kind == object.TransactionCall {
+			return errFound
+		}
+		return nil
+	}
+	for i := range j.theirs {
+		batches, err := j.listBatches(&j.theirs[i])
+		for k := 0; k < len(batches) && err == nil; k++ {
+			err = j.chunks.Transactions(j.ctx, batches[k], 0, batches[k].Count, stopAtCall)
+		}
+		if errors.Is(err, errFound) {
+			return true, nil
+		}
+		if j.noteGap(err) != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
 // findUses walks theirs backwards. It executes the blocks that have incoming transactions, and those that
 // create a row which such a transaction uses.
 func (j *job) findUses() (uses []use, _ error) {
-	users, age := map[string][]*footprint{}, 0
+	users, untraced, age := map[string][]*footprint{}, map[object.Hash]*stretch{}, 0
 	for i := range j.theirs {
 		s := &j.theirs[i]
 		batches, err := j.listBatches(s)
@@ -161,8 +207,8 @@ func (j *job) findUses() (uses []use, _ error) {
 		}
 		isWanted := s.batch.Batch != nil
 		for _, batch := range batches {
-			j.seen[batch] = true
-			isWanted = isWanted || j.incoming[batch] != nil
+			j.seen[batch.ID] = true
+			isWanted = isWanted || j.incoming[batch.ID] != nil
 		}
 		if !isWanted && len(users) > 0 {
 			isWanted, err = j.hasNewRow(s.parent, s.block, func(row string) bool { return users[row] != nil })
@@ -176,8 +222,11 @@ func (j *job) findUses() (uses []use, _ error) {
 
 		// A merge takes only the batches of a clone's blocks, so these blocks need not be valid here.
 		footprints, err := j.trace(s)
-		if j.ignoreUnknowable(err) != nil && !errors.Is(err, branch.ErrInvalid) {
+		if j.noteGap(err) != nil && !errors.Is(err, branch.ErrInvalid) {
 			return nil, err
+		}
+		for k := 0; k < len(batches) && err != nil; k++ {
+			untraced[batches[k].ID] = s
 		}
 		for _, f := range slices.Backward(footprints) {
 			age++
@@ -193,31 +242,71 @@ func (j *job) findUses() (uses []use, _ error) {
 			}
 		}
 	}
-	return uses, nil
+
+	for row, all := range users {
+		for i := 0; i < len(all) && j.hasGaps; i++ {
+			uses = append(uses, use{row: row, user: all[i]})
+		}
+	}
+	more, err := j.findUntracedUses(untraced)
+	return append(uses, more...), err
 }
 
-// traceOurs returns the footprints on ours of the transactions in uses.
+// findUntracedUses returns the rows that incoming transactions use on ours, if they cannot be traced on
+// theirs. untraced holds the stretches that have them, by batch.
+func (j *job) findUntracedUses(untraced map[object.Hash]*stretch) (uses []use, _ error) {
+	if len(untraced) == 0 || len(j.ours) == 0 {
+		return nil, nil
+	}
+	last := &j.ours[0]
+	if pending := &j.ours[len(j.ours)-1]; pending.batch.Batch != nil {
+		last, untraced[pending.batch.ID] = pending, untraced[j.theirs[0].batch.ID]
+	}
+	footprints, err := j.trace(last)
+	for i, f := range footprints {
+		s := untraced[f.tx.Batch]
+		if s == nil {
+			continue
+		}
+		f.before, f.after, f.age = s.parent.ID, s.block.ID, math.MaxInt32-i
+		for row, how := range f.rows {
+			if how != created {
+				uses = append(uses, use{row: row, user: f})
+			}
+		}
+	}
+	return uses, j.noteGap(err)
+}
+
+// traceOurs returns the footprints on ours of the transactions in uses. A call that was signed again stands
+// for its originals.
 func (j *job) traceOurs(uses []use) (map[branch.TxID]footprint, error) {
 	isWanted := map[object.Hash]bool{}
 	for _, u := range uses {
-		isWanted[u.creator.tx.Batch], isWanted[u.user.tx.Batch] = true, true
+		if u.creator != nil {
+			isWanted[u.creator.tx.Batch], isWanted[u.user.tx.Batch] = true, true
+		}
+	}
+
+	isOrReplacesWanted := func(b branch.Batch) bool {
+		return isWanted[b.ID] || slices.ContainsFunc(b.Originals(), func(o object.Original) bool { return isWanted[o.Batch] })
 	}
 
 	here := map[branch.TxID]footprint{}
-	for _, s := range slices.Backward(j.ours) {
-		batches, err := j.listBatches(&s)
-		if err != nil {
-			return nil, err
+	for i := len(j.ours) - 1; i >= 0 && len(isWanted) > 0; i-- {
+		batches, err := j.listBatches(&j.ours[i])
+		var footprints []*footprint
+		if slices.ContainsFunc(batches, isOrReplacesWanted) {
+			footprints, err = j.trace(&j.ours[i])
 		}
-		if !slices.ContainsFunc(batches, func(b object.Hash) bool { return isWanted[b] }) {
-			continue
-		}
-		footprints, err := j.trace(&s)
-		if err != nil {
+		if j.noteGap(err) != nil {
 			return nil, err
 		}
 		for _, f := range footprints {
 			here[f.tx] = *f
+			for _, o := range f.batch.Originals() {
+				here[branch.TxID{Batch: o.Batch, Index: o.Index}] = *f
+			}
 		}
 	}
 	return here, nil

@@ -8,6 +8,9 @@
 // A row is identified by the call that created it. So the check follows each row that t3 used back to its
 // creator t2, which an earlier merge may have brought, and compares both runs of both transactions.
 //
+// If the creator's run on either side is missing from the history, or has been erased, the row is identified
+// by the fields that t3 leaves alone: here the customer.
+//
 // It decides only whether a command makes a block. Validation never runs it.
 package renumber
 
@@ -35,7 +38,8 @@ type Error struct {
 	Before object.Hash // the source's last block without Tx
 	Fork   object.Hash // the last block that is on both chains
 
-	was, now string // the row's state keys; now is empty if its call has not created it here
+	was, now  string // the row's state keys; now is empty if its call has not created it here
+	isUnknown bool   // the history that would tell is missing
 }
 
 const afterCommit = ", made after commit "
@@ -47,6 +51,9 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return ErrOtherRow }
 
 func (e *Error) describeKeys() string {
+	if e.isUnknown {
+		return "uses " + formatRow(e.was) + ", which differs here, and the commits that would identify that row are missing or erased"
+	}
 	if e.now == "" {
 		return "uses " + formatRow(e.was) + ", but the call that created that row does not create it here"
 	}
@@ -73,7 +80,7 @@ func ParseBefore(err error) (commit string, ok bool) {
 // Checker runs the check on the blocks of a ledger.
 type Checker struct {
 	Ledger *branch.Ledger
-	// IsLacking recognizes the errors for history that a partial clone lacks, which is then not compared.
+	// IsLacking recognizes the errors for history that a partial clone lacks.
 	IsLacking func(error) bool
 }
 
@@ -88,7 +95,7 @@ func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Blo
 	if err == nil && !creates {
 		creates, err = j.hasNewRow(j.fork, source, anyRow)
 	}
-	if err != nil || !creates {
+	if err != nil || !creates && !j.hasGaps {
 		return err
 	}
 	if err := j.readIncoming(made); err != nil {
@@ -97,8 +104,8 @@ func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Blo
 	return j.check()
 }
 
-// CheckPick is like CheckMerge for a cherry-pick, where the source of a batch is the block that it was signed
-// on.
+// CheckPick is like CheckMerge for a cherry-pick or a replay, where the source of a batch is the block that
+// it was signed on.
 func (c Checker) CheckPick(ctx context.Context, made branch.Block) error {
 	body, err := c.Ledger.Body(ctx, made)
 	if err != nil {
@@ -113,12 +120,22 @@ func (c Checker) CheckPick(ctx context.Context, made branch.Block) error {
 		if err != nil {
 			return err
 		}
+		originals := batch.Originals()
+		if len(originals) > 0 { // the call was signed again, and means what it meant at first
+			batch, err = c.Ledger.Batch(ctx, originals[0].Batch)
+		}
+		if err != nil {
+			return err
+		}
 		j, err := c.newBatchJob(ctx, batch, made)
 		if err != nil {
-			return c.ignoreUnknowable(err)
+			return err
 		}
 		j.seen = isChecked
-		if err := j.readIncoming(made); err != nil {
+		if len(originals) > 0 {
+			j.incoming[batch.ID] = []object.Run{{First: originals[0].Index, Count: 1}}
+			j.seen = map[object.Hash]bool{}
+		} else if err := j.readIncoming(made); err != nil {
 			return err
 		}
 		if err := j.check(); err != nil {
@@ -136,7 +153,7 @@ func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error 
 	}
 	j, err := c.newBatchJob(ctx, was, head)
 	if err != nil {
-		return c.ignoreUnknowable(err)
+		return err
 	}
 	j.incoming[was.ID] = []object.Run{{Count: was.Count}}
 	j.ours = append(j.ours, stretch{batch: now, skipped: now.Count - was.Count})
@@ -149,8 +166,8 @@ func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error 
 	return err
 }
 
-// KeepsKeys reports whether the rows that the calls of head have created have the same keys in next, which
-// contains head.
+// KeepsKeys reports whether the rows that the calls of head have created are known to have the same keys in
+// next, which contains head.
 func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, error) {
 	if next.Parent == head.ID {
 		return true, nil
@@ -160,13 +177,13 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 		return false, err
 	}
 	if creates, err := j.hasNewRow(j.fork, head, anyRow); err != nil || !creates {
-		return err == nil, err
+		return err == nil && !j.hasGaps, err
 	}
 
 	var uses []use
 	for i := range j.theirs {
 		footprints, err := j.trace(&j.theirs[i])
-		if c.ignoreUnknowable(err) != nil {
+		if j.noteGap(err) != nil {
 			return false, err
 		}
 		for _, f := range footprints {
@@ -177,14 +194,16 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 	}
 	here, err := j.traceOurs(uses)
 	differs := func(u use) bool { return !slices.Equal(u.creator.created, here[u.creator.tx].created) }
-	return !slices.ContainsFunc(uses, differs), c.ignoreUnknowable(err)
+	return !slices.ContainsFunc(uses, differs) && !j.hasGaps, err
 }
+
+// errFound ends a search.
+var errFound = errors.New("found")
 
 func anyRow(string) bool { return true }
 
 // hasNewRow reports whether to has a wanted row that from lacks, in a table that calls write.
 func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (bool, error) {
-	errFound := errors.New("found")
 	for _, name := range j.tables {
 		prefix := rowkey.TablePrefix(name)
 		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
@@ -197,7 +216,7 @@ func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (
 		if errors.Is(err, errFound) {
 			return true, nil
 		}
-		if j.ignoreUnknowable(err) != nil {
+		if j.noteGap(err) != nil {
 			return false, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
 	"aergo/merge"
@@ -15,6 +16,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
 	"aergo/ops/rewrite"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -202,10 +204,8 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		out.Needs, err = o.findDependencies(ctx, items, res.Excluded)
 		return err
 	}
-	if o.kind == object.OrderPick {
-		if err := o.reviewPick(ctx, res); err != nil {
-			return err
-		}
+	if err := o.review(ctx, res); err != nil {
+		return err
 	}
 	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
 	if len(res.Excluded) == 0 || res.Applied > 0 {
@@ -214,16 +214,29 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 	return nil
 }
 
-// reviewPick refuses a cherry-pick for the conflicts that no precondition shows.
-func (o orderStep) reviewPick(ctx context.Context, res *merge.Result) error {
+// review refuses a cherry-pick or a replay for the conflicts that no precondition shows.
+func (o orderStep) review(ctx context.Context, res *merge.Result) error {
 	l := edit.WithWriter(o.ledger, o.change.Writer)
+	switch o.kind {
+	case object.OrderDrop:
+		return nil
+	case object.OrderReplay:
+		return o.checkReplayedRows(ctx, res.Block)
+	}
 	if err := merge.ReviewPick(ctx, l, o.head, res); err != nil && !plumbing.IsLacking(err) {
 		return err
 	}
-	if !res.HasCalls {
-		return nil
-	}
 	return plumbing.NewRenumberChecker(l).CheckPick(ctx, res.Block)
+}
+
+// checkReplayedRows refuses a replay that applies a transaction to another row than its author meant.
+func (d *decisionBuilder) checkReplayedRows(ctx context.Context, made branch.Block) error {
+	err := plumbing.NewRenumberChecker(d.ledger).CheckPick(ctx, made)
+	if found := new(renumber.Error); errors.As(err, &found) {
+		return hint.With(err, fmt.Sprintf("discard it with aergo excluded drop %s, and make the change again with the right key",
+			exchange.TxID(found.Tx)))
+	}
+	return err
 }
 
 // withoutResults returns items, the transactions selected for a cherry-pick, without the excluded

@@ -277,5 +277,8 @@ func (s *replayJob) sealRenewed(ctx context.Context) error {
 		pick.Items = append(pick.Items, object.Selection{Batch: block.batches[i].ID, Count: 1})
 		picked = append(picked, branch.Span{Batch: block.batches[i], Order: 2, Count: 1})
 	}
-	return s.seal(ctx, block.overlay.Next(), []object.Order{drop, pick}, append(dropped, picked...), block.sealer)
+	if err := s.seal(ctx, block.overlay.Next(), []object.Order{drop, pick}, append(dropped, picked...), block.sealer); err != nil {
+		return err
+	}
+	return s.checkReplayedRows(ctx, s.head)
 }
