@@ -268,6 +268,13 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 		return nil
 	}
 
+	if !w.undo {
+		var err error
+		if dropped, err = g.withoutPulls(ctx, w.to, dropped); err != nil || len(dropped) == 0 {
+			return err
+		}
+		own = dropped
+	}
 	block, reason, err := g.findPublished(ctx, w, dropped, own)
 	if err != nil {
 		return err
@@ -284,6 +291,20 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 		return err
 	}
 	return refuse(block, reason, "use reset --hard or commit --amend, or "+g.revertAdvice(ctx, w, dropped, own))
+}
+
+// withoutPulls returns dropped without its oldest blocks that only merge what the new head contains. They
+// hold no work, so nothing can count twice, whoever has them.
+func (g *rewindGuard) withoutPulls(ctx context.Context, to object.Hash, dropped []branch.Block) ([]branch.Block, error) {
+	for i, b := range slices.Backward(dropped) {
+		if b.Absorbed.IsZero() || b.MergeMode != object.ModeExclude {
+			return dropped[:i+1], nil
+		}
+		if missing, err := g.blocksSince(ctx, to, b.Absorbed); err != nil || len(missing) > 0 {
+			return dropped[:i+1], err
+		}
+	}
+	return nil, nil
 }
 
 // findPublished looks among the blocks that a rewind would drop for a block that another repository may have.
