@@ -171,28 +171,21 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		return err
 	}
 
-	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
+	pulled, err := s.pull(ctx)
 	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
 	// erasure to its newer commits.
 	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
 		needsSignature := errors.Is(err, erase.ErrNeedsSignature)
-		switch err := s.push(ctx, &pulled, true); {
+		switch _, err := s.push(ctx, &pulled, true); {
 		case needsSignature && errors.Is(err, erase.ErrErased): // the push's hint would say to pull
 		case errors.Is(err, repo.ErrNotPermitted), errors.Is(err, plumbing.ErrProtected): // the pull's hint covers that
 		case err != nil:
 			return err
 		}
-		pulled, err = s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
+		pulled, err = s.pull(ctx)
 	}
-	switch {
-	case errors.Is(err, ref.ErrNotFound): // the push creates the branch there
-	case err != nil:
+	if err != nil && !errors.Is(err, ref.ErrNotFound) { // otherwise the push creates the branch there
 		return err
-	case !pulled.UpToDate || len(pulled.Fetched.Tags) > 0:
-		shape.NameFields(ctx, s.API, pulled.Excluded)
-		if err := s.Listener.Pulled(pulled); err != nil {
-			return err
-		}
 	}
 	for _, c := range pulled.Fetched.Conflicts {
 		s.Listener.TagDiffers(c)
@@ -201,12 +194,35 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	if !hasCommits && len(pulled.UnsentTags) == 0 {
 		return nil
 	}
-	return s.push(ctx, &pulled, hasCommits)
+
+	isLevel, err := s.push(ctx, &pulled, hasCommits)
+	if err != nil || isLevel {
+		return err
+	}
+	if pulled, err = s.pull(ctx); err != nil || !pulled.IsApart {
+		return err
+	}
+	remote, prepare := string(pulled.Fetched.Remote), ""
+	if remote == "" {
+		remote, prepare = "NAME", "aergo remote add NAME PATH && aergo fetch NAME && "
+	}
+	err = fmt.Errorf("%w: the remote has all your changes, but has other rows, and your branch cannot follow it", repo.ErrConflict)
+	return hint.With(err, fmt.Sprintf("if you trust its commits, take them: %saergo reset --hard %s/%s", prepare, remote, pulled.Target))
+}
+
+// pull pulls, and tells the listener if that has changed anything.
+func (s *SyncRound) pull(ctx context.Context) (repo.PullResult, error) {
+	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch, IsSync: true})
+	if err != nil || pulled.UpToDate && len(pulled.Fetched.Tags)+len(pulled.Fetched.Removed) == 0 {
+		return pulled, err
+	}
+	shape.NameFields(ctx, s.API, pulled.Excluded)
+	return pulled, s.Listener.Pulled(pulled)
 }
 
 // push sends the commits and tags that the remote lacked at the pull. It fails if the remote keeps values
-// that were erased here.
-func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommits bool) error {
+// that were erased here. isLevel reports that another pull would have nothing to bring or to compare.
+func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommits bool) (isLevel bool, _ error) {
 	pushed, err := s.API.Push(ctx, repo.PushRequest{Remote: s.Remote, Branch: s.Branch})
 	switch {
 	case !hasCommits && errors.Is(err, repo.ErrNotPermitted): // a reader may have tags of their own
@@ -214,24 +230,27 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 			pushed.Conflicts = append(pushed.Conflicts, repo.TagConflict{Name: t.Name, Theirs: t.Block})
 		}
 	case err != nil:
-		return err
+		return false, err
 	case pushed.Created || !pushed.UpToDate || pushed.LocalMoved || len(pushed.Tags) > 0:
 		if err := s.Listener.Pushed(pushed); err != nil {
-			return err
+			return false, err
 		}
 	}
+	isLevel = pushed.LocalMoved || pushed.Block == pushed.Source || s.Branch != "" && s.Branch != pulled.Target
 	for _, c := range pushed.Conflicts {
-		if c.Ours.IsZero() { // the pull has reported the others
+		if c.Ours.IsZero() {
 			s.Listener.TagDiffers(c)
+		} else { // a pull reports it, or takes the origin's tag
+			isLevel = false
 		}
 	}
 	for _, t := range pulled.UnsentErasures {
 		if !slices.Contains(pushed.Tags, t) {
-			return hint.With(fmt.Errorf("%w: the remote has refused the erasure %s, and keeps its values", repo.ErrNotPermitted, t.Name),
-				"ask an administrator to run aergo erase in the remote repository; then run aergo clone again")
+			err := fmt.Errorf("%w: the remote has refused the erasure %s, and keeps its values", repo.ErrNotPermitted, t.Name)
+			return false, hint.With(err, "ask an administrator to run aergo erase in the remote repository; then run aergo clone again")
 		}
 	}
-	return pushed.Behind
+	return isLevel, pushed.Behind
 }
 
 func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {

@@ -114,6 +114,10 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		return CommitResult{}, err
 	}
 
+	if err := warnOfRefusal(ctx, c, on.Head, block, batch.Actor()); err != nil {
+		return CommitResult{}, err
+	}
+
 	moved := on.Branch
 	moved.Head = block.ID
 	c.SetBranch(on.Branch, moved)

@@ -20,8 +20,7 @@ import (
 // needs a real merge, which runs them again. Blocks from another repository, such as the origin of this
 // clone, are exempt.
 func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
-	runtime, ok := l.Runtime.(*vm.Runtime)
-	if !ok || !editions.Of(l.Edition).GuardedContracts {
+	if !editions.Of(l.Edition).GuardedContracts {
 		return false, nil
 	}
 	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
@@ -33,20 +32,32 @@ func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branc
 		return false, err
 	}
 
-	found := false
-	view := branch.NewOverlay(ctx, runtime, l.State(target))
+	changed, err := listClosedChanges(ctx, l, before, l.State(target), l.State(target))
+	return len(changed) > 0, err
+}
+
+// listClosedChanges returns the state keys of the schemas and contracts that differ between two states, and
+// are closed in a third.
+func listClosedChanges(ctx context.Context, l *branch.Ledger, from, to, closedIn state.Tree) (keys []string, _ error) {
+	runtime, ok := l.Runtime.(*vm.Runtime)
+	if !ok {
+		return nil, nil
+	}
+	view := branch.NewOverlay(ctx, runtime, closedIn)
 	for _, prefix := range [][]byte{{byte(rowkey.KindSchema)}, rowkey.TablePrefix(vm.ContractTable)} {
 		within := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
-		err := state.DiffWithin(ctx, before, l.State(target), within, func(k, _, _ []byte) error {
+		err := state.DiffWithin(ctx, from, to, within, func(k, _, _ []byte) error {
 			closed, err := runtime.IsClosedAt(view, k)
-			found = found || closed
+			if closed {
+				keys = append(keys, string(k))
+			}
 			return err
 		})
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 	}
-	return found, nil
+	return keys, nil
 }
 
 // forkState returns the state of the newest block on source's first-parent chain that target contains.

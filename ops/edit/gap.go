@@ -36,7 +36,7 @@ func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, sourc
 	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves {
 		return cmp.Or(err, lacking)
 	}
-	if may, err := CanAdopt(ctx, m.repo, l, source); err != nil || !may {
+	if may, err := m.canAdopt(ctx, source); err != nil || !may {
 		return cmp.Or(err, lacking)
 	}
 

@@ -39,9 +39,9 @@ type MergeRequest struct {
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
 	// IsSameBranch is set if the source is the target's counterpart in another repository, whose open
-	// conflicts the target adopts. IsFromOrigin is set too if that repository is the one that decides; see
-	// origin.go.
-	IsSameBranch, IsFromOrigin bool `json:"-"`
+	// conflicts the target adopts. IsFromOrigin is set too if that repository is the one that decides, and
+	// IsFromPeer if neither does; see origin.go.
+	IsSameBranch, IsFromOrigin, IsFromPeer bool `json:"-"`
 	// KeepsEmpty makes a merge block even if the source only adds commits without transactions.
 	KeepsEmpty bool `json:"-"`
 	// Orderer, if not nil, signs the instruction that authorizes the merge ([object.Order]), which the
@@ -231,7 +231,7 @@ func (m *mergeJob) run(ctx context.Context) (err error) {
 		return err
 	case can:
 		return m.forward(ctx)
-	case m.IsFromOrigin && m.isCatchingUp():
+	case (m.IsFromOrigin || m.IsFromPeer) && m.isCatchingUp():
 		return m.followIfRenumbered(ctx, m.mergeOrFollow(ctx))
 	}
 	return m.followIfRenumbered(ctx, m.makeBlocks(ctx))
@@ -366,7 +366,7 @@ func (m *mergeJob) canFastForward(
 			return false, err
 		}
 	}
-	if can, err := CanAdopt(ctx, r, l, source); err != nil || !can || !m.IsPushed {
+	if can, err := m.canAdopt(ctx, source); err != nil || !can || !m.IsPushed {
 		return can, err
 	}
 	// Others may rely on the keys that calls have given to rows here.

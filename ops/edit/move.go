@@ -85,6 +85,16 @@ func CanAdopt(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, sou
 	return v.CanBeHead(ctx, source, r.Now)
 }
 
+// CanFollow is like CanAdopt for the head of the same branch at the repository's origin.
+func CanFollow(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
+	v, err := walk.NewValidator(ctx, r, l)
+	if err != nil {
+		return false, err
+	}
+	v.ByProof = r.IsFiltered()
+	return v.CanFollow(ctx, source, r.Now)
+}
+
 // WithWriter returns a copy of l that also reads the uncommitted objects of w.
 func WithWriter(l *branch.Ledger, w store.Writer) *branch.Ledger {
 	with := *l

@@ -1,11 +1,15 @@
 package edit
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"maps"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/consensus/directory"
+	"aergo/contract/rule"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -13,6 +17,8 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table"
 )
 
 // The origin decides, and a clone follows it.
@@ -25,13 +31,25 @@ import (
 // So once the origin's head contains the clone's, a pull that would leave the two apart ([query.AreApart])
 // takes the origin's head as it is. Nothing is lost, since that head lists every transaction that it has
 // refused.
+//
+// Between peers, the one who has merged first decides, unless the other lists a conflict for a person to
+// resolve. A peer's blocks are judged by the peer's own Directory, so they are not taken as they are. Their
+// transactions run again instead, in the peer's order.
 
 // isCatchingUp reports whether the source contains the target, in a merge that chooses no side.
 func (m *mergeJob) isCatchingUp() bool {
 	return m.plan.FastForward && m.Mode == object.ModeExclude && editions.Of(m.ledger.Edition).CellMerge
 }
 
-// mergeOrFollow merges the head of the origin, which contains the target, or else moves the target to it.
+// canAdopt reports whether source may become the target's head.
+func (m *mergeJob) canAdopt(ctx context.Context, source branch.Block) (bool, error) {
+	if m.IsFromOrigin {
+		return CanFollow(ctx, m.repo, m.ledger, source)
+	}
+	return CanAdopt(ctx, m.repo, m.ledger, source)
+}
+
+// mergeOrFollow merges a source that contains the target, or follows it if that would leave the two apart.
 func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
 	report, plan := *m.out, m.plan
 	if err := m.makeBlocks(ctx); err != nil {
@@ -45,12 +63,70 @@ func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
 	if apart, err := query.AreApart(ctx, l.State(merged), l.State(plan.Source)); err != nil || !apart {
 		return err
 	}
-	if can, err := m.canFastForward(ctx, plan.CanForward); err != nil || !can {
+	if open, err := explain.CountUndecided(ctx, l.Chain, merged); err != nil || open > 0 && !m.IsFromOrigin {
 		return err
 	}
 
+	canForward, err := m.canFastForward(ctx, plan.CanForward)
+	if err != nil {
+		return err
+	}
+	if !canForward {
+		return m.followByMerge(ctx, report)
+	}
 	*m.out = report
 	return m.follow(ctx)
+}
+
+// followByMerge merges the source into the last block that is on both chains, instead of into the target. The
+// target's transactions then come with the source's, and in its order. report is m.out before any merge. If
+// that does not give the source's rows, the merge that m.out describes stands.
+func (m *mergeJob) followByMerge(ctx context.Context, report exchange.MergeResult) error {
+	l, head, source := WithWriter(m.ledger, m.writer), m.plan.Target, m.plan.Source
+	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.repo.Capabilities().DecidesAlone {
+		return err
+	}
+	fork, err := findFork(ctx, l, head, source)
+	if err != nil {
+		return err
+	}
+	again, inOrder := *m, report
+	again.out, inOrder.Overruled = &inOrder, nil
+	again.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, fork, source)
+	if err != nil || again.makeBlocks(ctx) != nil || inOrder.UpToDate {
+		return ctx.Err() // the history may be missing, or too long for one block
+	}
+
+	made, err := l.Block(ctx, inOrder.Block)
+	if err != nil {
+		return err
+	}
+	// Two peers may each have kept a call that the other has discarded. Both end without them in this way.
+	undoesKept := m.IsFromPeer && inOrder.Dropped > again.plan.Dropped
+	if apart, err := query.AreApart(ctx, l.State(made), l.State(source)); err != nil || apart && !undoesKept {
+		return err
+	}
+	if keeps, err := l.KeepsMergeLogic(ctx, m.target, head, made); err != nil || !keeps {
+		return err
+	}
+	*m.out = report
+	err = m.follow(ctx)
+	m.out.FastForward, m.out.Block, m.out.Height = false, made.ID, made.Height
+	m.repo.Opts.Note("your changes have run again in the remote's order, so that both sides get the same rows")
+	return err
+}
+
+// findFork returns the last block that is on the chains of both a and b.
+func findFork(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ branch.Block, err error) {
+	for a.ID != b.ID && a.Height+b.Height > 0 {
+		if a.Height < b.Height {
+			a, b = b, a
+		}
+		if a, err = l.Block(ctx, a.Parent); err != nil {
+			return a, err
+		}
+	}
+	return a, nil
 }
 
 // follow moves the target to the source, and reports the target's transactions that the source has refused.
@@ -103,4 +179,45 @@ func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
 		return err
 	}
 	return fmt.Errorf("merge: %w: the call %s %s", ErrConflict, exchange.TxID(calls[0]), RepeatedCallText)
+}
+
+// warnOfRefusal notes that the origin will refuse a commit of this clone, if its last known Directory says
+// so. That is only advice, since the origin judges the commit when it arrives.
+func warnOfRefusal(ctx context.Context, c *plumbing.Change, parent, made branch.Block, author directory.Key) error {
+	l := WithWriter(c.Ledger, c.Writer)
+	origin := l.Directory.Source()
+	if origin == nil || origin.Administers(author) {
+		return nil
+	}
+	if origin.KeyState(author) == directory.Revoked {
+		c.Repo.Opts.Note("the origin will refuse this commit, because it has revoked your key")
+		return nil
+	}
+
+	changed, err := listClosedChanges(ctx, l, l.State(parent), l.State(made), l.State(parent))
+	if err != nil {
+		return err
+	}
+	for _, k := range changed {
+		if is, err := gainsOnlyReference(ctx, l.State(parent), l.State(made), []byte(k)); err != nil || !is {
+			c.Repo.Opts.Note("the origin will refuse this change of a closed contract or table: you are no administrator there")
+			return err
+		}
+	}
+	return nil
+}
+
+// gainsOnlyReference reports whether a row differs only in the mark that another table refers to its table,
+// which any writer may set.
+func gainsOnlyReference(ctx context.Context, from, to state.Tree, k []byte) (bool, error) {
+	var versions [2]table.StoredSchema
+	for i, tree := range []state.Tree{from, to} {
+		row, _, err := tree.Get(ctx, k)
+		if err != nil {
+			return false, err
+		}
+		versions[i] = table.ReadStoredSchema(row)
+		delete(versions[i], table.RuleField(string(rule.Referenced)))
+	}
+	return maps.EqualFunc(versions[0], versions[1], bytes.Equal), nil
 }

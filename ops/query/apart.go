@@ -8,6 +8,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -43,6 +45,33 @@ func AreApart(ctx context.Context, a, b state.Tree) (bool, error) {
 		return true, nil
 	}
 	return false, err
+}
+
+// StaysApart reports whether the heads ours and theirs are apart, although theirs has decided every
+// transaction of ours. No further exchange can then bring them together.
+func StaysApart(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (bool, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil || ours == theirs || !editions.Of(l.Edition).CellMerge {
+		return false, err
+	}
+	a, err := l.Block(ctx, ours)
+	if err != nil {
+		return false, err
+	}
+	b, err := l.Block(ctx, theirs)
+	if err != nil {
+		return false, err
+	}
+
+	err = branch.EachMissing(ctx, l.Verdicts(b), l.Verdicts(a), func(branch.BatchVerdicts) error { return errStopWalk })
+	isApart := false
+	if err == nil {
+		isApart, err = AreApart(ctx, l.State(a), l.State(b))
+	}
+	if errors.Is(err, errStopWalk) || plumbing.IsLacking(err) {
+		return false, nil
+	}
+	return isApart, err
 }
 
 // openCells holds the open cells of a row, by field.

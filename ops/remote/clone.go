@@ -490,6 +490,7 @@ func (cl *cloneJob) setRefs(ctx context.Context, r *plumbing.Repository, own ref
 			return err
 		}
 	}
+	RememberTags(r, cl.address, tags)
 	if err := r.Refs.SetBranch(ctx, ref.Branch{}, own); err != nil {
 		return err
 	}

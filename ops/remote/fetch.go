@@ -15,6 +15,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -34,6 +35,9 @@ type FetchResult struct {
 	Conflicts []exchange.TagConflict
 	Transfer  exchange.Transfer
 	Repaired  []string // one line for each local damage that was repaired from the remote
+	// Removed are the local tags that gave way to the origin, which has deleted them or has their names for
+	// other commits. See PullRequest.IsSync.
+	Removed []ref.Tag `json:",omitempty"`
 }
 
 // PullRequest holds the options of a pull.
@@ -46,6 +50,8 @@ type PullRequest struct {
 	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a
 	// pull fails.
 	ExtendsErasures bool `json:",omitempty"`
+	// IsSync makes a pull from the origin take all of its tags in place of the local ones.
+	IsSync bool `json:",omitempty"`
 }
 
 // PullResult is the result of a pull.
@@ -56,6 +62,10 @@ type PullResult struct {
 	UnsentTags []ref.Tag
 	// UnsentErasures are those of UnsentTags that erase from commits which the remote has.
 	UnsentErasures []ref.Tag
+	// IsApart is set if the remote has all of the branch's work, and the two still differ in more than the
+	// side that they show of an open cell. It is not set for a clone of this repository, or for a peer while a
+	// conflict is listed.
+	IsApart bool `json:",omitempty"`
 }
 
 // Fetch receives a remote's tags and either all its branches or the named branch. No local branch moves. If a
@@ -73,6 +83,8 @@ type fetchJob struct {
 	only      ref.Name // the only branch to fetch; empty for all
 	depth     uint64   // if not 0, deepen a shallow clone to this depth
 	mayExtend bool     // see PullRequest.ExtendsErasures
+	// followsTags is set if the remote's tags replace the local ones; see tags.go.
+	followsTags bool
 
 	finality         *verifiedFinality
 	refs             exchange.RemoteRefs
@@ -94,6 +106,9 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	f.out.Remote = name
 	if err = f.listRefs(ctx, other); err == nil {
 		err = f.transfer(ctx, other.Objects())
+	}
+	if err == nil {
+		f.rememberTags(ctx)
 	}
 	if err == nil && name == DefaultName {
 		erase.NoteSent(ctx, f.repo, func(tag ref.Name) bool {
@@ -161,6 +176,10 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return err
+	}
+	f.followsTags = f.followsTags && f.isTrusted()
+	if f.followsTags {
+		f.heads = append(f.heads, blocksOf(f.refs.Tags)...)
 	}
 	f.followsDirectory = admin.CanFollow(l, f.refs.Directory)
 	if f.followsDirectory {
@@ -250,6 +269,11 @@ func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 	if err != nil {
 		return err
 	}
+	if f.followsTags {
+		if err := f.followTags(ctx, c, rc); err != nil {
+			return err
+		}
+	}
 	f.out.Transfer = rc.Transfer
 	return f.finality.save(f.repo)
 }
@@ -336,12 +360,12 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		return out, err
 	}
 	req.Branch = cmp.Or(req.Branch, target.Name)
-	fetch := &fetchJob{repo: r, only: req.Branch, mayExtend: req.ExtendsErasures}
+	fetch := &fetchJob{repo: r, only: req.Branch, mayExtend: req.ExtendsErasures, followsTags: req.IsSync}
 	out.Fetched, err = fetch.run(ctx, req.Remote)
 	if err != nil {
 		return out, err
 	}
-	out.UnsentTags, _, err = previewTags(ctx, r, fetch.refs, target.Head)
+	out.UnsentTags, _, err = previewTags(ctx, r, out.Fetched.Remote, fetch.refs, target.Head)
 	if err != nil {
 		return out, err
 	}
@@ -354,6 +378,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		from := cmp.Or(string(out.Fetched.Remote), req.Remote)
 		req.Message = fmt.Sprintf("Merge %s:%s into %s", from, req.Branch, target.Name)
 	}
+	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsSameBranch: true}
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) error {
 		l, _, err := c.Begin(ctx)
 		if err != nil {
@@ -367,8 +392,10 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		if err != nil {
 			return err
 		}
-		mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsSameBranch: true}
-		mergeReq.IsFromOrigin = req.Branch == target.Name && isOrigin(ctx, l, out.Fetched.Remote, fetch.refs.Home)
+		if req.Branch == target.Name {
+			mergeReq.IsFromOrigin = isOrigin(ctx, l, out.Fetched.Remote, fetch.refs.Home)
+			mergeReq.IsFromPeer = !mergeReq.IsFromOrigin && isPeer(ctx, r, l, source)
+		}
 		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq)
 		return err
 	})
@@ -376,5 +403,8 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		out.Merged, err = fetch.recommit(ctx, target.Name, err)
 	}
 	explain.CountOpen(ctx, r, &out.Merged, err)
+	if err == nil && (mergeReq.IsFromOrigin || mergeReq.IsFromPeer && out.Open == 0) {
+		out.IsApart, err = query.StaysApart(ctx, r, out.Block, out.Source)
+	}
 	return out, advisePuller(err)
 }

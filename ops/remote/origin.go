@@ -24,6 +24,13 @@ func isOrigin(ctx context.Context, l *branch.Ledger, name ref.Name, home exchang
 	return err == nil && l.Directory.MayFollow(d)
 }
 
+// isPeer reports whether source was made in a repository for which this one does not decide: this is no
+// shared folder, and that is not its clone.
+func isPeer(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) bool {
+	d, err := l.DirectoryAt(ctx, source.Directory)
+	return err == nil && !r.Capabilities().ManyUsers && d.Upstream.Answers(l.Directory.Genesis) == nil
+}
+
 // takeConflicts pulls the head that an origin has made of a push, and records the outcome in out. The pushed
 // branch then lists the conflicts that the push reports.
 func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Home, pushed ref.Branch, out *PushResult) error {

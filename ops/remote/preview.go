@@ -40,7 +40,7 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 	}
 
 	out := PushResult{Remote: name, Branch: req.Branch}
-	out.Tags, out.Conflicts, err = previewTags(ctx, r, refs, b.Head)
+	out.Tags, out.Conflicts, err = previewTags(ctx, r, name, refs, b.Head)
 	if err != nil {
 		return out, err
 	}
@@ -58,9 +58,9 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 // previewTags returns the local tags that a push of head would create on a remote, and the tags that name a
 // different block there. The remote accepts only the tags whose blocks it has after the push.
 func previewTags(
-	ctx context.Context, r *plumbing.Repository, refs exchange.RemoteRefs, head object.Hash,
+	ctx context.Context, r *plumbing.Repository, name ref.Name, refs exchange.RemoteRefs, head object.Hash,
 ) (created []ref.Tag, conflicts []exchange.TagConflict, err error) {
-	tags, err := r.Refs.Tags(ctx)
+	tags, err := listUnsentTags(ctx, r, name)
 	if err != nil {
 		return nil, nil, err
 	}

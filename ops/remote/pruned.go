@@ -35,7 +35,7 @@ func (f *fetchJob) recommit(ctx context.Context, name ref.Name, cause error) (ou
 		if err != nil {
 			return err
 		}
-		if may, err := edit.CanAdopt(ctx, f.repo, c.Ledger, source); err != nil || !may || b.Name != name {
+		if may, err := edit.CanFollow(ctx, f.repo, c.Ledger, source); err != nil || !may || b.Name != name {
 			return cmp.Or(err, cause)
 		}
 		head, made, err := erase.RecommitOnto(ctx, c, b, source)

@@ -122,7 +122,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if err := checkLineage(ctx, r, home); err != nil {
 		return out, err
 	}
-	tags, err := r.Refs.Tags(ctx)
+	tags, err := listUnsentTags(ctx, r, name)
 	if err != nil {
 		return out, err
 	}
@@ -137,6 +137,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	})
 	if err == nil {
 		r.EndPush(ctx, b)
+		RememberTags(r, r.Config().Remotes[name], answer.Tags)
 	} else if isRefusal(err) {
 		withdraw()
 	}

@@ -152,13 +152,18 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 }
 
 // blocksBeyondRemote returns the blocks of head's own chain with work that to lacks, newest first. It fails
-// with ErrNotBehind unless to is the head of a remote-tracking branch, and may be the head of a branch here.
+// with ErrNotBehind unless to is the head of a remote-tracking branch. The user has chosen that head, so its
+// blocks need only be valid where they were made.
 func blocksBeyondRemote(ctx context.Context, c *plumbing.Change, to, head branch.Block) (blocks []branch.Block, err error) {
 	if is, err := isRemoteHead(ctx, c.Repo, to.ID); err != nil || !is {
 		return nil, cmp.Or(err, ErrNotBehind)
 	}
-	if can, err := edit.CanAdopt(ctx, c.Repo, c.Ledger, to); err != nil || !can {
-		return nil, cmp.Or(err, ErrNotBehind)
+	validator, err := walk.NewValidator(ctx, c.Repo, c.Ledger)
+	if err != nil {
+		return nil, err
+	}
+	if err := validator.CheckAdded(ctx, to); err != nil {
+		return nil, err
 	}
 	_, own, err := ancestry.Common(ctx, c.Ledger.Node, ancestry.Head{Block: to.Node()}, ancestry.Head{Block: head.Node()})
 	for b := head; err == nil; b, err = c.Ledger.Block(ctx, b.Parent) {

@@ -95,7 +95,15 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	}
 	defer func() { _ = shared.Close() }()
 
-	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, shared, to) })
+	tags, err := shared.Refs.Tags(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, shared, to) }); err != nil {
+		return err
+	}
+	remote.RememberTags(r, to.Address, tags)
+	return nil
 }
 
 // becomeClone turns the repository into a clone of its copy in a shared folder, by adding two changes to c.

@@ -138,6 +138,9 @@ func (r *syncReport) Pulled(done repo.PullResult) error {
 	if !done.UpToDate {
 		r.add("Pulled the new commits from origin.")
 	}
+	for _, tag := range done.Fetched.Removed {
+		r.add("Removed your tag %s at %s, which origin has deleted or has for another commit.", tag.Name, tag.Block.Short())
+	}
 	for _, tag := range done.Fetched.Tags {
 		r.add("Pulled the tag %s.", tag.Name)
 	}

@@ -35,6 +35,8 @@ type SyncedJSON struct {
 
 	PulledTags []shape.Name `json:"pulled_tags,omitempty"`
 	PushedTags []shape.Name `json:"pushed_tags,omitempty"`
+	// RemovedTags lists the local tags that the origin has deleted, or has for other commits.
+	RemovedTags []shape.Name `json:"removed_tags,omitempty"`
 	// TagConflicts lists the tags that the remote has refused, or has for other commits.
 	TagConflicts []share.ConflictJSON `json:"tag_conflicts,omitempty"`
 }
@@ -229,6 +231,11 @@ func (s *syncer) Committed(done repo.CommitResult) {
 
 // Pulled implements worktree.SyncListener.
 func (s *syncer) Pulled(pulled repo.PullResult) error {
+	for _, t := range pulled.Fetched.Removed {
+		s.done.RemovedTags, s.busy = append(s.done.RemovedTags, shape.Name{Name: string(t.Name), Block: t.Block}), true
+		s.UI.Warn("removed your tag %s, which %s has deleted or has for another commit; to keep a name for yours, run aergo tag NAME %s",
+			t.Name, formatTarget(s.args), t.Block.Short())
+	}
 	s.done.PulledTags = s.reportTags("Pulled", s.done.PulledTags, pulled.Fetched.Tags)
 	if pulled.UpToDate {
 		return nil

@@ -187,6 +187,9 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
 	}
+	if p.IsApart {
+		defer a.UI.Warn("%s has all your changes, but has other rows; run aergo sync %[1]s", formatTarget(args))
+	}
 	if a.UI.JSON {
 		return cmp.Or(a.UI.PrintJSON(PulledJSON{mergedShape(p.Merged), fetchedShape(p.Fetched)}), err)
 	}
