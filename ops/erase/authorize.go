@@ -10,7 +10,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
-	"aergo/ops/walk"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -85,7 +84,18 @@ func authorize(
 	// A listed block that never arrives may have been committed again with the same batch. The new block is
 	// not listed, so it must execute as signed with the replaced chunk.
 	hasAbsent := len(stored) < len(e.Record.Blocks)
-	inUse, err := localObjects(ctx, r, l, received, func(b branch.Block) bool { return hasAbsent && !b.Branch.IsZero() && mayEraseFrom(b) })
+	blocks, err := readHistory(ctx, r, l.Chain, received...)
+	if err != nil {
+		return err
+	}
+	inUse := map[object.Hash]bool{}
+	for _, b := range blocks {
+		if hasAbsent && !b.Branch.IsZero() && mayEraseFrom(b) {
+			inUse[b.Header.State] = true
+		} else if err := addObjects(ctx, l.Chain, b, inUse); ignoreLacking(err) != nil {
+			return err
+		}
+	}
 	for _, p := range others {
 		if inUse[p.Object] {
 			return hint.With(fmt.Errorf("object %s: %w: it belongs to another commit", p.Object.Short(), ErrNotYours),
@@ -93,56 +103,19 @@ func authorize(
 					"the administrator who ran aergo erase")
 		}
 	}
-	return err
-}
-
-// localObjects returns the states of all local blocks, and the access lists and chunks of those that are not
-// exempt.
-func localObjects(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash, isExempt func(branch.Block) bool,
-) (map[object.Hash]bool, error) {
-	heads, err := walk.Heads(ctx, r)
-	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
-		return nil, err
-	}
-	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, received...))
-	if err != nil {
-		return nil, err
-	}
-	out := map[object.Hash]bool{}
-	for _, id := range ids {
-		b, err := l.Block(ctx, id)
-		if err != nil {
-			return nil, err
-		}
-		out[b.Header.State] = true
-		if isExempt(b) {
-			continue
-		}
-		if err := addObjects(ctx, l.Chain, b, out); ignoreLacking(err) != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	return nil
 }
 
 // addObjects adds the state of a block, its access lists and the chunks of its batches to a set.
 func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[object.Hash]bool) error {
 	to[b.Header.State], to[b.Header.Access] = true, true
-	body, err := c.Body(ctx, b)
-	if err != nil {
-		return err
-	}
-	for i := range body.Entries {
-		batch, err := c.Batch(ctx, body.Entries[i].Batch)
-		if err != nil {
-			return err
-		}
+	batches, _, err := readBatches(ctx, c, b)
+	for _, batch := range batches {
 		for _, chunk := range batch.Chunks {
 			to[chunk.Hash] = true
 		}
 	}
-	return nil
+	return err
 }
 
 // Sign signs the tags of an erasure and adds them to c. The tags cite the newest block of the Directory, and

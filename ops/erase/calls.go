@@ -11,6 +11,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table/value"
 )
@@ -110,6 +111,9 @@ func (d *redaction) eachTransaction(
 
 // tryCalls runs b again if one of its calls may have an erased value, and tries each without it.
 func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
+	if d.Table == query.TrackedFilesTable { // no call writes it, and each file has an erasure of its own
+		return nil
+	}
 	isCovered := d.declared != nil && (d.covered == nil || d.covered.Of(b.ID) != nil)
 	needsTrials, err := d.noteArguments(ctx, b, isCovered)
 	if err != nil || !needsTrials {
@@ -132,7 +136,7 @@ func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
 // noteArguments records the arguments in b that have a known erased value, and reports whether b has calls to
 // try. The signer tries them all, since a value that was overwritten in the same block is in no state.
 func (d *redaction) noteArguments(ctx context.Context, b branch.Block, isCovered bool) (needsTrials bool, err error) {
-	body, err := d.ledger.Body(ctx, b)
+	batches, body, err := readBatches(ctx, d.ledger.Chain, b)
 	if err != nil {
 		return false, err
 	}
@@ -155,12 +159,8 @@ func (d *redaction) noteArguments(ctx context.Context, b branch.Block, isCovered
 		return nil
 	}
 
-	for _, entry := range body.Entries {
-		batch, err := d.ledger.Batch(ctx, entry.Batch)
-		if err != nil {
-			return false, err
-		}
-		for _, run := range entry.Runs {
+	for i, batch := range batches {
+		for _, run := range body.Entries[i].Runs {
 			if err := d.eachTransaction(ctx, d.ledger.Runtime, &branch.Span{Batch: batch, First: run.First, Count: run.Count}, note); err != nil {
 				return false, err
 			}

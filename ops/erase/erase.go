@@ -264,28 +264,13 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 	if err != nil {
 		return err
 	}
-	heads, err := walk.Heads(ctx, r)
+	blocks, err := readHistory(ctx, r, l.Chain)
 	if err != nil {
 		return err
 	}
-	ids, err := walk.Ancestors(ctx, l.Chain, heads)
-	if err != nil {
-		return err
-	}
-
-	affected := walk.HashSet{}
-	for _, each := range found.States {
-		affected[each.Object] = struct{}{}
-	}
-	for _, id := range found.Blocks {
-		affected[id] = struct{}{}
-	}
-	for _, id := range slices.DeleteFunc(ids, func(id object.Hash) bool { return unpruned[id] }) {
-		b, err := l.Block(ctx, id)
-		if err != nil {
-			return err
-		}
-		if affected.Contains(id) || affected.Contains(b.Header.State) {
+	affected := erasure.SetOf(erasure.SignedRecord{Tag: &object.Tag{}, Record: &found})
+	for _, b := range blocks {
+		if !unpruned[b.ID] && (affected.Of(b.ID) != nil || affected.Resolve(b.Header.State) != b.Header.State) {
 			return hint.With(fmt.Errorf("erase: a value was written %w", r.WhyBeyond()),
 				"to erase it everywhere, first get the history back with aergo fetch --unshallow ARCHIVE; "+
 					"to remove it only here, prune the commits that have it with aergo gc --keep")
@@ -385,21 +370,29 @@ func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Ta
 	return out, nil
 }
 
+// readPools returns an edit for the pool of each branch and stash, which empties it.
+func readPools(r *plumbing.Repository) ([]plumbing.PoolEdit, error) {
+	names, err := r.PendingBranches()
+	pools := make([]plumbing.PoolEdit, len(names))
+	for i := 0; i < len(names) && err == nil; i++ {
+		pools[i].Branch = names[i]
+		pools[i].From, err = r.PendingJournal(names[i]).Load()
+	}
+	return pools, err
+}
+
+func hasPending(pool plumbing.PoolEdit) bool { return plumbing.PendingIn(pool.From) != nil }
+
 // CheckNonePending fails with ErrWaiting if there are pending or submitted transactions, which could contain
 // the values to be erased.
 func CheckNonePending(r *plumbing.Repository) error {
-	names, err := r.PendingBranches()
+	pools, err := readPools(r)
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		contents, err := r.PendingJournal(name).Load()
-		if err != nil {
-			return err
-		}
-		if plumbing.PendingIn(contents) != nil {
-			return fmt.Errorf("erase: %w on %s", ErrWaiting, name)
-		}
+	at := slices.IndexFunc(pools, hasPending)
+	if at >= 0 {
+		return fmt.Errorf("erase: %w on %s", ErrWaiting, pools[at].Branch)
 	}
 	return eachInbox(r, func(box *inbox.Inbox, contents *inbox.Contents, name string) error {
 		if len(contents.Open) > 0 {
@@ -413,19 +406,11 @@ func CheckNonePending(r *plumbing.Repository) error {
 // emptyPools empties, as part of c, the pools with no pending transactions, because their files still hold
 // earlier transactions.
 func emptyPools(c *plumbing.Change) error {
-	names, err := c.Repo.PendingBranches()
+	pools, err := readPools(c.Repo)
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		contents, err := c.Repo.PendingJournal(name).Load()
-		if err != nil {
-			return err
-		}
-		if plumbing.PendingIn(contents) == nil {
-			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: contents})
-		}
-	}
+	c.Pools = append(c.Pools, slices.DeleteFunc(pools, hasPending)...)
 	return nil
 }
 

@@ -16,24 +16,18 @@ import (
 // rewritePools removes the erased values from the uncommitted transactions of all branches and stashes, and
 // discards the stored results of executing them.
 func (x *recommit) rewritePools(ctx context.Context) error {
-	c := x.change
-	names, err := c.Repo.PendingBranches()
+	pools, err := readPools(x.change.Repo)
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		contents, err := c.Repo.PendingJournal(name).Load()
-		if err != nil {
-			return err
-		}
-		pool := plumbing.PoolEdit{Branch: name, From: contents}
-		if plumbing.PendingIn(contents) != nil {
-			pool.Pending, pool.IsRewrite = plumbing.ClonePending(contents.Pending), true
+	for _, pool := range pools {
+		if hasPending(pool) {
+			pool.Pending, pool.IsRewrite = plumbing.ClonePending(pool.From.Pending), true
 			if err := x.rewritePending(ctx, pool.Pending); err != nil {
 				return err
 			}
 		}
-		c.Pools = append(c.Pools, pool)
+		x.change.Pools = append(x.change.Pools, pool)
 	}
 	return nil
 }

@@ -86,28 +86,50 @@ type redaction struct {
 // rewriteHistory searches every block that is reachable from a ref for the values, and rewrites the objects
 // that hold them.
 func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) error {
-	heads, err := walk.Heads(ctx, r)
+	blocks, err := readHistory(ctx, r, d.ledger.Chain, d.Heads...)
 	if err != nil {
 		return err
 	}
-	ids, err := walk.Ancestors(ctx, d.ledger.Chain, append(heads, d.Heads...))
-	if err != nil {
-		return err
-	}
+	blocks = slices.DeleteFunc(blocks, func(b branch.Block) bool { return b.Branch.IsZero() })
 	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.tryCalls, d.rewriteTransactions} {
-		step := r.CountProgress("erasing", len(ids))
-		for _, id := range ids {
-			b, err := d.ledger.Block(ctx, id)
-			if err == nil && !b.Branch.IsZero() {
-				err = pass(ctx, b)
-			}
-			if err != nil {
-				return fmt.Errorf("block %s: %w", id.Short(), err)
+		step := r.CountProgress("erasing", len(blocks))
+		for _, b := range blocks {
+			if err := pass(ctx, b); err != nil {
+				return fmt.Errorf("block %s: %w", b.ID.Short(), err)
 			}
 			step()
 		}
 	}
 	return nil
+}
+
+// readHistory returns the blocks that r's refs and the further heads lead to, ancestors first.
+func readHistory(ctx context.Context, r *plumbing.Repository, c branch.Chain, further ...object.Hash) ([]branch.Block, error) {
+	heads, err := walk.Heads(ctx, r)
+	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a new clone has no refs yet
+		return nil, err
+	}
+	ids, err := walk.Ancestors(ctx, c, append(heads, further...))
+	blocks := make([]branch.Block, len(ids))
+	for i := 0; i < len(ids) && err == nil; i++ {
+		blocks[i], err = c.Block(ctx, ids[i])
+	}
+	return blocks, err
+}
+
+// readBatches returns the batch of each entry of a block.
+func readBatches(ctx context.Context, c branch.Chain, b branch.Block) ([]branch.Batch, *object.Body, error) {
+	body, err := c.Body(ctx, b)
+	if err != nil {
+		return nil, nil, err
+	}
+	batches := make([]branch.Batch, len(body.Entries))
+	for i, entry := range body.Entries {
+		if batches[i], err = c.Batch(ctx, entry.Batch); err != nil {
+			return nil, nil, err
+		}
+	}
+	return batches, body, nil
 }
 
 func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) *redaction {
@@ -287,7 +309,7 @@ func (d *redaction) replacementHash(seen []byte) []byte {
 // rewriteTransactions removes the erased values from the transactions in a block's batches. If the block can
 // then no longer be executed, it lists the block in the erasure's record.
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
-	body, err := d.ledger.Body(ctx, b)
+	batches, _, err := readBatches(ctx, d.ledger.Chain, b)
 	if err != nil {
 		return ignoreLacking(err)
 	}
@@ -302,11 +324,7 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 		}
 		touched = touched || !d.states[before.Header.State].IsZero()
 	}
-	for i := range body.Entries {
-		batch, err := d.ledger.Batch(ctx, body.Entries[i].Batch)
-		if err != nil {
-			return err
-		}
+	for _, batch := range batches {
 		for _, chunk := range batch.Chunks {
 			by, err := d.rewriteChunk(ctx, chunk.Hash)
 			if err != nil {

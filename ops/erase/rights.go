@@ -94,13 +94,9 @@ func DescribeUnconfirmed(e erasure.SignedRecord) string {
 func Listed(ctx context.Context, l *branch.Ledger, d *directory.Directory, above uint64) map[object.Hash]bool {
 	listed := map[object.Hash]bool{}
 	for b, err := l.Block(ctx, d.ID); err == nil && b.Height > above; b, err = l.Block(ctx, b.Parent) {
-		body, err := l.Body(ctx, b)
-		if err != nil {
-			continue
-		}
-		for _, entry := range body.Entries {
-			batch, err := l.Batch(ctx, entry.Batch)
-			if err != nil || !strings.Contains(batch.Message, listPrefix) {
+		batches, _, _ := readBatches(ctx, l.Chain, b)
+		for _, batch := range batches {
+			if !strings.Contains(batch.Message, listPrefix) {
 				continue
 			}
 			if before, err := l.DirectoryAt(ctx, b.Parent); err != nil || !isAdministrator(before, batch.Author.Key, b.TimeMillis) {

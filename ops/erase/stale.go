@@ -34,7 +34,7 @@ func (x *recommit) isStale(ctx context.Context, id object.Hash) (bool, error) {
 	if err != nil || b.Branch.IsZero() {
 		return false, err
 	}
-	body, err := x.ledger.Body(ctx, b)
+	batches, body, err := readBatches(ctx, x.ledger.Chain, b)
 	if err != nil {
 		return false, ignoreLacking(err)
 	}
@@ -51,17 +51,13 @@ func (x *recommit) isStale(ctx context.Context, id object.Hash) (bool, error) {
 		}
 		is = is || stale
 	}
-	for _, entry := range body.Entries {
-		batch, err := x.ledger.Batch(ctx, entry.Batch)
-		if err != nil {
-			return false, err
-		}
+	for i, batch := range batches {
 		stale, err := x.isBatchStale(ctx, batch)
 		if err != nil {
 			return false, err
 		}
 		is = is || stale
-		if cited.Genesis == x.ledger.Directory.Genesis && b.Absorbed.IsZero() && x.isFirstCommit(ctx, body, entry, batch) {
+		if cited.Genesis == x.ledger.Directory.Genesis && b.Absorbed.IsZero() && x.isFirstCommit(ctx, body, body.Entries[i], batch) {
 			x.noteAuthor(ctx, b, batch)
 		}
 	}

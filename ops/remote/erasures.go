@@ -87,33 +87,24 @@ func readIncomingErasures(
 
 	var absent []erasure.SignedRecord
 	for _, signed := range e.Fresh {
-		states, otherStates, statesErr := partitionStored(ctx, l.Objects, signed.Record.States)
-		chunks, otherChunks, chunksErr := partitionStored(ctx, l.Objects, signed.Record.Chunks)
-		if err := errors.Join(statesErr, chunksErr); err != nil {
-			return nil, err
+		others := &erasure.Record{Blocks: signed.Record.Blocks}
+		for i, p := range signed.Record.Replacements() {
+			switch has, err := l.Objects.Has(ctx, p.Object); {
+			case err != nil:
+				return nil, err
+			case !has:
+				others.States = append(others.States, p) // a Set treats states and chunks alike
+			case i < len(signed.Record.States):
+				e.stored.States = append(e.stored.States, p)
+			default:
+				e.stored.Chunks = append(e.stored.Chunks, p)
+			}
 		}
-		e.stored.States, e.stored.Chunks = append(e.stored.States, states...), append(e.stored.Chunks, chunks...)
-		signed.Record = &erasure.Record{States: otherStates, Chunks: otherChunks, Blocks: signed.Record.Blocks}
+		signed.Record = others
 		absent = append(absent, signed)
 	}
 	r.SetErasures(r.Erasures().With(absent...))
 	return e, nil
-}
-
-// partitionStored splits the replacements that erasures make for objects into two lists: here, if the
-// original object is in objects, and rest otherwise.
-func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Replacement) (here, rest []erasure.Replacement, err error) {
-	for _, p := range all {
-		switch has, err := objects.Has(ctx, p.Object); {
-		case err != nil:
-			return nil, nil, err
-		case has:
-			here = append(here, p)
-		default:
-			rest = append(rest, p)
-		}
-	}
-	return here, rest, nil
 }
 
 // receive computes the replacements of the objects that are stored here, and receives the Directories that
@@ -147,19 +138,15 @@ func (e *incomingErasures) download(ctx context.Context, rc *Receiver) error {
 		}
 	}
 	for _, p := range e.stored.Chunks {
-		if err := rc.receiveReplacedChunk(ctx, e.Set.Resolve(p.Object)); err != nil {
+		by, kind := e.Set.Resolve(p.Object), object.KindChunk
+		if none, _ := erasure.NoLists(); by == none {
+			kind = object.KindAccess
+		}
+		if err := rc.walker().Leaf(ctx, kind, by); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// receiveReplacedChunk receives the object h that replaces a chunk or a block's access lists.
-func (rc *Receiver) receiveReplacedChunk(ctx context.Context, h object.Hash) error {
-	if none, _ := erasure.NoLists(); h == none {
-		return rc.walker().Leaf(ctx, object.KindAccess, h)
-	}
-	return rc.walker().Leaf(ctx, object.KindChunk, h)
 }
 
 // executionView returns the ledger and writer for executing the received blocks. Both behave as if the
@@ -246,13 +233,10 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 	if err != nil {
 		return false, err
 	}
-	_, left := withoutErasures(r, refs.Tags)
-	if len(left) == 0 {
+	tags := slices.DeleteFunc(slices.Clone(refs.Tags), func(t ref.Tag) bool { return !isErasure(t) || r.Erasures().Contains(t.Object) })
+	if len(tags) == 0 {
 		return false, nil
 	}
-	tags := slices.DeleteFunc(slices.Clone(refs.Tags), func(t ref.Tag) bool {
-		return !slices.ContainsFunc(left, func(c exchange.TagConflict) bool { return c.Name == t.Name })
-	})
 
 	erased, err := readIncomingErasures(ctx, r, l, other.Objects(), refs.Tags)
 	if err != nil || len(erased.Fresh) == 0 {
