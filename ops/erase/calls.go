@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -194,12 +195,16 @@ func (d *redaction) listCalls(keepsCalls bool) (calls []string, err error) {
 			obstacles = append(obstacles, fmt.Sprintf("without the value of %s, call %s %s", a.field, a.call, a.obstacle))
 		}
 	}
-	if len(obstacles) > 0 {
-		return nil, hint.With(fmt.Errorf("nothing was erased: %s%.0w", slices.Min(obstacles), ErrFinal),
-			"add --keep-calls to erase the rest; if the call has copied the value, erasing that row afterwards removes it from the call too")
+	if len(obstacles) == 0 {
+		slices.Sort(calls)
+		return slices.Compact(calls), nil
 	}
-	slices.Sort(calls)
-	return slices.Compact(calls), nil
+
+	first, otherwise := slices.Min(obstacles), "if the call has copied the value, erasing that row afterwards removes it from the call too"
+	if strings.Contains(first, refused) {
+		otherwise = "or choose a --reason that the call accepts in the value's place"
+	}
+	return nil, hint.With(fmt.Errorf("nothing was erased: %s%.0w", first, ErrFinal), "add --keep-calls to erase the rest; "+otherwise)
 }
 
 // isFileArgument reports whether name refers to a file that is an argument of a call in the chunk.

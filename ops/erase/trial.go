@@ -174,11 +174,13 @@ func (t trial) isChance(tx *object.Transaction, field string, before []byte, ori
 	return !bytes.Equal(fieldIn(again), fieldIn(original)), err
 }
 
+const refused = "would be refused"
+
 // compare says what a call does differently in the outcome tried, apart from erased cells, or returns "".
 func (d *redaction) compare(t trial, original, tried outcome) (string, error) {
 	switch {
 	case tried.refusal != nil && original.refusal == nil && tried.refusal.Reason.HasWords():
-		return fmt.Sprintf("would be refused (%s)", tried.refusal.Found), nil
+		return fmt.Sprintf("%s (%s)", refused, tried.refusal.Found), nil
 	case (tried.refusal == nil) != (original.refusal == nil):
 		return "would have another verdict", nil
 	}
@@ -204,7 +206,10 @@ func (d *redaction) compare(t trial, original, tried outcome) (string, error) {
 }
 
 func (d *redaction) compareRows(t trial, key string, original, tried []byte) string {
-	_, name, tuple, _ := rowkey.Split([]byte(key)) // a call writes only valid keys
+	_, name, tuple, err := rowkey.Split([]byte(key))
+	if err != nil { // an entry of a rule, such as the hash of a unique value, follows from the rows
+		return ""
+	}
 	if (original == nil) != (tried == nil) {
 		return "would not do the same with the row " + describeRow(name, tuple)
 	}
