@@ -3,6 +3,8 @@ package resolve
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
@@ -18,7 +20,11 @@ import (
 // checkKeepsOriginsCalls fails if the blocks that d has made since before discard a call that the origin's
 // branch has applied. Others may have relied on that call, and no merge can undo it below their commits.
 func (d *decisionBuilder) checkKeepsOriginsCalls(ctx context.Context, before branch.Block) error {
-	tracked, err := d.change.Repo.Refs.RemoteBranch(ctx, "origin", d.branch.Name)
+	r, remote := d.change.Repo, ref.Name("origin")
+	if remotes := r.Config().Remotes; len(remotes) == 1 && d.ledger.Directory.Upstream != nil { // a clone may call it otherwise
+		remote = slices.Collect(maps.Keys(remotes))[0]
+	}
+	tracked, err := r.Refs.RemoteBranch(ctx, remote, d.branch.Name)
 	if err != nil {
 		return plumbing.Ignore(err, ref.ErrNotFound)
 	}
@@ -45,7 +51,7 @@ func (d *decisionBuilder) checkKeepsOriginsCalls(ctx context.Context, before bra
 		}
 		if verdict, has := runset.VerdictOf(runs, tx.Index); has && verdict.Applied() {
 			return hint.With(fmt.Errorf("cannot discard the call %s: %w: origin has run it", exchange.TxID(tx), plumbing.ErrPublished),
-				"run aergo sync to take the origin's order of calls; to reverse this one, make another call")
+				"run aergo sync "+string(remote)+" to take its order of calls; to reverse this one, make another call")
 		}
 	}
 	return nil
