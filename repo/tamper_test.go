@@ -252,6 +252,10 @@ func TestForgedForeignStateHarmsNobody(t *testing.T) {
 	if _, err := up.Pull(ctx, repo.PullRequest{Remote: "evil"}); !errors.Is(err, branch.FaultSource) {
 		t.Errorf("a forged state: %v", err)
 	}
+	repotest.Put(t, up, "c", "n", 3)
+	if _, err := up.Reset(ctx, repo.ResetRequest{To: "evil/master", Hard: true}); !errors.Is(err, branch.FaultSource) {
+		t.Errorf("a reset to a forged state: %v", err)
+	}
 	repotest.Sound(t, up)
 }
 

@@ -186,7 +186,7 @@ func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
 func warnOfRefusal(ctx context.Context, c *plumbing.Change, parent, made branch.Block, author directory.Key) error {
 	l := WithWriter(c.Ledger, c.Writer)
 	origin := l.Directory.Source()
-	if origin == nil || origin.Administers(author) {
+	if origin == nil || len(c.Repo.Config().Remotes) == 0 || origin.Administers(author) {
 		return nil
 	}
 	if origin.KeyState(author) == directory.Revoked {

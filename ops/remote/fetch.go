@@ -63,8 +63,8 @@ type PullResult struct {
 	// UnsentErasures are those of UnsentTags that erase from commits which the remote has.
 	UnsentErasures []ref.Tag
 	// IsApart is set if the remote has all of the branch's work, and the two still differ in more than the
-	// side that they show of an open cell. It is not set for a clone of this repository, or for a peer while a
-	// conflict is listed.
+	// side that they show of an open cell. It is not set for a clone of this repository, or for a peer while
+	// a conflict is listed.
 	IsApart bool `json:",omitempty"`
 }
 
