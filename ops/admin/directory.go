@@ -250,11 +250,31 @@ func prepareChange(
 	}
 	commit.Message = erase.List(ctx, l, *commit, accepted, confirmed)
 
-	if p.Count() == 0 && (confirmed == nil || commit.Message == req.Message) {
-		return nil, hint.With(fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing),
-			"no action is needed; aergo directory show lists the current users, permissions and settings")
+	switch {
+	case p.Count() > 0:
+		return p, nil
+	case confirmed != nil && commit.Message != req.Message:
+		return p, addEmptyChange(ctx, l, commit.Head, p, confirmed[0].Name)
 	}
-	return p, nil
+	return nil, hint.With(fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing),
+		"no action is needed; aergo directory show lists the current users, permissions and settings")
+}
+
+// addEmptyChange adds a transaction that has no effect, because a block keeps no message without one. It
+// writes a grant on the name of a tag, which no branch can have, and deletes it again.
+func addEmptyChange(ctx context.Context, l *branch.Ledger, head branch.Block, p *branch.PendingBatch, tag string) error {
+	specs, err := l.Directory.Specs(directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: tag, May: directory.Write}})
+	if err != nil {
+		return err
+	}
+	put := specs[0][0]
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
+	payload, err := table.NewAuthor(p.Open).AppendPayload(nil, overlay, []table.Spec{put, {Code: table.Del, Table: put.Table, Key: put.Key}})
+	if err != nil {
+		return err
+	}
+	p.Open.Add(&object.Transaction{Payload: payload})
+	return nil
 }
 
 // pendingDirectoryChanges converts changes to a pending batch on top of the Directory's head.
