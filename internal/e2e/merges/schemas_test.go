@@ -1,6 +1,7 @@
 package merges_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"aergo/internal/test/historycheck"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/ops/renumber"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -222,10 +224,13 @@ END;`
 				p.wantCell(test.want, "people", "phone", key.Int(1))
 				p.wantCell("Bo", "people", "name", key.Int(int64(2+len(test.base))))
 			}
-			if test.want == "-" {
-				_, err := p.r.Replay(t.Context(), repo.ReplayRequest{})
+			if test.want == "-" { // a replay would give Bo's number to Cy
+				if _, err := p.r.Replay(t.Context(), repo.ReplayRequest{}); !errors.Is(err, renumber.ErrOtherRow) {
+					t.Errorf("replay: %v", err)
+				}
+				_, err := p.r.DropExcluded(t.Context(), "", "")
 				p.must(err)
-				p.wantCell("5", "people", "phone", key.Int(1))
+				p.wantCell("-", "people", "phone", key.Int(1))
 			}
 		})
 	}
