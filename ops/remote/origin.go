@@ -12,6 +12,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -54,8 +55,14 @@ func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Ho
 	if err != nil || pulled.Block.IsZero() {
 		return plumbing.Ignore(err, merge.ErrSchemaConflict) // edition 2 needs a pull that chooses a side
 	}
-	out.LocalMoved, out.LocalMerged = pulled.FastForward, !pulled.FastForward
-	if pulled.FastForward {
+	made, err := r.Resolve(ctx, pulled.Block.String())
+	if err != nil {
+		return err
+	}
+	// A merge that has taken the origin's order builds on an earlier block, and shows the origin's side.
+	tookOrder := !pulled.UpToDate && made.Parent != pushed.Head && isBehind(ctx, r, made.Parent, []object.Hash{pushed.Head})
+	out.LocalMoved, out.LocalMerged = pulled.FastForward || tookOrder, !pulled.FastForward
+	if out.LocalMoved {
 		addOverruled(&out.Merged, pulled.Excluded)
 	}
 	return nil

@@ -79,7 +79,7 @@ type PushResult struct {
 	Created    bool     // the push created that branch
 	LocalMoved bool     // the local branch was fast-forwarded to the remote's merge
 	// LocalMerged is set if the local branch has merged the remote's new head instead, and shows its own side
-	// of the conflicts.
+	// of the conflicts. If LocalMoved is set too, that merge has the remote's order, and shows its side.
 	LocalMerged bool
 	// Behind, if not nil, is the reason why the remote's new head could not be stored or merged locally. The
 	// push has succeeded, and the next fetch tries again.

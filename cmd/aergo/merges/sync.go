@@ -363,7 +363,7 @@ func pushWaitingError(p repo.PushResult, where string) error {
 
 func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
 	about := mergeReport{source: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
-	about.merged = p.LocalMerged
+	about.merged = p.LocalMerged && !p.LocalMoved
 	created, pushed := "Created", "Pushed"
 	if p.DryRun {
 		created, pushed = "Would create", "Would push"
@@ -394,7 +394,7 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 	if err := a.printMerged(p.Merged, about); err != nil {
 		return err
 	}
-	if p.LocalMoved {
+	if p.LocalMoved && !p.LocalMerged {
 		a.UI.Note("fast-forwarded your branch to %s", p.Block.Short())
 	}
 	return nil
