@@ -9,9 +9,11 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	redact "aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -91,4 +93,28 @@ func TestErasuresThatNobodyTakes(t *testing.T) {
 	}
 	wantField("master~1", "erased: asked for")
 	wantField("master", `\x03`)
+}
+
+// A member who is no administrator may commit a candidacy, with any message.
+func TestListedIgnoresTheMessagesOfMembers(t *testing.T) {
+	t.Parallel()
+	x := newTestNetwork(t)
+	x.turn(x.at, func(r *repo.Repo) {
+		ids := map[string]object.Hash{"ada": {1}, "bob": {2}}
+		for who, change := range map[string]directory.Change{
+			"ada": repotest.Granted("mallory", "*", directory.Write),
+			"bob": {Name: &directory.Name{Name: "shop", Addresses: []string{"aergo://127.0.0.1:1/shop"}}},
+		} {
+			_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{
+				Changes: []directory.Change{change}, As: who, Message: "Erasure: " + ids[who].String(),
+			})
+			must.Do(t, err)
+		}
+
+		l, err := r.Inside().Ledger(t.Context())
+		must.Do(t, err)
+		if listed := redact.Listed(t.Context(), l, l.Directory, 0); !listed[ids["ada"]] || listed[ids["bob"]] {
+			t.Errorf("the Directory lists %v", listed)
+		}
+	})
 }
