@@ -127,7 +127,7 @@ func (l *Ledger) checkForeignBlock(ctx context.Context, b Block) error {
 	}
 	forkLedger := *l
 	forkLedger.Directory = home
-	if err := forkLedger.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(b) {
+	if err := forkLedger.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(ctx, b) {
 		return fmt.Errorf("%w: a block of the source is invalid according to its own Directory: %w", FaultSource, err)
 	}
 	l.Executed.Add(b.ID)

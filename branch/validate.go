@@ -40,7 +40,7 @@ func (l *Ledger) Validate(ctx context.Context, b Block) error {
 }
 
 // IsVouchedFor reports whether b is accepted even if it fails to execute, because an erasure lists it.
-func (l *Ledger) IsVouchedFor(b Block) bool {
+func (l *Ledger) IsVouchedFor(_ context.Context, b Block) bool {
 	return !b.Branch.IsZero() && l.Erased.Now().Of(b.ID) != nil
 }
 

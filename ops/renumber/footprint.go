@@ -59,14 +59,14 @@ func (j *job) trace(s *stretch) (all []*footprint, err error) {
 
 	if s.batch.Batch != nil {
 		err = j.Ledger.TraceBatch(j.ctx, s.batch, add)
-		if err == nil && traced < s.batch.Count && s.parent.Header != nil && j.Ledger.IsVouchedFor(s.parent) {
+		if err == nil && traced < s.batch.Count && s.parent.Header != nil && j.Ledger.IsVouchedFor(j.ctx, s.parent) {
 			err = errErased
 		}
 		return all, err
 	}
 
 	err = j.Ledger.Trace(j.ctx, s.block, add)
-	isErased := j.Ledger.IsVouchedFor(s.block) || j.Ledger.IsVouchedFor(s.parent)
+	isErased := j.Ledger.IsVouchedFor(j.ctx, s.block) || j.Ledger.IsVouchedFor(j.ctx, s.parent)
 	if !isErased || err != nil && !errors.Is(err, branch.ErrInvalid) {
 		return all, err
 	}

@@ -234,7 +234,7 @@ func (v *Validator) Check(ctx context.Context, b ClassifiedBlock) error {
 		return v.checkGenesis(ctx, b.ID)
 	case b.Own && v.executes(b.ID), b.Branch.IsZero():
 		err := v.Ledger.Validate(ctx, b.Block)
-		if err == nil || !v.Ledger.IsVouchedFor(b.Block) || ctx.Err() != nil {
+		if err == nil || !v.Ledger.IsVouchedFor(ctx, b.Block) || ctx.Err() != nil {
 			return err
 		}
 	}
