@@ -175,9 +175,8 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
 	// erasure to its newer commits.
 	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
-		needsSignature := errors.Is(err, erase.ErrNeedsSignature)
 		switch _, err := s.push(ctx, &pulled, true); {
-		case needsSignature && errors.Is(err, erase.ErrErased): // the push's hint would say to pull
+		case errors.Is(err, erase.ErrErased): // the push's hint would say to pull
 		case errors.Is(err, repo.ErrNotPermitted), errors.Is(err, plumbing.ErrProtected): // the pull's hint covers that
 		case err != nil:
 			return err
