@@ -367,7 +367,8 @@ func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Ta
 		current, _ := table.Lookup(row, field)
 		return (len(named) == 0 || named[field]) && !value.Same(current, enc)
 	}
-	return out, nil
+	err = out.keepSums(ctx, r, k, row, named)
+	return out, err
 }
 
 // readPools returns an edit for the pool of each branch and stash, which empties it.
