@@ -280,8 +280,8 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 	return strictMergeError(left, m.plan.Replayed+m.plan.Inherited+m.plan.Dropped == 0)
 }
 
-// makeBlocks makes the merge block, unless it would be empty. Changed keys and schema conflicts need extra
-// blocks before and after it.
+// makeBlocks makes the merge block, unless it would be empty. Changed keys, schema conflicts and edits of
+// rows that calls create need extra blocks.
 func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	tables, err := findKeyChanges(ctx, l, m.plan, m.Mode)
@@ -307,6 +307,13 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 
 	if err := m.checkRowsOfCalls(ctx, res); err != nil {
 		return err
+	}
+	lost, err := m.findLostEdit(ctx, res)
+	if err != nil {
+		return err
+	}
+	if lost != nil {
+		return m.mergeInSteps(ctx, lost)
 	}
 
 	withWrites := WithWriter(l, m.writer)

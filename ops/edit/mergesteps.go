@@ -1,0 +1,142 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/internal/hint"
+	"aergo/merge"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+)
+
+// The merge rules join the edits of a row before any call runs. So if both sides have calls, they find no row
+// for an edit of a row that a call of the source creates, and discard the edit without a conflict:
+//
+//	target: call enrol(m0)
+//	source: call enrol(m1)
+//	        put members m1 city=Oslo
+//
+// The rules are frozen, so such a merge is made in steps instead: first what the edit's author had seen, which
+// creates the row, and then the rest.
+
+// findLostEdit returns the first edit that a merge has discarded for want of a row that its calls have
+// created, or nil.
+func (m *mergeJob) findLostEdit(ctx context.Context, res *merge.Result) (*merge.Exclusion, error) {
+	if !editions.Of(m.ledger.Edition).CellMerge {
+		return nil, nil
+	}
+	after := WithWriter(m.ledger, m.writer).State(res.Block)
+	for _, x := range res.Excluded {
+		if x.Reason != object.ReasonRowGone {
+			continue
+		}
+		_, exists, err := after.Get(ctx, x.Key)
+		if err != nil {
+			return nil, err
+		}
+		if !exists {
+			continue
+		}
+		status, err := conflicts.StatusOf(ctx, after, branch.TxID{Batch: x.Batch, Index: x.Index})
+		if err != nil {
+			return nil, err
+		}
+		open, err := conflicts.Cells(ctx, after, string(x.Key))
+		if err != nil || open == nil && !status.IsAbsent {
+			return &x, err
+		}
+	}
+	return nil, nil
+}
+
+// mergeInSteps implements makeBlocks for a merge that would lose an edit. The receiver is a copy, because its
+// plan and ledger are replaced.
+func (m mergeJob) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
+	id := exchange.TxID{Batch: lost.Batch, Index: lost.Index}
+	refusal := fmt.Errorf("merge: %w: it would lose the change %s, to a row that a call creates", ErrConflict, id)
+	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil { // it takes one block only
+		return hint.With(refusal, "get this branch's commits with aergo pull, and propose again")
+	}
+
+	m.ledger = WithWriter(m.ledger, m.writer)
+	first := exchange.MergeResult{Block: m.plan.Target.ID}
+	if err := m.makeFirstStep(ctx, lost, &first); err != nil {
+		return err
+	}
+	if first.Block == m.plan.Target.ID {
+		return hint.With(refusal, "pick the call and then the change with aergo cherry-pick, and merge again")
+	}
+
+	head, err := m.ledger.Block(ctx, first.Block)
+	if err != nil {
+		return err
+	}
+	if m.plan, err = merge.NewPlan(ctx, m.ledger.Chain, m.ledger.Edition, head, m.plan.Source); err != nil {
+		return err
+	}
+	m.KeepsEmpty = true // the target must contain the source, even if the first step has brought everything
+	if err := m.makeBlocks(ctx); err != nil {
+		return err
+	}
+	m.out.Applied += first.Applied
+	m.out.Already -= min(m.out.Already, first.Applied)
+	m.out.Incoming = slices.Concat(first.Incoming, m.out.Incoming)
+	for _, x := range first.Excluded {
+		if !slices.ContainsFunc(m.out.Excluded, func(y exchange.Exclusion) bool { return x.Transaction == y.Transaction }) {
+			m.out.Excluded = append(m.out.Excluded, x)
+		}
+	}
+	return nil
+}
+
+// makeFirstStep merges the block that the author of the lost edit had seen. If the target has that already,
+// the call is in the edit's own commit, which is picked as far as the edit.
+func (m mergeJob) makeFirstStep(ctx context.Context, lost *merge.Exclusion, out *exchange.MergeResult) error {
+	l, target := m.ledger, m.plan.Target
+	batch, err := l.Batch(ctx, lost.Batch)
+	if err != nil {
+		return err
+	}
+	seen, err := l.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return err
+	}
+	bases, err := merge.Base(ctx, l.Chain, seen, m.plan.Source)
+	if err != nil || len(bases) != 1 || bases[0].ID != seen.ID { // the source has picked the edit from elsewhere
+		return err
+	}
+
+	m.out, m.KeepsEmpty = out, false
+	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, target, seen); err != nil {
+		return err
+	}
+	if !m.plan.UpToDate {
+		if err := m.makeBlocks(ctx); err != nil || !out.UpToDate {
+			return err
+		}
+	}
+
+	signer, err := m.repo.Sealer(ctx, l)
+	if err != nil {
+		return err
+	}
+	pick := merge.Selection{Target: target, Kind: object.OrderPick, Items: []object.Selection{{Batch: batch.ID, Count: lost.Index + 1}}}
+	order := merge.Request{Branch: m.target.ID, Message: batch.Message, Signer: signer, Orderer: m.Orderer, Now: m.repo.Now()}
+	res, err := merge.Select(ctx, l, m.writer, pick, order)
+	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrExcluded) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	AddResult(out, res)
+	out.Block = res.Block.ID
+	return merge.ReviewPick(ctx, l, target, res)
+}
