@@ -60,6 +60,10 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 		blocks, err := blocksSince(ctx, c.Ledger, to, on.Head)
 		if errors.Is(err, ErrNotBehind) {
 			blocks, err = blocksBeyondRemote(ctx, c, to, on.Head)
+		} else if err == nil && !req.Hard && slices.ContainsFunc(blocks, isMerge) {
+			if work, err := blocksBeyondRemote(ctx, c, to, on.Head); err == nil { // otherwise uncommit refuses the merge
+				blocks = work
+			}
 		}
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, to)
@@ -134,6 +138,8 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 	c.Discards = true
 	return nil
 }
+
+func isMerge(b branch.Block) bool { return !b.Absorbed.IsZero() }
 
 // blocksSince returns the blocks of a branch's own chain after to, up to head, newest first.
 func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) ([]branch.Block, error) {
