@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"aergo/branch"
+	"aergo/merge"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -14,7 +16,7 @@ import (
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
 	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have; 0 if they bring it nothing
-	Behind uint64 `json:"behind"`         // blocks that the local branch does not have
+	Behind uint64 `json:"behind"`         // blocks that the local branch does not have, likewise
 	Left   bool   `json:"left,omitempty"` // pushed to this folder by a user who could not merge them
 }
 
@@ -68,6 +70,9 @@ func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, re
 }
 
 // count sets the numbers of blocks between two heads.
+//
+// While a conflict is open, each side has merges that only show its own value. Neither a push nor a pull sends
+// these, so they do not count, unless nothing else would tell that the two sides are apart.
 func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (err error) {
 	if d.Ahead, err = countBlocksBetween(ctx, r, theirs.String(), ours.String()); err != nil {
 		return err
@@ -75,46 +80,47 @@ func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, thei
 	if d.Behind, err = countBlocksBetween(ctx, r, ours.String(), theirs.String()); err != nil {
 		return err
 	}
-	if d.Ahead == 0 || d.Ahead == DistanceBlocks {
-		return nil
+	if err := d.dropEmptyMerges(ctx, r.Loaded(), ours, theirs); !plumbing.IsLacking(err) {
+		return err
 	}
-	onlyPulls, err := hasOnlyPulled(ctx, r, ours, theirs, d.Ahead)
-	if onlyPulls {
-		d.Ahead = 0
-	}
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
+	return nil
 }
 
-// hasOnlyPulled reports whether the last n blocks up to ours only merge blocks that theirs has, to show their
-// own side of a conflict. A push has nothing to send then.
-func hasOnlyPulled(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash, n uint64) (bool, error) {
-	l, err := r.Ledger(ctx)
+func (d *Distance) dropEmptyMerges(ctx context.Context, l *branch.Ledger, ourID, theirID object.Hash) error {
+	ours, err := l.Block(ctx, ourID)
 	if err != nil {
-		return false, err
+		return err
 	}
-	head, err := l.Block(ctx, ours)
+	theirs, err := l.Block(ctx, theirID)
 	if err != nil {
-		return false, err
+		return err
 	}
-	for b := head; n > 0; n-- {
-		if b.Absorbed.IsZero() || b.MergeMode != object.ModeExclude {
-			return false, nil
-		}
-		if isTheirs, err := r.IsAncestor(ctx, b.Absorbed, theirs); err != nil || !isTheirs {
-			return false, err
-		}
-		if b, err = l.Block(ctx, b.Parent); err != nil {
-			return false, err
+	ahead, err := countNews(ctx, l, ours, theirs, d.Ahead)
+	if err != nil {
+		return err
+	}
+	behind, err := countNews(ctx, l, theirs, ours, d.Behind)
+	if err != nil {
+		return err
+	}
+	if ahead+behind == 0 {
+		if apart, err := AreApart(ctx, l.State(ours), l.State(theirs)); err != nil || apart {
+			return err
 		}
 	}
+	d.Ahead, d.Behind = ahead, behind
+	return nil
+}
 
-	pulled, err := l.Block(ctx, head.Absorbed)
-	if err != nil {
-		return false, err
+// countNews returns n, the number of blocks that head has and other lacks, or 0 if head is a merge and they
+// bring other no transaction.
+func countNews(ctx context.Context, l *branch.Ledger, head, other branch.Block, n uint64) (uint64, error) {
+	if n == 0 || n == DistanceBlocks || head.Absorbed.IsZero() {
+		return n, nil
 	}
-	apart, err := AreApart(ctx, l.State(head), l.State(pulled))
-	return err == nil && !apart, err
+	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, other, head)
+	if err != nil || len(plan.Spans) > 0 {
+		return n, err
+	}
+	return 0, nil
 }
