@@ -30,13 +30,20 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// Variable is the environment variable that names the active mutant.
+// Variable is the environment variable that names the active mutants, with spaces between them.
 const Variable = "AERGO_PLANTED"
 
 const condition = "planted()"
 
 // switchSource is the file that the overlay adds to each changed package.
-const switchSource = "package %s\n\nimport \"os\"\n\nvar plantedMutant = os.Getenv(%q)\n"
+const switchSource = `package %s
+
+import ("os"; "slices"; "strings")
+
+var plantedMutants = strings.Fields(os.Getenv(%q))
+
+func isPlanted(name string) bool { return slices.Contains(plantedMutants, name) }
+`
 
 // Mutant is one planted bug.
 type Mutant struct {
@@ -186,7 +193,7 @@ func applyPatches(text string, patches []patch) (string, error) {
 			return "", fmt.Errorf("mutants %s and %s change the same lines of %s", patches[i-1].mutant, p.mutant, p.File)
 		}
 		out.WriteString(text[done:at])
-		out.WriteString(strings.ReplaceAll(p.New, condition, fmt.Sprintf("(plantedMutant == %q)", p.mutant)))
+		out.WriteString(strings.ReplaceAll(p.New, condition, fmt.Sprintf("isPlanted(%q)", p.mutant)))
 		done = at + len(p.Old)
 	}
 	return out.String() + text[done:], nil

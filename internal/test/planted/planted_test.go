@@ -29,7 +29,7 @@ func TestEveryMutantApplies(t *testing.T) {
 		t.Fatalf("found %d mutants: %v", len(mutants), err)
 	}
 	for _, m := range mutants {
-		if !strings.Contains(patched.String(), `plantedMutant == "`+m.Name+`"`) {
+		if !strings.Contains(patched.String(), `isPlanted("`+m.Name+`")`) {
 			t.Errorf("the overlay lacks %s", m.Name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	ledger "aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/problem"
 	"aergo/repo"
@@ -38,7 +39,7 @@ func (a *actor) run(line string, effects ...effect) bool {
 func (a *actor) runAs(identity, line string) {
 	a.perform(line, func() outcome { return a.executeAs(identity, line) }, nil)
 	if a.violation == nil {
-		as := "env AERGO_IDENTITY=" + identity + " aergo -C " + a.folder
+		as := "env " + a.assignments(identity) + " aergo -C " + a.folder
 		a.script.add(strings.Replace(a.script.dropLast(), a.name, as, 1))
 	}
 }
@@ -97,6 +98,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 		return false
 	}
 	hubStamp := a.oplogSize(a.hub)
+	hubBefore, hubEdits := a.hub.view, a.hubMaster()
 	a.before = a.view
 	stateBefore := a.state()
 
@@ -116,6 +118,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 		return false
 	}
 
+	a.countPaths(line)
 	a.forgetLeftOut()
 	modelBefore := a.repo.copy()
 	switch {
@@ -135,6 +138,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	}
 	a.dateCommits()
 	a.report(a.checkPublished(modelBefore))
+	a.report(a.checkRefusedCalls(hubBefore, hubEdits))
 	a.checkAndRecord(a.site)
 	a.checkAndRecord(a.hub)
 	return succeeded && a.violation == nil
@@ -167,15 +171,35 @@ func (a *actor) state() string { return a.view.state() + "and in the hub\n" + a.
 // versionAt returns the set of edits that the model has recorded for a revision of the actor's repository.
 // known is false if there is no such revision, or if no command ever left a branch at that revision.
 func (a *actor) versionAt(revision string) (edits set, known bool) {
-	_ = a.inspect(a.site, func(r *repo.Repo) error { // on an error, known stays false
-		block, err := r.Resolve(a.ctx, revision)
-		if err == nil {
-			edits, known = a.model.versions[block.ID.String()]
-		}
-		return err
-	})
+	block, _ := a.blockAt(revision)
+	edits, known = a.model.versions[block.ID.String()]
 	return edits, known
 }
+
+// blockAt returns the block that a revision names in the actor's repository.
+func (a *actor) blockAt(revision string) (block ledger.Block, exists bool) {
+	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
+		block, err = r.Resolve(a.ctx, revision)
+		return err
+	})
+	return block, err == nil
+}
+
+// isAdministrator reports whether the actor administers the hub.
+func (a *actor) isAdministrator() bool {
+	return a.identity == people[0] || a.plan.HasDeputy && a.identity == people[1]
+}
+
+// administrator returns the actor, or the owner if the actor is a writer.
+func (a *actor) administrator() *actor {
+	if a.isAdministrator() {
+		return a
+	}
+	return a.hubOwner()
+}
+
+// hubOwner returns the person whose key can change the Directory in the hub's folder.
+func (a *actor) hubOwner() *actor { return a.actor(a.team[0], a.random.Uint64()) }
 
 func (a *actor) branch() *branch { return a.repo.checkedOut() }
 

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// converge ends a history: everybody upgrades and syncs, the owner resolves all conflicts, and everybody
-// syncs again. Then all sites must have the same tables and files, and no conflicts.
+// converge ends a history: everybody upgrades and syncs, one person resolves all conflicts, and everybody
+// syncs again, each going only by the printed hints. Then all sites must have the same tables and files, and no conflicts.
 func (w *world) converge() {
 	var team []*actor
 	for _, s := range w.team {
@@ -28,25 +28,25 @@ func (w *world) converge() {
 		owner.must("proposals rule master --approvals 0", func() { w.isProtected = false })
 	}
 
+	decider := pick(owner.random, team...)
 	for _, a := range team {
 		a.returnToMaster()
-		if a != owner && !a.branch().committed.minus(w.hubMaster()).isEmpty() {
-			a.catchUp()
+		if a != decider && !a.branch().committed.minus(w.hubMaster()).isEmpty() {
+			a.syncAsAdvised()
 		}
 	}
-	owner.catchUp()
-	owner.catchUp() // merging the push at the hub may have opened more conflicts than the pull did
-	wasListOpen := owner.view.isOpen(keyList)
-	owner.decideForAll(team)
+	decider.syncAsAdvised()
+	wasListOpen := decider.view.isOpen(keyList)
+	decider.decideForAll(team)
 
-	// A schema cell can outlive the owner's decisions, if a conflicting edit that the owner did not have
+	// A schema cell can outlive these decisions, if a conflicting edit that the decider did not have
 	// reopens it. Another conflict can be new: a merge does not copy a joined list that a call may have
 	// written.
-	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
+	ofSchema := func(c conflict) bool { return c.isOfSchema }
 	for _, a := range team {
 		isListSplit := !wasListOpen && a.view.isOpen(keyList)
 		if slices.ContainsFunc(a.view.conflicts, ofSchema) || isListSplit {
-			a.decideForAll(append([]*actor{a}, team...))
+			a.decideForAll(team)
 		}
 	}
 
@@ -68,44 +68,26 @@ func (a *actor) returnToMaster() {
 	}
 }
 
-// catchUp syncs. If the sync is refused, it follows the error's hint and syncs again.
-func (a *actor) catchUp() {
-	if a.sync() {
-		return
-	}
-	switch a.last.problem.Code {
-	case "partial":
-		a.actor(a.hub, 0).unprune()
-		a.unprune()
-		a.must("fetch --unshallow")
-	case "not-here":
-		for _, s := range a.team { // a bundle has brought a stored file without its content
-			a.run("fetch ../" + s.folder)
-		}
-	default:
-		a.must("pull origin:master --theirs", a.mergeFrom(a.hubMaster, true))
-	}
-	a.must("sync origin:master", a.syncEffects()...)
-}
+// maxDecisions bounds the resolutions at the end of a history.
+const maxDecisions = 40
 
-// decideForAll resolves all conflicts, and then syncs every member of team.
+// decideForAll resolves all conflicts and syncs, and then syncs every member of team. The hub may refuse a
+// change that the actor has replayed, which the actor then gives up.
 func (a *actor) decideForAll(team []*actor) {
-	a.decideEverything()
-	for _, member := range team {
-		member.catchUp()
-	}
-}
-
-// decideEverything resolves all conflicts. It loops, because dropping one transaction can reveal another
-// conflict.
-func (a *actor) decideEverything() {
-	for range 10 {
-		if len(a.view.conflicts) > 0 && !a.resolveRow() {
-			a.must("excluded drop --all", a.decide(everywhere))
+	for _, mayApply := range []bool{true, false} {
+		for range maxDecisions {
+			if !a.resolveAsAdvised(mayApply) {
+				break
+			}
+		}
+		if a.syncAsAdvised(); len(a.view.conflicts) == 0 {
+			break
 		}
 	}
-	if len(a.view.conflicts) > 0 {
-		a.must("excluded drop --all", a.decide(everywhere))
+	for _, member := range team {
+		if member != a {
+			member.catchUp()
+		}
 	}
 }
 

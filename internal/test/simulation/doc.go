@@ -2,30 +2,40 @@
 //
 // Most serious faults lie where two features meet, such as undo and push. So here three to five people share
 // a hub, through its folder and through a daemon, and draw from every operation that changes something. They
-// type real command lines, which run in this process with a simulated clock and seeded randomness.
+// type real command lines, which run in this process with a simulated clock and seeded randomness. The owner,
+// and sometimes a deputy, administer the hub; the others are writers.
+//
+// A history uses two or three families of operations, whose steps build their own conflicts (see clash).
+// Each rare situation is counted (see [Paths]), and a long run fails if one is never reached. The measure of
+// the whole is how soon it finds the bugs of package planted.
 //
 // # The model
 //
-// Each value that a person writes is a word that occurs nowhere else, and each addition has an amount of its
-// own. The model records who made each edit and which edits they had seen; a branch is a set of edits, and a
-// merge is a union. It knows nothing else of how merges work. After every command:
+// Each text that a person writes is a word that occurs nowhere else, while amounts repeat. The model records
+// who made each edit and which edits they had seen; a branch is a set of edits, and a merge is a union. It
+// knows nothing else of how merges work. After every command:
 //
 //   - every acknowledged value is shown, is listed as a conflict, or was replaced by a person who saw it, and
 //     no replaced or dropped value is back;
-//   - each addition counts exactly once, and transfers count whole, so that sums are conserved;
+//   - each addition counts exactly once on top of the number that was set, and payments count whole;
+//   - a revert, a pick or a stash has changed exactly its own cells, to exactly its own values (see move);
+//   - a call is on the row that its author meant, and the hub runs none that it has refused, unless asked;
 //   - a contract's search by an index agrees with the rows, and no transaction of chaincode is applied after
 //     its read has become stale;
 //   - stored files have their contents, unless the repository knows that it lacks them;
 //   - rules hold, every table can be read, and a new head passes verify, on both paths of the executor;
+//   - status, push and conflicts agree on whether there is a conflict;
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.
+//
+// After every sync, the clone has the hub's tags, conflicts and other rows, and no erased address in any
+// object. People get out of a refusal only by running its hint, which must neither fail nor lead in a circle.
 //
 // People lose their access, and they and the owner change their keys, after which the old key must change
 // nothing. The keys may get a passphrase. In a sixth of the histories, the hub is in an object store, and is
 // extended to a second place on the way.
 //
-// At the end everybody syncs and the owner decides what is open. Then all have the same tables and files,
-// except for the tables of a dropped call that a merge has reported it cannot undo.
+// At the end everybody syncs, and one person decides what is open. Then all have the same tables and files.
 //
 // # Linked ledgers
 //
@@ -49,8 +59,8 @@
 //
 // # Workers
 //
-// In a quarter of the ordinary and of the linked histories, calls and aggregates run on workers that die at
-// random moments. The same invariants must hold. The scheduler decides which job meets a death.
+// In a quarter of the histories with calls, these and aggregates run on workers that die at random
+// moments. The same invariants must hold. The scheduler decides which job meets a death.
 //
 // # Failures
 //
@@ -62,10 +72,13 @@
 //
 //	plan.go, operations.go   the steps of a seed, and the table of all operations
 //	op_*.go                  one family of operations each
+//	clash.go, hints.go       how conflicts are built, and how people follow hints
+//	reach.go                 the rare situations that histories must reach
 //	actor.go                 runs a command, applies its effects to the model, and checks
 //	process.go, open.go      the program and its repositories, inside this process
 //	model.go, fate.go        the model
 //	view.go, invariants.go   what a repository shows, and how that is compared with the model
+//	move.go                  the check of reverts, picks and stashes
 //	converge.go              the end of a history
 //	stage.go, linked.go      the start of a linked history, and its course
 //	holding.go               what a linked ledger holds

@@ -97,12 +97,12 @@ func (all branchEdits) fateByDecisions(e *edit) fate {
 // later writes to the same cell. An overwritten value is [void], unless the newer value was reverted or
 // rejected, or may belong to another row with the same key.
 func (all branchEdits) fateByWrites(e *edit) fate {
-	if e.kind != write && e.kind != insertion {
+	if e.kind != write && e.kind != insertion && e.kind != setting {
 		return due
 	}
 	result := due
 	for _, other := range all {
-		if other.kind != write || other.cell != e.cell || !other.seen.has(e) {
+		if other.kind != write && other.kind != setting || other.cell != e.cell || !other.seen.has(e) {
 			continue
 		}
 		if all.isUndisputed(other) && !all.hasRivals(e.wholeRow()) {

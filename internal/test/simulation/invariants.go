@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 )
 
 // violation is a broken promise of the product.
@@ -30,7 +29,7 @@ type audit struct {
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
 		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
-		checkCounters, checkAccounts, checkReferences, checkReplies, checkChaincode,
+		checkCounters, checkAccounts, checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
 	}
 }
 
@@ -73,6 +72,14 @@ func checkBranches(a audit) *violation {
 		return violationf("pending", "", "%d transactions are pending, and nothing should be", a.pending)
 	case a.pending == 0 && !b.pending.isEmpty():
 		return violationf("pending", "", "nothing is pending, and %v should be", a.model.list(b.pending))
+	}
+	return nil
+}
+
+// checkStatus checks that aergo status reports conflicts if and only if aergo conflicts lists some.
+func checkStatus(a audit) *violation {
+	if a.pending == 0 && (a.open > 0) != (len(a.conflicts) > 0) {
+		return violationf("one answer", "", "status reports %d waiting transactions, and %d conflicts are listed", a.open, len(a.conflicts))
 	}
 	return nil
 }
@@ -145,97 +152,6 @@ func checkRivalRows(a audit) *violation {
 		}
 	}
 	return nil
-}
-
-// checkCounters checks that each addition counts exactly once. Amounts are distinct powers of three, so a
-// counter written in base three has one digit for each addition, which says how often it has counted.
-func checkCounters(a audit) *violation {
-	for _, name := range slices.Sorted(maps.Keys(a.tables)) {
-		for _, key := range a.tables[name].keys() {
-			counter := cell{name, key, sold}
-			got, err := strconv.ParseInt(a.tables[name].rows[key][sold], 10, 64)
-			if err != nil && !a.edits.any(func(e *edit) bool { return e.cell == counter }) {
-				continue
-			}
-			if want := a.expectedCount(counter, got); err != nil || got != want {
-				return violationf("count", a.cellProbe(counter, want), "%s/%s has sold %q, and its additions come to %d",
-					name, key, a.tables[name].rows[key][sold], want)
-			}
-		}
-	}
-	return nil
-}
-
-// expectedCount returns the sum of the additions that a counter should show. An addition that the model
-// allows to be either applied or not is included if the counter's actual value, got, includes it.
-func (a audit) expectedCount(counter cell, got int64) int64 {
-	var sum int64
-	for _, e := range a.edits {
-		if e.kind != addition || e.cell != counter {
-			continue
-		}
-		fate := a.edits.fateOf(e)
-		if a.waiting[e.amount] || a.edits.wasMadeTwice(counter.wholeRow()) {
-			fate = optional
-		}
-		if fate == due || fate == optional && got/e.amount%3 == 1 {
-			sum += e.amount
-		}
-	}
-	return sum
-}
-
-// checkAccounts checks that no account is overdrawn, and that the balances result from whole transfers, each
-// counted once. That conserves their sum.
-func checkAccounts(a audit) *violation {
-	rows := a.table(accounts).rows
-	unexplained := map[string]int64{}
-	for _, key := range a.table(accounts).keys() {
-		balance, err := strconv.ParseInt(rows[key]["balance"], 10, 64)
-		if err != nil || balance < 0 {
-			probe := fmt.Sprintf(`[ "$(%s get %s %s balance)" -ge 0 ]`, a.site.name, accounts, key)
-			return violationf("rule", probe, "account %s has the balance %q", key, rows[key]["balance"])
-		}
-		unexplained[key] = balance - openingBalance
-	}
-
-	var doubtful branchEdits
-	for _, e := range a.edits.filter(func(e *edit) bool { return e.kind == transfer }) {
-		// A transfer and its revert have the same amount, so a waiting transaction with that amount may be
-		// either. The revert of a contract call has no amount: it is listed as a waiting put of the old
-		// balances.
-		isReverted := a.edits.any(func(other *edit) bool { return other.cancels.has(e) })
-		mayWait := a.waiting[e.amount] || e.isCall && a.waitingPuts[e.wholeRow()]
-		switch fate := a.edits.fateOf(e); {
-		case fate == optional || mayWait && isReverted:
-			doubtful = append(doubtful, e)
-		case fate == due && !a.waiting[e.amount]:
-			unexplained[e.row] += e.amount
-			unexplained[e.payee] -= e.amount
-		}
-	}
-
-	if explains(doubtful, unexplained) {
-		return nil
-	}
-	for _, key := range a.table(accounts).keys() {
-		if balance, _ := strconv.ParseInt(rows[key]["balance"], 10, 64); unexplained[key] != 0 {
-			probe := a.cellProbe(cell{accounts, key, "balance"}, balance-unexplained[key])
-			return violationf("sum", probe, "the balances are off by %v, with doubt only about %v", unexplained, doubtful)
-		}
-	}
-	return nil
-}
-
-// explains reports whether some subset of transfers accounts exactly for the given differences in balances.
-func explains(transfers branchEdits, differences map[string]int64) bool {
-	if len(transfers) == 0 {
-		return !slices.ContainsFunc(slices.Collect(maps.Values(differences)), func(d int64) bool { return d != 0 })
-	}
-	first, rest := transfers[0], maps.Clone(differences)
-	rest[first.row] += first.amount
-	rest[first.payee] -= first.amount
-	return explains(transfers[1:], differences) || explains(transfers[1:], rest)
 }
 
 // checkReferences checks that every row of the table orders refers to an existing supplier, if that table has

@@ -18,6 +18,7 @@ const (
 	insertion             // makes a row that contains a word
 	element               // appends a word to a list
 	addition              // adds an amount to a counter
+	setting               // sets a counter to an amount
 	transfer              // atomically moves an amount from one account to another
 	removal               // deletes a row, a column or a table
 	reversal              // cancels another edit: a revert, or the removal of an element
@@ -41,8 +42,8 @@ func (c cell) overlaps(other cell) bool {
 
 func (c cell) wholeRow() cell { return cell{table: c.table, row: c.row} }
 
-// edit is one change that a person made. Its word or amount is unique in the history, so a table or a
-// conflict that contains the word or amount identifies the edit, regardless of renames.
+// edit is one change that a person made. Its word is unique in the history, so a table or a conflict that
+// contains the word identifies the edit, regardless of renames. Amounts repeat.
 type edit struct {
 	number int
 	kind   kind
@@ -50,7 +51,11 @@ type edit struct {
 	word   string
 	amount int64
 	payee  string // the row that a transfer credits; cell is the debited row
-	isCall bool   // the transfer is a contract call
+	isCall bool   // the edit is a call of a contract
+	// customer is the word on the invoice that the edit settles.
+	customer string
+	// isForbidden marks an edit that its author may make in their clone, but not in the hub.
+	isForbidden bool
 	// dependent marks an edit that a rule may exclude because of other rows.
 	dependent bool
 	// isDoubtful marks an edit that may have no effect: either its value was erased, or it is a revert that
@@ -71,7 +76,7 @@ type origin struct {
 }
 
 func (e *edit) String() string {
-	names := [...]string{"write", "insertion", "element", "addition", "transfer", "removal", "reversal", "decision", "remark"}
+	names := [...]string{"write", "insertion", "element", "addition", "setting", "transfer", "removal", "reversal", "decision", "remark"}
 	text := fmt.Sprintf("the %s at %s/%s/%s", names[e.kind], e.table, e.row, e.column)
 	switch {
 	case e.word != "":

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 )
 
@@ -107,6 +109,31 @@ func (a *actor) checkPublished(before *repository) *violation {
 				return violationf("published", probe, "%s has taken back %v, which %s has", a.name, e, a.sites()[holder].name)
 			}
 		}
+	}
+	return nil
+}
+
+// checkRefusedCalls checks that the last command has run no call that waited in the hub, unless it has
+// brought somebody's decision there. before and edits are the hub's view and model before the command.
+func (a *actor) checkRefusedCalls(before *view, edits set) *violation {
+	isDecided := branchEdits(a.model.list(a.hubMaster().minus(edits))).any(func(e *edit) bool { return e.kind == decision })
+	for _, id := range before.waitingCalls {
+		if slices.Contains(a.hub.view.waitingCalls, id) {
+			continue
+		}
+		var story repo.Story
+		a.check(a.inspect(a.hub, func(r *repo.Repo) (err error) {
+			story, err = r.Why(a.ctx, id)
+			if plumbing.IsLacking(err) { // the hub has pruned the call
+				return nil
+			}
+			return err
+		}))
+		hasRun := slices.ContainsFunc(story.Fates, func(f explain.Fate) bool { return f.Branch == master && f.Ran != nil })
+		if hasRun && !isDecided {
+			return violationf("unasked call", "", "the hub has refused %s, and has now run it unasked", story.Operations[0].CallText())
+		}
+		a.reachIf(hasRun, pathCallReplayed)
 	}
 	return nil
 }

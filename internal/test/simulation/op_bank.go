@@ -1,10 +1,16 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"strconv"
 	"strings"
 
+	"aergo/ops/exchange"
 	"aergo/repo"
+	"aergo/table"
 )
 
 const (
@@ -25,9 +31,15 @@ const bankSource = "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER 
 // bankFamily returns the group of operations that move money, by calls of a contract and by transactions that
 // change two rows.
 func bankFamily() family {
-	return family{setup: (*actor).createBank, operations: []operation{
-		{"call", 6, (*actor).payByCall},
-		{"transaction", 4, (*actor).payByTransaction},
+	return family{weight: 6, hasCalls: true, setup: (*actor).createBank, operations: []operation{
+		{"call", 3, (*actor).payByCall},
+		{"transaction", 2, (*actor).payByTransaction},
+		{"clash-of-payments", 6, (*actor).collidePayments},
+		{"revert-offset-payment", 3, func(a *actor) bool {
+			first, _ := a.newRivalPayments()
+			return a.collideBy((*actor).collideWithRevert, clash{first.stage, first.offset(a).stage})
+		}},
+		{"lose-race", 8, (*actor).loseRace},
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
 		{"close-contract", 1, (*actor).closeOrOpenContract},
@@ -42,31 +54,191 @@ func (a *actor) createBank() {
 	a.prepare(fmt.Sprintf(`sql "INSERT INTO %s VALUES ('a', %[2]d), ('b', %[2]d), ('c', %[2]d)"`, accounts, openingBalance))
 }
 
-// newTransfer returns a transfer that is so large that two such transfers overdraw an account. Its amount is
-// even, so that it differs from the amount of every addition.
-func (a *actor) newTransfer() edit {
+// payment moves an amount from one account to another.
+type payment struct {
+	payer, payee string
+	amount       int64
+}
+
+// newPayment returns a payment of a usual amount, two of which overdraw an account.
+func (a *actor) newPayment() payment {
 	order := a.random.Perm(3)
-	count := len(branchEdits(a.model.edits).filter(func(e *edit) bool { return e.kind == transfer }))
-	return edit{
-		kind: transfer, cell: cell{accounts, string(rune('a' + order[0])), "balance"}, payee: string(rune('a' + order[1])),
-		amount: int64(50 + 2*count), dependent: true,
-	}
+	return payment{string(rune('a' + order[0])), string(rune('a' + order[1])), pick[int64](a.random, 60, 60, 60, 70)}
 }
 
-func (a *actor) payByCall() bool { return !a.avoids(undoneCall) && a.change(a.newPayment()) }
+func (p payment) reversed() payment { return payment{p.payee, p.payer, p.amount} }
 
-// newPayment returns a transfer, and the command that makes it by a call of the contract.
-func (a *actor) newPayment() (line string, e edit) {
-	e = a.newTransfer()
-	e.isCall = true
-	return fmt.Sprintf("call bank.pay %s %s %d", e.row, e.payee, e.amount), e
+// third returns the account that p does not concern.
+func (p payment) third() string {
+	return string(rune('a' + 'b' + 'c' - int(p.payer[0]) - int(p.payee[0])))
 }
+
+func (p payment) edit(isCall bool) edit {
+	return edit{kind: transfer, cell: cell{accounts, p.payer, "balance"}, payee: p.payee, amount: p.amount, dependent: true, isCall: isCall}
+}
+
+// stageCall makes the payment by a call of the contract.
+func (p payment) stageCall(a *actor) bool {
+	return !a.avoids(undoneCall) && a.run(fmt.Sprintf("call bank.pay %s %s %d", p.payer, p.payee, p.amount), a.stage(p.edit(true)))
+}
+
+// stageTransaction makes the payment by two additions.
+func (p payment) stageTransaction(a *actor) bool {
+	const incr = `{"op":"incr","table":"accounts","key":%q,"fields":{"balance":%d}}`
+	a.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", p.payer, -p.amount, p.payee, p.amount))
+	return a.run("apply ../change.jsonl", a.stage(p.edit(false)))
+}
+
+// stage makes the payment in either way.
+func (p payment) stage(a *actor) bool {
+	return pick(a.random, p.stageCall, p.stageCall, p.stageTransaction)(a)
+}
+
+func (a *actor) payByCall() bool { return a.newPayment().stageCall(a) && a.oftenCommit() }
 
 func (a *actor) payByTransaction() bool {
-	e := a.newTransfer()
-	const incr = `{"op":"incr","table":"accounts","key":%q,"fields":{"balance":%d}}`
-	a.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", e.row, -e.amount, e.payee, e.amount))
-	return a.change("apply ../change.jsonl", e)
+	return a.newPayment().stageTransaction(a) && a.oftenCommit()
+}
+
+// newRivalPayments returns two payments from the richest account, which it can afford only one at a time.
+func (a *actor) newRivalPayments() (first, second payment) {
+	balance := func(key string) int64 { return a.view.number(cell{accounts, key, "balance"}) }
+	keys := []string{"a", "b", "c"}
+	slices.SortStableFunc(keys, func(x, y string) int { return cmp.Compare(balance(y), balance(x)) })
+	amount := balance(keys[0])/20*10 + 10
+	return payment{keys[0], keys[1], amount}, payment{keys[0], a.oneOf(keys[1:]...), amount}
+}
+
+// offset returns a payment that gives the payer or the payee of p their old balance, by coincidence.
+func (p payment) offset(a *actor) payment {
+	return pick(a.random, payment{p.third(), p.payer, p.amount}, payment{p.payee, p.third(), p.amount})
+}
+
+func (a *actor) collidePayments() bool {
+	first, rival := a.newRivalPayments()
+	return a.collide(clash{first.stage, pick(a.random, rival, rival, first.offset(a)).stage})
+}
+
+// loseRace has the hub refuse the actor's payment, because a colleague's came first. The colleague may then
+// refill the account, so that the payment could run. The actor gives way, insists, or just goes on, perhaps
+// with a branch that still has the payment.
+func (a *actor) loseRace() bool {
+	other := a.meetColleague()
+	first, second := a.newRivalPayments()
+	if other == nil || !first.stageCall(other) || !other.sync() || !second.stageCall(a) || !a.commit() {
+		return false
+	}
+	hasCopy := a.chance(2) && a.createBranch("")
+	pick(a.random, a.sync, a.push, a.push, a.pull)()
+	if !a.chance(3) && first.reversed().stageCall(other) {
+		other.sync()
+	}
+	if hasCopy {
+		_ = a.pull() && a.merge()
+	}
+	switch a.random.IntN(5) {
+	case 0:
+		a.giveWay()
+	case 1:
+		a.resolveAsAdvised(true)
+	case 2:
+		a.commitWrite()
+	case 3:
+		_ = a.pull() && a.pushAsAdvised()
+	}
+	return a.syncAsAdvised()
+}
+
+// paymentOf returns the payment that the operations of a transaction make.
+func paymentOf(ops []exchange.Operation) (p payment, ok bool) {
+	for _, op := range ops {
+		switch {
+		case op.Call != nil && op.Call.Function == "pay":
+			p.payer, p.payee = plain(op.Call.Args[0]), plain(op.Call.Args[1])
+			p.amount, _ = strconv.ParseInt(plain(op.Call.Args[2]), 10, 64)
+		case op.Code == table.Incr && op.Table == accounts:
+			if n, _ := strconv.ParseInt(plain(op.Fields[0].Enc), 10, 64); n < 0 {
+				p.payer = rowOf(op.Table, op.Key).row
+			} else {
+				p.payee, p.amount = rowOf(op.Table, op.Key).row, n
+			}
+		}
+	}
+	return p, p.amount > 0
+}
+
+// balances holds the balances of the accounts a, b and c.
+type balances [3]int64
+
+func (b balances) after(p payment) balances {
+	b[p.payer[0]-'a'] -= p.amount
+	b[p.payee[0]-'a'] += p.amount
+	return b
+}
+
+// checkAccounts checks that no account is overdrawn, and that the balances result from whole payments, each
+// counted once. That conserves their sum.
+func checkAccounts(a audit) *violation {
+	t := a.table(accounts)
+	if len(t.rows) == 0 {
+		return nil
+	}
+	var got balances
+	for i, key := range t.keys() {
+		balance, err := strconv.ParseInt(t.rows[key]["balance"], 10, 64)
+		if err != nil || balance < 0 {
+			probe := fmt.Sprintf(`[ "$(%s get %s %s balance)" -ge 0 ]`, a.site.name, accounts, key)
+			return violationf("rule", probe, "account %s has the balance %q", key, t.rows[key]["balance"])
+		}
+		got[i] = balance
+	}
+	if want := a.possibleBalances(); !want[got] {
+		return violationf("sum", "", "the balances are %v, and the payments come to one of %v", got, slices.Collect(maps.Keys(want)))
+	}
+	return nil
+}
+
+// possibleBalances returns the balances that the branch may show. Equal payments cannot be told apart, so a
+// waiting one stands for any of them. The revert of a payment waits as the opposite payment, and that of a
+// call as a put of the old balances.
+func (a audit) possibleBalances() map[balances]bool {
+	waiting := map[payment]int{}
+	for _, p := range a.waitingPayments {
+		waiting[p]++
+	}
+	transfers := a.edits.filter(func(e *edit) bool { return e.kind == transfer })
+	paymentIn := func(e *edit) payment { return payment{e.row, e.payee, e.amount} }
+	isReverted := func(e *edit) bool { return a.edits.any(func(other *edit) bool { return other.cancels.has(e) }) }
+	isCertain := func(e *edit) bool { return !isReverted(e) && a.edits.fateOf(e) == due }
+
+	all, left := map[balances]bool{{openingBalance, openingBalance, openingBalance}: true}, maps.Clone(waiting)
+	for _, e := range transfers {
+		p, f := paymentIn(e), a.edits.fateOf(e)
+		switch {
+		case isReverted(e) && (waiting[p]+waiting[p.reversed()] > 0 || e.isCall && a.waitingPuts[e.wholeRow()]):
+			f = optional
+		case isCertain(e) && left[p] > 0:
+			left[p]--
+			f = void
+			if transfers.any(func(other *edit) bool {
+				return !isCertain(other) && (paymentIn(other) == p || paymentIn(other) == p.reversed())
+			}) {
+				f = optional
+			}
+		}
+
+		next := map[balances]bool{}
+		for b := range all {
+			if f != due {
+				next[b] = true
+			}
+			if f != void {
+				next[b.after(p)] = true
+			}
+		}
+		all = next
+	}
+	return all
 }
 
 // extendContract adds a function to the contract, while other people keep calling the old version.
@@ -98,7 +270,7 @@ func (a *actor) closeOrOpenContract() bool {
 
 	defer a.suspendCrash()()
 	writer := a.newWord("writer")
-	a.setVariable("key", "AERGO_IDENTITY="+writer+" aergo directory key", a.executeAs(writer, "directory key").output)
+	a.setVariable("key", a.assignments(writer)+" aergo directory key", a.executeAs(writer, "directory key").output)
 	if !a.must("directory add " + writer + " --key $key --grant write") {
 		return false
 	}

@@ -9,18 +9,19 @@ import (
 
 // branchFamily returns the simulated operations on local branches and tags.
 func branchFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"checkout-new", 3, (*actor).checkOutNew},
 		{"branch", 2, func(a *actor) bool { return a.createBranch("") }},
 		{"branch-with-logic", 2, func(a *actor) bool { return a.createBranch(a.oneOf("ours", "theirs")) }},
-		{"checkout", 5, (*actor).checkOut},
-		{"merge", 6, (*actor).merge},
-		{"merge-both-ways", 3, (*actor).mergeBothWays},
-		{"merge-into", 1, (*actor).mergeInto},
-		{"rename-branch", 1, (*actor).renameBranch},
-		{"delete-branch", 1, (*actor).deleteBranch},
+		{"checkout", 5, after((*actor).workOnNewBranch, (*actor).checkOut)},
+		{"merge", 6, after((*actor).workOnNewBranch, (*actor).merge)},
+		{"merge-both-ways", 3, after((*actor).workOnNewBranch, (*actor).mergeBothWays)},
+		{"merge-into", 1, after((*actor).workOnNewBranch, (*actor).mergeInto)},
+		{"rename-branch", 1, after((*actor).workOnNewBranch, (*actor).renameBranch)},
+		{"delete-branch", 1, after((*actor).workOnNewBranch, (*actor).deleteBranch)},
 		{"edit-hub-branch", 1, (*actor).editHubBranch},
 		{"tag", 1, (*actor).createTag},
+		{"share-tag", 2, func(a *actor) bool { return a.createTag() && a.meetColleague() != nil }},
 		{"delete-tag", 1, (*actor).deleteTag},
 	}}
 }
@@ -39,6 +40,12 @@ func (a *actor) checkOutNew() bool {
 		a.dropPending()
 		a.repo.current = name
 	})
+}
+
+// workOnNewBranch commits a value on a new branch, and returns to the current one.
+func (a *actor) workOnNewBranch() bool {
+	start := a.repo.current
+	return a.checkOutNew() && a.commitWrite() && a.checkOutBranch(start)
 }
 
 func (a *actor) createBranch(logic string) bool {

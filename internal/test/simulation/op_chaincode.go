@@ -24,7 +24,7 @@ const (
 // run. Each transaction reads a key, and appends its own ID to the value. So the values show whether a merge
 // has applied a transaction whose read no longer held.
 func chaincodeFamily() family {
-	return family{setup: (*actor).createChaincode, operations: []operation{
+	return family{hasCalls: true, setup: (*actor).createChaincode, operations: []operation{
 		{"chaincode", 5, (*actor).callChaincode},
 		{"chaincode-submit", 3, (*actor).submitChaincode},
 	}}

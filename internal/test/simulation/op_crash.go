@@ -19,7 +19,7 @@ import (
 // crashFamily returns the operation that schedules a power failure. The failure comes after a random number
 // of further writes, in whichever command makes the last of these writes.
 func crashFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"crash", 8, func(a *actor) bool {
 			a.writesLeft = 1 + a.random.IntN(60)
 			return true

@@ -15,9 +15,9 @@ import (
 // daemonFamily returns the simulated operations by which some people reach the central repository (the hub)
 // through a daemon, while others keep using that repository's folder.
 func daemonFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"use-daemon", 6, (*actor).useDaemon},
-		{"leave-daemon", 1, (*actor).leaveDaemon},
+		{"leave-daemon", 1, after((*actor).useDaemon, (*actor).leaveDaemon)},
 	}}
 }
 

@@ -9,23 +9,26 @@ import (
 // decisionFamily decides conflicts.
 func decisionFamily() family {
 	return family{isCommon: true, operations: []operation{
-		{"disagree", 2, (*actor).disagree},
-		{"resolve", 6, (*actor).resolveRow},
-		{"drop", 1, (*actor).dropExcluded},
-		{"replay", 1, (*actor).replayAll},
-		{"replay-one", 1, (*actor).replayFirst},
-		{"replay-changed", 1, (*actor).replayChanged},
+		{"disagree", 4, (*actor).disagree},
+		{"resolve", 3, after((*actor).disagree, (*actor).resolveRow)},
+		{"resolve-as-advised", 3, after((*actor).disagree, func(a *actor) bool { return a.resolveAsAdvised(true) })},
+		{"drop", 1, after((*actor).disagree, (*actor).dropExcluded)},
+		{"replay", 1, after((*actor).disagree, (*actor).replayAll)},
+		{"replay-one", 1, after((*actor).disagree, (*actor).replayFirst)},
+		{"replay-changed", 1, after((*actor).disagree, (*actor).replayChanged)},
 	}}
 }
 
-// disagree makes the actor and a colleague write the same cell, and brings both values to the actor.
+// disagree makes the actor and a colleague write the same cells, and brings both values to the actor.
 func (a *actor) disagree() bool {
 	other := a.colleague()
 	c, found := a.pickTextCell()
 	if other == nil || !found {
 		return false
 	}
-	return other.stageWrite(c) && other.sync() && a.stageWrite(c) && a.commit() && a.pull()
+	isWide := a.chance(3)
+	write := func(a *actor) bool { return a.stageWrite(c) && (!isWide || a.stageWrite(cell{stock, c.row, "name"})) }
+	return write(other) && other.sync() && write(a) && a.commit() && pick(a.random, a.pull, a.pull, a.push)()
 }
 
 // resolveRow chooses one side for all conflicts in a row, or in the schema of a table.
@@ -41,7 +44,7 @@ func (a *actor) resolveRow() bool {
 	}
 	table, side := a.view.table(row.table).name, a.oneOf("ours", "theirs")
 	line := a.orCall(fmt.Sprintf("resolve %s %s --%s", table, target, side), "resolve", table, row.row, "", side)
-	return a.run(line, a.decide(func(e *edit) bool { return e.dependent || e.overlaps(row) }))
+	return a.run(line, a.decide(open.concerns))
 }
 
 func (a *actor) dropExcluded() bool {
@@ -56,7 +59,8 @@ func (a *actor) replayFirst() bool {
 	if len(a.view.excluded) == 0 {
 		return false
 	}
-	id := a.nameFirstConflict()
+	id := a.view.excluded[0]
+	a.nameTransaction(id)
 	replay := func(r repo.API) error {
 		_, err := r.ReplayExcluded(a.ctx, id, "")
 		return err
@@ -76,17 +80,15 @@ func (a *actor) replayChanged() bool {
 	}
 
 	e := a.newWrite(listed[0].cell)
-	a.nameFirstConflict()
+	a.nameTransaction(a.view.excluded[0])
 	line := fmt.Sprintf("excluded replay $tx --set %s=%s", a.view.table(e.table).columns[e.column], e.word)
 	return a.run(line, func() { a.commitAlone(e) })
 }
 
-// nameFirstConflict stores the ID of the first excluded transaction in the script variable $tx, and returns
-// the ID.
-func (a *actor) nameFirstConflict() string {
-	id := a.view.excluded[0]
+// nameTransaction stores the ID of an excluded transaction in the variable $tx. A script, where IDs differ,
+// takes the first that is listed.
+func (a *actor) nameTransaction(id string) {
 	a.setVariable("tx", a.name+` excluded --json | head -n 1 | cut -d '"' -f 4`, id)
-	return id
 }
 
 // commitAlone records in the simulation's model that edits are committed by themselves, and that all other
@@ -125,7 +127,7 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	var givesUp, revives branchEdits
 	for _, e := range all.filter(inScope) {
 		switch {
-		case e.kind == transfer:
+		case e.kind == transfer, e.kind == setting:
 			givesUp = append(givesUp, e)
 			revives = append(revives, e)
 		case e.kind == removal && shows.exists(e.cell):

@@ -19,12 +19,12 @@ const (
 func definitionFamily() family {
 	return family{setup: (*actor).createTickets, operations: []operation{
 		{"open-ticket", 5, (*actor).openTicket},
-		{"reply", 4, (*actor).replyToTicket},
+		{"reply", 4, after((*actor).openTicket, (*actor).replyToTicket)},
 		{"reply-first", 2, (*actor).replyBeforeTicket},
-		{"close-ticket", 3, (*actor).closeTicket},
+		{"close-ticket", 3, after((*actor).openTicket, (*actor).closeTicket)},
 		{"alter-tickets", 2, (*actor).alterTickets},
 		{"add-state", 2, (*actor).addState},
-		{"advance-ticket", 2, (*actor).advanceTicket},
+		{"advance-ticket", 2, after((*actor).openTicket, (*actor).advanceTicket)},
 	}}
 }
 

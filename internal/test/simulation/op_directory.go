@@ -15,7 +15,7 @@ import (
 func directoryFamily() family {
 	return family{operations: []operation{
 		{"list-volume", 1, (*actor).readFromListedVolume},
-		{"adopt", 1, func(a *actor) bool { return a.actor(a.team[0], a.random.Uint64()).adoptPermissions() }},
+		{"adopt", 1, func(a *actor) bool { return a.hubOwner().adoptPermissions() }},
 	}}
 }
 

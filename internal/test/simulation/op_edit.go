@@ -66,7 +66,7 @@ func (a *actor) writeCell(command func(table, key, column, word string) string) 
 	return a.change(command(t.name, c.row, t.columns[c.column], e.word), e)
 }
 
-// increment adds to a counter, with either incr or SQL.
+// increment adds to a counter with incr or SQL, or by putting the new number.
 func (a *actor) increment() bool {
 	t := a.view.table(stock)
 	e, found := a.newAddition(stock)
@@ -76,6 +76,8 @@ func (a *actor) increment() bool {
 	line := fmt.Sprintf("incr %s %s %s=%d", t.name, e.row, sold, e.amount)
 	if a.chance(8) {
 		line = a.sqlLine("UPDATE %[1]s SET %[2]s = %[2]s + %[3]d WHERE id = '%[4]s'", t.name, sold, e.amount, e.row)
+	} else if a.chance(4) {
+		line = fmt.Sprintf("put %s %s %s=%d", t.name, e.row, sold, a.view.number(e.cell)+e.amount)
 	}
 	return a.change(line, e)
 }
@@ -96,9 +98,11 @@ func (a *actor) commit() bool {
 
 // change runs a command that makes edits pending, and usually commits them immediately.
 func (a *actor) change(line string, edits ...edit) bool {
-	if !a.run(line, a.stage(edits...)) {
-		return false
-	}
+	return a.run(line, a.stage(edits...)) && a.oftenCommit()
+}
+
+// oftenCommit commits three times in four, and returns true.
+func (a *actor) oftenCommit() bool {
 	if !a.chance(4) {
 		a.commit()
 	}
@@ -143,14 +147,8 @@ func (a *actor) pickTextCell() (c cell, found bool) {
 
 func (w *world) newWrite(c cell) edit { return edit{kind: write, cell: c, word: w.newWord("v")} }
 
-// newAddition returns an edit that increments the counter of a random row. The amount is the next power of
-// three that the simulation has not used. found is false if the table is empty, or if the amount could
-// overflow an int64.
+// newAddition returns an edit that adds to the counter of a random row. found is false if the table is empty.
 func (a *actor) newAddition(table string) (e edit, found bool) {
 	key := a.pickKey(a.view.table(table))
-	if key == "" || a.lastAmount > 1<<60 {
-		return edit{}, false
-	}
-	a.lastAmount = max(1, 3*a.lastAmount)
-	return edit{kind: addition, cell: cell{table, key, sold}, amount: a.lastAmount}, true
+	return edit{kind: addition, cell: cell{table, key, sold}, amount: a.newSale()}, key != ""
 }

@@ -66,8 +66,8 @@ func (a *actor) changeEncryption(verb string) bool {
 	return true
 }
 
-// keys returns the keyring that all sites share.
-func (w *world) keys() *key.Keyring {
+// keysOf returns the keyring of a site.
+func (w *world) keysOf(s *site) *key.Keyring {
 	passphrase := func() (string, error) { return local.ReadPassphrase(w.path(w.passphraseFile)) }
-	return local.User{Home: w.path("home"), Passphrase: passphrase}.Keys()
+	return local.User{Home: w.path("home", s.home), Passphrase: passphrase}.Keys()
 }

@@ -3,7 +3,9 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"aergo/repo"
 	"aergo/repo/editions"
 )
 
@@ -11,7 +13,7 @@ import (
 // hub): sync, pull, push and fetch.
 func exchangeFamily() family {
 	return family{isCommon: true, operations: []operation{
-		{"sync", 4, (*actor).sync},
+		{"sync", 4, (*actor).syncAsAdvised},
 		{"pull", 6, (*actor).pull},
 		{"push", 5, (*actor).push},
 		{"fetch", 1, (*actor).fetch},
@@ -22,14 +24,18 @@ func (a *actor) upstream() string { return a.remote + ":" + master }
 
 func (a *actor) sync() bool {
 	if !a.run("sync "+a.upstream(), a.syncEffects()...) {
+		if strings.Contains(a.last.problem.Hint, "reset --hard origin/") && a.plan.Edition == editions.Latest && a.repo.current == master {
+			a.reportFailure("divergence", "sync "+a.upstream()) // nobody should have to discard work to follow the hub
+		}
 		return false
 	}
 	a.report(a.checkUpToDate())
-	return true
+	a.report(a.checkSecretsGone(a.site))
+	return a.violation == nil
 }
 
-// checkUpToDate checks that a clone which has synced master has the hub's conflicts, and the hub's values in
-// all rows without one.
+// checkUpToDate checks that a clone which has synced master has the hub's tags and conflicts, and the hub's
+// values in all rows without a conflict, and that it does not ask for another push or pull.
 func (a *actor) checkUpToDate() *violation {
 	if a.repo.current != master || !editions.Of(a.plan.Edition).CellMerge {
 		return nil
@@ -37,6 +43,9 @@ func (a *actor) checkUpToDate() *violation {
 	summarize := func(v *view) (lines []string) {
 		for _, c := range v.conflicts {
 			lines = append(lines, fmt.Sprint("conflict ", c.rows))
+		}
+		for name, block := range v.tags {
+			lines = append(lines, "tag "+name+" "+block)
 		}
 		for name, t := range v.tables {
 			for key, row := range t.rows {
@@ -48,6 +57,17 @@ func (a *actor) checkUpToDate() *violation {
 		slices.Sort(lines)
 		return lines
 	}
+	var distances []repo.Distance
+	a.check(a.inspect(a.site, func(r *repo.Repo) (err error) {
+		distances, err = r.Distances(a.ctx)
+		return err
+	}))
+	for _, d := range distances {
+		if d.Name == a.remote+"/"+master && d.Ahead+d.Behind > 0 {
+			return violationf("one answer", "", "after a sync, %s is %d commits ahead and %d behind", a.name, d.Ahead, d.Behind)
+		}
+	}
+
 	own, hub := summarize(a.view), summarize(a.committedView(a.hub))
 	if slices.Equal(own, hub) {
 		return nil
@@ -60,14 +80,35 @@ func (a *actor) syncEffects() []effect {
 	return []effect{a.commitPending, a.mergeFrom(a.hubMaster, false), a.pushTo(master, false)}
 }
 
-func (a *actor) pull() bool {
-	option, decides := a.pickMergeOption()
+func (a *actor) pull() bool { return a.pullWith(a.pickMergeOption()) }
+
+func (a *actor) pullWith(option string, decides bool) bool {
 	return a.run("pull "+a.upstream()+option, a.mergeFrom(a.hubMaster, decides))
 }
 
-func (a *actor) push() bool {
-	option, decides := a.pickMergeOption()
-	return a.run("push "+a.upstream()+option, a.pushTo(master, decides))
+func (a *actor) push() bool { return a.pushWith(a.pickMergeOption()) }
+
+// pushWith pushes, and checks that the clone then lists the conflicts that the push has reported.
+func (a *actor) pushWith(option string, decides bool) bool {
+	if !a.run("push "+a.upstream()+option, a.pushTo(master, decides)) {
+		return false
+	}
+	isComparable := a.repo.current == master && a.view.pending == 0 && a.plan.Edition == editions.Latest
+	if isComparable && a.last.field("open") != "<nil>" && len(a.view.conflicts) == 0 {
+		a.report(violationf("one answer", "", "%s has pushed with %s conflicts, and lists none", a.name, a.last.field("open")))
+	}
+	return a.violation == nil
+}
+
+// giveWay discards the actor's unpushed work for the hub's master.
+func (a *actor) giveWay() bool {
+	if a.repo.current != master || a.isRestored || !a.fetch() {
+		return false
+	}
+	if !a.resetTo(a.remote+"/"+master, true) && !a.last.hasCrashed && a.last.problem.Code != "published" {
+		a.reportFailure("refusal", "reset --hard "+a.remote+"/"+master)
+	}
+	return a.violation == nil
 }
 
 func (a *actor) fetch() bool { return a.run("fetch " + a.remote) }

@@ -20,7 +20,7 @@ type stepLimit struct {
 // pickStepLimit chooses whether the actor sets a limit in their clone or in the hub. ok is false if the actor
 // cannot test a limit now.
 func (a *actor) pickStepLimit(option string) (limit stepLimit, ok bool) {
-	limit = stepLimit{a, option, a.chance(2)}
+	limit = stepLimit{a, option, a.chance(2) && a.site == a.team[0]}
 	if a.view.pending > 0 || a.avoids(undoneCall) {
 		return limit, false
 	}
@@ -77,8 +77,7 @@ func (w *world) isOverLoweredLimit(r *repo.Repo, err error) bool {
 func (a *actor) limitBlockSteps() bool {
 	defer a.suspendCrash()()
 	limit, ok := a.pickStepLimit("--block-steps")
-	call, payment := a.newPayment()
-	if !ok || !a.run(call, a.stage(payment)) {
+	if !ok || !a.newPayment().stageCall(a) {
 		return false
 	}
 

@@ -9,7 +9,7 @@ func maintenanceFamily() family {
 		{"gc-hub", 1, func(a *actor) bool { return a.actor(a.hub, 0).collectGarbage() }},
 		{"repair", 2, (*actor).loseAndRepairBranch},
 		{"backup", 2, (*actor).makeBackup},
-		{"restore-backup", 2, (*actor).restoreOldBackup},
+		{"restore-backup", 2, after((*actor).writeBackup, (*actor).restoreOldBackup)},
 	}}
 }
 

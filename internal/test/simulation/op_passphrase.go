@@ -58,11 +58,11 @@ func (w *world) exportPassphrase() {
 
 // publicKeys loads each private key in the shared home, and returns its public key by name.
 func (w *world) publicKeys() map[string]key.Public {
-	names, err := w.keys().List(w.ctx)
+	names, err := w.keysOf(w.hub).List(w.ctx)
 	w.check(err)
 	all := map[string]key.Public{}
 	for _, name := range names {
-		private, err := w.keys().Load(w.ctx, name)
+		private, err := w.keysOf(w.hub).Load(w.ctx, name)
 		if err != nil {
 			w.report(violationf("passphrase", "", "the key of %s is lost: %v", name, err))
 			continue

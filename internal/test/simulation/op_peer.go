@@ -3,7 +3,7 @@ package simulation
 // peerFamily returns the group of operations in which clones exchange commits directly instead of through
 // their shared remote, so that a commit can reach a branch along several paths.
 func peerFamily() family {
-	return family{operations: []operation{
+	return family{weight: 3, operations: []operation{
 		{"pull-from-peer", 10, (*actor).pullFromPeer},
 		{"bundle", 2, (*actor).pullFromBundle},
 	}}

@@ -3,16 +3,17 @@ package simulation
 import (
 	"fmt"
 	"os"
+	"path"
 	"slices"
 )
 
 // peopleFamily returns the operations by which the owner removes a person from the hub, lets them in again,
 // and replaces their key or the owner's own. The work that the old key has signed must survive.
 func peopleFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"remove-person", 2, (*actor).leaveAndReturn},
 		{"change-key", 2, (*actor).changeKey},
-		{"change-owner-key", 2, func(a *actor) bool { return a.actor(a.team[0], a.random.Uint64()).changeOwnerKey() }},
+		{"change-owner-key", 2, func(a *actor) bool { return a.hubOwner().changeOwnerKey() }},
 	}}
 }
 
@@ -20,7 +21,7 @@ func peopleFamily() family {
 // returns with a new key.
 func (a *actor) leaveAndReturn() bool {
 	defer a.suspendCrash()()
-	owner := a.actor(a.team[0], a.random.Uint64())
+	owner := a.hubOwner()
 	if a.site == owner.site || a.hasWorkInTransit() || !a.commitWrite() || !owner.must("share remove "+a.identity) {
 		return false
 	}
@@ -93,7 +94,7 @@ func (a *actor) rotateOwnerTo(newKey string) bool {
 	}
 	a.signWith(newKey)
 
-	want, err := a.keys().Public(a.ctx, newKey)
+	want, err := a.keysOf(a.site).Public(a.ctx, newKey)
 	a.check(err)
 	if got := a.directoryOf(a.site).Owner.Key; got != want {
 		a.report(violationf("new key", "", "%s belongs to the key %x, want %x", a.name, got[:], want[:]))
@@ -156,7 +157,7 @@ const spareHome = "spare"
 // registerNewKey creates a key in spareHome, and makes the owner give it to the actor's name in the hub.
 func (a *actor) registerNewKey() {
 	spare := a.actor(&site{identity: a.identity, folder: a.folder, home: spareHome}, 0)
-	command := fmt.Sprintf(`AERGO_HOME="$PWD/home/%s" AERGO_IDENTITY=%s aergo directory key`, spareHome, a.identity)
+	command := spare.assignments(a.identity) + " aergo directory key"
 	a.setVariable("key", command, spare.execute("directory key").output)
 	a.actor(a.team[0], 0).must(fmt.Sprintf("directory rotate %s --key $key --of origin", a.identity))
 }
@@ -168,7 +169,7 @@ func (a *actor) returnWithNewKey() {
 		return
 	}
 	file := "/keys/" + a.identity + ".key"
-	from, to := "home/"+spareHome+file, "home"+file
+	from, to := path.Join("home", spareHome, file), path.Join("home", a.home, file)
 	a.script.add("mv " + from + " " + to)
 	a.check(os.Rename(a.path(from), a.path(to)))
 	a.backup = nil

@@ -19,7 +19,7 @@ const privateFiles = "papers"
 func privateFileFamily() family {
 	return family{operations: []operation{
 		{"private-put", 3, (*actor).putPrivateFile},
-		{"private-get", 3, (*actor).getPrivateFile},
+		{"private-get", 3, after((*actor).putPrivateFile, (*actor).getPrivateFile)},
 	}}
 }
 

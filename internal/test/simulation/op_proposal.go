@@ -16,15 +16,15 @@ type proposal struct {
 // proposalFamily returns the simulated operations that review changes through proposals before the changes
 // reach the central repository's master branch, which may be protected.
 func proposalFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"propose", 5, (*actor).propose},
 		{"propose-on-top", 3, (*actor).proposeOnTop},
-		{"discuss-proposal", 1, (*actor).discussProposal},
-		{"merge-proposal", 5, (*actor).mergeProposal},
-		{"protect", 1, (*actor).toggleProtection},
+		{"discuss-proposal", 1, after((*actor).proposeWrite, (*actor).discussProposal)},
+		{"merge-proposal", 5, after((*actor).proposeWrite, (*actor).mergeProposal)},
+		{"protect", 1, func(a *actor) bool { return a.hubOwner().toggleProtection() }},
 		{"grant", 1, func(a *actor) bool { return a.grant("") }},
-		{"grant-in-hub", 1, func(a *actor) bool { return a.grant(" --of origin") }},
-		{"revoke-guest", 1, (*actor).admitAndRevokeGuest},
+		{"grant-in-hub", 1, func(a *actor) bool { return a.hubOwner().grant(" --of origin") }},
+		{"revoke-guest", 1, func(a *actor) bool { return a.hubOwner().admitAndRevokeGuest() }},
 	}}
 }
 
@@ -32,10 +32,16 @@ func (a *actor) propose() bool {
 	return a.proposeInto(master, a.orCall("propose -m Review", "propose", "Review"))
 }
 
+// proposeWrite has a colleague propose a new value.
+func (a *actor) proposeWrite() bool {
+	other := a.colleague()
+	return other != nil && other.commitWrite() && other.propose()
+}
+
 // proposeOnTop proposes a new value for the branch of another proposal, which a colleague opens if there is
 // none. Either proposal may be merged first.
 func (a *actor) proposeOnTop() bool {
-	if other := a.colleague(); len(a.proposals) == 0 && (other == nil || !other.commitWrite() || !other.propose()) {
+	if len(a.proposals) == 0 && !a.proposeWrite() {
 		return false
 	}
 	into := pick(a.random, a.proposals...).branch

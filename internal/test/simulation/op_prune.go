@@ -11,7 +11,7 @@ func pruneFamily() family {
 	return family{operations: []operation{
 		{"prune", 4, (*actor).prune},
 		{"prune-hub", 2, func(a *actor) bool { return a.actor(a.hub, a.random.Uint64()).prune() }},
-		{"unprune", 1, func(a *actor) bool { return a.unprune() || a.actor(a.hub, 0).unprune() }},
+		{"unprune", 1, after((*actor).prune, func(a *actor) bool { return a.unprune() || a.actor(a.hub, 0).unprune() })},
 	}}
 }
 
@@ -20,7 +20,7 @@ func (a *actor) prune() bool {
 	switch lacking := a.partialState(); {
 	case lacking == nil:
 		archive := a.newWord("archive") + ".backup"
-		if !a.must("backup ../" + archive) {
+		if !a.must("backup " + a.fromRoot(archive)) {
 			return false
 		}
 		a.archives = append(a.archives, archive)
@@ -38,9 +38,13 @@ func (a *actor) unprune() bool {
 	if lacking := a.partialState(); lacking == nil || !lacking.Pruned {
 		return false
 	}
+	return a.unshallowFrom(a.archives)
+}
+
+func (a *actor) unshallowFrom(archives []string) bool {
 	a.writesLeft = 0
-	for _, archive := range slices.Backward(a.archives) {
-		if a.run("fetch --unshallow ../" + archive) {
+	for _, archive := range slices.Backward(archives) {
+		if a.run("fetch --unshallow " + a.fromRoot(archive)) {
 			return true
 		}
 	}

@@ -2,49 +2,77 @@ package simulation
 
 import (
 	"fmt"
-
-	"aergo/repo"
+	"strings"
 )
 
-// revertFamily returns the simulated operations that revert commits, and cherry-pick them from one branch to
-// another.
+// revertFamily reverts commits, and cherry-picks them from one branch to another.
 func revertFamily() family {
-	return family{operations: []operation{
-		{"revert", 6, func(a *actor) bool { return a.revert(1, false) }},
-		{"revert-range", 2, func(a *actor) bool { return a.revert(2, false) }},
-		{"revert-unchanged", 2, func(a *actor) bool { return a.revert(1, true) }},
+	return family{weight: 4, operations: []operation{
+		{"revert", 6, func(a *actor) bool { return a.revertCommits(a.random.IntN(3), 1, false) }},
+		{"revert-range", 2, func(a *actor) bool { return a.revertCommits(a.random.IntN(3), 2, false) }},
+		{"revert-unchanged", 2, func(a *actor) bool { return a.revertCommits(a.random.IntN(3), 1, true) }},
 		{"cherry-pick", 4, (*actor).cherryPick},
+		{"clash-of-cells", 8, (*actor).collideCells},
 	}}
 }
 
+func (a *actor) collideCells() bool {
+	c, found := a.clashOfCells()
+	return found && a.collide(c)
+}
+
+// clashOfCells returns a change of one or two cells, and a change of the same row.
+func (a *actor) clashOfCells() (_ clash, found bool) {
+	c, found := a.pickTextCell()
+	write := func(a *actor) bool { return a.stageWrite(c) }
+	writeMore := func(a *actor) bool { return write(a) && a.stageAdditionBeside(c) }
+	writeRow := func(a *actor) bool {
+		return a.stageWrite(cell{stock, c.row, "name"}) && a.stageWrite(cell{stock, c.row, "note"})
+	}
+	if a.chance(4) {
+		return clash{writeRow, writeRow}, found
+	}
+	elsewhere := func(a *actor) bool { return a.stageAddition(cell{stock, c.row, sold}, a.newSale()) }
+	return clash{pick(a.random, write, writeMore, writeMore), pick(a.random, write, write, elsewhere)}, found
+}
+
 // editsOf returns the edits of count consecutive blocks, the newest of which is skip blocks behind head. It
-// returns nil unless all of them are ordinary commits of rows, because only the merge rules determine which
-// edits a merge has applied.
+// returns nil unless all of them are ordinary commits of rows or columns, because only the merge rules
+// determine which edits a merge has applied.
 func (a *actor) editsOf(head string, skip, count int) branchEdits {
-	areCommits := true
-	err := a.inspect(a.site, func(r *repo.Repo) error {
-		for n := skip; n < skip+count; n++ {
-			block, err := r.Resolve(a.ctx, fmt.Sprintf("%s~%d", head, n))
-			if err != nil {
-				return err
-			}
-			areCommits = areCommits && block.Absorbed.IsZero()
+	for n := skip; n < skip+count; n++ {
+		if !a.isPlainCommit(fmt.Sprintf("%s~%d", head, n)) {
+			return nil
 		}
-		return nil
-	})
+	}
 	after, isAfterKnown := a.versionAt(fmt.Sprintf("%s~%d", head, skip))
 	before, isBeforeKnown := a.versionAt(fmt.Sprintf("%s~%d", head, skip+count))
 
 	edits := branchEdits(a.model.list(after.minus(before)))
-	if err != nil || !areCommits || !isAfterKnown || !isBeforeKnown || edits.any(func(e *edit) bool { return e.row == "" }) {
+	isOpaque := func(e *edit) bool {
+		isOfSchema := e.table == stock && e.column != "" || strings.HasPrefix(e.table, parts)
+		return e.row == "" && (!isOfSchema || a.avoids(droppedColumn))
+	}
+	if !isAfterKnown || !isBeforeKnown || edits.any(isOpaque) {
 		return nil
 	}
 	return edits
 }
 
-// revert reverts count recent commits, which may be other people's.
-func (a *actor) revert(count int, keepChanged bool) bool {
-	skip := a.random.IntN(3)
+// isPlainCommit reports whether a revision is a commit, or the merge by which the hub has taken a writer's
+// one commit on top of its own head.
+func (a *actor) isPlainCommit(revision string) bool {
+	block, exists := a.blockAt(revision)
+	if !exists || block.Absorbed.IsZero() {
+		return exists
+	}
+	pushed, exists := a.blockAt(block.Absorbed.String())
+	return exists && pushed.Absorbed.IsZero() && pushed.Parent == block.Parent && pushed.State == block.State
+}
+
+// revertCommits reverts count commits, which may be other people's, and of which the newest is skip commits
+// behind the head.
+func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 	targets := a.editsOf("HEAD", skip, count)
 	if len(targets) == 0 || a.isRevertedElsewhere(targets) && a.avoids(doubleRevert) {
 		return false
@@ -53,15 +81,21 @@ func (a *actor) revert(count int, keepChanged bool) bool {
 		return false
 	}
 
-	revision := fmt.Sprint("HEAD~", skip)
+	newest, base := fmt.Sprint("HEAD~", skip), fmt.Sprint("HEAD~", skip+count)
+	revision := newest
 	if count > 1 {
-		revision = fmt.Sprintf("HEAD~%d..HEAD~%d", skip+count, skip)
+		revision = base + ".." + newest
 	}
 	line := a.orCall("revert "+revision, "revert", revision)
 	if keepChanged {
 		line = "revert " + revision + " --keep-changed"
 	}
-	return a.run(line, func() {
+
+	m, before, edits := a.moveBetween(newest, base), a.committedView(a.site).snapshot(), a.edits()
+	isUndone := func(c cell) bool {
+		return keepChanged || targets.any(func(e *edit) bool { return e.kind == addition && e.cell == c && edits.fateOf(e) != due })
+	}
+	isReverted := a.run(line, func() {
 		if a.view.head() == a.before.head() {
 			return
 		}
@@ -71,6 +105,13 @@ func (a *actor) revert(count int, keepChanged bool) bool {
 		}
 		a.commitAlone(reversals...)
 	})
+	if isReverted {
+		a.checkMove(m, before, a.committedView(a.site).snapshot(), isUndone)
+		a.reachIf(targets.any(func(e *edit) bool { return e.kind == write && e.row != "" }), pathRevertText)
+		a.reachIf(targets.any(func(e *edit) bool { return e.kind == setting }), pathRevertNumber)
+		a.reachIf(targets.any(func(e *edit) bool { return e.row == "" }), pathRevertSchema)
+	}
+	return isReverted
 }
 
 func (a *actor) isRevertedElsewhere(targets branchEdits) bool {
@@ -78,14 +119,15 @@ func (a *actor) isRevertedElsewhere(targets branchEdits) bool {
 }
 
 // newReversal returns the edit that reverts target. The reversal may make any older value of the cell
-// visible.
+// visible; checkMove knows which.
 func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	e := edit{kind: reversal, cell: target.cell, dependent: target.dependent, isDoubtful: isDoubtful, cancels: setOf(target)}
-	if target.kind == insertion || target.kind == reversal && target.column == "" {
+	switch {
+	case target.row == "" && !a.view.exists(target.cell):
 		e.kind = removal
-		e.cell = target.wholeRow()
-	}
-	if target.kind == remark { // the model checks neither a remark nor its reversal
+	case target.kind == insertion, target.kind == reversal && target.row != "" && target.column == "":
+		e.kind, e.cell = removal, target.wholeRow()
+	case target.kind == remark: // the model checks neither a remark nor its reversal
 		e.kind = remark
 	}
 	older := a.edits().filter(func(old *edit) bool { return old != target && old.word != "" && e.contains(old.cell) })
@@ -97,8 +139,7 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	return e
 }
 
-// cherryPick copies a commit from the simulation's central repository or from another branch. In the model
-// the copy is the same edit as the original, and must not count again when the branches are merged.
+// cherryPick copies a commit from the hub or from another branch.
 func (a *actor) cherryPick() bool {
 	source := a.pickOtherBranch()
 	if source == "" {
@@ -108,13 +149,21 @@ func (a *actor) cherryPick() bool {
 		a.fetch()
 		source = a.remote + "/" + master
 	}
-	skip := a.random.IntN(2)
+	return a.pickCommit(source, a.random.IntN(2))
+}
+
+// pickCommit copies the commit that is skip commits behind source. In the model the copy is the same edit as
+// the original, and must not count again when the branches are merged.
+func (a *actor) pickCommit(source string, skip int) bool {
 	edits := a.editsOf(source, skip, 1)
 	if len(edits) == 0 || edits.any(func(e *edit) bool { return !e.cancels.isEmpty() }) {
 		return false
 	}
 
-	return a.run(fmt.Sprintf("cherry-pick %s~%d", source, skip), func() {
+	revision := fmt.Sprintf("%s~%d", source, skip)
+	m, before := a.moveBetween(fmt.Sprintf("%s~%d", source, skip+1), revision), a.committedView(a.site).snapshot()
+	hasSome := edits.any(a.branch().committed.has)
+	isPicked := a.run("cherry-pick "+revision, func() {
 		b := a.branch()
 		b.committed = b.committed.union(setOf(edits...))
 		// Like any write, a cherry-picked edit resolves a conflict in the cell that it writes.
@@ -122,4 +171,9 @@ func (a *actor) cherryPick() bool {
 			return !e.dependent && edits.any(func(picked *edit) bool { return picked.overlaps(e.cell) })
 		})()
 	})
+	if isPicked {
+		a.checkMove(m, before, a.committedView(a.site).snapshot(), func(cell) bool { return hasSome })
+		a.reachIf(edits.any(func(e *edit) bool { return e.row == "" }), pathPickSchema)
+	}
+	return isPicked
 }

@@ -5,11 +5,13 @@ import "fmt"
 // rewriteFamily undoes commands and rewrites commits. No such operation may drop a commit that another
 // repository has.
 func rewriteFamily() family {
-	return family{operations: []operation{
+	return family{weight: 4, operations: []operation{
 		{"undo", 5, func(a *actor) bool { return a.undo(1) }},
 		{"undo-several", 4, func(a *actor) bool { return a.undo(2 + a.random.IntN(2)) }},
 		{"amend", 3, (*actor).amend},
 		{"reset", 4, (*actor).reset},
+		{"give-way", 1, (*actor).giveWay},
+		{"rewrite-published", 6, (*actor).rewritePublished},
 	}}
 }
 
@@ -31,19 +33,53 @@ func (a *actor) amend() bool {
 
 func (a *actor) reset() bool {
 	revision := a.oneOf("HEAD~1", "HEAD~1", "HEAD~2")
-	target, known := a.versionAt(revision)
-	if !known || a.isRestored {
+	if a.chance(2) && !(a.commitWrite() && a.makePending()) { // an unpublished commit, below uncommitted work
 		return false
 	}
-	if a.chance(3) {
-		return a.run("reset --hard "+revision, func() {
-			a.branch().committed = target
-			a.dropPending()
-		})
+	_, known := a.versionAt(revision)
+	return known && !a.isRestored && a.resetTo(revision, a.chance(3))
+}
+
+func (a *actor) resetTo(revision string, isHard bool) bool {
+	target, known := a.versionAt(revision)
+	if !known {
+		a.report(violationf("simulation", "", "%s: the model does not know %s", a.name, revision))
+	}
+	if isHard {
+		return a.run("reset --hard "+revision, func() { *a.branch() = branch{committed: target, logic: a.branch().logic} })
 	}
 	return a.run("reset "+revision, func() {
 		b := a.branch()
-		b.pending = b.all().minus(target)
-		b.committed = target
+		b.committed, b.pending = target, b.all().minus(target)
+		if a.view.pending == 0 && a.model.differOnlyInDecisions(b.pending, set{}) {
+			a.dropPending()
+		}
 	})
+}
+
+// rewritePublished commits an addition, lets it reach another branch or repository, and tries to take it
+// back. Whatever is allowed, the addition must count once after both have met again.
+func (a *actor) rewritePublished() bool {
+	other := a.colleague()
+	if other == nil || !a.stageAddition(a.pickCounter(stock), a.newSale()) || !a.commit() {
+		return false
+	}
+	undo := func() bool { return a.undo(1 + a.random.IntN(2)) }
+	reset := func() bool {
+		_, known := a.versionAt("HEAD~1")
+		return known && !a.isRestored && a.resetTo("HEAD~1", false)
+	}
+	amend := func() bool { return (a.chance(2) || a.makePending()) && a.amend() }
+	if a.chance(3) {
+		return a.createBranch("") && pick(a.random, reset, amend, amend)() && a.commitAll() && a.merge()
+	}
+
+	pull := func() bool { return other.pullBranchOf(a, "../"+a.folder) }
+	if !pick(a.random, a.push, a.sync, pull)() {
+		return false
+	}
+	if pick(a.random, undo, reset, amend)() && a.commitAll() {
+		_ = a.sync() && other.sync()
+	}
+	return true
 }

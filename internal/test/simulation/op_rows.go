@@ -7,9 +7,10 @@ import (
 
 // rowFamily returns the group of operations that insert and delete rows.
 func rowFamily() family {
-	return family{operations: []operation{
+	return family{weight: 3, operations: []operation{
 		{"insert", 5, (*actor).insertRow},
 		{"del", 4, (*actor).deleteRow},
+		{"clash-with-deletion", 4, (*actor).collideWithDeletion},
 	}}
 }
 
@@ -40,11 +41,23 @@ func (a *actor) insertRow() bool {
 }
 
 func (a *actor) deleteRow() bool {
-	t := a.view.table(stock)
-	if len(t.rows) < 2 {
-		return false
-	}
-	key := a.pickKey(t)
+	return a.stageDeletion(a.pickKey(a.view.table(stock))) && a.oftenCommit()
+}
+
+// stageDeletion deletes a row, unless it is the last.
+func (a *actor) stageDeletion(key string) bool {
+	t, row := a.view.table(stock), cell{table: stock, row: key}
 	line := a.oneOf(fmt.Sprintf("del %s %s", t.name, key), a.sqlLine("DELETE FROM %s WHERE id = '%s'", t.name, key))
-	return a.change(line, edit{kind: removal, cell: cell{table: stock, row: key}})
+	return len(t.rows) > 1 && a.view.exists(row) && a.run(line, a.stage(edit{kind: removal, cell: row}))
+}
+
+func (a *actor) collideWithDeletion() bool {
+	if len(a.view.table(stock).rows) < 2 {
+		a.insertRow()
+	}
+	c, found := a.pickTextCell()
+	write := func(a *actor) bool { return a.stageWrite(c) }
+	add := func(a *actor) bool { return a.stageAddition(cell{stock, c.row, sold}, a.newSale()) }
+	remove := func(a *actor) bool { return a.stageDeletion(c.row) }
+	return found && a.collide(a.inEitherOrder(clash{remove, pick(a.random, write, add)}))
 }

@@ -4,7 +4,7 @@ import "fmt"
 
 // schemaFamily changes the columns and the name of the table stock.
 func schemaFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"add-column", 2, (*actor).addColumn},
 		{"rename-column", 4, (*actor).renameColumn},
 		{"drop-column", 2, (*actor).dropColumn},

@@ -32,11 +32,11 @@ const lockerSource = "CREATE TABLE lockers (id TEXT PRIMARY KEY, holder TEXT); "
 // every change of a branch. Two checks show that they do: checkSearch compares a search with the rows after
 // every command, and verify repeats the committed searches without indexes.
 func searchFamily() family {
-	return family{setup: (*actor).createLockers, operations: []operation{
+	return family{hasCalls: true, setup: (*actor).createLockers, operations: []operation{
 		{"take-locker", 4, (*actor).takeLocker},
-		{"pass-locker", 3, (*actor).passLocker},
+		{"pass-locker", 3, after((*actor).takeLocker, (*actor).passLocker)},
 		{"inspect-lockers", 4, (*actor).inspectLockers},
-		{"remove-locker", 2, (*actor).removeLocker},
+		{"remove-locker", 2, after((*actor).takeLocker, (*actor).removeLocker)},
 	}}
 }
 

@@ -2,10 +2,14 @@ package simulation
 
 // stashFamily returns the simulated operations that stash pending edits, bring them back, or drop them.
 func stashFamily() family {
-	return family{operations: []operation{
+	return family{weight: 3, operations: []operation{
 		{"stash", 4, (*actor).stash},
-		{"stash-pop", 5, (*actor).popStash},
-		{"stash-drop", 1, (*actor).dropStash},
+		{"stash-and-edit", 6, func(a *actor) bool {
+			c, found := a.clashOfCells()
+			return found && a.collideBy((*actor).collideWithStash, c)
+		}},
+		{"stash-pop", 5, after((*actor).stash, (*actor).popStash)},
+		{"stash-drop", 1, after((*actor).stash, (*actor).dropStash)},
 		{"restore", 2, (*actor).restore},
 	}}
 }
@@ -19,20 +23,32 @@ func (a *actor) makePending() bool {
 }
 
 func (a *actor) stash() bool {
-	return a.makePending() && a.run("stash", func() {
+	if !a.makePending() {
+		return false
+	}
+	a.stashed[a.branch().pending] = move{a.committedView(a.site).snapshot(), a.view.snapshot()}
+	return a.run("stash", func() {
 		a.repo.stashes = append(a.repo.stashes, a.branch().pending)
 		a.dropPending()
 	})
 }
 
 func (a *actor) popStash() bool {
-	return len(a.repo.stashes) > 0 && a.run("stash pop", func() {
+	if len(a.repo.stashes) == 0 {
+		return false
+	}
+	m := a.stashed[a.repo.stashes[len(a.repo.stashes)-1]]
+	isPopped := a.run("stash pop", func() {
 		edits := a.repo.popStash()
 		a.model.stage(a.branch(), edits)
 		if a.last.problem.Code == "stale" {
 			a.keepInStash(a.model.list(edits))
 		}
 	})
+	if isPopped && !a.hasErased { // an erasure rewrites stashes
+		a.checkMove(m, a.before.snapshot(), a.view.snapshot(), func(cell) bool { return false })
+	}
+	return isPopped
 }
 
 // maxSplitEdits bounds the edits among which keepInStash searches.

@@ -14,10 +14,10 @@ const storedFiles = "files"
 func storedFileFamily() family {
 	return family{operations: []operation{
 		{"file-put", 4, (*actor).putFile},
-		{"file-cell", 1, (*actor).putFileIntoCell},
-		{"file-cp", 2, (*actor).copyFile},
-		{"file-rm", 2, (*actor).removeFile},
-		{"file-get", 3, (*actor).getFile},
+		{"file-cell", 1, after((*actor).putFile, (*actor).putFileIntoCell)},
+		{"file-cp", 2, after((*actor).putFile, (*actor).copyFile)},
+		{"file-rm", 2, after((*actor).putFile, (*actor).removeFile)},
+		{"file-get", 3, after((*actor).putFile, (*actor).getFile)},
 		{"volume", 1, (*actor).useVolume},
 	}}
 }

@@ -59,7 +59,7 @@ func (a *actor) uploadDownload() bool {
 	a.writeFile("../"+name, lines...)
 
 	now := a.view.table(stock).rows[c.row][c.column]
-	isDisputed := a.view.exists(c) && now != downloaded
+	isDisputed := a.view.exists(c) && now != downloaded && !strings.HasPrefix(now, "erased: ") // that text is nobody's value
 	line := fmt.Sprintf("import ../%s --table %s --base $base", name, a.view.table(stock).name)
 	succeeded := a.upload(line, name, lines, func() { a.commitAlone(edits...) })
 	if succeeded && isDisputed {

@@ -10,7 +10,7 @@ import (
 // workingFileFamily returns the simulated operations that edit the table named "stock" through its working
 // file.
 func workingFileFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"edit-file", 12, (*actor).editFile},
 		{"save-over", 4, (*actor).saveOverNewerRows},
 	}}

@@ -60,7 +60,7 @@ func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 		return repo.Open(folder, opts)
 	}
 	if s.shared == nil {
-		r, err := repo.Open(folder, w.withWorkers(repo.Options{Workers: 1, Keys: w.keys()}))
+		r, err := repo.Open(folder, w.withWorkers(repo.Options{Workers: 1, Keys: w.keysOf(s)}))
 		if err != nil {
 			return nil, err
 		}
@@ -85,7 +85,7 @@ func (w *world) closeFolder(s *site) {
 
 // inspect opens a site's repository for reading, without advancing the clock.
 func (w *world) inspect(s *site, read func(r *repo.Repo) error) error {
-	r, err := w.openFolder(s, repo.Options{Clock: w.now, Keys: w.keys()})
+	r, err := w.openFolder(s, repo.Options{Clock: w.now, Keys: w.keysOf(s)})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,8 @@ import "slices"
 type family struct {
 	operations []operation
 	isCommon   bool         // every plan uses it
+	weight     int          // how often plans use it, if more often than others
+	hasCalls   bool         // it calls contracts, so that workers have something to run
 	setup      func(*actor) // if not nil, creates the family's tables before the first commit
 }
 
@@ -28,7 +30,7 @@ func families() []family {
 		crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 		encryptionFamily(), privateFileFamily(), searchFamily(), chaincodeFamily(),
-		peopleFamily(), directoryFamily(),
+		peopleFamily(), directoryFamily(), counterFamily(), booksFamily(), tableFamily(),
 	}
 }
 
@@ -48,4 +50,12 @@ func weightedNames(operations []operation) (names []string) {
 		names = append(names, slices.Repeat([]string{op.name}, op.weight)...)
 	}
 	return names
+}
+
+// after returns an operation that plays then. If that finds nothing to do, it plays prepare and tries again.
+func after(prepare, then func(*actor) bool) func(*actor) bool {
+	return func(a *actor) bool {
+		commands := a.commands.Load()
+		return then(a) || a.commands.Load() == commands && prepare(a) && then(a)
+	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // planLength is the number of steps in a simulation run.
-const planLength = 40
+const planLength = 16
 
 // people lists the names of all possible participants. The first owns the central repository (the hub).
 var people = []string{"ann", "ben", "cyd", "dan", "eve"}
@@ -30,6 +30,8 @@ type Plan struct {
 	// IsInStore keeps the hub in an object store. The process must have the credentials of package
 	// objectstore in its environment.
 	IsInStore bool
+	// HasDeputy makes the second person an administrator of the hub. The other colleagues are writers.
+	HasDeputy bool
 	Steps     []Step
 }
 
@@ -44,25 +46,38 @@ type Step struct {
 
 // NewPlan returns the plan of a simulation, drawn at random from a seed.
 //
-// Operations are grouped into families by the feature that they test. Besides the common operations, each
-// plan uses only a few families. Two features then interact often in the plans that have both, whereas an
-// even choice among all operations would hardly ever put an undo right after a push. This is known as swarm
-// testing.
+// Besides the common operations, its steps come from only two or three families of them. Two features
+// then meet often in the plans that have both, whereas an even choice among all operations would hardly ever
+// put an undo right after a push. This is known as swarm testing. Consecutive seeds take turns with the first
+// family, so that a short run misses none.
 func NewPlan(seed uint64) Plan {
-	random := rand.New(rand.NewPCG(seed, 0))
-	var operations []operation
-	for _, f := range families() {
-		if f.isCommon || random.IntN(5) == 0 {
-			operations = append(operations, f.operations...)
+	var common []operation
+	var features []int // indexes into all, repeated by weight
+	all := families()
+	for i, f := range all {
+		if f.isCommon {
+			common = append(common, f.operations...)
+		} else {
+			features = append(features, slices.Repeat([]int{i}, max(1, f.weight))...)
 		}
 	}
+	shuffled := rand.New(rand.NewPCG(0, 0)).Perm(len(features))
 
-	hasWorkers := drawsWorkers(seed)
-	if hasWorkers { // they need calls to run
-		operations = append(operations, bankFamily().operations...)
+	random := rand.New(rand.NewPCG(seed, 0))
+	chosen := []int{features[shuffled[seed%uint64(len(features))]]}
+	for count := 2 + random.IntN(2); len(chosen) < count; {
+		if next := pick(random, features...); !slices.Contains(chosen, next) {
+			chosen = append(chosen, next)
+		}
 	}
-	plan := drawPlan(seed, operations)
-	plan.HasWorkers = hasWorkers
+	groups := [][]operation{common}
+	for _, i := range chosen {
+		groups = append(groups, all[i].operations)
+	}
+
+	plan := drawPlan(seed, groups...)
+	plan.HasDeputy = random.IntN(3) == 0
+	plan.HasWorkers = drawsWorkers(seed) && slices.ContainsFunc(chosen, func(i int) bool { return all[i].hasCalls })
 	plan.IsInStore = drawsStore(seed)
 	if plan.IsInStore {
 		plan.Steps = withExtension(seed, plan.Steps)
@@ -70,13 +85,12 @@ func NewPlan(seed uint64) Plan {
 	return plan
 }
 
-// drawPlan returns a simulation plan in which three to five people perform random operations, chosen in
-// proportion to the operations' weights.
-func drawPlan(seed uint64, operations []operation) Plan {
-	names := weightedNames(operations)
+// drawPlan returns a plan in which three to five people perform random operations. Each group gets an equal
+// share of the steps, which its operations divide by their weights.
+func drawPlan(seed uint64, groups ...[]operation) Plan {
 	random := rand.New(rand.NewPCG(seed, 1))
 	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(8) > 0}
-	if slices.Contains(names, "upgrade") {
+	if slices.Contains(weightedNames(slices.Concat(groups...)), "upgrade") {
 		plan.Edition = editions.Edition2 // earlier editions lose values by design
 	}
 
@@ -86,7 +100,7 @@ func drawPlan(seed uint64, operations []operation) Plan {
 		if random.IntN(3) == 0 { // people take several steps in a row, as between two syncs
 			person = pick(random, team...)
 		}
-		plan.Steps = append(plan.Steps, Step{person, pick(random, names...), random.Uint64()})
+		plan.Steps = append(plan.Steps, Step{person, pick(random, weightedNames(pick(random, groups...))...), random.Uint64()})
 	}
 	return plan
 }
@@ -99,8 +113,8 @@ func (p Plan) uses(f family) bool {
 	})
 }
 
-// team returns the names of the actors in a plan: the owner and every person who performs a step. A plan for
-// linked ledgers has the names of linkedSites instead, and a plan with fees has the names of the payers.
+// team returns the names of the actors in a plan: the first three people, and every other who performs a step.
+// A plan for linked ledgers has the names of linkedSites instead, and a plan with fees those of the payers.
 func (p Plan) team() (names []string) {
 	if p.IsPaid {
 		return payers()
@@ -112,7 +126,7 @@ func (p Plan) team() (names []string) {
 		return names
 	}
 	return slices.DeleteFunc(slices.Clone(people), func(name string) bool {
-		return name != people[0] && !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Person == name })
+		return !slices.Contains(people[:3], name) && !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Person == name })
 	})
 }
 

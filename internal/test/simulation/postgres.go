@@ -33,11 +33,11 @@ func (a *actor) sqlLine(format string, args ...any) string {
 // them to psql, with portFunction.
 const portCommand = "port "
 
-// portFunction defines the shell function port, whose arguments are an identity, a folder and the statements.
+// portFunction defines the shell function port, whose arguments are a site and the statements.
 const portFunction = `port() {
-	: >url; AERGO_IDENTITY=$1 aergo -C "$2" sql --serve >url & server=$!
+	: >url; (run=exec; "$1" sql --serve) >url & server=$!
 	until [ -s url ] || ! kill -0 $server; do sleep 0.05; done
-	psql -Xq -c "$3" "$(cat url)" && result=0 || result=1
+	psql -Xq -c "$2" "$(cat url)" && result=0 || result=1
 	kill $server; wait $server || :; return $result
 }
 `

@@ -25,6 +25,7 @@ import (
 type outcome struct {
 	exit       problem.Exit
 	output     string
+	notes      string     // what the command has told people on its error stream
 	problem    ui.Problem // set if the command failed
 	hasCrashed bool
 }
@@ -54,8 +55,8 @@ func (w *world) arguments(line string) []string {
 }
 
 // execute runs aergo with the arguments in line, in the actor's folder. It neither records nor checks
-// anything. It asks for results and errors as JSON, except from aergo directory key, whose output a script
-// reads as text.
+// anything. It asks for results and errors as JSON, except from aergo directory key and aergo conflicts,
+// whose output people read.
 func (a *actor) execute(line string) outcome {
 	a.findWorkers()
 	if out, ok := a.executeOverPort(line); ok {
@@ -64,10 +65,10 @@ func (a *actor) execute(line string) outcome {
 
 	var stdout, stderr bytes.Buffer
 	streams := &ui.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr}
-	streams.JSON = !strings.HasPrefix(line, "directory key")
+	streams.JSON = !strings.HasPrefix(line, "directory key") && line != "conflicts"
 	exit := commands.Run(a.ctx, a.arguments(line), streams, a.environment(a.site))
 
-	out := outcome{exit: problem.Exit(exit), output: strings.TrimSpace(stdout.String())}
+	out := outcome{exit: problem.Exit(exit), output: strings.TrimSpace(stdout.String()), notes: stderr.String()}
 	for text := range strings.Lines(stderr.String()) {
 		var report struct{ Error *ui.Problem }
 		if json.Unmarshal([]byte(text), &report) == nil && report.Error != nil {

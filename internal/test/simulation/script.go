@@ -20,7 +20,7 @@ func (s *script) add(line string) { s.lines = append(s.lines, line) }
 
 func (s *script) addCommand(at *site, line string, out outcome) {
 	if statements, ok := strings.CutPrefix(line, portCommand); ok {
-		line, s.usesPort = portCommand+at.signer()+" "+at.folder+" "+statements, true
+		line, s.usesPort = portCommand+at.name+" "+statements, true
 	} else {
 		line = at.name + " " + line
 	}
@@ -61,7 +61,7 @@ func (s *script) render(w *world) string {
 		}
 	}
 	text.WriteString(`set -e; cd "$(mktemp -d)"; export AERGO_HOME="$PWD/home"; status=2` + "\n")
-	text.WriteString(`trap '[ -z "$daemon" ] || { kill $daemon; wait; }; rm -rf "$PWD"; exit $status' EXIT; daemon=` + "\n")
+	text.WriteString(`trap '[ -z "$daemon" ] || { kill $daemon; wait; }; rm -rf "$PWD"; exit $status' EXIT; daemon= run=` + "\n")
 	text.WriteString(`refused() { ! "$@"; }` + "\n")
 	if s.usesPort {
 		text.WriteString(portFunction)
@@ -94,11 +94,15 @@ func (s *script) render(w *world) string {
 
 // shellFunction returns the definition of the function that runs aergo at a site.
 func shellFunction(at *site, identity string) string {
-	home := ""
-	if at.home != "" {
-		home = `AERGO_HOME="$PWD/home/` + at.home + `" `
+	return fmt.Sprintf(`%s() { $run env %s aergo -C %s "$@"; }`, at.name, at.assignments(identity), at.folder)
+}
+
+// assignments returns the variables that make a command in the script run as an identity from the site's home.
+func (s *site) assignments(identity string) string {
+	if s.home == "" {
+		return "AERGO_IDENTITY=" + identity
 	}
-	return fmt.Sprintf(`%s() { %sAERGO_IDENTITY=%s aergo -C %s "$@"; }`, at.name, home, identity, at.folder)
+	return `AERGO_HOME="$PWD/home/` + s.home + `" AERGO_IDENTITY=` + identity
 }
 
 // addBinaryFile adds a line that writes a file.

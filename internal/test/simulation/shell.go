@@ -25,6 +25,11 @@ func (a *actor) readFile(name string) []string {
 	return strings.Split(strings.TrimSpace(string(data)), "\n")
 }
 
+// fromRoot returns the path, from the actor's folder, of a file in the world's root.
+func (a *actor) fromRoot(name string) string {
+	return strings.Repeat("../", 1+strings.Count(a.folder, "/")) + name
+}
+
 // remove deletes files or folders, whose names are relative to the world's root.
 func (w *world) remove(names ...string) {
 	if w.violation == nil {

@@ -2,9 +2,11 @@ package simulation
 
 import (
 	"context"
+	"flag"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"sync"
 	"testing"
 
 	"aergo/cmd/aergo/cli"
@@ -18,14 +20,19 @@ import (
 	"aergo/repo/local"
 )
 
-var histories = tier.Flag("histories", 14, "how many histories to play")
+var (
+	histories = tier.Flag("histories", 21, "how many histories to play")
+	shrinks   = flag.Bool("shrink", true, "leave out the steps that a failure does not need")
+)
 
 // TestMain acts as the aergo program if a script has invoked the test binary under that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "aergo" {
 		os.Exit(runProgram())
 	}
-	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": objectstore.KeyID, "AWS_SECRET_ACCESS_KEY": objectstore.Secret} {
+	for name, value := range map[string]string{
+		"AWS_ACCESS_KEY_ID": objectstore.KeyID, "AWS_SECRET_ACCESS_KEY": objectstore.Secret, "AWS_CA_BUNDLE": "",
+	} {
 		if err := os.Setenv(name, value); err != nil {
 			panic(err)
 		}
@@ -45,15 +52,37 @@ func runProgram() int {
 	return commands.Run(context.Background(), os.Args[1:], ui.System(os.Getenv), env)
 }
 
+// enoughHistories is the number of histories in which every path is expected to be reached.
+const enoughHistories = 300
+
 func TestHistories(t *testing.T) {
-	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
+	var mu sync.Mutex
+	reached, count := map[string]int{}, histories.For(t)
+	t.Cleanup(func() { // after the parallel subtests
+		for _, path := range Paths() {
+			t.Logf("%6d  %s", reached[path], path)
+			if reached[path] == 0 && count >= enoughHistories {
+				t.Errorf("no history has reached the path %q", path)
+			}
+		}
+	})
+
+	random.Each(t, count, func(t *testing.T, seed uint64) {
 		t.Parallel()
 		result, err := Play(t.Context(), NewPlan(seed), Options{})
 		must.Do(t, err)
-		if result.Promise != "" {
+		mu.Lock()
+		for path, n := range result.Played {
+			reached[path] += n
+		}
+		mu.Unlock()
+
+		if result.Promise != "" && *shrinks {
 			result, err = Shrink(t.Context(), result, Options{})
 			must.Do(t, err)
-			t.Fatalf("AERGO_SEED=%d with -histories 1 fails, and shrinks to:\n%s", seed, result.Script)
+		}
+		if result.Promise != "" {
+			t.Fatalf("AERGO_SEED=%d with -histories 1 fails:\n%s", seed, result.Script)
 		}
 	})
 }

@@ -23,7 +23,9 @@ type view struct {
 	branch    string
 	logic     string
 	heads     map[string]string // by branch
+	tags      map[string]string // the block of each tag
 	pending   uint64
+	open      uint64                // the number of waiting transactions that aergo status reports
 	tables    map[string]*tableView // by original name
 	conflicts []conflict
 	excluded  []string // the transactions that aergo excluded lists
@@ -32,7 +34,9 @@ type view struct {
 	listed  map[string]bool // the words in open conflicts
 	waiting map[int64]bool  // the amounts in open conflicts, without their signs
 
-	waitingPuts map[cell]bool // the rows into which waiting transactions put values
+	waitingPuts     map[cell]bool      // the rows into which waiting transactions put values
+	waitingCalls    []string           // the IDs of the calls that wait
+	waitingPayments map[string]payment // by transaction
 }
 
 // tableView is a table with its cells as text.
@@ -50,6 +54,16 @@ type tableView struct {
 type conflict struct {
 	drop cell   // the column, if its removal is in conflict
 	rows []cell // the conflict's own row, if any, and the rows that waiting transactions change
+
+	field        string
+	isOfSchema   bool
+	isOfValues   bool     // it concerns one cell of a row, and no transaction waits
+	transactions []string // the IDs of the transactions that the branch does not show
+}
+
+// concerns reports whether resolving c may decide the fate of e.
+func (c conflict) concerns(e *edit) bool {
+	return e.dependent || slices.ContainsFunc(c.rows, e.overlaps)
 }
 
 // originalName returns the name of a table or column before any rename. The simulation renames by appending a
@@ -60,6 +74,8 @@ func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 }
 
+func hasWord(text, word string) bool { return slices.Contains(words(text), word) }
+
 func plain(encoded []byte) string {
 	if len(encoded) == 0 {
 		return ""
@@ -67,13 +83,17 @@ func plain(encoded []byte) string {
 	return string(value.AppendPlain(nil, encoded))
 }
 
+func newView() *view {
+	return &view{
+		heads: map[string]string{}, tags: map[string]string{}, tables: map[string]*tableView{}, shown: map[string]int{},
+		listed: map[string]bool{}, waiting: map[int64]bool{}, waitingPuts: map[cell]bool{}, waitingPayments: map[string]payment{},
+	}
+}
+
 // readView reads all tables and conflicts of the branch that is checked out, with or without the pending
 // transactions.
 func readView(ctx context.Context, r repo.API, withPending bool) (*view, error) {
-	v := &view{
-		heads: map[string]string{}, tables: map[string]*tableView{},
-		shown: map[string]int{}, listed: map[string]bool{}, waiting: map[int64]bool{}, waitingPuts: map[cell]bool{},
-	}
+	v := newView()
 	if err := v.readRefs(ctx, r); err != nil {
 		return nil, err
 	}
@@ -82,14 +102,8 @@ func readView(ctx context.Context, r repo.API, withPending bool) (*view, error) 
 	if v.pending == 0 || !withPending {
 		at = v.head() // a hash saves each read from loading the refs and the pool
 	}
-	tables, err := r.Tables(ctx, at)
-	if err != nil {
-		return nil, fmt.Errorf("ls: %w", err)
-	}
-	for _, t := range tables {
-		if err := v.readTable(ctx, r, t.Name, at); err != nil {
-			return nil, fmt.Errorf("table %s: %w", t.Name, err)
-		}
+	if err := v.readTables(ctx, r, at); err != nil {
+		return nil, err
 	}
 
 	if err := r.Excluded(ctx, "", v.addExclusion); err != nil {
@@ -118,18 +132,39 @@ func (v *view) readRefs(ctx context.Context, r repo.API) error {
 		v.heads[string(b.Name)] = b.Head.String()
 	}
 
+	tags, err := r.Tags(ctx)
+	if err != nil {
+		return err
+	}
+	for _, t := range tags {
+		v.tags[string(t.Name)] = t.Block.String()
+	}
+
 	status, err := r.Status(ctx)
 	if err != nil {
 		return err
 	}
 	v.branch = string(status.Branch)
-	v.pending = status.Pending
+	v.pending, v.open = status.Pending, status.Open
 
 	logic, err := r.MergeLogic(ctx, status.Branch)
 	if logic != nil {
 		v.logic = logic.Name
 	}
 	return err
+}
+
+func (v *view) readTables(ctx context.Context, r repo.API, at string) error {
+	tables, err := r.Tables(ctx, at)
+	if err != nil {
+		return fmt.Errorf("ls: %w", err)
+	}
+	for _, t := range tables {
+		if err := v.readTable(ctx, r, t.Name, at); err != nil {
+			return fmt.Errorf("table %s: %w", t.Name, err)
+		}
+	}
+	return nil
 }
 
 func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error {
@@ -196,7 +231,7 @@ func dependsOnBranch(column cell) bool {
 }
 
 func (v *view) addConflict(c repo.OpenCell) error {
-	var open conflict
+	open := conflict{field: c.Field, isOfSchema: c.Table != "" && len(c.Key) == 0}
 	if c.Table != "" {
 		open.rows = append(open.rows, rowOf(c.Table, c.Key))
 	}
@@ -218,7 +253,19 @@ func (v *view) addConflict(c repo.OpenCell) error {
 		for _, op := range claim.Operations {
 			open.rows = append(open.rows, v.addOperation(op))
 		}
+		if claim.By == nil {
+			continue
+		}
+		id := claim.By.Transaction.String()
+		open.transactions = append(open.transactions, id)
+		if p, ok := paymentOf(claim.Operations); ok {
+			v.waitingPayments[id] = p
+		}
+		if len(claim.Operations) > 0 && claim.Operations[0].Call != nil {
+			v.waitingCalls = append(v.waitingCalls, id)
+		}
 	}
+	open.isOfValues = c.Field != "" && len(c.Key) > 0 && len(open.rows) == 1
 	v.conflicts = append(v.conflicts, open)
 	return nil
 }
@@ -231,14 +278,13 @@ func (v *view) addExclusion(x repo.Exclusion) error {
 }
 
 // calledTables maps each contract to the table that stands for its calls in the model.
-var calledTables = map[string]string{"bank": accounts, "gym": rounds, chaincode: chaincodeTransactions}
+var calledTables = map[string]string{"bank": accounts, "gym": rounds, "books": invoices, "club": members, chaincode: chaincodeTransactions}
 
 // addOperation records in v the values used by an operation of a transaction that waits, unapplied, and
 // returns the row that the operation affects.
 func (v *view) addOperation(op exchange.Operation) cell {
 	if op.Call != nil {
 		for _, argument := range op.Call.Args {
-			v.addWaiting(argument)
 			v.addListed(argument)
 		}
 		return cell{table: calledTables[op.Call.Contract]}
@@ -271,11 +317,15 @@ func (v *view) addWaiting(encoded []byte) {
 }
 
 // rowOf returns the [cell] value that stands for a whole row rather than for one field. Every table of the
-// simulation has one key column, of type text.
+// simulation has one key column.
 func rowOf(tableName string, key []rowkey.Component) cell {
 	row := cell{table: originalName(tableName)}
 	if len(key) > 0 {
-		row.row, _ = key[0].Text()
+		text, isText := key[0].Text()
+		if !isText {
+			text = key[0].String()
+		}
+		row.row = text
 	}
 	return row
 }

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +9,7 @@ import (
 
 func TestWorkersChangeNoHistory(t *testing.T) {
 	t.Parallel()
-	plan := drawPlan(1, slices.Concat(editFamily().operations, exchangeFamily().operations, slices.Repeat(bankFamily().operations, 3)))
+	plan := drawPlan(1, editFamily().operations, exchangeFamily().operations, bankFamily().operations)
 	plan.Steps = plan.Steps[:16]
 	plan.Steps[0].Operation = "call" // the workers must have a call to run, whatever the seed draws
 	without, err := Play(t.Context(), plan, Options{})

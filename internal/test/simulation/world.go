@@ -42,7 +42,7 @@ type Result struct {
 	// Script is a shell script that repeats the simulation's commands, up to the violation of an invariant.
 	Script   string
 	Commands int            // the number of commands that ran
-	Played   map[string]int // how often each operation was performed
+	Played   map[string]int // how often each of the [Paths] was reached
 	// Messages counts the messages in a simulation of linked ledgers, by their contract, route and outcome.
 	Messages map[string]int
 	// Jobs counts, by kind and outcome, the jobs that the workers were given, if the simulation uses workers.
@@ -58,7 +58,7 @@ type site struct {
 	newKey   string // the name of the key that has replaced the first key, if the names differ
 	folder   string // relative to the world's root
 	remote   string // the remote for reaching the hub; in a linked history, the name of the origin
-	home     string // a private subfolder of the shared home, for the person's keys; usually empty
+	home     string // a private subfolder of the shared home, for the person's keys; empty for the owner
 
 	shared *repo.Repo  // the open repository, if it stays open
 	repo   *repository // the model; nil while the folder has no repository
@@ -94,17 +94,19 @@ type world struct {
 
 	ticketNumbers map[string]bool // the numbers that the sequence has issued
 
-	hasErased      bool   // a value has been erased in the hub
-	passphraseFile string // holds the passphrase of the shared home, if it has one
+	hasErased      bool     // a value of the table stock has been erased in the hub
+	secrets        []string // the addresses that have been erased
+	passphraseFile string   // holds the passphrase of the shared home, if it has one
 
 	writesLeft int         // writes until the power fails; 0 if no failure is scheduled
 	onDisk     []*site     // in a linked history, the sites that lose power in a crash
 	disk       *faultyDisk // the running command's disk, if the power may fail
 
-	proposals   []proposal // the open proposals
-	isProtected bool       // the hub's master takes only approved proposals
-	serial      int        // the last number given to a word, a branch or a clone
-	lastAmount  int64      // the amount of the last addition
+	proposals   []proposal   // the open proposals
+	isProtected bool         // the hub's master takes only approved proposals
+	serial      int          // the last number given to a word, a branch or a clone
+	stashed     map[set]move // what each stash does, by its edits
+	hintDepth   int          // the number of hints that are being followed
 
 	linkedState
 	paidState
@@ -147,7 +149,8 @@ func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
 	}
 	w := &world{
 		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(append(families(), storeFamily())),
-		model: model{versions: map[string]set{}}, variables: map[string]string{}, played: map[string]int{},
+		model:     model{versions: map[string]set{}, signedAt: map[*origin]uint64{}},
+		variables: map[string]string{}, played: map[string]int{}, stashed: map[set]move{},
 	}
 	w.startWorkers()
 	w.setUp()
@@ -199,7 +202,11 @@ func memoryFolder() string {
 // people clone the shared repository.
 func (w *world) setUp() {
 	for _, name := range w.plan.team() {
-		w.team = append(w.team, &site{name: name, identity: name, folder: name, remote: "origin"})
+		s := &site{name: name, identity: name, folder: name, remote: "origin"}
+		if name != people[0] && !w.plan.uses(encryptionFamily()) { // that family has one passphrase and one key for all
+			s.home = name // without access to the owner's key, a writer seals their own pushes
+		}
+		w.team = append(w.team, s)
 		w.check(os.Mkdir(w.path(name), 0o777))
 	}
 	w.hub = &site{name: "hub", identity: people[0], folder: hubFolder}
@@ -216,7 +223,11 @@ func (w *world) setUp() {
 
 	for _, s := range w.team[1:] {
 		w.setVariable("key", s.name+" directory key", w.actor(s, 0).execute("directory key").output)
-		owner.prepare(fmt.Sprintf("share add %s $key --grant admin", s.name))
+		grant := "write"
+		if w.actor(s, 0).isAdministrator() {
+			grant = "admin"
+		}
+		owner.prepare(fmt.Sprintf("share add %s $key --grant %s", s.name, grant))
 		w.actor(s, 0).prepare("clone " + address + " .")
 	}
 

@@ -13,7 +13,7 @@ import (
 // single operations on tables without rules. Commands use that path whenever they can. If a partial clone
 // cannot execute the head, both paths must fail with the same error.
 func (w *world) comparePaths(s *site) (err error) {
-	opts := plumbing.Options{Actor: access.LocalUser(), Keys: w.keys(), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
+	opts := plumbing.Options{Actor: access.LocalUser(), Keys: w.keysOf(s), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
 	files, err := w.filesOf(s)
 	if err != nil {
 		return err
