@@ -23,8 +23,8 @@ import (
 //	source: call enrol(m1)
 //	        put members m1 city=Oslo
 //
-// The rules are frozen, so such a merge is made in steps instead: first what the edit's author had seen, which
-// creates the row, and then the rest.
+// The rules are frozen, so such a merge is made in steps instead: first what the edit's author had seen,
+// which creates the row, and then the rest.
 
 // findLostEdit returns the first edit that a merge has discarded for want of a row that its calls have
 // created, or nil.

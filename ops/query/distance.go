@@ -71,8 +71,8 @@ func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, re
 
 // count sets the numbers of blocks between two heads.
 //
-// While a conflict is open, each side has merges that only show its own value. Neither a push nor a pull sends
-// these, so they do not count, unless nothing else would tell that the two sides are apart.
+// While a conflict is open, each side has merges that only show its own value. Neither a push nor a pull
+// sends these, so they do not count, unless nothing else would tell that the two sides are apart.
 func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (err error) {
 	if d.Ahead, err = countBlocksBetween(ctx, r, theirs.String(), ours.String()); err != nil {
 		return err

@@ -9,7 +9,8 @@ import (
 )
 
 // converge ends a history: everybody upgrades and syncs, one person resolves all conflicts, and everybody
-// syncs again, each going only by the printed hints. Then all sites must have the same tables and files, and no conflicts.
+// syncs again, each going only by the printed hints. Then all sites must have the same tables and files, and
+// no conflicts.
 func (w *world) converge() {
 	var team []*actor
 	for _, s := range w.team {
@@ -80,7 +81,8 @@ func (a *actor) decideForAll(team []*actor) {
 				break
 			}
 		}
-		if a.syncAsAdvised(); len(a.view.conflicts) == 0 {
+		a.syncAsAdvised()
+		if len(a.view.conflicts) == 0 {
 			break
 		}
 	}

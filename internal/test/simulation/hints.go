@@ -50,23 +50,23 @@ func (a *actor) insistOnMaster(command func() bool) bool {
 
 // advisedCommand matches a command in a hint. Its arguments are options, placeholders, names with a digit or
 // a slash, and a few subcommands; the first other word continues the sentence.
-var advisedCommand = regexp.MustCompile(`aergo ([a-z-]+(?: (?:--?[a-zA-Z-]+|[A-Z]+\b|[\w~./:-]*[\d/](?:[\w~./:-]*\w)?|drop|pop|replay|origin|daemon))*)`)
-
-// otherWay matches the place where a hint begins an alternative or a remark.
-var otherWay = regexp.MustCompile(`; |, or `)
+const advisedCommand = `aergo ([a-z-]+(?: (?:--?[a-zA-Z-]+|[A-Z]+\b|[\w~./:-]*[\d/](?:[\w~./:-]*\w)?|drop|pop|replay|origin|daemon))*)`
 
 // followHint runs the commands of the first way that a hint offers. If one of them is refused in turn, its
 // own hint must help.
 func (a *actor) followHint(hint string) {
 	defer a.suspendCrash()()
-	ways := otherWay.Split(strings.ReplaceAll(hint, "; then", ", then"), -1)
-	way := ways[max(0, slices.IndexFunc(ways, advisedCommand.MatchString))]
-	for _, match := range advisedCommand.FindAllStringSubmatch(way, -1) {
-		if a.hintDepth++; a.hintDepth > maxHints {
-			a.report(violationf("circle of hints", "", "%s is sent from hint to hint: %s", a.name, hint))
-		}
+	command := regexp.MustCompile(advisedCommand)
+	ways := strings.Split(strings.NewReplacer("; then", ", then", ", or ", "; ").Replace(hint), "; ")
+	way := ways[max(0, slices.IndexFunc(ways, command.MatchString))]
+
+	a.hintDepth++
+	defer func() { a.hintDepth-- }()
+	if a.hintDepth > maxHints {
+		a.report(violationf("circle of hints", "", "%s is sent from hint to hint: %s", a.name, hint))
+	}
+	for _, match := range command.FindAllStringSubmatch(way, -1) {
 		a.insist(func() bool { return a.runAdvised(match[1], hint) })
-		a.hintDepth--
 	}
 }
 
@@ -90,6 +90,8 @@ func (a *actor) runAdvised(line, hint string) bool {
 			last = "origin/" + master
 		}
 		return a.resetTo(a.portableName(last), slices.Contains(args, "--hard"))
+	case "erase": // with --extend, which pulls
+		return a.run(line, a.mergeFrom(a.hubMaster, false))
 	case "upgrade":
 		return a.upgrade()
 	case "stash":
@@ -139,8 +141,8 @@ func (a *actor) revertAsAdvised(skip int) {
 }
 
 // resolveAsAdvised resolves the first conflict by a command that aergo conflicts prints. That offers several
-// choices, of which a rule may refuse some, but not all. Unless mayApply is set, the person prefers the choice
-// that gives up the listed change.
+// choices, of which a rule may refuse some, but not all. Unless mayApply is set, the person prefers the
+// choice that gives up the listed change.
 func (a *actor) resolveAsAdvised(mayApply bool) bool {
 	if len(a.view.conflicts) == 0 || !a.commitAll() || len(a.view.conflicts) == 0 {
 		return false

@@ -56,6 +56,9 @@ func (a *actor) asEraser(erase func(*actor) bool) bool {
 	isErased := admin.catchUp() && erase(admin)
 	a.reachIf(isErased, pathErasedInClone)
 	defer a.suspendCrash()()
+	if other := admin.colleague(); isErased && a.chance(2) { // the hub moves before the erasure arrives
+		_ = other.commitWrite() && other.sync() && a.chance(2) && a.actor(a.hub, a.random.Uint64()).eraseCell()
+	}
 	return isErased && admin.syncAsAdvised()
 }
 
@@ -170,14 +173,14 @@ func (a *actor) workOnMember(key string) bool {
 	if !a.stageWrite(cell{members, key, "city"}) || !a.stageAddition(cell{members, key, sold}, a.newSale()) {
 		return false
 	}
-	switch a.random.IntN(6) {
+	switch a.random.IntN(7) {
 	case 0:
 		return true
 	case 1:
 		return a.stash()
 	case 2:
 		return a.commit() && a.createTag()
-	case 3, 4:
+	case 3, 4, 5:
 		if third := a.colleague(); a.commit() && third.pullBranchOf(a, "../"+a.folder) && a.chance(2) {
 			third.commitWrite()
 		}

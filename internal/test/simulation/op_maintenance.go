@@ -6,7 +6,7 @@ import "aergo/net/rpc"
 func maintenanceFamily() family {
 	return family{operations: []operation{
 		{"gc", 3, (*actor).collectGarbage},
-		{"gc-hub", 1, func(a *actor) bool { return a.actor(a.hub, 0).collectGarbage() }},
+		{"gc-hub", 2, func(a *actor) bool { return a.actor(a.hub, 0).collectGarbage() }},
 		{"repair", 2, (*actor).loseAndRepairBranch},
 		{"backup", 2, (*actor).makeBackup},
 		{"restore-backup", 2, after((*actor).writeBackup, (*actor).restoreOldBackup)},

@@ -21,7 +21,7 @@ func proposalFamily() family {
 		{"propose-on-top", 3, (*actor).proposeOnTop},
 		{"discuss-proposal", 1, after((*actor).proposeWrite, (*actor).discussProposal)},
 		{"merge-proposal", 5, after((*actor).proposeWrite, (*actor).mergeProposal)},
-		{"protect", 1, func(a *actor) bool { return a.hubOwner().toggleProtection() }},
+		{"protect", 3, func(a *actor) bool { return a.hubOwner().toggleProtection() }},
 		{"grant", 1, func(a *actor) bool { return a.grant("") }},
 		{"grant-in-hub", 1, func(a *actor) bool { return a.hubOwner().grant(" --of origin") }},
 		{"revoke-guest", 1, func(a *actor) bool { return a.hubOwner().admitAndRevokeGuest() }},

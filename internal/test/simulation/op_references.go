@@ -13,7 +13,7 @@ func referenceFamily() family {
 		{"add-reference", 3, (*actor).addReference},
 		{"order", 4, (*actor).insertOrder},
 		{"del-supplier", 3, (*actor).deleteSupplier},
-		{"drop-table", 1, (*actor).dropTable},
+		{"drop-table", 2, (*actor).dropTable},
 	}}
 }
 

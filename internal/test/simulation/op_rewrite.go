@@ -8,9 +8,9 @@ func rewriteFamily() family {
 	return family{weight: 4, operations: []operation{
 		{"undo", 5, func(a *actor) bool { return a.undo(1) }},
 		{"undo-several", 4, func(a *actor) bool { return a.undo(2 + a.random.IntN(2)) }},
-		{"amend", 3, (*actor).amend},
-		{"reset", 4, (*actor).reset},
-		{"give-way", 1, (*actor).giveWay},
+		{"amend", 4, func(a *actor) bool { return (a.chance(2) || a.commitWrite()) && a.amend() }},
+		{"reset", 7, (*actor).reset},
+		{"give-way", 2, (*actor).giveWay},
 		{"rewrite-published", 6, (*actor).rewritePublished},
 	}}
 }

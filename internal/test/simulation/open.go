@@ -89,6 +89,9 @@ func (w *world) inspect(s *site, read func(r *repo.Repo) error) error {
 	if err != nil {
 		return err
 	}
+	if w.daemon != nil { // it has a handle of its own, and may have erased through that
+		r.Inside().RefreshErasures(w.ctx)
+	}
 	return errors.Join(read(r), r.Close())
 }
 

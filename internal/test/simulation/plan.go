@@ -113,8 +113,9 @@ func (p Plan) uses(f family) bool {
 	})
 }
 
-// team returns the names of the actors in a plan: the first three people, and every other who performs a step.
-// A plan for linked ledgers has the names of linkedSites instead, and a plan with fees those of the payers.
+// team returns the names of the actors in a plan: the first three people, and every other who performs a
+// step. A plan for linked ledgers has the names of linkedSites instead, and a plan with fees those of the
+// payers.
 func (p Plan) team() (names []string) {
 	if p.IsPaid {
 		return payers()

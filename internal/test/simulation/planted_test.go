@@ -76,7 +76,8 @@ func findCulprit(t *testing.T, seed uint64, bugs []string) (bug, promise string)
 	t.Helper()
 	for len(bugs) > 1 {
 		half := len(bugs) / 2
-		if promise, _ = playWithBugs(t, seed, bugs[:half]); promise != "" {
+		promise, _ = playWithBugs(t, seed, bugs[:half])
+		if promise != "" {
 			bugs = bugs[:half]
 		} else {
 			bugs = bugs[half:]

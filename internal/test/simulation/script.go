@@ -97,7 +97,8 @@ func shellFunction(at *site, identity string) string {
 	return fmt.Sprintf(`%s() { $run env %s aergo -C %s "$@"; }`, at.name, at.assignments(identity), at.folder)
 }
 
-// assignments returns the variables that make a command in the script run as an identity from the site's home.
+// assignments returns the variables that make a command in the script run as an identity from the site's
+// home.
 func (s *site) assignments(identity string) string {
 	if s.home == "" {
 		return "AERGO_IDENTITY=" + identity

@@ -53,7 +53,7 @@ func runProgram() int {
 }
 
 // enoughHistories is the number of histories in which every path is expected to be reached.
-const enoughHistories = 300
+const enoughHistories = 500
 
 func TestHistories(t *testing.T) {
 	var mu sync.Mutex
