@@ -8,8 +8,9 @@ import (
 )
 
 // keepAndReset returns the commands that take the current branch back to a commit, and keep its later work.
+// That work may have reached a colleague, but the remote would refuse it from them too.
 func keepAndReset(commit string) string {
-	return "aergo branch after-" + commit + " && aergo reset --hard " + commit
+	return "aergo branch after-" + commit + " && aergo reset --hard --force " + commit
 }
 
 // advisePusher gives a renumber.Error of the remote's merge a hint for the person who has pushed.
