@@ -120,6 +120,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 
 	a.countPaths(line)
 	a.forgetLeftOut()
+	a.takeMergedOrigin()
 	modelBefore := a.repo.copy()
 	switch {
 	case succeeded:

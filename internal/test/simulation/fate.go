@@ -43,7 +43,7 @@ func (all branchEdits) fateOf(e *edit) fate {
 func (all branchEdits) isRevived(e *edit) bool {
 	return all.any(func(reviver *edit) bool {
 		return reviver.revives.has(e) && !all.any(func(later *edit) bool {
-			return later.kind == write && later.cell == e.cell && later.seen.has(reviver) && all.isUndisputed(later)
+			return (later.kind == write || later.kind == setting) && later.cell == e.cell && later.seen.has(reviver) && all.isUndisputed(later)
 		})
 	})
 }

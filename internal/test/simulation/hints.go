@@ -89,7 +89,7 @@ func (a *actor) runAdvised(line, hint string) bool {
 		if last == "REV" { // the revision that a refused reset has named
 			last = "origin/" + master
 		}
-		return a.resetTo(a.portableName(last), slices.Contains(args, "--hard"))
+		return a.resetTo(a.portableName(last), args[1:len(args)-1]...)
 	case "erase": // with --extend, which pulls
 		return a.run(line, a.mergeFrom(a.hubMaster, false))
 	case "upgrade":

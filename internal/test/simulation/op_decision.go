@@ -127,7 +127,7 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	var givesUp, revives branchEdits
 	for _, e := range all.filter(inScope) {
 		switch {
-		case e.kind == transfer, e.kind == setting:
+		case e.kind == transfer, e.kind == setting, e.kind == addition && e.dependent:
 			givesUp = append(givesUp, e)
 			revives = append(revives, e)
 		case e.kind == removal && shows.exists(e.cell):

@@ -145,7 +145,9 @@ func (a *actor) pickTextCell() (c cell, found bool) {
 	return c, c.row != "" && c.column != ""
 }
 
-func (w *world) newWrite(c cell) edit { return edit{kind: write, cell: c, word: w.newWord("v")} }
+func (w *world) newWrite(c cell) edit {
+	return edit{kind: write, cell: c, word: w.newWord("v"), dependent: c.table == members}
+}
 
 // newAddition returns an edit that adds to the counter of a random row. found is false if the table is empty.
 func (a *actor) newAddition(table string) (e edit, found bool) {

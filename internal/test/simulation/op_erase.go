@@ -16,6 +16,7 @@ import (
 const members = "members"
 
 // clubSource has a table whose rules refuse the text that an erasure leaves, and which has a counter.
+// While a row has that text, these rules may hold back any edit of it.
 const clubSource = "CREATE TABLE members (id TEXT PRIMARY KEY, mail TEXT UNIQUE CHECK (mail LIKE '%@%'), city TEXT, sold INTEGER); " +
 	"CREATE FUNCTION enrol(who TEXT, address TEXT) AS INSERT INTO members (id, mail, sold) VALUES (who, address, 0); END;"
 
@@ -296,6 +297,15 @@ func (a *actor) forgetLeftOut() {
 		b.committed = b.committed.minus(left)
 		for _, own := range unpushed.filter(func(e *edit) bool { return !left.has(e) }) {
 			own.seen, own.givesUp = own.seen.minus(left), own.givesUp.minus(left)
+		}
+	}
+}
+
+// takeMergedOrigin follows a command that has merged the hub's branches, to commit work on a corrected row.
+func (a *actor) takeMergedOrigin() {
+	for name, b := range a.repo.branches {
+		if theirs := a.hub.repo.branches[name]; theirs != nil && strings.Contains(a.last.notes, "merged the origin's "+name+" before") {
+			b.committed = b.committed.union(theirs.committed)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (a *actor) giveWay() bool {
 	if a.repo.current != master || a.isRestored || !a.fetch() {
 		return false
 	}
-	if !a.resetTo(a.remote+"/"+master, true) && !a.last.hasCrashed && a.last.problem.Code != "published" {
+	if !a.resetTo(a.remote+"/"+master, "--hard") && !a.last.hasCrashed && a.last.problem.Code != "published" {
 		a.reportFailure("refusal", "reset --hard "+a.remote+"/"+master)
 	}
 	return a.violation == nil

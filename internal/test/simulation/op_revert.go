@@ -130,7 +130,9 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	case target.kind == remark: // the model checks neither a remark nor its reversal
 		e.kind = remark
 	}
-	older := a.edits().filter(func(old *edit) bool { return old != target && old.word != "" && e.contains(old.cell) })
+	older := a.edits().filter(func(old *edit) bool {
+		return old != target && (old.word != "" || old.kind == setting) && e.contains(old.cell)
+	})
 	if target.kind != element {
 		e.revives = setOf(older...)
 		// Like any write, a reversal resolves a conflict in its cell.

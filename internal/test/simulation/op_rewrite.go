@@ -1,6 +1,10 @@
 package simulation
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // rewriteFamily undoes commands and rewrites commits. No such operation may drop a commit that another
 // repository has.
@@ -37,18 +41,22 @@ func (a *actor) reset() bool {
 		return false
 	}
 	_, known := a.versionAt(revision)
-	return known && !a.isRestored && a.resetTo(revision, a.chance(3))
+	if a.chance(3) {
+		return known && !a.isRestored && a.resetTo(revision, "--hard")
+	}
+	return known && !a.isRestored && a.resetTo(revision)
 }
 
-func (a *actor) resetTo(revision string, isHard bool) bool {
+func (a *actor) resetTo(revision string, options ...string) bool {
 	target, known := a.versionAt(revision)
 	if !known {
 		a.report(violationf("simulation", "", "%s: the model does not know %s", a.name, revision))
 	}
-	if isHard {
-		return a.run("reset --hard "+revision, func() { *a.branch() = branch{committed: target, logic: a.branch().logic} })
+	line := strings.Join(slices.Concat([]string{"reset"}, options, []string{revision}), " ")
+	if slices.Contains(options, "--hard") {
+		return a.run(line, func() { *a.branch() = branch{committed: target, logic: a.branch().logic} })
 	}
-	return a.run("reset "+revision, func() {
+	return a.run(line, func() {
 		b := a.branch()
 		b.committed, b.pending = target, b.all().minus(target)
 		if a.view.pending == 0 && a.model.differOnlyInDecisions(b.pending, set{}) {
@@ -67,7 +75,7 @@ func (a *actor) rewritePublished() bool {
 	undo := func() bool { return a.undo(1 + a.random.IntN(2)) }
 	reset := func() bool {
 		_, known := a.versionAt("HEAD~1")
-		return known && !a.isRestored && a.resetTo("HEAD~1", false)
+		return known && !a.isRestored && a.resetTo("HEAD~1")
 	}
 	amend := func() bool { return (a.chance(2) || a.makePending()) && a.amend() }
 	if a.chance(3) {
