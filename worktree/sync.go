@@ -175,13 +175,17 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
 	// erasure to its newer commits.
 	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
-		switch _, err := s.push(ctx, &pulled, true); {
-		case errors.Is(err, erase.ErrErased): // the push's hint would say to pull
-		case errors.Is(err, repo.ErrNotPermitted), errors.Is(err, plumbing.ErrProtected): // the pull's hint covers that
-		case err != nil:
-			return err
+		_, pushErr := s.push(ctx, &pulled, true)
+		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
+		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)
+		if pushErr != nil && !isCrossed && !isDenied {
+			return pushErr
 		}
 		pulled, err = s.pull(ctx)
+		if isCrossed && errors.Is(err, erase.ErrErased) && !errors.Is(err, erase.ErrNeedsSignature) {
+			return hint.With(err, "each side has work with a value that the other has erased: run aergo clone for a new "+
+				"clone, and repeat your unpushed changes and the erasure there")
+		}
 	}
 	if err != nil && !errors.Is(err, ref.ErrNotFound) { // otherwise the push creates the branch there
 		return err

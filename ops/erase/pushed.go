@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch"
@@ -56,6 +57,23 @@ func (d *redaction) checkBlock(ctx context.Context, id object.Hash) error {
 	}
 	if len(d.out.Record.Values) > 0 {
 		return ErrErased
+	}
+	return nil
+}
+
+// ExtendUnsent erases the values of the local erasures that are not among a remote's tags from the blocks
+// that it has just sent. These may have passed unexecuted, under an erasure of its own. A merge of them would
+// rest on states that the remote replaces once the local erasures reach it, and would then no longer verify.
+func ExtendUnsent(ctx context.Context, r *plumbing.Repository, tags []ref.Tag) error {
+	known, err := plumbing.ReadErasures(ctx, r)
+	if err != nil {
+		return err
+	}
+	for _, e := range erasure.Join(notAmong(known, tags)) {
+		resolve := func(context.Context, *plumbing.Repository) (Target, error) { return targetOf(e.Record.Values, e.Message), nil }
+		if _, _, err := eraseRow(ctx, r, e.Message, resolve); err != nil && !errors.Is(err, errNoValues) {
+			return err
+		}
 	}
 	return nil
 }

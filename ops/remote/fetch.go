@@ -362,6 +362,9 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 	req.Branch = cmp.Or(req.Branch, target.Name)
 	fetch := &fetchJob{repo: r, only: req.Branch, mayExtend: req.ExtendsErasures, followsTags: req.IsSync}
 	out.Fetched, err = fetch.run(ctx, req.Remote)
+	if err == nil && req.ExtendsErasures {
+		err = erase.ExtendUnsent(ctx, r, fetch.refs.Tags)
+	}
 	if err != nil {
 		return out, err
 	}
