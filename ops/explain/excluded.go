@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/branch/runset"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -29,6 +30,9 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 
 	report := func(list []exchange.Exclusion) error {
 		for i := range list {
+			if err := decideByRecords(ctx, r.Loaded(), b, &list[i]); err != nil {
+				return err
+			}
 			for _, x := range list[i].ByCell(disputed[list[i].Transaction]) {
 				if err := fn(x); err != nil {
 					return err
@@ -45,6 +49,24 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 		return err
 	}
 	return report(inherited)
+}
+
+// decideByRecords sets x.Decided for an inherited exclusion that names no row, as happens if the block that
+// made it is pruned. The conflict records of head then tell whether the transaction still waits.
+func decideByRecords(ctx context.Context, l *branch.Ledger, head branch.Block, x *exchange.Exclusion) error {
+	if x.Reason != object.ReasonInherited || x.Table != "" || x.Decided {
+		return nil
+	}
+	first, err := l.Block(ctx, x.Block)
+	if err != nil {
+		return ignoreLacking(err)
+	}
+	if edition, err := branch.EditionOf(first); err != nil || !editions.Of(edition).CellMerge {
+		return err
+	}
+	status, err := conflicts.StatusOf(ctx, l.State(head), branch.TxID(x.Transaction))
+	x.Decided = !status.Waits()
+	return err
 }
 
 // inheritedDisputes returns exclusions for the transactions in the set left, and removes them from the set.
