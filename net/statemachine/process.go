@@ -142,7 +142,8 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 		if err != nil {
 			continue
 		}
-		if err := mempool.RelayedTo(r).Put(ctx, r, c.Writer, body.Entries); err != nil {
+		isReplaced := func(h object.Hash) bool { return r.ReplacementOf(h) != h }
+		if err := mempool.RelayedTo(r).Put(ctx, c.Writer, body.Entries, isReplaced); err != nil {
 			return err
 		}
 	}

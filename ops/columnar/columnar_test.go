@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"aergo/branch/erasure"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
@@ -48,22 +47,22 @@ func TestCacheIsBounded(t *testing.T) {
 	c, other := &cache{shared: all}, &cache{shared: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {
-		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, nil)
-		other.put(keyOf(-i-1), Vector{data: make([]byte, 1<<10)}, nil)
-		if _, ok := c.get(keyOf(0), nil); !ok {
+		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, object.Hash{})
+		other.put(keyOf(-i-1), Vector{data: make([]byte, 1<<10)}, object.Hash{})
+		if _, ok := c.get(keyOf(0), object.Hash{}); !ok {
 			t.Fatal("a column that is in use was dropped")
 		}
 	}
 	if held := (len(all.young) + len(all.old)) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
 		t.Errorf("two repositories hold %d bytes", held)
 	}
-	if _, ok := other.get(keyOf(0), nil); ok {
+	if _, ok := other.get(keyOf(0), object.Hash{}); ok {
 		t.Error("a repository has the column of another one")
 	}
-	if _, ok := c.get(keyOf(0), &erasure.Set{}); ok {
+	if _, ok := c.get(keyOf(0), object.Hash{1}); ok {
 		t.Error("a column outlives an erasure")
 	}
-	if _, ok := other.get(keyOf(-1000), nil); !ok {
+	if _, ok := other.get(keyOf(-1000), object.Hash{}); !ok {
 		t.Error("an erasure has cost another repository its columns")
 	}
 	if err := other.Close(); err != nil || len(all.young)+len(all.old)+all.youngBytes > 0 {

@@ -94,7 +94,7 @@ func (c *contractIndexes) Plan(t *relation.Table, prefix []byte, where []lang.Co
 
 	return func(ctx context.Context, tree state.Tree, most int) ([][]byte, bool) {
 		contents := c.repo.ContentVersion()
-		if !isAsStored(ctx, c.repo, tree) {
+		if !isAsStored(ctx, tree, c.repo.ReplacementOf) {
 			return nil, false
 		}
 		tuples, ok := open.find(ctx, query.NewTableReader(c.repo, tree, t.Name, contents), plans, most)
@@ -106,9 +106,9 @@ func (c *contractIndexes) Plan(t *relation.Table, prefix []byte, where []lang.Co
 // files are named by the repository's erasures, so they are valid only for such a tree. The two can differ,
 // since a fetch executes blocks under erasures that it has not stored yet. An erasure replaces only the roots
 // of states, so it is enough to check the root.
-func isAsStored(ctx context.Context, r *plumbing.Repository, tree state.Tree) bool {
+func isAsStored(ctx context.Context, tree state.Tree, replacementOf func(object.Hash) object.Hash) bool {
 	root, err := tree.Reader().Get(ctx, tree.Root())
-	return err == nil && object.Sum(root) == r.ReplacementOf(tree.Root())
+	return err == nil && object.Sum(root) == replacementOf(tree.Root())
 }
 
 // find tries the index searches in plans in order, and returns the keys from the first search whose number of
@@ -145,7 +145,7 @@ func findInBlock(ctx context.Context, l *Lookup, s Search, most int) ([][]byte, 
 	if x := l.finder.open[l.folder.id]; x != nil {
 		x.tree = state.New(tree.Reader(), x.tree.Root())
 		r := l.table.Repository()
-		if x.tree.Root() != tree.Root() && (!isAsStored(ctx, r, x.tree) || r.ContentVersion() != l.table.Version) {
+		if x.tree.Root() != tree.Root() && (!isAsStored(ctx, x.tree, r.ReplacementOf) || r.ContentVersion() != l.table.Version) {
 			l.close()
 		}
 	}

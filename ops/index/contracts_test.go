@@ -161,7 +161,7 @@ func TestOnlyTreesUnderTheRepositorysErasuresAreIndexed(t *testing.T) {
 		erasures *erasure.Set
 		want     bool
 	}{{secret, nil, true}, {redacted, erased, true}, {redacted, nil, false}, {secret, erased, false}, {nil, nil, false}} {
-		if got := followsErasures(t.Context(), state.New(nodes{root: c.served}, root), c.erasures); got != c.want {
+		if got := isAsStored(t.Context(), state.New(nodes{root: c.served}, root), c.erasures.Resolve); got != c.want {
 			t.Errorf("%q, erased: %v: got %v", c.served, c.erasures != nil, got)
 		}
 	}

@@ -332,7 +332,7 @@ func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) 
 // not be fetched one by one. An object may be stored only if all objects that it refers to are stored. So Put
 // skips a batch if it refers to long values, if the block on which it was signed is missing, or if the
 // store has replaced one of its chunks.
-func (m *RelayedBatches) Put(ctx context.Context, r *plumbing.Repository, w store.Writer, entries []object.Entry) error {
+func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry, isReplaced func(object.Hash) bool) error {
 	m.mu.Lock()
 	held := make([]*relayedBatch, 0, len(entries))
 	for i := range entries {
@@ -352,7 +352,7 @@ func (m *RelayedBatches) Put(ctx context.Context, r *plumbing.Repository, w stor
 			}
 			hasMark[b.Mark.Block] = has
 		}
-		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return r.ReplacementOf(c.Hash) != c.Hash }) {
+		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return isReplaced(c.Hash) }) {
 			continue
 		}
 
