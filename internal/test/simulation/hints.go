@@ -92,6 +92,8 @@ func (a *actor) runAdvised(line, hint string) bool {
 		return a.resetTo(a.portableName(last), args[1:len(args)-1]...)
 	case "erase": // with --extend, which pulls
 		return a.run(line, a.mergeFrom(a.hubMaster, false))
+	case "clone":
+		return a.cloneAgain("")
 	case "upgrade":
 		return a.upgrade()
 	case "stash":

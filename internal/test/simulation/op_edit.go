@@ -149,6 +149,14 @@ func (w *world) newWrite(c cell) edit {
 	return edit{kind: write, cell: c, word: w.newWord("v"), dependent: c.table == members}
 }
 
+// newSavedSale is like newAddition for a file. Its amount is new: a file in which a counter has an earlier
+// number again is just what an editor saves that has missed the changes since.
+func (a *actor) newSavedSale(table string) (e edit, found bool) {
+	e, found = a.newAddition(table)
+	e.amount = int64(1000 * a.nextSerial())
+	return e, found
+}
+
 // newAddition returns an edit that adds to the counter of a random row. found is false if the table is empty.
 func (a *actor) newAddition(table string) (e edit, found bool) {
 	key := a.pickKey(a.view.table(table))

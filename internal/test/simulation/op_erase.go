@@ -60,7 +60,8 @@ func (a *actor) asEraser(erase func(*actor) bool) bool {
 	if other := admin.colleague(); isErased && a.chance(2) { // the hub moves before the erasure arrives
 		_ = other.commitWrite() && other.sync() && a.chance(2) && a.actor(a.hub, a.random.Uint64()).eraseCell()
 	}
-	return isErased && admin.syncAsAdvised()
+	clone := admin.repo.clone
+	return isErased && admin.syncAsAdvised() && admin.repo.clone == clone // a new clone lacks the erasure
 }
 
 // runErase runs aergo erase for a field or a row. After a crash it runs the command again, to finish it.
@@ -305,6 +306,9 @@ func (a *actor) forgetLeftOut() {
 func (a *actor) takeMergedOrigin() {
 	for name, b := range a.repo.branches {
 		if theirs := a.hub.repo.branches[name]; theirs != nil && strings.Contains(a.last.notes, "merged the origin's "+name+" before") {
+			for _, e := range a.model.list(b.committed.minus(theirs.committed)) { // as if it had been pending during a pull
+				e.seen = e.seen.union(theirs.committed)
+			}
 			b.committed = b.committed.union(theirs.committed)
 		}
 	}

@@ -23,8 +23,8 @@ func (a *actor) createTill() {
 // file. The second sale must count once, although both clones can read it.
 func (a *actor) handOverTill() bool {
 	heir := a.colleague()
-	first, _ := a.newAddition(till)
-	second, found := a.newAddition(till)
+	first, _ := a.newSavedSale(till)
+	second, found := a.newSavedSale(till)
 	if heir == nil || !found || !a.sync() {
 		return false
 	}

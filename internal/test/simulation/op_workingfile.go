@@ -76,7 +76,7 @@ func (a *actor) editFile() bool {
 	if !file.apply(edits[0]) {
 		return false
 	}
-	if sale, found := a.newAddition(stock); found && a.chance(2) && file.apply(sale) {
+	if sale, found := a.newSavedSale(stock); found && a.chance(2) && file.apply(sale) {
 		edits = append(edits, sale)
 	}
 	a.writeFile(stockFile, file.lines()...)
