@@ -171,7 +171,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		return err
 	}
 
-	pulled, err := s.pull(ctx)
+	pulled, err := s.pull(ctx, false)
 	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
 	// erasure to its newer commits.
 	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
@@ -181,10 +181,10 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		if pushErr != nil && !isCrossed && !isDenied {
 			return pushErr
 		}
-		pulled, err = s.pull(ctx)
-		if isCrossed && errors.Is(err, erase.ErrErased) && !errors.Is(err, erase.ErrNeedsSignature) {
-			return hint.With(err, "each side has work with a value that the other has erased: run aergo clone for a new "+
-				"clone, and repeat your unpushed changes and the erasure there")
+		if isCrossed {
+			pulled, err = s.pullCrossed(ctx)
+		} else {
+			pulled, err = s.pull(ctx, false)
 		}
 	}
 	if err != nil && !errors.Is(err, ref.ErrNotFound) { // otherwise the push creates the branch there
@@ -202,7 +202,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	if err != nil || isLevel {
 		return err
 	}
-	if pulled, err = s.pull(ctx); err != nil || !pulled.IsApart {
+	if pulled, err = s.pull(ctx, false); err != nil || !pulled.IsApart {
 		return err
 	}
 	remote, prepare := string(pulled.Fetched.Remote), ""
@@ -214,13 +214,28 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 }
 
 // pull pulls, and tells the listener if that has changed anything.
-func (s *SyncRound) pull(ctx context.Context) (repo.PullResult, error) {
-	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch, IsSync: true})
+func (s *SyncRound) pull(ctx context.Context, extendsErasures bool) (repo.PullResult, error) {
+	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch, IsSync: true, ExtendsErasures: extendsErasures})
 	if err != nil || pulled.UpToDate && len(pulled.Fetched.Tags)+len(pulled.Fetched.Removed) == 0 {
 		return pulled, err
 	}
 	shape.NameFields(ctx, s.API, pulled.Excluded)
 	return pulled, s.Listener.Pulled(pulled)
+}
+
+// pullCrossed pulls from a remote that has refused a push for its own erasure. If the user is sending an
+// erasure too, that cannot arrive until they have extended both.
+func (s *SyncRound) pullCrossed(ctx context.Context) (repo.PullResult, error) {
+	status, err := s.API.Status(ctx)
+	if err != nil {
+		return repo.PullResult{}, err
+	}
+	pulled, err := s.pull(ctx, status.HasUnsentErasure)
+	if errors.Is(err, erase.ErrErased) && !errors.Is(err, erase.ErrNeedsSignature) {
+		err = hint.With(err, "each side has work with a value that the other has erased: run aergo clone for a new "+
+			"clone, and repeat your unpushed changes and the erasure there")
+	}
+	return pulled, err
 }
 
 // push sends the commits and tags that the remote lacked at the pull. It fails if the remote keeps values

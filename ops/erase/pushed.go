@@ -70,7 +70,9 @@ func ExtendUnsent(ctx context.Context, r *plumbing.Repository, tags []ref.Tag) e
 		return err
 	}
 	for _, e := range erasure.Join(notAmong(known, tags)) {
-		resolve := func(context.Context, *plumbing.Repository) (Target, error) { return targetOf(e.Record.Values, e.Message), nil }
+		resolve := func(context.Context, *plumbing.Repository) (Target, error) {
+			return targetOf(e.Record.Values, e.Message), nil
+		}
 		if _, _, err := eraseRow(ctx, r, e.Message, resolve); err != nil && !errors.Is(err, errNoValues) {
 			return err
 		}

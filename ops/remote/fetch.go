@@ -359,6 +359,11 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 	if err != nil {
 		return out, err
 	}
+	if req.ExtendsErasures { // ExtendUnsent must not refuse after the fetch
+		if err := erase.CheckNonePending(r); err != nil {
+			return out, err
+		}
+	}
 	req.Branch = cmp.Or(req.Branch, target.Name)
 	fetch := &fetchJob{repo: r, only: req.Branch, mayExtend: req.ExtendsErasures, followsTags: req.IsSync}
 	out.Fetched, err = fetch.run(ctx, req.Remote)
