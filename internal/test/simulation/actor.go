@@ -186,6 +186,17 @@ func (a *actor) blockAt(revision string) (block ledger.Block, exists bool) {
 	return block, err == nil
 }
 
+// isOnBranch reports whether the checked-out branch contains a revision.
+func (a *actor) isOnBranch(revision string) (is bool) {
+	block, _ := a.blockAt(revision)
+	head, _ := a.blockAt("HEAD")
+	a.check(a.inspect(a.site, func(r *repo.Repo) (err error) {
+		is, err = r.Inside().IsAncestor(a.ctx, block.ID, head.ID)
+		return err
+	}))
+	return is
+}
+
 // isAdministrator reports whether the actor administers the hub.
 func (a *actor) isAdministrator() bool {
 	return a.identity == people[0] || a.plan.HasDeputy && a.identity == people[1]

@@ -27,7 +27,7 @@ type plantedFault struct {
 var plantedFaults = map[string]plantedFault{
 	"additions count twice":  {func(r repo.API) repo.API { return doubleApply{r} }, "incr incr", "count"},
 	"a pull takes a side":    {func(r repo.API) repo.API { return biasedPull{r} }, "disagree disagree", "value lost"},
-	"a reset is forced":      {func(r repo.API) repo.API { return forcedReset{r} }, "put sync reset reset", "published"},
+	"a reset is forced":      {func(r repo.API) repo.API { return forcedReset{r} }, "put sync fetch fetch reset", "published"},
 	"a failure hides a push": {func(r repo.API) repo.API { return secretPush{r} }, "put commit push", "silent change"},
 }
 

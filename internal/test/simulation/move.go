@@ -88,7 +88,7 @@ func (m move) result(c cell, text string) (result string, fits bool) {
 	if from == to {
 		return text, true
 	}
-	if c.column == sold || c.column == "balance" {
+	if isNumber(c) {
 		x, xErr := strconv.ParseInt(from, 10, 64)
 		y, yErr := strconv.ParseInt(to, 10, 64)
 		if n, err := strconv.ParseInt(text, 10, 64); xErr == nil && yErr == nil && err == nil {
@@ -97,3 +97,5 @@ func (m move) result(c cell, text string) (result string, fits bool) {
 	}
 	return to, text == from || text == to
 }
+
+func isNumber(c cell) bool { return c.column == sold || c.column == "balance" }

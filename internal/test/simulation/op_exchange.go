@@ -45,7 +45,9 @@ func (a *actor) checkUpToDate() *violation {
 			lines = append(lines, fmt.Sprint("conflict ", c.rows))
 		}
 		for name, block := range v.tags {
-			lines = append(lines, "tag "+name+" "+block)
+			if a.hub.view.tags[name] != "" || a.isOnBranch(name) { // a tag of another branch travels with that branch
+				lines = append(lines, "tag "+name+" "+block)
+			}
 		}
 		for name, t := range v.tables {
 			for key, row := range t.rows {

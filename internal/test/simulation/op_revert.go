@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 )
 
@@ -92,9 +93,12 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 	}
 
 	m, before, edits := a.moveBetween(newest, base), a.committedView(a.site).snapshot(), a.edits()
-	isUndone := func(c cell) bool {
-		return keepChanged || targets.any(func(e *edit) bool { return e.kind == addition && e.cell == c && edits.fateOf(e) != due })
+	for _, e := range targets { // the later part of a range may have been reverted already
+		if e.word != "" && before[e.cell] == e.word && m.from != nil {
+			m.from[e.cell] = e.word
+		}
 	}
+	hasUndoneAmount := targets.any(func(e *edit) bool { return e.amount != 0 && edits.fateOf(e) != due })
 	isReverted := a.run(line, func() {
 		if a.view.head() == a.before.head() {
 			return
@@ -106,7 +110,13 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 		a.commitAlone(reversals...)
 	})
 	if isReverted {
-		a.checkMove(m, before, a.committedView(a.site).snapshot(), isUndone)
+		after := a.committedView(a.site).snapshot()
+		if hasUndoneAmount { // only the model knows how much is left to take back
+			for _, s := range []snapshot{m.from, m.to, before, after} {
+				maps.DeleteFunc(s, func(c cell, _ string) bool { return isNumber(c) })
+			}
+		}
+		a.checkMove(m, before, after, func(cell) bool { return keepChanged })
 		a.reachIf(targets.any(func(e *edit) bool { return e.kind == write && e.row != "" }), pathRevertText)
 		a.reachIf(targets.any(func(e *edit) bool { return e.kind == setting }), pathRevertNumber)
 		a.reachIf(targets.any(func(e *edit) bool { return e.row == "" }), pathRevertSchema)
