@@ -62,7 +62,8 @@ func TestPushToAStoreRefusesMadeUpAndWritersErasures(t *testing.T) {
 		ben := newRunner(t)
 		variables := map[string]string{"AERGO_HOME": filepath.Join(ben.folder, "home"), "AERGO_IDENTITY": "ben"}
 		ben.env.Getenv = func(name string) string { return variables[name] }
-		ada.must("-C", "prices", "directory", "add", "ben", "--grant", "admin", "--key", strings.TrimSpace(ben.must("directory", "key")), "--of", "origin")
+		key := strings.TrimSpace(ben.must("directory", "key"))
+		ada.must("-C", "prices", "directory", "add", "ben", "--grant", "admin", "--key", key, "--of", "origin")
 		ben.must("clone", store, "prices")
 		ben.must("-C", "prices", "erase", "t", "x", "--reason", "mine")
 		ada.must("-C", "prices", "directory", "grant", "ben", "write", "--of", "origin")

@@ -107,7 +107,7 @@
 //   - Removing a person whose commits are on their way to the hub through a colleague or a proposal. The hub
 //     then excludes these commits, and the colleague loses their rows by following the hub.
 //   - A daemon for a hub in an object store, which sees the changes of other writers up to a second late.
-//   - Giving a counter an earlier number again in a working file, which looks like a save from a stale editor.
+//   - Saving an earlier number of a counter in a working file, which looks like the save of a stale editor.
 //   - Dropping a block whose messages were delivered, and giving up a message. Both may change the supply.
 //
 // A limit on the steps of a call or a block, a listed volume, and a link's --depth, --delay and --max-age

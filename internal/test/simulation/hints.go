@@ -23,8 +23,8 @@ func (a *actor) insist(command func() bool) bool {
 		case a.violation != nil || a.last.hasCrashed || a.isProtected: // the way past a protection is a proposal
 			return false
 		case len(earlier) == maxHints || slices.Contains(earlier, state):
-			line := strings.TrimPrefix(a.script.dropLast(), "refused ")
-			a.report(violationf("circle of hints "+refusal.Code, strings.Split(line, " #")[0], "%s: %s (hint: %s)", a.name, refusal.Message, refusal.Hint))
+			probe, _, _ := strings.Cut(strings.TrimPrefix(a.script.dropLast(), "refused "), " #")
+			a.report(violationf("circle of hints "+refusal.Code, probe, "%s: %s (hint: %s)", a.name, refusal.Message, refusal.Hint))
 			return false
 		}
 		earlier = append(earlier, state)

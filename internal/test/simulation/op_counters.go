@@ -74,7 +74,8 @@ func (a *actor) stageSetting(c cell) bool {
 
 func (a *actor) stageAddition(c cell, amount int64) bool {
 	line := fmt.Sprintf("incr %s %s %s=%d", a.view.table(c.table).name, c.row, sold, amount)
-	return c.row != "" && a.view.exists(c) && a.run(line, a.stage(edit{kind: addition, cell: c, amount: amount, dependent: c.table == members}))
+	e := edit{kind: addition, cell: c, amount: amount, dependent: c.table == members}
+	return c.row != "" && a.view.exists(c) && a.run(line, a.stage(e))
 }
 
 // stageAdditionBeside adds to the counter of another row than that of c.
