@@ -269,6 +269,15 @@ func (a *actor) signingTimes(name string) (times []uint64) {
 	return times
 }
 
+// recommittedVersion returns the edits of a revision that has never been a head, because an erasure has made
+// it again together with later commits.
+func (a *actor) recommittedVersion(revision string) set {
+	times, all := a.signingTimes(revision), a.branch().committed
+	return all.minus(setOf(branchEdits(a.model.list(all)).filter(func(e *edit) bool {
+		return a.model.signedAt[e.origin] != 0 && !slices.Contains(times, a.model.signedAt[e.origin])
+	})...))
+}
+
 // dateCommits records when the edits were signed that the last command has committed and not pushed.
 func (a *actor) dateCommits() {
 	if !a.plan.uses(eraseFamily()) {

@@ -50,7 +50,7 @@ func (a *actor) reset() bool {
 func (a *actor) resetTo(revision string, options ...string) bool {
 	target, known := a.versionAt(revision)
 	if !known {
-		a.report(violationf("simulation", "", "%s: the model does not know %s", a.name, revision))
+		target = a.recommittedVersion(revision)
 	}
 	line := strings.Join(slices.Concat([]string{"reset"}, options, []string{revision}), " ")
 	if slices.Contains(options, "--hard") {
