@@ -38,7 +38,7 @@ func findSums(ctx context.Context, l *branch.Ledger, head branch.Block, key, row
 				unchanged = append(unchanged, f)
 				continue
 			}
-			isSet, err := setsField(ctx, l, b, key, f)
+			isSet, err := setsField(ctx, l, b, key, f, was)
 			if err != nil {
 				return sums, ignoreLacking(err)
 			}
@@ -52,14 +52,16 @@ func findSums(ctx context.Context, l *branch.Ledger, head branch.Block, key, row
 }
 
 // setsField reports whether a transaction of b writes the value of f into a row, or passes it to a call.
-func setsField(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte, f value.Field) (isSet bool, err error) {
+// An argument proves nothing if the field was zero: a first deposit equals the new balance.
+func setsField(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte, f value.Field, was []byte) (isSet bool, err error) {
+	wasZero := !value.Absent(was) && value.IsNumber(was) && len(bytes.Trim(value.AppendPlain(nil, was), "-0.")) == 0
 	sets := func(op table.Op) bool {
 		return !op.Code.IsDelta() && bytes.Equal(op.Key, key) &&
 			slices.ContainsFunc(op.Fields, func(arg table.Arg) bool { return arg.Name == f.Name && value.Same(arg.Value, f.Enc) })
 	}
 	visit := func(_ uint64, tx *object.Transaction, dict any) error {
 		if c, isCall := readCall(object.Hash{}, 0, tx, dict); isCall {
-			isSet = isSet || slices.ContainsFunc(c.args, isSame(f.Enc))
+			isSet = isSet || !wasZero && slices.ContainsFunc(c.args, isSame(f.Enc))
 		} else if names, ok := dict.(*table.Dict); ok && bytes.Contains(tx.Payload, f.Enc) {
 			ops, _ := table.NewDecoder(names).Decode(tx.Payload) // an undecodable transaction sets nothing
 			isSet = isSet || slices.ContainsFunc(ops, sets)
