@@ -285,6 +285,7 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 			return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, t.describeFormConflict(ctx, p.Path, words))
 		}
 		dropSuperseded(&c, e.book.others, next, known)
+		renewRanges(c.now, next, known)
 		if err := t.storeBook(&put, p.Path, e, workbook.Manifest{Outline: c.now.Outline, Changes: words}, next); err != nil {
 			return put, after, err
 		}
@@ -322,6 +323,16 @@ func dropSuperseded(c *bookChange, others []sheetTable, shared, known form.Detai
 		}
 		maps.DeleteFunc(shared, isSuperseded)
 		maps.DeleteFunc(known, isSuperseded)
+	}
+}
+
+// renewRanges gives the stored formulas the ranges that they have now, which may end in other rows than when
+// they were edited. Otherwise they would put the old ranges into a workbook that is stored again.
+func renewRanges(now *workbook.Snapshot, shared, known form.Details) {
+	for a := range now.Ranges.Details {
+		if known[a] != "" && known[a] == shared[a] && a.Aspect != workbook.Drawing {
+			shared[a], known[a] = now.Text(a), now.Text(a)
+		}
 	}
 }
 

@@ -89,6 +89,22 @@ func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer f
 	return notes
 }
 
+// rowOrder returns the shared order of the rows of w, a table of the named workbook. If that order cannot be
+// read, new rows are appended, and applyLayout reports the error.
+func (t *Tree) rowOrder(ctx context.Context, name string, w *fileState) workbook.Order {
+	if isExternal(name) {
+		return nil
+	}
+	return func(tuples [][]byte) []int {
+		l, err := t.layoutOf(ctx, name, w)
+		if err != nil {
+			return nil
+		}
+		order, _ := l.Order(ctx, tuples, w.Layout.Adoption.Order || w.Copy == "")
+		return order
+	}
+}
+
 // buildBook returns a workbook as it would be written in a new clone: the workbook stored in the repository,
 // filled with its tables' rows and with the shared changes ([form.Details]) applied. w is the new state of
 // the main table.
@@ -101,7 +117,7 @@ func (t *Tree) buildBook(ctx context.Context, name string, w *fileState, shown *
 	if err != nil {
 		return nil, err
 	}
-	f.Sheet = m.MainSheet
+	f.Sheet, f.Order = m.MainSheet, t.rowOrder(ctx, name, w)
 	file, err := t.fill(ctx, w, shown, f)
 	if err != nil {
 		return nil, err
@@ -141,7 +157,9 @@ func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.
 		*w = *old
 		w.Shows = at
 	}
-	file, err := t.fill(ctx, w, shown, form.NextTable(data, sheet))
+	f := form.NextTable(data, sheet)
+	f.Order = t.rowOrder(ctx, d.tables[0].name, w)
+	file, err := t.fill(ctx, w, shown, f)
 	d.tables = append(d.tables, draftTable{name, w, shown, file})
 	return file.Data, err
 }

@@ -191,7 +191,7 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 			tableName, change.KeyText(back[0].Tuple))
 		return nil, &OwnerError{Path: name, Reason: reason, Problem: UnknownBase}
 	}
-	if data, _, err = editRows(file, back); err != nil {
+	if data, _, err = editRows(file, back, nil); err != nil {
 		return nil, err
 	}
 	if file, err = w.ReadOwn(then, data); err != nil {

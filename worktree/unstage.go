@@ -67,7 +67,7 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 			(!add.Columns[f.Name] || normalize.SamePlain(put.Before, f.After) && !w.Open)
 		return c.Added || c.Removed || was != nil && normalize.SamePlain(was.After, f.Before) && !isPut
 	})
-	data, _, err := editRows(e.Copy, back)
+	data, _, err := editRows(e.Copy, back, nil)
 	if err != nil {
 		return err
 	}

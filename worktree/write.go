@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -270,7 +271,8 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 		return e.readErr
 	}
 
-	copied, notes, err := editRows(base, tableChanges)
+	order := t.rowOrder(ctx, out.Path, w)
+	copied, notes, err := editRows(base, tableChanges, order)
 	if err != nil {
 		return err
 	}
@@ -293,7 +295,7 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 		file = copied
 	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
 		wrote = base.Within(wrote)
-		if file, notes, err = editRows(base, wrote); err == nil {
+		if file, notes, err = editRows(base, wrote, order); err == nil {
 			file, _, err = expand(e.File, file)
 		}
 	}
@@ -376,9 +378,9 @@ func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error
 
 // editRows returns the file with some rows changed, and notes for the user. Except for CSV, it reads the
 // result back to check that no other rows have changed.
-func editRows(c importer.File, all change.List) (data []byte, notes []string, err error) {
+func editRows(c importer.File, all change.List, order workbook.Order) (data []byte, notes []string, err error) {
 	all = c.AsWritten(all)
-	data, notes, err = formats.Edit(c.Reading.Format, c.Data, c.Rows, all, c.Options)
+	data, notes, err = c.Edit(all, order)
 	if err != nil || len(all) == 0 || c.Reading.IsText() {
 		return data, notes, err
 	}

@@ -102,6 +102,15 @@ func (file File) sheetLayout(schema *table.Schema) (Layout, error) {
 	return l, err
 }
 
+// Edit is like [formats.Edit]. A workbook gets its new rows at their places in order, which may be nil.
+func (file File) Edit(changes []format.Change, order workbook.Order) (data []byte, notes []string, err error) {
+	if kind, err := formats.Workbook(file.Format); err == nil && len(changes) > 0 {
+		kind.Order = order
+		return kind.Edit(file.Data, file.Rows, changes, file.Options)
+	}
+	return formats.Edit(file.Format, file.Data, file.Rows, changes, file.Options)
+}
+
 // FollowSheet returns the name that the sheet of the file's table has in a later version of the workbook.
 func (file File) FollowSheet(later []byte) (string, error) {
 	f, err := formats.Workbook(file.Format)

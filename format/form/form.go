@@ -34,6 +34,8 @@ type Form struct {
 	Template []byte  // template of a document; nil for other files
 	Workbook []byte  // the workbook without its table's values; nil for other formats
 	Details  Details // changes since Workbook was stored
+
+	Order workbook.Order // places the rows that Workbook lacks; it is not stored
 }
 
 // Layout describes how a CSV file is written, or where a workbook's table is.

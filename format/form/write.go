@@ -17,8 +17,9 @@ import (
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
 	// Pass the keys to a workbook's writer even if the workbook does not show them. The writer matches old
 	// and new rows by key, so that a row keeps its hyperlinks and formats when the row above it is deleted.
-	if f.Workbook != nil && formats.HasForm(formatName) {
-		return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
+	if kind, err := formats.Workbook(formatName); f.Workbook != nil && err == nil {
+		kind.Order = f.Order
+		return kind.Fill(out, f.Workbook, t, f.renamedColumns(schema))
 	}
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if !formats.IsSeparated(formatName) {

@@ -6,14 +6,16 @@ import (
 )
 
 // Move describes how the rows of a table change on its sheet. Deleted rows are closed up by the rows below
-// them. New rows are appended after the last row, and push down the cells below the table. Row numbers are as
-// before the move.
+// them, and new rows push down the cells below them. Row numbers are as before the move.
 type Move struct {
 	Sheet        string
 	Header, Last int   // the header row and the table's last row
 	Gone         []int // the deleted rows, ascending
 	Added        int
-	Left, Right  int // the columns that move; 0 for whole rows
+	// After has the row below which each of the first new rows is inserted, ascending. The other new rows
+	// follow the last row.
+	After       []int
+	Left, Right int // the columns that move; 0 for whole rows
 }
 
 // IsNone reports whether no row is added or deleted.
@@ -32,10 +34,38 @@ func (m *Move) Holds(row int) bool { return row > m.Header && row <= m.Last }
 // describes. For a deleted row, it returns the number of the row that takes its place.
 func (m *Move) Row(n int) int {
 	above, _ := slices.BinarySearch(m.Gone, n)
-	if n > m.Last {
-		n += m.Added
+	return n - above + m.addedAbove(n)
+}
+
+func (m *Move) addedAbove(row int) int {
+	if row > m.Last {
+		return m.Added
 	}
-	return n - above
+	n, _ := slices.BinarySearch(m.After, row)
+	return n
+}
+
+// AddedAfter returns the new numbers of the rows that are added directly below a row.
+func (m *Move) AddedAfter(row int) (numbers []int) {
+	for i := m.addedAbove(row); i < m.addedAbove(row+1); i++ {
+		numbers = append(numbers, m.NewRow(i))
+	}
+	return numbers
+}
+
+// NewRow returns the number of the i-th new row, counted from 0, after the move.
+func (m *Move) NewRow(i int) int {
+	after := m.Last
+	if i < len(m.After) {
+		after = m.After[i]
+	}
+	gone, _ := slices.BinarySearch(m.Gone, after+1)
+	return after - gone + i + 1
+}
+
+// Splits reports whether a row is inserted between two rows of r.
+func (m *Move) Splits(r Ref) bool {
+	return m.Concerns(r, m.Sheet) && m.addedAbove(r.Top.N) < m.addedAbove(min(r.Bottom.N, m.Last))
 }
 
 // NewLast returns the table's last row after the move.
@@ -54,21 +84,27 @@ func (m *Move) Concerns(r Ref, on string) bool {
 	return strings.EqualFold(on, m.Sheet) && r.Top.N > 0 && m.Moves(r.Left.N) && m.Moves(r.Right.N)
 }
 
-// Area returns where the cell range r, on the table's sheet, lies after the table's rows have been deleted
-// and added as m describes. If grows is set, a range that ends in the table's last row is extended over the
-// new rows. The result may be empty.
+// Area returns where the range r of the table's sheet lies after the move, which may leave it empty. As in a
+// spreadsheet, it gets the rows that are inserted between its rows. If grows is set, a range that reaches the
+// table's first or last row also gets the new rows beyond that row.
 func (m *Move) Area(r Ref, grows bool) Ref {
 	if !m.Concerns(r, m.Sheet) {
 		return r
 	}
-	bottom := m.Row(r.Bottom.N+1) - 1
+	top, bottom := m.Row(r.Top.N), m.Row(r.Bottom.N)
 	switch {
 	case r.Bottom.N == MaxRows:
 		bottom = MaxRows
-	case r.Bottom.N == m.Last && (!grows || m.Last == m.Header):
-		bottom -= m.Added
+	case r.Bottom.N == m.Last && grows && m.Last > m.Header:
+		bottom = m.NewLast()
+	case m.IsGone(r.Bottom.N):
+		bottom--
 	}
-	r.Top.N, r.Bottom.N = m.Row(r.Top.N), min(bottom, MaxRows)
+	// A row whose key is changed is deleted, and added in the same place.
+	if grows && m.Holds(r.Top.N) && (r.Top.N == m.Header+1 || m.IsGone(r.Top.N)) {
+		top -= m.addedAbove(r.Top.N) - m.addedAbove(r.Top.N-1)
+	}
+	r.Top.N, r.Bottom.N = top, min(bottom, MaxRows)
 	return r
 }
 
@@ -84,7 +120,11 @@ func (m *Move) Ref(r Ref, on string, row int) Ref {
 	}
 	copied := row > 0 && !r.Bottom.Fixed
 	moved := m.Area(r, r.IsRange && !copied && (r.Top.N < r.Bottom.N || m.Last == m.Header+1))
-	if moved.IsEmpty() && copied {
+	if copied && r.Top.Fixed && r.Top.N == m.Header+1 {
+		moved.Top = r.Top
+	}
+	readsNeighbor := !r.IsRange && (r.Top.N == row-1 || r.Top.N == row+1)
+	if copied && (moved.IsEmpty() || readsNeighbor) {
 		if near := m.Carry(r, on, row, m.Row(row)); near.Top.N > m.Header && near.Bottom.N <= m.NewLast() {
 			return near
 		}

@@ -357,7 +357,7 @@ func (d *digester) addNames(scope *xmledit.Node) {
 			continue
 		}
 		at := workbook.Address{Sheet: on, Key: e.Get("name"), Aspect: workbook.NamedRange}
-		d.AddDetail(at, "="+d.AnchorFormula(text, on), "="+d.FormulaGist(text, on, 0))
+		d.AddFormula(at, text)
 	}
 }
 

@@ -81,6 +81,11 @@ func (d *digester) digest() workbook.Form {
 		d.addDrawings(sheet)
 		d.addNames(sheet)
 	}
+	for _, c := range formulasIn(d.sheets) {
+		if c.Get(matrixRows) != "" || !d.IsFixed(c.area.Sheet, c.area.Top.N) {
+			d.AddRanges(c.area.Sheet, c.area.Left.N, c.area.Top.N, formula.FromODF(formulaOf(c.Node)))
+		}
+	}
 	d.addNames(d.body)
 	d.addRules()
 	for _, name := range d.book.Names("Basic/") {
@@ -252,7 +257,7 @@ func (d *digester) addCell(at workbook.Address, c *xmledit.Node, style string, i
 	case formulaOf(c) != "" && !formula.IsPortableODF(formulaOf(c)):
 		d.AddGist(name, "formulas across sheets or files", place, formulaOf(c))
 	case formulaOf(c) != "":
-		d.AddDetail(at, text, "="+d.formulaGist(c, name, 0))
+		d.AddFormula(at, formula.FromODF(formulaOf(c)))
 	default:
 		d.AddDetail(at, text, text)
 	}

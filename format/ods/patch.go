@@ -51,6 +51,11 @@ func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 		return nil, err
 	}
 	p.PlanMove()
+	for _, a := range p.arrays {
+		if a.spansRows() {
+			p.KeepArray(a.area)
+		}
+	}
 	p.findPattern()
 	p.chooseRetainedRows()
 	if err := p.checkCapacity(); err != nil {
@@ -129,10 +134,8 @@ func (p *patch) moveRows() {
 	m := &p.Move
 	p.moveArrays()
 
-	var fresh []*xmledit.Node
-	for i := range m.Added {
-		fresh = append(fresh, p.newRow(m.NewLast()-m.Added+1+i))
-	}
+	merged := p.splitMerges()
+
 	rowLines.replace(p.sheet, func(number int, row *xmledit.Node) (rows []*xmledit.Node) {
 		// The empty rows up to the end of the sheet are one element, which must not grow past the row limit.
 		if n := repeats(row, rowsRepeated); number > m.Last && m.Row(number)+n-1 > workbook.MaxRows {
@@ -144,13 +147,28 @@ func (p *patch) moveRows() {
 		if !m.IsGone(number) {
 			rows = append(rows, row)
 		}
-		if row == p.rows[m.Last] {
-			rows = append(rows, fresh...)
+		for _, added := range m.AddedAfter(number) {
+			rows = append(rows, p.newRow(added))
 		}
 		return rows
 	})
+	for _, area := range merged {
+		merge(p.sheet, m.Area(area, false), true)
+	}
 	p.rows = rowLines.split(p.sheet, p.Header, m.NewLast())
 	p.findArrays()
+}
+
+// splitMerges returns the merged areas into which a row is inserted.
+func (p *patch) splitMerges() (areas []formula.Ref) {
+	for row := p.Header; row < p.Last && len(p.Move.After) > 0; row++ {
+		for column, c := range cellsIn(p.rows[row]) {
+			if area := mergedArea(c, column, row); p.Move.Splits(area) && isMergeable(area) {
+				areas = append(areas, area)
+			}
+		}
+	}
+	return areas
 }
 
 // renameColumn writes a column's name into the header. A new column's header is formatted like its left

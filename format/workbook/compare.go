@@ -23,6 +23,9 @@ type updater struct {
 	id            func(tuple []byte) (string, error)
 	unmatched     map[string]oldRow // the sheet's rows by id; WriteRow removes its matches
 	lastTotalsRow int               // number of the last totals row
+	order         Order
+	kept          []keptRow
+	added         [][]byte // the keys of Added
 	notes         []string
 	closed        bool
 	err           error
@@ -170,9 +173,12 @@ func (u *updater) compare(tuple, row []byte) error {
 			cells[u.positions[i]] = bytes.Clone(enc)
 		}
 	}
+	if found && u.order != nil {
+		u.kept = append(u.kept, keptRow{bytes.Clone(tuple), old.number})
+	}
 	switch u.Last = max(u.Last, old.number); {
 	case !found:
-		u.Added = append(u.Added, cells)
+		u.Added, u.added = append(u.Added, cells), append(u.added, bytes.Clone(tuple))
 	case len(cells) > 0:
 		u.Cells[old.number] = cells
 	}
@@ -196,6 +202,9 @@ func (u *updater) Close() error {
 		if !old.isSum && old.number <= end {
 			u.Gone[old.number], u.Last = true, max(u.Last, old.number)
 		}
+	}
+	if u.order != nil && len(u.added) > 0 {
+		u.placeAdded(u.kept, u.added, u.order)
 	}
 	u.notes, u.err = u.write(u.book, u.out)
 	return u.err

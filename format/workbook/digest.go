@@ -17,6 +17,7 @@ type Digester struct {
 	sheets  []string
 	facts   map[fact]bool
 	details map[Address]Detail
+	ranges  Ranges
 }
 
 // Extent describes the part of a sheet that a table occupies.
@@ -63,6 +64,7 @@ const (
 // NewDigester returns a digester for a workbook with these sheets.
 func NewDigester(sheets []Sheet) *Digester {
 	d := &Digester{facts: map[fact]bool{}, details: map[Address]Detail{}}
+	d.ranges.Details, d.ranges.Cells = map[Address][]RowSpan{}, map[string][]RowSpan{}
 	for _, s := range sheets {
 		d.sheets = append(d.sheets, s.Name)
 		if s.Hidden {
@@ -80,6 +82,7 @@ func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
 		t.Marks[row] = g.Marks[i]
 	}
 	d.tables = append(d.tables, t)
+	d.ranges.Tables = append(d.ranges.Tables, TableRows{g.Header, g.Rows, g.Marks})
 	return t
 }
 
@@ -120,7 +123,7 @@ func (d *Digester) Position(sheet string, column, row int) Formula {
 func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	t := d.TableOn(cmp.Or(r.Sheet, on))
 	switch {
-	case row > 0 && r.Top.N > 0 && (!r.Top.Fixed || !r.Bottom.Fixed):
+	case isCopied(r, row):
 		if r.Top.Fixed {
 			r.Top.N = row
 		}
@@ -138,6 +141,13 @@ func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 		return fmt.Sprintf(`"%d,row %s"`, r.Left.N, t.Marks[r.Top.N])
 	}
 	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-t.Below, -1))
+}
+
+// isCopied reports whether a reference in a table's row is of the kind that is copied down a column. On the
+// row's own sheet, it then reads that row or its neighbor, unlike a subtotal.
+func isCopied(r formula.Ref, row int) bool {
+	isNear := func(l formula.Line) bool { return l.Fixed || r.Sheet != "" || l.N >= row-1 && l.N <= row+1 }
+	return row > 0 && r.Top.N > 0 && (!r.Top.Fixed || !r.Bottom.Fixed) && (r.HasRow(row) || isNear(r.Top) && isNear(r.Bottom))
 }
 
 // FormulaGist returns a normalized form of a formula, in which each cell reference is replaced by the result
@@ -181,6 +191,7 @@ func (d *Digester) AddDetail(a Address, text, gist string) {
 // as far as d has collected them. The caller must set the Form's Data.
 func (d *Digester) Form(program string) Form {
 	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]bool{}, headers: map[string]Header{}}
+	f.ranges = d.ranges
 	for _, t := range d.tables {
 		f.TableSheets = append(f.TableSheets, t.SheetName)
 		f.headers[t.SheetName] = Header{t.Header, t.Names}
@@ -266,13 +277,16 @@ func (d *Digester) Columns(sheet string, formulas, looks ColumnTraits) {
 }
 
 // NormalizeFormula removes the differences in how programs spell a formula: case, spaces, apostrophes,
-// function prefixes and empty parentheses.
+// function prefixes and empty parentheses. Texts in quotes stay as they are.
 func NormalizeFormula(text string) string {
-	text = strings.ToLower(text)
-	for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
-		text = strings.ReplaceAll(text, other, "")
+	pieces := strings.Split(text, `"`)
+	for i := 0; i < len(pieces); i += 2 {
+		pieces[i] = strings.ToLower(pieces[i])
+		for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
+			pieces[i] = strings.ReplaceAll(pieces[i], other, "")
+		}
 	}
-	return text
+	return strings.Join(pieces, `"`)
 }
 
 // CellInput returns the content of a cell, to be passed to [Digester.AddGist]. gist is the result of

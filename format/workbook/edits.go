@@ -34,6 +34,8 @@ type Edits struct {
 	IsForm  bool
 	Traits  Traits
 	Numbers map[int]bool
+
+	after []int // see formula.Move.After
 }
 
 // newEdits returns empty edits for a table at p that has no rows.
@@ -101,7 +103,8 @@ func (e *Edits) columnsByName() map[string]int {
 }
 
 // addRowChanges records the changed, added and removed rows in e. rows is as for Find, and must be sorted.
-func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Change) error {
+func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Change, order Order) error {
+	var added [][]byte
 	places, columns := e.columnsByName(), rows.Columns()
 	for i := range changes {
 		c := &changes[i]
@@ -140,9 +143,21 @@ func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Chang
 				return err
 			}
 		}
-		e.Added = append(e.Added, cells)
+		e.Added, added = append(e.Added, cells), append(added, c.Tuple)
 	}
-	return nil
+	if order == nil || len(added) == 0 {
+		return nil
+	}
+
+	var kept []keptRow
+	err := rows.Each(func(i int, tuple, _ []byte) error {
+		if !e.Gone[rows.Line(i)] {
+			kept = append(kept, keptRow{slices.Clone(tuple), rows.Line(i)})
+		}
+		return nil
+	})
+	e.placeAdded(kept, added, order)
+	return err
 }
 
 // addColumnChanges records the renamed, dropped and added columns in e. A column with formulas is never

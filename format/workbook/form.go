@@ -34,6 +34,7 @@ type Form struct {
 	facts   map[fact]bool
 	keys    map[Address]bool  // the sheets and keys of the tables' rows
 	headers map[string]Header // by sheet
+	ranges  Ranges
 }
 
 // GapPart is the name of a JSON file inside a stored form. The file holds the form's [Manifest], and records
@@ -196,7 +197,7 @@ func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 
 // Fill returns a writer that puts a table's values back into a [Form], at the position recorded by the form's
 // first [Gap]. If the form has gaps for further tables, the output is again a form, with these remaining
-// gaps. Known rows return to their old positions, and new rows go below them. Columns are added and dropped
+// gaps. Known rows return to their old positions, and f.Order places new rows. Columns are added and dropped
 // to match the table; renamed maps their names in the form to their current names.
 func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	b, err := f.OpenBytes(form)
@@ -224,10 +225,11 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 
 	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: markOfTuple, unmatched: map[string]oldRow{}}
 	maps.Copy(u.TextDates, g.TextDates)
-	u.IsForm, u.Traits, u.Numbers = true, g.Traits, g.Numbers
+	u.IsForm, u.Traits, u.Numbers, u.order = true, g.Traits, g.Numbers, f.Order
 	marks := g.Marks
 	if len(format.KeyNames(columns)) == 0 || slices.Contains(marks, noMark) {
 		marks, u.id = sequentialMarks(len(marks))
+		u.order = nil
 	}
 	for i, row := range g.Rows {
 		if _, twice := u.unmatched[marks[i]]; twice {

@@ -65,7 +65,10 @@ type Book interface {
 }
 
 // Format reads, writes and edits the workbooks of one kind. It is a format.Format.
-type Format struct{ Kind }
+type Format struct {
+	Kind
+	Order Order // places the new rows of Edit and Fill; if nil, they go below the others
+}
 
 // Read implements format.Format.
 func (f Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
@@ -125,13 +128,13 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 
 // Edit returns a workbook with some rows of its table changed. It also returns messages for the user about
 // cells that hold a formula but have a different value in the table. Formulas, other sheets and formatting
-// stay. New rows go below the others, and the workbook gets a new version (see package docversion). rows is
-// the sorted result of reading file with opt.
+// stay. The workbook gets a new version (see package docversion). rows is the sorted result of reading file
+// with opt.
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
 		e.DropsStaleLinks = true
-		err = e.addRowChanges(b, rows, changes)
+		err = e.addRowChanges(b, rows, changes, f.Order)
 	}
 	if err != nil {
 		return nil, nil, err

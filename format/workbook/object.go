@@ -51,6 +51,9 @@ func (d *Digester) AddObjects(all Objects) {
 		gist := Object{Data: o.Look}
 		for i, f := range o.Formulas {
 			gist.Formulas = append(gist.Formulas, d.FormulaGist(f, a.Sheet, 0))
+			if spans := d.spansOf(f, a.Sheet, 0); a.Aspect == Drawing && len(spans) > 0 && spans[0].Top < spans[0].Bottom { // not its anchor
+				d.ranges.Details[a] = append(d.ranges.Details[a], spans...)
+			}
 			o.Formulas[i] = d.AnchorFormula(f, a.Sheet)
 		}
 		d.AddDetail(a, o.String(), gist.String())

@@ -39,6 +39,15 @@ func NewPatch(e *Edits, sheet string) Patch {
 // and add.
 func (p *Patch) PlanMove() {
 	p.Move = formula.Move{Sheet: p.SheetName, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
+	p.Move.After = p.after
+}
+
+// KeepArray appends the new rows if inserting them would split an array formula or displace its first cell.
+func (p *Patch) KeepArray(area formula.Ref) {
+	area.Top.N = max(area.Top.N-1, 1)
+	if p.Move.Splits(area) {
+		p.Move.After = nil
+	}
 }
 
 // Within reports whether a column is one of the table's.
@@ -82,7 +91,7 @@ func (p *Patch) SetCells(rename func(column int), set func(row int, values Value
 		set(m.Row(row), p.Cells[row])
 	}
 	for i, values := range p.Added {
-		row := m.NewLast() - len(p.Added) + 1 + i
+		row := m.NewRow(i)
 		set(row, values)
 		p.touchRow(row)
 	}

@@ -17,6 +17,7 @@ type Snapshot struct {
 	Program string
 	Headers map[string]Header             // by sheet ID
 	Topics  map[string]map[string]Digests // by sheet ID and topic
+	Ranges  Ranges
 
 	form   *Form       // nil in a stored snapshot
 	toFile *translator // built on first use by InFile
@@ -42,6 +43,11 @@ func (f *Form) Snapshot(o Outline) *Snapshot {
 		for a, d := range f.Details {
 			s.Details[t.identify(a)] = Detail{Text: t.text(a, d.Text), Gist: t.text(a, d.Gist)}
 		}
+	}
+	s.Ranges = f.ranges
+	s.Ranges.Details = map[Address][]RowSpan{}
+	for a, spans := range f.ranges.Details {
+		s.Ranges.Details[t.identify(a)] = spans
 	}
 	s.sumFacts(t)
 	return s
@@ -113,10 +119,12 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 			}
 		}
 	}
+	rows := s.Ranges.compare(&before.Ranges)
 	for _, details := range []map[Address]Detail{s.Details, before.Details} {
 		for a := range details {
 			now, old := s.Details[a], before.Details[a]
-			if now.Text == old.Text || normalizeGist(a, now.Gist) == normalizeGist(a, old.Gist) || !m.has(a) {
+			if now.Text == old.Text || !m.has(a) ||
+				normalizeGist(a, now.Gist) == normalizeGist(a, old.Gist) && !rows.isEdited(before.Ranges.Details[a], s.Ranges.Details[a]) {
 				continue
 			}
 			if m.isBeyondSizes(a) || earlier.isBeyondSizes(a) {
@@ -189,6 +197,7 @@ func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 			words = append(words, describeColumns(before.Headers[a.Sheet], s.Headers[a.Sheet])+" on sheet "+m.nameOf(a.Sheet))
 		}
 	}
+	words = append(words, s.rangeChanges(before)...)
 	slices.Sort(words)
 	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
 }

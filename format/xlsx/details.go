@@ -43,7 +43,7 @@ func (d *digester) addCellDetails(g *grid, c *cell, row int) {
 	case c.inArray || c.f != nil && c.f.isArray():
 		d.AddGist(g.name, sheets.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
 	case c.f != nil:
-		d.AddDetail(at, text, "="+d.FormulaGist(c.f.text, g.name, 0))
+		d.AddFormula(at, c.f.text)
 	default:
 		d.AddDetail(at, text, text)
 	}

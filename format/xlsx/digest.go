@@ -69,6 +69,11 @@ func (d *digester) digest() sheets.Form {
 	}
 
 	for _, g := range d.grids {
+		for r, c := range g.calculatedCells() {
+			if c.f != nil && (c.f.isArray() || !d.IsFixed(g.name, r.number)) {
+				d.AddRanges(g.name, c.column, r.number, c.f.text)
+			}
+		}
 		d.addOtherCells(g)
 		d.addSettings(g)
 		d.addAttachments(g)

@@ -130,6 +130,11 @@ func (p *patch) planMove() {
 	if !p.Move.IsNone() {
 		p.chooseMovingColumns()
 	}
+	for _, c := range p.tableGrid.calculatedCells() {
+		if c.f != nil && c.f.spansRows() {
+			p.KeepArray(c.f.area)
+		}
+	}
 }
 
 // chooseMovingColumns decides which columns shift when table rows are inserted or deleted (p.Move). If other
@@ -157,7 +162,6 @@ func (p *patch) chooseMovingColumns() {
 // moveRows removes the deleted rows, renumbers the others, and creates the new rows.
 func (p *patch) moveRows() {
 	g, m := p.tableGrid, &p.Move
-	first := m.NewLast() - m.Added + 1
 	p.moveArrays()
 
 	from, _ := g.search(m.Header + 1)
@@ -174,7 +178,7 @@ func (p *patch) moveRows() {
 		}
 	}
 	for i := range m.Added {
-		moved = append(moved, p.newRow(first+i))
+		moved = append(moved, p.newRow(m.NewRow(i)))
 	}
 	p.mergeRows(moved)
 }

@@ -37,7 +37,7 @@ func (d *digester) addNames() {
 	for e := range d.book.Tree(bookPart).All("definedName") {
 		a := d.book.nameAddress(e)
 		if a.Key != "" && !strings.Contains(a.Key, "_FilterDatabase") && !strings.HasPrefix(a.Key, "_xlfn.") {
-			d.AddDetail(a, "="+d.AnchorFormula(e.Text(), a.Sheet), "="+d.FormulaGist(e.Text(), a.Sheet, 0))
+			d.AddFormula(a, e.Text())
 		}
 	}
 }
