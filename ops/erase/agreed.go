@@ -61,7 +61,7 @@ func search(
 	if !isOfOneRow(e.Record) || len(e.Record.Values) == 0 {
 		return nil, fmt.Errorf("%w: it must cover one row", ErrOther)
 	}
-	d := newRedaction(r.WithoutIndexes(l), w, r.Erasures(), targetOf(e.Record.Values, e.Message))
+	d := newRedaction(r.WithoutIndexes(l), w, r.Erasures(), targetOf(e))
 	d.Heads = heads
 	return d, d.rewriteHistory(ctx, r)
 }

@@ -30,7 +30,7 @@ func ComputeLacking(ctx context.Context, r *plumbing.Repository, from object.Get
 	newHashes := map[string][]byte{} // a tag that extends another replaces preconditions on the other's states
 	for _, e := range erasure.Join(lacking) {
 		w := erasedWriter{scratch, applied}
-		d := newRedaction(&branch.Ledger{Chain: branch.Chain{Objects: w}}, w, applied, targetOf(e.Record.Values, e.Message))
+		d := newRedaction(&branch.Ledger{Chain: branch.Chain{Objects: w}}, w, applied, targetOf(e))
 		d.newHashes = newHashes
 		if err := d.rewriteListed(ctx, e.Record); ignoreLacking(err) != nil {
 			return nil, err

@@ -176,7 +176,7 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository) error {
 	want := d.Target
 	if d.declared == nil {
-		want = targetOf(d.out.Record.Values, "")
+		want = targetOf(erasure.SignedRecord{Tag: &object.Tag{}, Record: &d.out.Record})
 	}
 	authors, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
 	for _, name := range authors {

@@ -33,7 +33,7 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 
 	for _, e := range erasure.Join(notAmong(known, tags)) {
-		d := newRedaction(l, scratch, r.Erasures(), targetOf(e.Record.Values, e.Message))
+		d := newRedaction(l, scratch, r.Erasures(), targetOf(e))
 		for _, id := range blocks {
 			if err := d.checkBlock(ctx, id); err != nil {
 				return fmt.Errorf("block %s: %w", id.Short(), err)
@@ -71,7 +71,7 @@ func ExtendUnsent(ctx context.Context, r *plumbing.Repository, tags []ref.Tag) e
 	}
 	for _, e := range erasure.Join(notAmong(known, tags)) {
 		resolve := func(context.Context, *plumbing.Repository) (Target, error) {
-			return targetOf(e.Record.Values, e.Message), nil
+			return targetOf(e), nil
 		}
 		if _, _, err := eraseRow(ctx, r, e.Message, resolve); err != nil && !errors.Is(err, errNoValues) {
 			return err

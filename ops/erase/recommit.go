@@ -54,9 +54,6 @@ func newRecommit(ctx context.Context, c *plumbing.Change, erased *erasure.Set, r
 		authors: map[object.Hash]string{}, replaced: map[object.Hash]branch.Block{}, batches: map[object.Hash]branch.Batch{},
 	}
 	x.readBy(erased)
-	for _, d := range redactions {
-		d.keepsAmounts = true
-	}
 
 	stored, err := selectStored(ctx, c.Writer, from.Heads)
 	if err != nil {

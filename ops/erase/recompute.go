@@ -28,9 +28,10 @@ type recomputation struct {
 }
 
 // targetOf returns the Target for the values of a tag, which are those of one row.
-func targetOf(values []erasure.Value, reason string) Target {
-	want, has := Target{Reason: reason, Nulls: map[string]bool{}, declared: map[object.Hash]string{}}, map[erasure.Value]bool{}
-	for _, v := range values {
+func targetOf(e erasure.SignedRecord) Target {
+	want := Target{Reason: e.Message, Nulls: map[string]bool{}, declared: map[object.Hash]string{}, listed: erasure.SetOf(e)}
+	has := map[erasure.Value]bool{}
+	for _, v := range e.Record.Values {
 		want.Table, want.Tuple, want.Nulls[v.Field], want.declared[v.Hash] = v.Table, []byte(v.Key), v.Empty, v.Field
 		has[erasure.Value{Field: v.Field, Hash: v.Hash}] = true
 	}
@@ -52,7 +53,7 @@ func (x *recomputation) rewrite(ctx context.Context, e erasure.SignedRecord) (fo
 	}
 
 	l, w := View(x.repo, x.repo.WithoutIndexes(x.ledger), x.writer, x.applied)
-	d := newRedaction(l, w, x.applied, targetOf(e.Record.Values, e.Message))
+	d := newRedaction(l, w, x.applied, targetOf(e))
 	d.covered = x.covered
 	// A stored block may have no ref, as after a fetch by address.
 	if d.Heads, err = selectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
@@ -161,7 +162,7 @@ func (x recomputation) confirm(
 // not a chunk.
 func withoutPreconditions(data []byte, erasures []erasure.SignedRecord) []byte {
 	for _, e := range erasures {
-		d := newRedaction(nil, nil, nil, targetOf(e.Record.Values, e.Message))
+		d := newRedaction(nil, nil, nil, targetOf(e))
 		d.Is, d.blanksHashes = func(string, []byte) bool { return false }, true
 		blank, err := d.redactChunk(object.Hash{}, data)
 		if err != nil {

@@ -48,6 +48,7 @@ type Target struct {
 	// declared maps the hashes of a tag's values to their fields. It is nil for an erasure that has no tag
 	// yet. A tag may list the text of another erasure.
 	declared map[object.Hash]string
+	listed   *erasure.Set // the tag's replacements
 	covered  *erasure.Set // lists the blocks about whose calls a tag has decided; nil for all blocks
 }
 
@@ -79,7 +80,7 @@ type redaction struct {
 	texts     [][]byte                  // those of the values that are too long to occur by chance
 	arguments map[object.Hash]*argument // by erasure.ArgumentHash
 
-	keepsAmounts bool // leave increments alone: in unpushed work, an amount equals an erased value by chance
+	keepsAmounts bool // leave increments alone; see redactAsListed
 	blanksHashes bool // zero the hashes in all preconditions on the row
 }
 
@@ -388,6 +389,21 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 	data, err := from.Get(ctx, h)
 	if err != nil {
 		return nil, ignoreLacking(err)
+	}
+	return d.redactAsListed(h, data)
+}
+
+// redactAsListed is like redactToFit, but erases the amounts of increments only where a tag's signer has done
+// so. In work that the signer has not seen, an amount equals an erased number by chance, and must still count.
+func (d *redaction) redactAsListed(h object.Hash, data []byte) ([]byte, error) {
+	if d.listed == nil {
+		return d.redactToFit(h, data)
+	}
+	d.keepsAmounts = true
+	kept, err := d.redactToFit(h, data)
+	d.keepsAmounts = false
+	if by := d.listed.Resolve(h); err != nil || by == h || by == object.Sum(kept) || by == object.Sum(data) {
+		return kept, err
 	}
 	return d.redactToFit(h, data)
 }

@@ -324,7 +324,7 @@ func (x *recommit) rewriteChunks(ctx context.Context, chunks []object.ChunkRef) 
 // rewriteChunk returns the chunk h without the erased values, in which reverts name the new batches.
 func (x *recommit) rewriteChunk(h object.Hash, data []byte) (*object.Chunk, error) {
 	for _, d := range x.redactions {
-		redacted, err := d.redactToFit(h, data)
+		redacted, err := d.redactAsListed(h, data)
 		if err != nil {
 			return nil, err
 		}

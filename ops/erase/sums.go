@@ -2,6 +2,7 @@ package erase
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,37 +19,68 @@ import (
 // must stay: a merge repeats the computation on the other branch's number. If a stock of 100 has become 105,
 // and the 100 were erased, then merging the delivery would leave 5, and a push would take that to everybody.
 
-// findSums returns the fields of a row that hold sums at head.
-func findSums(ctx context.Context, l *branch.Ledger, head branch.Block, key, row []byte) (sums []string, err error) {
+// findSums returns the numeric fields of a row that hold sums at HEAD, or that will once other branches are
+// merged.
+func findSums(ctx context.Context, r *plumbing.Repository, key, row []byte) (sums []string, err error) {
 	numbers := slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { return !value.IsNumber(f.Enc) })
-	for b := head; len(numbers) > 0 && !b.Parent.IsZero(); {
-		parent, err := l.Block(ctx, b.Parent)
+	head, err := r.Resolve(ctx, "HEAD")
+	if err != nil || len(numbers) == 0 {
+		return nil, err
+	}
+	blocks, err := readHistory(ctx, r, r.Loaded().Chain)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, f := range numbers {
+		is, err := isSum(ctx, r.Loaded(), blocks, head.ID, key, f.Name)
 		if err != nil {
 			return nil, err
 		}
-		earlier, _, err := l.State(parent).Get(ctx, key)
-		if err != nil {
-			return sums, ignoreLacking(err)
+		if is {
+			sums = append(sums, f.Name)
 		}
-
-		var unchanged []value.Field
-		for _, f := range numbers {
-			was, _ := table.Lookup(earlier, f.Name)
-			if value.Same(was, f.Enc) {
-				unchanged = append(unchanged, f)
-				continue
-			}
-			isSet, err := setsField(ctx, l, b, key, f, was)
-			if err != nil {
-				return sums, ignoreLacking(err)
-			}
-			if !isSet {
-				sums = append(sums, f.Name)
-			}
-		}
-		b, numbers = parent, unchanged
 	}
 	return sums, nil
+}
+
+// isSum reports whether a field was computed by its last change before head, or by a commit that head lacks.
+// blocks are the whole history, ancestors first.
+func isSum(ctx context.Context, l *branch.Ledger, blocks []branch.Block, head object.Hash, key []byte, field string) (bool, error) {
+	isMerged, next := map[object.Hash]bool{head: true}, head // next follows head's chain to that change
+	for _, b := range slices.Backward(blocks) {
+		if isMerged[b.ID] {
+			isMerged[b.Parent], isMerged[b.Absorbed] = true, true
+		}
+		if b.Parent.IsZero() || b.ID != next && (isMerged[b.ID] || !b.Absorbed.IsZero()) {
+			continue
+		}
+		isChanged, isComputed, err := changeOf(ctx, l, b, key, field)
+		if isComputed || ignoreLacking(err) != nil {
+			return isComputed, err
+		}
+		if b.ID == next && !isChanged && err == nil {
+			next = b.Parent
+		}
+	}
+	return false, nil
+}
+
+// changeOf reports whether b gives a field another number, and whether it computes that number.
+func changeOf(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte, field string) (isChanged, isComputed bool, err error) {
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return false, false, err
+	}
+	before, _, beforeErr := l.State(parent).Get(ctx, key)
+	after, _, afterErr := l.State(b).Get(ctx, key)
+	was, _ := table.Lookup(before, field)
+	now, _ := table.Lookup(after, field)
+	if err := cmp.Or(beforeErr, afterErr); err != nil || value.Same(was, now) || value.Absent(now) || !value.IsNumber(now) {
+		return false, false, err
+	}
+	isSet, err := setsField(ctx, l, b, key, value.Field{Name: field, Enc: now}, was)
+	return true, !isSet && err == nil, err
 }
 
 // setsField reports whether a transaction of b writes the value of f into a row, or passes it to a call.
@@ -69,30 +101,19 @@ func setsField(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte
 		return nil
 	}
 
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return false, err
-	}
-	for _, entry := range body.Entries {
-		batch, err := l.Batch(ctx, entry.Batch)
-		if err != nil {
-			return false, err
-		}
+	batches, _, err := readBatches(ctx, l.Chain, b)
+	for _, batch := range batches {
 		if err := l.Transactions(ctx, batch, 0, batch.Count, branch.WithNames(l.Runtime, visit)); err != nil {
 			return false, err
 		}
 	}
-	return isSet, nil
+	return isSet, err
 }
 
 // keepSums makes t leave the sums in its row alone, and tell the user if they have earlier values. It fails
 // if one of the named fields is a sum.
 func (t *Target) keepSums(ctx context.Context, r *plumbing.Repository, key, row []byte, named map[string]bool) error {
-	head, err := r.Resolve(ctx, "HEAD")
-	if err != nil {
-		return err
-	}
-	sums, err := findSums(ctx, r.Loaded(), head, key, row)
+	sums, err := findSums(ctx, r, key, row)
 	if err != nil {
 		return err
 	}

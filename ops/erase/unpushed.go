@@ -46,7 +46,6 @@ func recommitUnpushed(ctx context.Context, c *plumbing.Change, d *redaction) err
 	if err != nil {
 		return err
 	}
-	d.keepsAmounts = false
 	if err := work.findStale(ctx); err != nil {
 		return err
 	}
