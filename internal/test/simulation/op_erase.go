@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/branch/erasure"
 	"aergo/ops/walk"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -27,6 +28,7 @@ func eraseFamily() family {
 		{"erase-address", 3, (*actor).eraseAddress},
 		{"edit-enrolled", 1, (*actor).editEnrolled},
 		{"erase-as-writer", 1, (*actor).eraseAsWriter},
+		{"confirm-erasure", 1, (*actor).confirmErasure},
 	}}
 }
 
@@ -119,11 +121,13 @@ func (a *actor) eraseAddress() bool {
 		return false
 	}
 
-	isErased := a.asEraser(func(admin *actor) bool { return admin.replaceAndErase(key) })
-	if !isErased {
+	keepsCalls := a.chance(4)
+	if !a.asEraser(func(admin *actor) bool { return admin.replaceAndErase(key, keepsCalls) }) {
 		return false
 	}
-	a.secrets = append(a.secrets, secret)
+	if !keepsCalls || strings.HasPrefix(line, "put") {
+		a.secrets = append(a.secrets, secret)
+	}
 	a.report(a.checkSecretsGone(a.hub))
 	if a.chance(2) {
 		other.pushAsAdvised()
@@ -133,7 +137,7 @@ func (a *actor) eraseAddress() bool {
 }
 
 // replaceAndErase gives a member a new address, and erases the old one, or all old values of the row.
-func (a *actor) replaceAndErase(key string) bool {
+func (a *actor) replaceAndErase(key string, keepsCalls bool) bool {
 	row, target := cell{table: members, row: key}, members+" "+key
 	if !a.view.exists(row) || !a.run(fmt.Sprintf("put %s mail=%s@example.org", target, key), a.stage(edit{kind: remark, cell: row})) {
 		return false
@@ -148,6 +152,9 @@ func (a *actor) replaceAndErase(key string) bool {
 	if !a.commitAll() {
 		return false
 	}
+	if keepsCalls {
+		target += " --keep-calls"
+	}
 	isErased := a.runErase(target, "private")
 	if !isErased && strings.Contains(a.last.problem.Hint, "choose a --reason") { // a call must pass the rules with it
 		isErased = a.runErase(target, "private@"+key)
@@ -156,6 +163,13 @@ func (a *actor) replaceAndErase(key string) bool {
 		a.reportFailure("refusal", "erase "+target+" --reason private")
 	}
 	return isErased
+}
+
+// confirmErasure has the hub's owner vouch for one of its erasures, which must not disturb a clone.
+func (a *actor) confirmErasure() bool {
+	tags := slices.Sorted(maps.Keys(a.hub.view.tags))
+	tags = slices.DeleteFunc(tags, func(name string) bool { return !strings.HasPrefix(name, erasure.Prefix) })
+	return len(tags) > 0 && a.actor(a.hub, 0).run("directory confirm "+pick(a.random, tags...)) && a.syncAsAdvised()
 }
 
 // editEnrolled has two people enrol a member each by a call, and edit the new rows.
