@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/approval"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/exchange"
@@ -308,6 +309,9 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	if err := m.checkRowsOfCalls(ctx, res); err != nil {
 		return err
 	}
+	if err := m.checkChoices(ctx, res); err != nil {
+		return err
+	}
 	lost, err := m.findLostEdit(ctx, res)
 	if err != nil {
 		return err
@@ -338,6 +342,20 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	}
 	out.Block, out.Height = res.Block.ID, res.Block.Height
 	return nil
+}
+
+// checkChoices refuses a merge whose choices nobody could verify. If a call still has an erased value,
+// running it again can recreate a state that the store replaces. The choices then build on the replacement,
+// which a validator never reads.
+func (m *mergeJob) checkChoices(ctx context.Context, res *merge.Result) error {
+	if m.ledger.Erased.Now() == nil || res.Forced+res.Resolved == 0 {
+		return nil
+	}
+	if err := WithWriter(m.ledger, m.writer).Validate(ctx, res.Block); !errors.Is(err, branch.FaultStateRoot) {
+		return ctx.Err()
+	}
+	return hint.With(fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", ErrConflict),
+		"merge without --ours and --theirs, and then choose with aergo resolve")
 }
 
 // canFastForward reports whether the merge can simply move the target to the source's head. allows is the
