@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
@@ -18,6 +19,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // FetchedBranch is a branch of a remote before and after a fetch.
@@ -121,7 +123,22 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
 		err = gapError{cmp.Or(string(name), remote), err}
 	}
+	if errors.Is(err, store.ErrCorrupt) && f.depth != 0 && f.isOlderThanBoundary(ctx, other.Objects()) {
+		err = hint.With(fmt.Errorf("%s never had some of the missing commits%.0w", remote, plumbing.ErrRemotePartial),
+			"name a clone or a newer backup that has them: aergo fetch --unshallow PATH")
+	}
 	return f.out, err
+}
+
+// isOlderThanBoundary reports whether the remote lacks even the header of a block at which this clone's
+// history begins. Its missing objects are then no damage.
+func (f *fetchJob) isOlderThanBoundary(ctx context.Context, from exchange.Source) bool {
+	for id := range f.repo.Boundary() {
+		if _, err := from.Get(ctx, id); errors.Is(err, store.ErrNotFound) {
+			return true
+		}
+	}
+	return false
 }
 
 // gapError is the error of a fetch that needs commits from before the boundary of a pruned or shallow remote.

@@ -38,7 +38,7 @@ func (a *actor) unprune() bool {
 	if lacking := a.partialState(); lacking == nil || !lacking.Pruned {
 		return false
 	}
-	return a.unshallowFrom(a.archives)
+	return a.unshallowFrom(slices.Concat(a.hub.archives, a.archives)) // it may have skipped commits that the hub pruned
 }
 
 func (a *actor) unshallowFrom(archives []string) bool {
