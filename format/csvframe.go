@@ -100,21 +100,6 @@ func (d *csvDocument) Frame() frame.Frame {
 	return f
 }
 
-func (d *csvDocument) FrameText() []byte { return slices.Concat(d.text[:d.header.to], d.text[d.tail:]) }
-
-func (d *csvDocument) LearnFrame(s *spelling.Spelling) {
-	w := d.newSpeller(s)
-	for _, field := range []string{frame.Title, frame.Footer} {
-		blank, lines := d.linesIn(field)
-		s.Set(w.blankOf(field), blank)
-		uses := map[string]int{}
-		for _, line := range lines {
-			s.SetCell(w.lineOf(field, line.content, uses), line.text)
-		}
-	}
-	w.learnRecord(s, spelling.Row{}, d.header, nil)
-}
-
 // blankOf returns the spelling.Place of the text before the first line of a title or a footer.
 func (w *csvSpeller) blankOf(field string) spelling.Place {
 	return spelling.Place{Name: string(w.comma) + field}
@@ -156,7 +141,10 @@ func (w *csvSpeller) renderLines(s *spelling.Spelling, field string, contents []
 		out = nil
 	}
 
-	_, own := w.linesIn(field)
+	blank, own := w.linesIn(field)
+	if w.keepsText {
+		out = slices.Clone(blank)
+	}
 	uses := map[string]int{}
 	for _, content := range contents {
 		note := w.lineOf(field, content, uses)
@@ -165,6 +153,13 @@ func (w *csvSpeller) renderLines(s *spelling.Spelling, field string, contents []
 		isOwn := slices.ContainsFunc(own, func(l frameLine) bool { return l.content == content && hasFormula(l.text) })
 		if len(lines) != 1 || lines[0].content != content || hasFormula(text) && !isOwn {
 			text = note.Usual
+		}
+		if i := slices.IndexFunc(own, func(l frameLine) bool { return l.content == content }); i >= 0 && w.keepsText {
+			text = own[i].text
+			own = slices.Delete(own, i, i+1)
+		} else if w.keepsText && len(own) > 0 && !slices.Contains(contents, own[0].content) { // it replaces that line
+			old := csvEditor{text: own[0].text, comma: w.comma, lineEnd: w.lineEnd}
+			text, own = slices.Concat(text, old.text[old.record(0).to:]), own[1:]
 		}
 		out = append(w.endLine(out), text...)
 	}

@@ -26,7 +26,7 @@ func TestNotesCannotChangeATitle(t *testing.T) {
 		f.SetLines(frame.Title, []string{c.title})
 		w := d.(*csvDocument).newSpeller(s)
 		s.Set(w.blankOf(frame.Title), []byte(c.blank))
-		s.SetCell(w.lineOf(frame.Title, c.title, map[string]int{}), []byte(c.note))
+		s.Set(w.lineOf(frame.Title, c.title, map[string]int{}), []byte(c.note))
 		if got, err := d.Render(s, spelling.Target{Frame: f}); err != nil || string(got.Data) != c.want+"id,n\n" {
 			t.Errorf("got %q, want the title %q: %v", got.Data, c.want, err)
 		}

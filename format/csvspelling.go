@@ -45,6 +45,7 @@ const (
 type csvSpeller struct {
 	*csvDocument
 	csvStyle
+	keepsText bool // see spelling.Target
 	comma     byte
 	end       []byte
 	styles    []csvColumnStyle // style of each column
@@ -163,16 +164,25 @@ func (d *csvDocument) ownStyle() csvStyle {
 	return style
 }
 
-func (d *csvDocument) HasStyle(s *spelling.Spelling) bool {
+// HasOtherDialect reports whether doc is a CSV file with another encoding, separator or line end than s has.
+func HasOtherDialect(doc spelling.Document, s *spelling.Spelling) bool {
 	var noted csvStyle
-	s.Load(styleNote, &noted)
+	d, ok := doc.(*csvDocument)
+	if !ok || !s.Load(styleNote, &noted) {
+		return false
+	}
 	own := d.ownStyle()
-	return noted.Delimiter == own.Delimiter && noted.End == own.End && noted.SpaceAfter == own.SpaceAfter
+	return noted.Encoding != own.Encoding || noted.Mark != own.Mark || noted.Delimiter != own.Delimiter ||
+		strings.Contains(noted.End, "\r") != strings.Contains(own.End, "\r")
 }
 
 func (d *csvDocument) LearnStyle(s *spelling.Spelling) {
 	s.Store(styleNote, d.ownStyle())
 	w := d.newSpeller(s)
+	for _, field := range []string{frame.Title, frame.Footer} {
+		blank, _ := d.linesIn(field)
+		s.Set(w.blankOf(field), blank)
+	}
 	var sample [][]span
 	for row := range d.sample {
 		cells, _ := d.cellsOf(d.rows[row])
@@ -201,23 +211,6 @@ func (d *csvDocument) LearnStyle(s *spelling.Spelling) {
 			return misses
 		})
 	}
-}
-
-func (d *csvDocument) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
-	w := d.newSpeller(s)
-	return d.t.EachRow(rows, func(row int, values [][]byte) error {
-		w.learnRecord(s, d.names.RowAt(row), d.rows[row], values)
-		return nil
-	})
-}
-
-func (w *csvSpeller) learnRecord(s *spelling.Spelling, row spelling.Row, record span, values [][]byte) {
-	cells, end := w.cellsOf(record)
-	for place, at := range cells {
-		cell := at.of(w.text)
-		s.SetCell(w.placeOf(row, place, place == 0, cell, values), cell)
-	}
-	s.Set(w.endOf(row), end)
 }
 
 // wantedPlaces returns the positions of a record's cells, rearranged into the order of fields, and reports
@@ -258,7 +251,7 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 	} else if w.t.dialect.ShortHeader {
 		places = places[1:]
 	}
-	cells, _ := w.cellsOf(record)
+	cells, end := w.cellsOf(record)
 	var headings []string
 	for i, place := range places {
 		if i > 0 {
@@ -267,6 +260,9 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 		cell := cells[place].of(w.text)
 		note := w.placeOf(mark, place, i == 0 && len(places) == len(cells), cell, values)
 		text := s.Text(note)
+		if w.keepsText && (!w.SpaceAfter || (i == 0) == (place == 0)) {
+			text = cell
+		}
 		// A cell's recorded spelling may add quotes and padding to a text, but may not change the text
 		// itself. Such a change could remove the apostrophe that keeps a spreadsheet from reading the text as
 		// a formula.
@@ -282,14 +278,20 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 		}
 		dst = append(dst, text...)
 	}
-	return append(dst, s.Text(w.endOf(mark))...)
+	if !w.keepsText {
+		end = s.Text(w.endOf(mark))
+	}
+	return append(dst, end...)
 }
 
 func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling.Text, error) {
 	w := d.newSpeller(s)
 	places, reordered := d.wantedPlaces(to.Columns)
+	w.keepsText = to.KeepsText
 	if reordered {
 		to.Rows = nil
+	} else if to.KeepsText {
+		to.Rows = make(spelling.RowSet, len(d.rows))
 	}
 	if to.Frame == nil {
 		to.Frame = d.Frame()
@@ -308,12 +310,17 @@ func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling
 
 	title := w.endLine(w.renderLines(s, frame.Title, to.Frame.Lines(frame.Title)))
 	out := w.appendRecord(append(make([]byte, 0, len(d.text)), title...), s, 0, places, nil)
+	texts := make([][]byte, len(d.rows))
 	for _, row := range to.Order {
-		if to.Rows.Has(row) {
-			out = append(out, spelled[row].of(lines)...)
-		} else {
-			out = append(out, d.Row(row)...)
+		switch {
+		case to.Rows.Has(row):
+			texts[row] = spelled[row].of(lines)
+		case to.Texts[row] != nil:
+			texts[row] = to.Texts[row]
+		default:
+			texts[row] = d.Row(row)
 		}
+		out = append(out, texts[row]...)
 	}
 	footerLines := to.Frame.Lines(frame.Footer)
 	footer := w.renderLines(s, frame.Footer, footerLines)
@@ -321,7 +328,7 @@ func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling
 		out = trimLineEnd(out)
 	}
 
-	text := spelling.Text{Data: w.encodeText(append(out, footer...)), Above: w.countLines(title)}
+	text := spelling.Text{Data: w.encodeText(append(out, footer...)), Rows: texts, Above: w.countLines(title)}
 	if len(footerLines) > 0 {
 		text.Below = w.countLines(bytes.TrimRight(footer, " \t\r\n")) + 1
 	}

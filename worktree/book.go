@@ -208,7 +208,11 @@ func (e *edits) compareBooks(w *fileState, then importer.File) error {
 
 	current := newBookChange(earlierForm{bookState: w.Form.bookState, Shared: w.Form.Shared}, before.Snapshot(w.Form.Outline), &now)
 	e.book.own, e.book.sinceCopy, e.hasOldForm = current, current, false
-	if version := docversion.Read(e.latestFile().Data); e.File.Rows != nil && (version == "" || version != docversion.Read(then.Data)) {
+	version, newest := docversion.Read(e.latestFile().Data), docversion.Read(then.Data)
+	if version == newest && slices.ContainsFunc(w.Form.Earlier, func(f earlierForm) bool { return f.Version == version }) {
+		version = "" // colleagues' saves keep the stamp
+	}
+	if e.File.Rows != nil && (version == "" || version != newest) {
 		err = e.findEarlierForm(w, &now, version)
 	}
 	e.hasNewForm = e.book.own.size() > 0

@@ -13,6 +13,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/ops/importer"
+	"aergo/ops/importer/change"
 	"aergo/repo"
 )
 
@@ -21,6 +22,7 @@ type bookDraft struct {
 	tables  []draftTable // the main table first
 	outline workbook.Outline
 	notes   []string
+	patched change.List // the rows in which it differs from the saved version that it was made from
 }
 
 // draftTable is one table of a [bookDraft], a workbook that is about to be written.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/format/docversion"
 	"aergo/ops/importer/change"
 	"aergo/table/normalize"
 )
@@ -72,8 +73,10 @@ func (e *edits) firstVersionStep(steps []step) int {
 }
 
 // lacksVersion reports whether the file is a workbook without the document property in which aergo stamps its
-// version (package docversion).
-func (e *edits) lacksVersion() bool { return e.File.IsWorkbook() && e.version() == "" }
+// version (package docversion), although its copy has one.
+func (e *edits) lacksVersion() bool {
+	return e.File.IsWorkbook() && e.version() == "" && docversion.Read(e.Copy.Data) != ""
+}
 
 // compareWithWrite compares aergo's write to a row of a file with the user's edit of that row. It returns the
 // part of the edit that replaces values written by aergo. It also reports whether enough of the written

@@ -42,8 +42,8 @@ type layoutState struct {
 }
 
 func (t *Tree) firstName(name string, w *fileState) string {
-	if main := t.record.Files[pathOf(name)]; main != nil && isOtherTable(name) {
-		name, w = pathOf(name), main
+	if isOtherTable(name) {
+		name, w = pathOf(name), cmp.Or(t.record.Files[pathOf(name)], w)
 	}
 	enc, _ := table.Lookup(t.trackingRows[name], importer.FirstNameField)
 	first, _ := value.AsText(enc)
@@ -102,7 +102,7 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	}
 	all, err := l.Transactions(ctx, edit)
 	p.transactions, p.Transactions = append(p.transactions, all...), p.Transactions+uint64(len(all))
-	p.Order = e.isReordered(p.Path)
+	p.Order, p.lacksLayout = e.isReordered(p.Path), p.state.Layout.Shared != l.Digest() || !hasSharedFrame
 	p.hasLayout = edit.IsCurrent && !edit.IsStale && hasSharedFrame && !p.isBehind && len(e.Fresh) == 0
 	return err
 }
@@ -166,13 +166,14 @@ func (t *Tree) recordLayout(name string, w *fileState, l *importer.Layout) {
 // applyLayout updates a file, which already has its table's rows, to the layout and the frame (the content
 // around the rows) that all clones share. A CSV file also gets the shared order of columns. applyLayout does
 // nothing while the file has edits.
-func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts) error {
+func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts, keepsSpelling bool) error {
 	w := t.record.Files[out.Path]
 	if w == nil || isExternal(out.Path) || !formats.CanReorder(formatOf(out.Path)) {
 		return nil
 	}
 	l := layouts.Of(w.Table, t.firstName(out.Path, w))
 	req := importer.ArrangeRequest{IsNewForm: formats.IsSeparated(formatOf(out.Path)) && t.hasNewerForm(out.Path, w)}
+	req.KeepsSpelling = keepsSpelling
 	isSharedChange := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
 	if w.hasLayout(l) && !isSharedChange {
 		return nil

@@ -65,8 +65,13 @@ func (t *Tree) applyMarks(ctx context.Context, name string) error {
 		return err
 	}
 	if data, err := t.read(name); len(marks) > 0 || err == nil && formats.MayHaveMarks(formatOf(name), data) {
+		main := t.record.Files[pathOf(name)]
+		isSaved := main.Saved.Copy == main.Copy
 		if err := t.writeMarks(ctx, name, w, marks); err != nil {
 			return err
+		}
+		if isSaved && len(marks) > 0 { // or the next write would remove them
+			main.Saved.Copy = main.Copy
 		}
 	}
 	w.Marked = t.markedState(name, marks)

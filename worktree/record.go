@@ -60,6 +60,7 @@ type fileState struct {
 	// Layout is the state of the file's row order, its spelling, and the text around its rows (the frame).
 	// See layout.go.
 	Layout layoutState `json:"layout,omitzero"`
+	Saved  savedState  `json:"saved,omitzero"`
 	// Rows names the stored list of the keys of the rows in the file's saved copy. It is set only if the file
 	// has no key columns.
 	Rows string `json:"rows,omitempty"`

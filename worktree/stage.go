@@ -118,6 +118,8 @@ type plan struct {
 	after        uint64     // the last operation that the edits were merged with
 	isBehind     bool       // the table will have changes that the file lacks
 	hasLayout    bool       // the file is in the shared layout once it is staged
+	lacksLayout  bool       // others have changed the shared layout since the file got it
+	sharesBytes  bool       // see hasNewBytes
 	formSide     Side       // whose form the file gets; empty if the form is unchanged
 	transactions [][]table.Spec
 
@@ -147,9 +149,13 @@ func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []St
 		err = t.apply(ctx, plans)
 	}
 	for i := 0; err == nil && i < len(plans); i++ {
-		if err = t.finish(ctx, &plans[i], req); err == nil {
-			out = append(out, plans[i].StageResult)
-		}
+		err = t.finish(ctx, &plans[i], req)
+	}
+	if err == nil {
+		err = t.stageSaved(ctx, plans)
+	}
+	for i := 0; err == nil && i < len(plans); i++ {
+		out = append(out, plans[i].StageResult)
 	}
 	return out, err
 }
@@ -366,7 +372,9 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
 		!e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.clearDisputes()
-		return errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
+		err := errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
+		p.sharesBytes = p.hasNewBytes(e, req)
+		return err
 	}
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
 		return fmt.Errorf("%s: %w", p.Path, conflict)
@@ -406,7 +414,8 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return err
 	}
 
-	p.nextState, p.after = *w, at.Operation
+	p.nextState, p.after, p.sharesBytes = *w, at.Operation, p.hasNewBytes(e, req)
+	p.nextState.Saved.IsDue = p.sharesBytes && hasTrackingRow(p.Path) // for the intent
 	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""
 	p.nextState.clearDisputes()
 	if e.saved {

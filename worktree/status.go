@@ -37,9 +37,8 @@ type FileStatus struct {
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
 	// RenamedFrom is the file's previous name. It is set until aergo add has recorded the new name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
-	// Respelled is set if the file differs only in its formatting. aergo add records such a change, but it is
-	// not reported.
-	Respelled bool `json:"-"`
+	// Respelled is set if the file's bytes have changed, but none of the above.
+	Respelled bool `json:"respelled,omitempty"`
 	// NotOwned says why this clone does not use the file. Its edits are then not examined.
 	NotOwned string `json:"not_owned,omitempty"`
 }
@@ -92,12 +91,21 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		}
 		s := e.summary(name, t.record.Files[name])
 		isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
-		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults())
+		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || t.record.Files[name].Saved.IsDue)
 		if isChanged || s.Respelled {
 			out = append(out, s)
 		}
 	}
 	return out, nil
+}
+
+// WithoutRepeatedFiles leaves out the unchanged tables of workbooks that all lists for another table too.
+func WithoutRepeatedFiles(all []FileStatus) []FileStatus {
+	return slices.DeleteFunc(slices.Clone(all), func(s FileStatus) bool {
+		return s.Respelled && slices.ContainsFunc(all, func(other FileStatus) bool {
+			return pathOf(other.Path) == pathOf(s.Path) && (!other.Respelled || other.Path < s.Path)
+		})
+	})
 }
 
 // DamagedFile is a file in which a spreadsheet has damaged values. The damage does not count as an edit.

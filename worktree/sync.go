@@ -80,6 +80,9 @@ func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
 		staged, err = s.stageEach(ctx, t)
 		return err
 	}))
+	if st.Pending > 0 {
+		s.report(s.withTree(func(t *Tree) error { return t.RenewSaved(ctx, "HEAD") }))
+	}
 	if st.Pending > 0 || len(staged) > 0 {
 		err = s.commit(ctx, staged)
 	}

@@ -56,10 +56,15 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	}
 
 	version := w.firstVersion(e.version())
-	if version != "" && version == w.firstVersion(docversion.Read(e.Copy.Data)) {
+	isFrom := func(s step) bool { return version != "" && w.firstVersion(s.From) == version }
+	named := slices.IndexFunc(steps, isFrom)
+	isNewest := version != "" && version == w.firstVersion(docversion.Read(e.Copy.Data))
+	if isNewest && named < 0 {
 		return nil
 	}
-	named := slices.IndexFunc(steps, func(s step) bool { return version != "" && w.firstVersion(s.From) == version })
+	if isNewest || slices.ContainsFunc(steps[named+1:], isFrom) { // colleagues' saves keep the stamp, so the rows must decide
+		named = -1
+	}
 	first, equal := e.findEqualCount(steps, last.saved)
 	if first >= 0 {
 		named, e.saved = first, true

@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,18 +75,32 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 	return out, err
 }
 
-// writeTables updates one working file, and returns a result for each of its tables. It writes the rows
-// before the file's form, since the form's changes to individual cells ([form.Details]) may belong to new
-// rows.
+// writeTables updates one working file, and returns a result for each of its tables.
 func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts *importer.Layouts) []WriteResult {
 	main := WriteResult{Path: name, Table: tableName}
-	err := t.checkPath(name)
-	if err == nil {
-		err = t.acquire(ctx, name, false)
+	s, err := t.beginSavedWrite(ctx, name, tableName, layouts)
+	if err := cmp.Or(t.checkPath(name), err); err != nil {
+		return []WriteResult{{Path: name, Table: tableName, Left: err}}
 	}
-	if err == nil {
-		main, err = t.write(ctx, name, tableName)
+	if err := t.acquire(ctx, name, false); err != nil {
+		return []WriteResult{{Path: name, Table: tableName, Left: err}}
 	}
+	if isCreated, err := s.create(ctx, &main); isCreated || err != nil {
+		main.Left = err
+		return []WriteResult{main}
+	}
+
+	all := t.patchTables(ctx, name, tableName, layouts, s.keepsSpelling())
+	if err := s.finish(ctx, &all[0]); all[0].Left == nil {
+		all[0].Left = err
+	}
+	return all
+}
+
+// patchTables writes the changes of its tables into a file. It writes the rows before the file's form, since
+// the form's changes to individual cells ([form.Details]) may belong to new rows.
+func (t *Tree) patchTables(ctx context.Context, name, tableName string, layouts *importer.Layouts, keepsSpelling bool) []WriteResult {
+	main, err := t.write(ctx, name, tableName)
 	main.Left = err
 	if err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
 		return []WriteResult{main}
@@ -109,7 +124,7 @@ func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts 
 			i, all = len(all), append(all, WriteResult{Path: other, Table: t.record.Files[other].Table})
 		}
 		if all[i].Left == nil {
-			all[i].Left = t.applyLayout(ctx, &all[i], layouts)
+			all[i].Left = t.applyLayout(ctx, &all[i], layouts, keepsSpelling)
 		}
 	}
 	return all

@@ -82,7 +82,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"unchanged": cmdUnchanged, "hold": cmdHold, "release": cmdRelease,
 			"noise": cmdNoise, "serve": cmdServe, "local": cmdLocal, "port": cmdPort, "unserve": cmdUnserve, "throttle": cmdThrottle,
 			"has-content": cmdHasContent, "sign-text": cmdSignText,
-			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds,
+			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds, "stores": cmdStores,
 			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,

@@ -17,10 +17,9 @@ import (
 // A template is a file with placeholders for its table's values. Keys are kept, so that each row can be
 // matched to its position.
 //
-// Some values would be rewritten differently from the original, such as a folded text or 1_000. Their
-// original texts are appended to the file as notes (see package spelling), each encrypted with a key derived
-// from the value that it spells. A template therefore reveals no value, and retains no value that has been
-// erased from the table.
+// Some values would be rewritten differently from the original, such as a folded text or 1_000. aergo 0.4
+// appended their texts as notes (see package spelling), which are still read. The file's saved version now
+// has them.
 
 // notesMark separates the text of a template from the notes appended to it, which record how values were
 // originally written. No valid document contains this character.
@@ -38,6 +37,18 @@ func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, 
 
 func (f *file) template() []byte {
 	var splices []splice
+	f.eachValue(func(n, parent *node, _ string) bool {
+		if old := f.textAt(n.span); n.kind == scalar {
+			splices = append(splices, splice{n.span, f.scalar(placeholderFor(n, old), old, parent.isInline)})
+		}
+		return true
+	})
+	return f.apply(splices)
+}
+
+// unusualTexts returns the notes by which respell writes the values of f as f has them. They are never
+// stored.
+func (f *file) unusualTexts() []byte {
 	notes, counts := spelling.New(), noteCounts{}
 	f.eachValue(func(n, parent *node, id string) bool {
 		old, note := f.textAt(n.span), counts.next(n, id)
@@ -45,17 +56,13 @@ func (f *file) template() []byte {
 		if n.kind == scalar {
 			blank := f.scalar(placeholderFor(n, old), old, parent.isInline)
 			isUsual = f.scalar(n, blank, parent.isInline) == strings.ReplaceAll(old, "\r\n", "\n")
-			splices = append(splices, splice{n.span, blank})
 		}
 		if !isUsual {
-			notes.SetCell(note, []byte(notesMark+old))
+			notes.Set(note, []byte(notesMark+old))
 		}
 		return true
 	})
-	if notes.IsEmpty() {
-		return f.apply(splices)
-	}
-	return slices.Concat(f.apply(splices), []byte(notesMark), notes.Change())
+	return notes.Change()
 }
 
 // eachValue calls fn for each scalar in the rows, and for each bracketed YAML or TOML mapping, which may have
@@ -211,6 +218,7 @@ func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter form
 	if err != nil {
 		return false
 	}
+	t.notes = now.unusualTexts()
 	rows, err := now.targetsFromFields()
 	if err != nil {
 		return false

@@ -69,3 +69,9 @@ func NewDocument(name string, file []byte, rows *format.Table, opt format.Option
 	}
 	return f.NewDocument(file, rows, opt, names)
 }
+
+// HasStyle reports whether NewDocument may work for a format.
+func HasStyle(name string) bool {
+	_, ok := formatAs[speller](name)
+	return ok
+}

@@ -22,11 +22,37 @@ var beginsSign = [256]byte{'=': 1, '+': 1, '-': 1, '@': 1, 0xef: 1}
 
 // Add returns text with an apostrophe inserted wherever a spreadsheet could take it for the start of a
 // formula. It returns text itself if no apostrophe is needed.
-func Add(text []byte) []byte {
+func Add(text []byte) []byte { return add(text, isFormulaAt) }
+
+// AddToCalls is like Add for a text as its author wrote it into a file. It guards only formulas that could
+// call a function or a program, or read another file, and that have no guard yet. So -ing and +3V3 stay.
+func AddToCalls(text []byte) []byte {
+	last := lastCall(text)
+	return add(text, func(text []byte, at int) bool { return at < last && text[at] != '\'' && isFormulaAt(text, at) })
+}
+
+// lastCall returns the offset of the last sign in text that may belong to a call, or -1. Such signs are the
+// parenthesis after a name, the bar before a program's arguments, and the end of another file's name.
+func lastCall(text []byte) int {
+	last, isAfterName, previous := -1, false, ' '
+	for at, r := range string(text) {
+		switch {
+		case (r == '(' || r == '（') && isAfterName, r == '|' || r == '｜', r == '#' && previous == '\'':
+			last = at
+		case previous == '!' && (r == '$' || unicode.IsLetter(r)):
+			last = at
+		}
+		isAfterName = unicode.IsLetter(r) || isAfterName && (unicode.IsDigit(r) || unicode.IsSpace(r) || unicode.IsMark(r) || r == '_' || r == '.')
+		previous = r
+	}
+	return last
+}
+
+func add(text []byte, needsGuard func(text []byte, at int) bool) []byte {
 	var out []byte
 	copied := 0
 	for at := 0; at >= 0; at = nextPart(text, at) {
-		if isFormulaAt(text, at) {
+		if needsGuard(text, at) {
 			out = append(append(out, text[copied:at]...), '\'')
 			copied = at
 		}

@@ -142,18 +142,14 @@ func (d *document) splitRow(row int, values [][]byte) (shape []byte, cells [][]b
 	return append(shape, text[done:]...), cells, err
 }
 
-func (d *document) HasStyle(s *spelling.Spelling) bool {
-	var style rowStyle
-	return s.Load(styleNote, &style) && style.Exported == d.exported
-}
-
 func (d *document) LearnStyle(s *spelling.Spelling) {
+	d.learnEnvelope(s)
 	shapes, gaps := map[string]int{}, map[string]int{string(d.usualGap()): 1}
 	var cells [][][]byte
 	for row, values := range d.sample {
 		shape, texts, err := d.splitRow(row, values)
 		if err != nil {
-			return // LearnRows reports the error
+			return // no style gives this file
 		}
 		shapes[string(shape)]++
 		if gap := d.gapOf(row); gap != nil {
@@ -171,30 +167,6 @@ func (d *document) LearnStyle(s *spelling.Spelling) {
 	for _, i := range d.byName {
 		d.learnColumn(s, i, cells)
 	}
-}
-
-func (d *document) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
-	w := d.newSpeller(s)
-	return d.rows.EachRow(rows, func(row int, values [][]byte) error {
-		shape, cells, err := d.splitRow(row, values)
-		if err != nil {
-			return err
-		}
-		s.Set(w.placeOf(row, shapeNote, w.Shape), shape)
-		if gap := d.gapOf(row); gap != nil {
-			s.Set(w.placeOf(row, gapNote, w.Gap), gap)
-		}
-		for i, cell := range cells {
-			switch {
-			case cell == nil:
-			case i < len(values) && format.IsEmpty(values[i]):
-				s.Set(w.cellOf(row, i, values), cell)
-			default:
-				s.SetCell(w.cellOf(row, i, values), cell)
-			}
-		}
-		return nil
-	})
 }
 
 // speller writes the rows of a JSON document as text, with the formatting that rowStyle and styles specify.
@@ -325,6 +297,9 @@ func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Te
 	if to.Frame == nil {
 		to.Frame = d.Frame()
 	}
+	if to.KeepsText {
+		to.Rows = make(spelling.RowSet, len(to.Order))
+	}
 	w, texts := d.newSpeller(s), make([][]byte, len(to.Order))
 	for row := range texts {
 		texts[row] = d.texts[d.objectOf[row]]
@@ -334,13 +309,21 @@ func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Te
 		return nil
 	})
 
-	head, tail := d.renderEnvelope(s, to.Frame)
+	head, tail := d.renderEnvelope(s, to)
 	out := append(make([]byte, 0, len(d.file)), head...)
 	for at, row := range to.Order {
-		out = append(out, texts[row]...)
-		if at+1 < len(to.Order) {
-			out = append(out, s.Text(w.placeOf(row, gapNote, w.Gap))...)
+		from := len(out)
+		switch {
+		case to.Texts[row] != nil:
+			out = append(out, to.Texts[row]...)
+		case at+1 == len(to.Order):
+			out = append(out, texts[row]...)
+		case to.KeepsText && d.gapOf(row) != nil:
+			out = append(out, d.Row(row)...)
+		default:
+			out = append(append(out, texts[row]...), s.Text(w.placeOf(row, gapNote, w.Gap))...)
 		}
+		texts[row] = out[from:]
 	}
-	return spelling.Text{Data: append(out, tail...)}, err
+	return spelling.Text{Data: append(out, tail...), Rows: texts}, err
 }

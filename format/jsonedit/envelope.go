@@ -33,7 +33,7 @@ const rowsMark = "\x00"
 // fields.
 const maxMembers = 1000
 
-func (d *document) FrameText() []byte {
+func (d *document) frameText() []byte {
 	from, to := d.bounds()
 	return slices.Concat(d.file[:from], []byte(rowsMark), d.file[to:])
 }
@@ -136,23 +136,18 @@ func memberNote(field string, enc []byte) spelling.Place {
 }
 
 func (d *document) Frame() frame.Frame {
-	e := parseEnvelope(d.FrameText())
+	e := parseEnvelope(d.frameText())
 	if f, ok := e.frame(); ok {
 		return f
 	}
 	return frame.Frame{frame.Envelope: value.AppendText(nil, string(e.text))}
 }
 
-func (d *document) LearnFrame(s *spelling.Spelling) {
-	e := parseEnvelope(d.FrameText())
-	f, ok := e.frame()
-	if !ok {
-		return
+func (d *document) learnEnvelope(s *spelling.Spelling) {
+	e := parseEnvelope(d.frameText())
+	if _, ok := e.frame(); ok {
+		s.Set(spelling.Place{Name: envelopeNote}, e.fill(func(leaf) []byte { return []byte("0") }))
 	}
-	s.Set(spelling.Place{Name: envelopeNote}, e.fill(func(l leaf) []byte {
-		s.SetCell(memberNote(l.field(), f[l.field()]), e.text[l.from:l.to])
-		return []byte("0")
-	}))
 }
 
 // fill returns the JSON text e.text, with each of the values in e.leaves replaced by the result of textOf.
@@ -165,14 +160,23 @@ func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
 }
 
 // renderEnvelope returns the text of the JSON file before its rows, and the text after them.
-func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, tail []byte) {
+func (d *document) renderEnvelope(s *spelling.Spelling, to spelling.Target) (head, tail []byte) {
+	f, own := to.Frame, map[string][]byte{}
+	if to.KeepsText {
+		e := parseEnvelope(d.frameText())
+		for _, l := range e.leaves {
+			own[l.field()] = e.text[l.from:l.to]
+		}
+	}
 	text, isWhole := value.AsText(f[frame.Envelope])
 	if !isWhole {
 		shape := d.shapeFor(s, f)
 		text = shape.fill(func(l leaf) []byte {
 			note := memberNote(l.field(), f[l.field()])
-			if text := s.Text(note); value.Same(valueOf(text), f[l.field()]) {
-				return text
+			for _, text := range [...][]byte{own[l.field()], s.Text(note)} {
+				if text != nil && value.Same(valueOf(text), f[l.field()]) {
+					return text
+				}
 			}
 			return note.Usual
 		})

@@ -26,13 +26,13 @@ func documentOf(t *testing.T, envelope string) (spelling.Document, string) {
 
 func TestAPlainFileGetsTheEnvelope(t *testing.T) {
 	for _, envelope := range []string{
-		`{"a": {}, "b": [1, {"x": 1e999}], "c": null, "d.e": "\u00e9", "rows": [@], "n": 1.50}`,
+		`{"a": {}, "b": [1,{"x":1e999}], "c": null, "d.e": "é", "rows": [@], "n": 1.5}`,
 		"\ufeff{\"m\": {\"rows\": [ @ ], \"k\": 1}}\r\n",
 		`{"a": 1, "a": 2, "": 3, "rows": [@]}`,
 	} {
 		d, want := documentOf(t, envelope)
 		s := spelling.New()
-		must.Do(t, spelling.Learn(s, d))
+		d.LearnStyle(s)
 		plain, _ := documentOf(t, "[@]")
 		if got, err := plain.Render(s, spelling.Target{Order: []int{0}, Frame: d.Frame()}); err != nil || string(got.Data) != want {
 			t.Errorf("got %s, want %s: %v", got.Data, want, err)
@@ -43,7 +43,7 @@ func TestAPlainFileGetsTheEnvelope(t *testing.T) {
 func TestTheFrameDecidesWhichMembersThereAre(t *testing.T) {
 	d, _ := documentOf(t, `{"a": {"secret": "word"}, "rows": [@]}`)
 	s, f := spelling.New(), d.Frame()
-	must.Do(t, spelling.Learn(s, d))
+	d.LearnStyle(s)
 	if strings.Contains(string(s.Change()), "word") {
 		t.Error("the spelling has a value of the envelope")
 	}

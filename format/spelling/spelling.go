@@ -1,14 +1,12 @@
-// Package spelling versions how a text file writes its values: quotes, spaces, notations and line ends, in
-// its rows and around them.
+// Package spelling versions the style in which a text file writes its values: quotes, spaces, notations and
+// line ends.
 //
-// A Spelling is a set of notes, each under a tag. Formats describe a file by a few notes on its style, and by
-// one note for each cell or row that deviates from the style. A change is the set of notes that differ, and
-// changes merge by their union: for each tag the newest note wins.
+// A Spelling is a set of notes, each under a tag. A change is the set of notes that differ, and changes merge
+// by their union: for each tag the newest note wins. No note holds a value. A file that departs from its
+// style is stored whole instead (package saved).
 //
-// The spelling of a cell would reveal its value, so such a note is sealed: its tag and its encryption key are
-// derived from the row's key, the column and the value. The note can be read only by a reader who knows the
-// value, and stops applying when the value changes. An erased value therefore survives in no spelling,
-// although a guess can be checked, just as it can against the hash that an erasure leaves.
+// aergo 0.4 also wrote a note for each cell that departs from the style, sealed with a key that follows from
+// the cell's value. Such notes are still read.
 package spelling
 
 import (
@@ -84,9 +82,9 @@ func (s *Spelling) secret(p Place) [sha256.Size]byte {
 	return sha256.Sum256(s.scratch)
 }
 
-// crypt encrypts or decrypts text in place. The key stream is derived from secret without its first 8 bytes,
+// unseal decrypts a note of aergo 0.4. The key stream is derived from secret without its first 8 bytes,
 // which serve as the note's identifier (its tag).
-func crypt(text []byte, secret [sha256.Size]byte) []byte {
+func unseal(text []byte, secret [sha256.Size]byte) []byte {
 	for from := 0; from < len(text); from += sha256.Size {
 		binary.BigEndian.PutUint64(secret[:], uint64(from))
 		stream := sha256.Sum256(secret[:])
@@ -108,34 +106,19 @@ func (s *Spelling) Text(p Place) []byte {
 	case note == "":
 		return p.Usual
 	case note[0] == sealed:
-		return crypt([]byte(note[1:]), secret)
+		return unseal([]byte(note[1:]), secret)
 	default:
 		return []byte(note[1:])
 	}
 }
 
-// SetCell records text as the way in which the file writes the value at p. The record is encrypted, so that
-// it does not reveal the value.
-func (s *Spelling) SetCell(p Place, text []byte) { s.set(p, text, sealed) }
-
-// Set records how the file spells the text at p, a place in the file that holds no value of the table. The
-// text is stored unencrypted, so equal texts are stored once.
-func (s *Spelling) Set(p Place, text []byte) { s.set(p, text, inClear) }
-
-func (s *Spelling) set(p Place, text []byte, kind byte) {
-	if string(s.Text(p)) == string(text) {
-		return
+// Set records the text at p, which must hold no value of the table.
+func (s *Spelling) Set(p Place, text []byte) {
+	if string(s.Text(p)) != string(text) {
+		tag := tagOf(p, s.secret(p))
+		s.changed[tag] = string(inClear) + string(text)
+		s.add(tag, s.changed[tag])
 	}
-	secret := s.secret(p)
-	note := append([]byte{kind}, text...)
-	if string(text) == string(p.Usual) {
-		note = nil
-	} else if kind == sealed {
-		crypt(note[1:], secret)
-	}
-	tag := tagOf(p, secret)
-	s.changed[tag] = string(note)
-	s.add(tag, string(note))
 }
 
 func (s *Spelling) add(tag uint64, note string) {

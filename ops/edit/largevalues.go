@@ -15,6 +15,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/largevalue"
+	"aergo/table/saved"
 	"aergo/table/value"
 )
 
@@ -57,6 +58,11 @@ func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spe
 			specs = slices.Clone(specs)
 			copied = true
 		}
+		if saved.IsTable(specs[i].Table) {
+			if err := s.shortenSaved(&specs[i]); err != nil {
+				return nil, err
+			}
+		}
 		k, err := rowkey.Row(specs[i].Table, specs[i].Key...)
 		if err != nil {
 			continue // encoding the operation will report the error
@@ -72,6 +78,30 @@ func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spe
 	}
 	return specs, nil
 }
+
+// shortenSaved stores a file's saved version apart even if it would fit into its row. It is then stored once,
+// and shares its pieces with other versions.
+func (s *LargeValueWriter) shortenSaved(spec *table.Spec) (err error) {
+	if !s.change.Repo.Capabilities().DecidesAlone || !editions.Of(s.edition).LongValues { // a submission carries no long values
+		if fieldsBytes(spec.Fields) > table.ShortRowBytes-minLongBytes {
+			return hint.With(fmt.Errorf("%w: the limit is 63 KiB in the folder of a network's node", plumbing.ErrTooLarge),
+				"add the file in a clone, and push it")
+		}
+		return nil
+	}
+	spec.Fields = slices.Clone(spec.Fields)
+	for i, f := range spec.Fields {
+		if len(f.Enc) >= minLongBytes && value.KindOf(f.Enc) == value.KindBytes {
+			if spec.Fields[i].Enc, err = value.AppendLong(nil, f.Enc, s.put); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// minLongBytes is the length from which a value may be worth storing outside its row.
+const minLongBytes = 512
 
 // compactLists returns a put that rewrites the long lists that spec appends to or removes from, or nil if
 // none needs it.
@@ -109,7 +139,7 @@ func (s *LargeValueWriter) compactLists(overlay *branch.Overlay, spec *table.Spe
 // is long or all values together are long.
 func hasLong(fields []value.Field) bool {
 	for i := range fields {
-		if len(fields[i].Enc) >= 512 {
+		if len(fields[i].Enc) >= minLongBytes {
 			return true
 		}
 	}

@@ -298,7 +298,7 @@ func (a *Arrival) addDifferences(
 // Describe says who has erased which cells, and why.
 func Describe(e erasure.SignedRecord) string {
 	var cells []string
-	for _, v := range e.Record.Values {
+	for _, v := range cellsOf(e.Record) {
 		cells = append(cells, describeRow(v.Table, []byte(v.Key))+" "+v.Field)
 	}
 	slices.Sort(cells)

@@ -81,7 +81,7 @@ func (d *redaction) redactCall(c call) bool {
 		}
 		args[i] = d.redactValue(field, arg)
 		if !bytes.Equal(args[i], arg) && d.addValue(field, h) {
-			d.out.arguments++
+			d.out.extras++
 		}
 	}
 	if slices.EqualFunc(args, c.args, bytes.Equal) {

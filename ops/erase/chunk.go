@@ -7,6 +7,7 @@ import (
 
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/saved"
 	"aergo/table/value"
 )
 
@@ -25,7 +26,7 @@ func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 		return nil, err
 	}
 	isCall := func(tx object.Transaction) bool { return tx.Kind == object.TransactionCall }
-	if !bytes.Contains(data, d.Tuple) && !slices.ContainsFunc(c.Transactions, isCall) {
+	if !bytes.Contains(data, d.Tuple) && !slices.ContainsFunc(c.Transactions, isCall) && !slices.ContainsFunc(c.Names, saved.IsTable) {
 		return nil, nil
 	}
 
@@ -83,7 +84,7 @@ func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 // redactOperation removes the erased values from an operation, and reports whether it changed anything.
 func (d *redaction) redactOperation(op *table.Op) bool {
 	if !bytes.Equal(op.Key, d.key) || op.Code == table.Define {
-		return false
+		return d.redactSaved(op)
 	}
 	changed := false
 	set := func(old *[]byte, fresh []byte) {

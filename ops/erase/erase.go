@@ -243,7 +243,7 @@ func (e *Result) findAndRewrite(ctx context.Context, c *plumbing.Change, resolve
 		return nil, err
 	}
 	found := d.out.Record
-	e.Values, e.Blocks = uint64(len(found.Values)-d.out.arguments), uint64(len(found.Blocks))
+	e.Values, e.Blocks = uint64(len(found.Values)-d.out.extras), uint64(len(found.Blocks))
 	if e.Calls, err = d.listCalls(want.KeepsCalls); err != nil {
 		return nil, err
 	}

@@ -33,9 +33,16 @@ func (x *recommit) rewritePools(ctx context.Context) error {
 }
 
 func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) error {
-	open := p.Open.Encode()
-	if err := x.tryPending(ctx, p, open); err != nil {
+	base, err := x.ledger.Block(ctx, p.Base)
+	if err != nil {
 		return err
+	}
+	open := p.Open.Encode()
+	if err := x.tryPending(ctx, p, base, open); err != nil {
+		return err
+	}
+	for _, d := range x.redactions {
+		d.pendingSchemas = d.schemasAt(ctx, base)
 	}
 
 	p.Done = branch.PendingResult{}
@@ -61,13 +68,9 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 }
 
 // tryPending decides about the arguments of pending calls. open is the chunk of p that is not stored.
-func (x *recommit) tryPending(ctx context.Context, p *branch.PendingBatch, open []byte) error {
+func (x *recommit) tryPending(ctx context.Context, p *branch.PendingBatch, base branch.Block, open []byte) error {
 	if p.Calls == nil {
 		return nil
-	}
-	base, err := x.ledger.Block(ctx, p.Base)
-	if err != nil {
-		return err
 	}
 	batch := &object.Batch{Chunks: p.Closed, Count: p.Count()}
 	if n := uint64(p.Open.Count()); n > 0 {

@@ -32,6 +32,10 @@ func targetOf(e erasure.SignedRecord) Target {
 	want := Target{Reason: e.Message, Nulls: map[string]bool{}, declared: map[object.Hash]string{}, listed: erasure.SetOf(e)}
 	has := map[erasure.Value]bool{}
 	for _, v := range e.Record.Values {
+		if isVersion(v) {
+			want.versions = append(want.versions, v)
+			continue
+		}
 		want.Table, want.Tuple, want.Nulls[v.Field], want.declared[v.Hash] = v.Table, []byte(v.Key), v.Empty, v.Field
 		has[erasure.Value{Field: v.Field, Hash: v.Hash}] = true
 	}
@@ -40,7 +44,8 @@ func targetOf(e erasure.SignedRecord) Target {
 }
 
 func isOfOneRow(r *erasure.Record) bool {
-	return !slices.ContainsFunc(r.Values, func(v erasure.Value) bool { return v.Table != r.Values[0].Table || v.Key != r.Values[0].Key })
+	cells := cellsOf(r)
+	return !slices.ContainsFunc(cells, func(v erasure.Value) bool { return v.Table != cells[0].Table || v.Key != cells[0].Key })
 }
 
 // rewrite erases the values of e from the history, and from the other stored objects that e names.

@@ -48,8 +48,9 @@ type Target struct {
 	// declared maps the hashes of a tag's values to their fields. It is nil for an erasure that has no tag
 	// yet. A tag may list the text of another erasure.
 	declared map[object.Hash]string
-	listed   *erasure.Set // the tag's replacements
-	covered  *erasure.Set // lists the blocks about whose calls a tag has decided; nil for all blocks
+	versions []erasure.Value // the saved versions that the tag empties
+	listed   *erasure.Set    // the tag's replacements
+	covered  *erasure.Set    // lists the blocks about whose calls a tag has decided; nil for all blocks
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.
@@ -57,7 +58,7 @@ type Findings struct {
 	Record erasure.Record
 	Words  []string // the values as people type them
 
-	arguments int // how many of the record's values name an argument
+	extras int // how many of the record's values name an argument or a saved version
 }
 
 // redaction finds the erased values of one row, and rewrites the objects that contain them.
@@ -66,6 +67,7 @@ type redaction struct {
 	writer store.Writer
 	erased *erasure.Set
 	Target
+	savedErasure
 	key []byte
 
 	out       Findings
@@ -92,16 +94,27 @@ func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) 
 		return err
 	}
 	blocks = slices.DeleteFunc(blocks, func(b branch.Block) bool { return b.Branch.IsZero() })
-	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.tryCalls, d.rewriteTransactions} {
-		step := r.CountProgress("erasing", len(blocks))
-		for _, b := range blocks {
-			if err := pass(ctx, b); err != nil {
-				return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+	run := func(passes ...func(context.Context, branch.Block) error) error {
+		for _, pass := range passes {
+			step := r.CountProgress("erasing", len(blocks))
+			for _, b := range blocks {
+				if err := pass(ctx, b); err != nil {
+					return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+				}
+				step()
 			}
-			step()
 		}
+		return nil
 	}
-	return nil
+
+	declared := len(d.emptied)
+	if err := run(d.rewriteState, d.tryCalls, d.findSaved); err != nil {
+		return err
+	}
+	if len(d.emptied) > declared { // the states must lose these versions too
+		d.states, d.out.Record.States = map[object.Hash]object.Hash{}, nil
+	}
+	return run(d.rewriteState, d.rewriteTransactions)
 }
 
 // readHistory returns the blocks that r's refs and the further heads lead to, ancestors first.
@@ -138,7 +151,7 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Tar
 		ledger: l, writer: w, erased: known, Target: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
 		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, replaced: map[object.Hash]bool{},
 		values: map[erasure.Value]bool{}, newHashes: map[string][]byte{},
-		fields: map[object.Hash]string{}, arguments: map[object.Hash]*argument{},
+		fields: map[object.Hash]string{}, arguments: map[object.Hash]*argument{}, savedErasure: newSavedErasure(want.versions),
 	}
 }
 
@@ -198,7 +211,11 @@ func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root obje
 	if err != nil {
 		return nil, err
 	}
-	edits = append(edits, count...)
+	versions, err := d.savedEdits(ctx, tree)
+	if err != nil {
+		return nil, err
+	}
+	edits = slices.Concat(edits, count, versions)
 	if !bytes.Equal(rows[0], shown) {
 		edits = append(edits, state.Edit{Key: d.key, Value: rows[0]})
 	}
@@ -394,7 +411,8 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 }
 
 // redactAsListed is like redactToFit, but erases the amounts of increments only where a tag's signer has done
-// so. In work that the signer has not seen, an amount equals an erased number by chance, and must still count.
+// so. In work that the signer has not seen, an amount equals an erased number by chance, and must still
+// count.
 func (d *redaction) redactAsListed(h object.Hash, data []byte) ([]byte, error) {
 	if d.listed == nil {
 		return d.redactToFit(h, data)

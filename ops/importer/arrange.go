@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/format"
 	"aergo/format/formats"
 	"aergo/format/frame"
 	"aergo/format/roworder"
@@ -49,6 +50,8 @@ type ArrangeRequest struct {
 	// Changes lists the rows that aergo has changed, if the file already had the layout that the repository
 	// stores for all clones. It is nil if the whole file must be brought into that layout.
 	Changes change.List
+	// KeepsSpelling and KeepsOrder are set if the file has these from a saved version.
+	KeepsSpelling, KeepsOrder bool
 }
 
 // Arrangement is a file that has been rewritten in the layout that all clones share.
@@ -81,7 +84,7 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 		}
 	}
 	switch {
-	case hasSameRows, len(patches) == 0 && slices.IsSorted(order):
+	case hasSameRows, req.KeepsOrder, len(patches) == 0 && slices.IsSorted(order):
 	case out.Adoption.Order, slices.ContainsFunc(patches, roworder.Patch.IsSort):
 		out.Order = roworder.Arrange(marks(), patches)
 	}
@@ -123,25 +126,26 @@ func (a *Arrangement) render(f File, d spelling.Document, s *spelling.Spelling, 
 	}
 	to.Frame = a.After
 
+	if !req.KeepsOrder && to.Rows == nil && format.HasOtherDialect(d, s) { // the other side of a merge has converted the file
+		req.KeepsSpelling = false
+	}
 	reading := f.sharedSettings(req.Schema)
 	switch {
-	case a.Adoption.Frame && (a.Adoption.Spelling || !s.IsEmpty()):
+	case a.Adoption.Frame && (a.Adoption.Spelling || !s.IsEmpty()) && !req.KeepsSpelling:
 		if !a.Adoption.Spelling {
 			to.Rows = nil
 		}
 		a.Adoption.Spelling, reading = true, sharedSettings{}
 		s.Load(readingNote, &reading)
 	case !req.IsNewForm && len(frame.Changed(a.Before, a.After)) == 0:
-		a.Adoption.Spelling = a.Adoption.Frame && req.Changes == nil && f.isPlain(d, nil)
+		a.Adoption.Spelling = a.Adoption.Frame && (req.KeepsSpelling || req.Changes == nil && f.isPlain(d, nil))
 		return false, nil
 	default:
-		s, to.Rows = spelling.New(), nil
+		s, to.KeepsText = spelling.New(), true
 		if !req.IsNewForm {
 			to.Columns = nil
 		}
-		if err := spelling.Learn(s, d); err != nil {
-			return false, err
-		}
+		d.LearnStyle(s)
 	}
 
 	text, err := d.Render(s, to)

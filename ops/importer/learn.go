@@ -51,7 +51,7 @@ func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.
 	if p, needed := e.orderChange(patches, old, marks); needed {
 		all = l.orderTransactions(p)
 	}
-	change, err := e.spellingChange(s, old, marks)
+	change, err := e.styleChange(s, marks)
 	if errors.Is(err, ErrExcerpt) {
 		return nil, err
 	}
@@ -89,49 +89,54 @@ func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func
 	return roworder.Diff(patches, before, after())
 }
 
-// spellingChange returns the encoded notes to add to s, the stored description of how values are formatted,
-// so that s describes the saved file.
-func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func() []roworder.Mark) ([]byte, error) {
+// styleChange returns the encoded notes that make s, the shared style, describe the saved file.
+func (e *LayoutEdit) styleChange(s *spelling.Spelling, marks func() []roworder.Mark) ([]byte, error) {
 	d, err := e.File.document(e.Schema, marks)
 	if err != nil || d == nil || e.IsStale {
 		return nil, err
 	}
-	var before spelling.Document
-	if e.Copy.Rows != nil {
-		if before, err = e.Copy.document(e.Schema, nil); err != nil || before == nil {
-			return nil, err
-		}
-	}
-	var changed spelling.RowSet
-	if e.IsCurrent && e.Adoption.Spelling {
-		changed = spelling.ChangedRows(before, d, old)
-	}
-	if e.File.IsExcerpt() && changed == nil {
+	if e.File.IsExcerpt() && !(e.IsCurrent && e.Adoption.Spelling) {
 		return nil, ErrExcerpt
 	}
-	if s.IsEmpty() && e.File.isPlain(d, changed) {
+	if s.IsEmpty() && e.File.isPlain(d, leadingRows(e.File)) {
 		return nil, nil
 	}
 
-	reading := e.File.sharedSettings(e.Schema)
-	if e.IsCurrent || before == nil || s.IsEmpty() {
-		s.Store(readingNote, reading)
-		if e.File.IsExcerpt() && spelling.LearnsNewStyle(s, d) {
-			return nil, ErrExcerpt
+	if !e.IsCurrent && e.Copy.Rows != nil && !s.IsEmpty() { // others have changed the style: only a new one replaces theirs
+		before, err := e.Copy.document(e.Schema, marks)
+		if err != nil || before == nil {
+			return nil, err
 		}
-		err = spelling.LearnChanges(s, d, changed)
-	} else {
-		err = spelling.LearnEdits(s, before, d, old)
-		if d.HasStyle(s) && !reading.equal(e.Copy.sharedSettings(e.Schema)) {
-			s.Store(readingNote, reading)
+		own := spelling.New()
+		if bytes.Equal(e.Copy.learnStyle(own, before, e.Schema), e.File.learnStyle(own, d, e.Schema)) {
+			return nil, nil
 		}
 	}
-	return s.Change(), err
+	change := e.File.learnStyle(s, d, e.Schema)
+	if e.File.IsExcerpt() && change != nil {
+		return nil, ErrExcerpt
+	}
+	return change, nil
 }
 
-// isPlain reports whether a file is formatted the way aergo writes new files, so that no notes on its
-// formatting need to be stored. Only the rows in the argument rows are checked, and the others are assumed to
-// be formatted that way.
+// learnStyle records in s the style of f, whose document is d, and returns all changes of s.
+func (f File) learnStyle(s *spelling.Spelling, d spelling.Document, schema *table.Schema) []byte {
+	s.Store(readingNote, f.sharedSettings(schema))
+	d.LearnStyle(s)
+	return s.Change()
+}
+
+// leadingRows returns the rows from which a file's style is inferred.
+func leadingRows(f File) spelling.RowSet {
+	rows := make(spelling.RowSet, f.Rows.Len())
+	for _, row := range f.Rows.InputOrder()[:min(len(rows), spelling.SampleRows)] {
+		rows[row] = true
+	}
+	return rows
+}
+
+// isPlain reports whether some rows of a file, and the text around them, are written as aergo writes new
+// files, so that no style needs to be stored.
 func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
 	dialect, opt := f.Rows.Dialect(), f.Options
 	if !f.Reading.IsText() || len(dialect.Notations) > 0 || dialect.Preamble+opt.Encoding != "" || opt.Delimiter+opt.Decimal != 0 {

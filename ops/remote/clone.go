@@ -28,6 +28,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/table/saved"
 )
 
 // CloneRequest holds the options of a clone.
@@ -139,6 +140,11 @@ func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) (
 	for i, name := range names {
 		if ids[i], err = schemas.TableID(name); err != nil {
 			return nil, err
+		}
+	}
+	for _, id := range ids { // whoever asks for the layouts of files wants their exact bytes
+		if slices.Contains(names, query.LayoutTable) && !query.IsHidden(id) && id != query.TrackedFilesTable {
+			ids = append(ids, saved.TableOf(id))
 		}
 	}
 	slices.Sort(ids)

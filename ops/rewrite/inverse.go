@@ -41,6 +41,8 @@ type reverter struct {
 	oldest  object.Hash // the first block with a reverted transaction
 	kept    keptTables
 	drops   map[string]*drop // by table
+	// savedCount is how many of the pending transactions only bring back saved versions of files.
+	savedCount uint64
 
 	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
 	signedOn    branch.Block                  // caches the block that the last batch was signed on
@@ -81,7 +83,7 @@ func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items
 func (u *reverter) begin(head branch.Block, applied []branch.TxTrace, kept keptTables, drops map[string]*drop) (err error) {
 	l := u.ledger
 	u.overlay, u.pending = branch.NewOverlay(u.ctx, l.Runtime, l.State(head)), branch.NewPendingBatch(head)
-	u.kept, u.drops = kept, drops
+	u.kept, u.drops, u.savedCount = kept, drops, 0
 	u.log, err = readLogFor(u.ctx, l, head, applied)
 	return err
 }
@@ -90,9 +92,17 @@ func (u *reverter) begin(head branch.Block, applied []branch.TxTrace, kept keptT
 // returns the transactions that cannot be reverted, instead of failing.
 func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChanged bool) (kept []SkippedTx, err error) {
 	var refusal error
-	allLookUndone := true
+	allLookUndone, hasRows := true, false
 	for i := len(applied) - 1; i >= 0; i-- {
 		t := &applied[i]
+		if n := countSaved(applied[:i+1]); n > 0 {
+			i -= n - 1
+			if err := u.revertSaved(applied[i : i+n]); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		hasRows = true
 		if err := u.markDrops(w, t.Effects); err != nil {
 			return nil, err
 		}
@@ -118,10 +128,10 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 		return nil, err
 	}
 
-	switch {
-	case allLookUndone && u.pending.Count() == 0:
+	switch isEmpty := u.pending.Count() == 0 || hasRows && u.pending.Count() == u.savedCount; {
+	case allLookUndone && isEmpty:
 		return nil, fmt.Errorf("revert: %w: its changes have already been undone, or offset by later ones", plumbing.ErrNothing)
-	case u.pending.Count() == 0:
+	case isEmpty:
 		return kept, hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
 			"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
 	}

@@ -20,6 +20,8 @@ import (
 	"aergo/table"
 	"aergo/table/derived"
 	"aergo/table/execution"
+	"aergo/table/saved"
+	"aergo/table/value"
 )
 
 // RestoreRequest selects the pending transactions to drop: all of them, or only the transactions on one table
@@ -92,9 +94,9 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	}
 	if req.Key == "" {
 		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // the table's layout rows
-		results := derived.Prefix(req.Table)
+		results, versions := derived.Prefix(req.Table), saved.TableOf(req.Table)
 		return func(op *table.Op) bool {
-			return op.Table == req.Table || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
+			return op.Table == req.Table || op.Table == versions || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
 		}, nil
 	}
 	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
@@ -122,6 +124,7 @@ func dropMatching(
 	view := branch.NewOverlay(ctx, c.Ledger.Runtime, tree)
 	var last *object.Chunk
 	var decoder *table.Decoder
+	dropsVersion := false // the last saved version goes, and with it the deletions of those that it replaced
 	return edit.FilterPending(ctx, c.Ledger, c.Writer, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
 		if in != last {
 			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
@@ -143,12 +146,25 @@ func dropMatching(
 		if hit < len(ops) && slices.ContainsFunc(ops, func(op table.Op) bool { return op.Table == query.LayoutTable }) {
 			return true, nil // keep a file's first layout together with the row that tracks the file
 		}
+		if len(ops) > 0 && saved.IsTable(ops[0].Table) {
+			if ops[0].Code != table.Del {
+				dropsVersion = req.Key == "" && savesTable(&ops[0], req.Table)
+			}
+			return hit == 0 && (ops[0].Table != saved.Table || !dropsVersion), nil
+		}
 		if hit > 0 && hit < len(ops) {
 			return false, hint.With(
 				fmt.Errorf("restore: %w: one uncommitted transaction changes both %s and other rows", ErrShared, ops[0].Table),
 				"run aergo restore without arguments to discard all uncommitted changes")
 		}
 		return hit == 0, nil
+	})
+}
+
+// savesTable reports whether op stores a version of a file that shows a table, perhaps beside others.
+func savesTable(op *table.Op, name string) bool {
+	return slices.ContainsFunc(op.Fields, func(a table.Arg) bool {
+		return a.Name == saved.TablesField && value.Contains(a.Value, value.AppendText(nil, name))
 	})
 }
 

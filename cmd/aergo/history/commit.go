@@ -65,6 +65,9 @@ func (a Commands) Commit() *cobra.Command {
 				return err
 			}
 			return a.commit(c.Context(), all, skipEmpty, func(ctx context.Context, r repo.API) (repo.CommitResult, error) {
+				if err := tables.New(a.App).RenewSaved(ctx, r, amend); err != nil {
+					return repo.CommitResult{}, err
+				}
 				if amend {
 					return r.Amend(ctx, req, force)
 				}

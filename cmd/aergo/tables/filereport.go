@@ -25,7 +25,7 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 		if report.Edited, err = t.Status(ctx); err != nil {
 			return err
 		}
-		report.Edited = slices.DeleteFunc(report.Edited, func(e worktree.FileStatus) bool { return e.Respelled })
+		report.Edited = worktree.WithoutRepeatedFiles(report.Edited)
 		report.Damaged = t.DamagedFiles()
 		if report.Behind, err = t.StaleFiles(ctx); err != nil {
 			return err

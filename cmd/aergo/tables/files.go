@@ -177,6 +177,19 @@ func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 	})
 }
 
+// RenewSaved prepares a commit; see [worktree.Tree.RenewSaved].
+func (a Commands) RenewSaved(ctx context.Context, r repo.API, amends bool) (err error) {
+	parent := "HEAD"
+	if amends {
+		parent = "HEAD~1"
+	}
+	_ = a.withFiles(r, func(t *worktree.Tree) error { // a commit needs no list of working files
+		err = t.RenewSaved(ctx, parent)
+		return nil
+	})
+	return err
+}
+
 // noteColumns prints a note for each column that was widened or renamed to match its file.
 func (a Commands) noteColumns(done *worktree.StageResult) {
 	for _, g := range done.Grown {
@@ -333,6 +346,9 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	}
 
 	item.Text += describeFileChanges(e.RenamedFrom, e.Order, e.Form)
+	if e.Respelled {
+		item.Text += ", formatting changed"
+	}
 	for _, r := range e.Renamed {
 		item.Text += ", column " + r.From + " renamed to " + r.To
 	}

@@ -8,10 +8,12 @@ import (
 	"aergo/repo/editions"
 )
 
-// layoutFamily returns the operation that changes the order of the rows in the working file.
+// layoutFamily returns the operations that change the working file's bytes, but not its values.
 func layoutFamily() family {
-	return family{operations: []operation{
+	return family{weight: 2, operations: []operation{
 		{"move-rows", 6, (*actor).moveRows},
+		{"respell-row", 8, (*actor).respellRow},
+		{"compare-with-clone", 2, (*actor).compareWithClone},
 	}}
 }
 
@@ -28,6 +30,40 @@ func (a *actor) moveRows() bool {
 		file.rows = slices.Insert(slices.Clone(rows[:n-1]), (n-1)/2, rows[n-1])
 	}
 
+	return a.addBytes(file)
+}
+
+// respellRow gives a row of the working file one more separator than its style has, or takes that away.
+func (a *actor) respellRow() bool {
+	file := parseCSV(a.readFile(stockFile))
+	if len(file.rows) == 0 || !editions.Of(a.plan.Edition).LongValues {
+		return false
+	}
+	if row := &file.rows[a.random.IntN(len(file.rows))]; len(*row) > len(file.header) {
+		*row = (*row)[:len(file.header)]
+	} else {
+		*row = append(*row, "")
+	}
+	return a.addBytes(file)
+}
+
+// compareWithClone checks that the working file of a clone that is in sync equals that of a new clone.
+func (a *actor) compareWithClone() bool {
+	if !editions.Of(a.plan.Edition).LongValues || a.repo.current != master || !a.catchUp() {
+		return false
+	}
+	if len(a.view.conflicts) > 0 || a.hasErased || a.view.table(stock).name == "" { // an erasure may leave bytes to commit
+		return false
+	}
+	want := a.readFile(stockFile)
+	if a.cloneAgain("") && !slices.Equal(a.readFile(stockFile), want) {
+		a.report(violationf("files", "", "%s had the file %q, and a new clone has %q", a.name, want, a.readFile(stockFile)))
+	}
+	return true
+}
+
+// addBytes saves and adds a version of the working file that has the same values.
+func (a *actor) addBytes(file csvFile) bool {
 	before := a.readFile(stockFile)
 	a.writeFile(stockFile, file.lines()...)
 	if !a.change("add "+stockFile, edit{kind: remark, cell: cell{table: stock}}) {

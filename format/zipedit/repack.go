@@ -1,0 +1,67 @@
+package zipedit
+
+import (
+	"archive/zip"
+	"bytes"
+	"io"
+	"path"
+
+	"github.com/klauspost/compress/flate"
+
+	"aergo/format"
+)
+
+// Inflate returns an archive with the same files, in which those in XML are not compressed.
+func Inflate(archive []byte) ([]byte, error) { return repack(archive, zip.Store) }
+
+// Deflate compresses the files that Inflate has expanded.
+func Deflate(archive []byte) ([]byte, error) { return repack(archive, zip.Deflate) }
+
+func repack(archive []byte, method uint16) ([]byte, error) {
+	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	w := zip.NewWriter(&out)
+	compressor, _ := flate.NewWriter(nil, flate.DefaultCompression) // the level is valid
+	w.RegisterCompressor(zip.Deflate, func(to io.Writer) (io.WriteCloser, error) {
+		compressor.Reset(to)
+		return compressor, nil
+	})
+
+	room := uint64(MaxBytes)
+	for _, f := range r.File {
+		if max(f.UncompressedSize64, f.CompressedSize64) > room {
+			return nil, format.NewError(format.ErrLimit, "the files in the workbook exceed the limit of %d bytes", MaxBytes)
+		}
+		room -= max(f.UncompressedSize64, f.CompressedSize64)
+		if err := copyFile(w, f, method); err != nil {
+			return nil, err
+		}
+	}
+	err = w.Close()
+	return out.Bytes(), err
+}
+
+func copyFile(w *zip.Writer, f *zip.File, method uint16) error {
+	if ext := path.Ext(f.Name); ext != ".xml" && ext != ".rels" {
+		if f.FileInfo().IsDir() { // Copy refuses the two bytes of a compressed folder
+			_, err := w.Create(f.Name)
+			return err
+		}
+		return w.Copy(f)
+	}
+	from, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	const firstDay = 1<<5 | 1 // 1 January 1980: the time of saving would keep versions from sharing pieces
+	to, err := w.CreateHeader(&zip.FileHeader{Name: f.Name, Method: method, ModifiedDate: firstDay})
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(to, from)
+	return err
+}

@@ -1,0 +1,275 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/table"
+)
+
+// hasNewBytes reports whether staging shares the bytes of the file. It does not if they would take back
+// others' changes that the user has not seen, or has asked for.
+func (p *plan) hasNewBytes(e *edits, req Request) bool {
+	isStale := len(e.unseen)+len(e.dropped)+len(e.frame.unseen) > 0 || e.hasOldForm
+	if req.Form == Theirs || p.FormDropped || isStale && req.Form != Mine {
+		return false
+	}
+	return e.hasNewLayout(p.Path) || p.state.Saved.IsDue || len(p.transactions) > 0 || req.Reading != nil
+}
+
+// stageSaved stores the files of plans whose bytes are due, once their rows and forms are staged.
+func (t *Tree) stageSaved(ctx context.Context, plans []plan) error {
+	for i := range plans {
+		if w := t.record.Files[pathOf(plans[i].Path)]; w != nil && (plans[i].sharesBytes || plans[i].Tied) {
+			w.Saved.IsDue = true
+		}
+	}
+	for i := range plans {
+		p := &plans[i]
+		name := pathOf(p.Path)
+		w := t.record.Files[name]
+		isUnstaged := func(other string) bool { return t.record.Files[other].Copy != w.Copy }
+		if w == nil || !w.Saved.IsDue || slices.ContainsFunc(t.otherTables(name), isUnstaged) {
+			continue
+		}
+		isStored, err := t.storeSaved(ctx, name, p)
+		if errors.Is(err, repo.ErrTooLarge) {
+			p.Notes, err = append(p.Notes, fmt.Sprintf("clones get its rows, but not its exact bytes: %v", err)), nil
+		}
+		if err != nil {
+			return errors.Join(fmt.Errorf("%s: %w", name, err), t.save()) // the rows are staged
+		}
+		if isStored && p.Transactions == 0 {
+			p.Transactions++
+		}
+	}
+	return nil
+}
+
+// storeSaved replaces the versions that a file has had by its copy, or by none if the copy needs none. It
+// reports whether that took a transaction.
+func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, error) {
+	w := t.record.Files[name]
+	if _, err := t.trackedFiles(ctx); err != nil {
+		return false, err
+	}
+	shown, err := t.table(ctx, w.Table)
+	if err != nil || isExternal(name) || !importer.HasLayout(formatOf(name), shown.Edition) {
+		w.Saved.IsDue = false
+		return false, err
+	}
+	versions, err := t.savedVersions(ctx, name, w.Table, "")
+	if err != nil {
+		return false, err
+	}
+	before, err := t.position(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	var ops []table.Spec
+	for _, v := range versions {
+		if v.clock <= w.Saved.Clock || p.Tied || v.isEmpty() {
+			ops = append(ops, table.Spec{Code: table.Del, Table: v.table, Key: v.key})
+		}
+	}
+	next, clock := savedState{}, stateOf(versions, "", "").Clock+1
+	if !t.isRebuilt(ctx, name, p, len(versions) > 0) {
+		view, data, err := t.currentVersion(ctx, name, p)
+		if err != nil {
+			return false, err
+		}
+		put, err := t.savedPut(ctx, name, clock, view, data)
+		if err != nil {
+			return false, err
+		}
+		ops, next = slices.Insert(ops, 0, put), savedState{From: put.Key[2].String(), Clock: clock}
+	}
+	if len(ops) > 0 {
+		err = t.applyBesideRows(ctx, before, ops)
+	}
+	if err == nil {
+		w.Saved = next
+	}
+	return len(ops) > 0, err
+}
+
+// applyBesideRows stages operations that change no file's rows, so files that were current stay so. Each is a
+// transaction of its own: as parts of larger ones, two deletions of one version would conflict.
+func (t *Tree) applyBesideRows(ctx context.Context, before position, ops []table.Spec) error {
+	if _, err := t.api.Apply(ctx, addOperation, slices.Collect(slices.Chunk(ops, 1))); err != nil {
+		return err
+	}
+	after, err := t.position(ctx)
+	for _, w := range t.record.Files {
+		if w.Shows == before && after.Operation == before.Operation+1 {
+			w.Shows = after
+		}
+	}
+	return err
+}
+
+// isRebuilt reports whether the table and the shared layout give the bytes of a file's copy. A file that
+// lacks others' changes need only keep to a style. In doubt the answer is no, which merely costs space.
+func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions bool) bool {
+	w, e := t.record.Files[name], &edits{}
+	if !formats.HasStyle(formatOf(name)) {
+		return false
+	}
+	if p.edits != nil && p.edits.File.IsExcerpt() {
+		e.Table, e.Copy = p.edits.Table, p.edits.File
+	}
+	if e.Copy.IsExcerpt() && hasVersions || t.readCopy(ctx, w, e) != nil {
+		return false
+	}
+	l, err := t.layoutOf(ctx, name, w)
+	isCurrent := p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.Tied
+	if err != nil || !l.HasStyleOf(ctx, e.Copy, e.Table.Schema, !isCurrent) {
+		return false
+	}
+	if !isCurrent || e.Copy.IsExcerpt() || t.isLarge(e.Copy.Format, len(e.Copy.Data)) {
+		return true
+	}
+	data, err := t.rebuild(ctx, name, w.Table, l)
+	return err == nil && bytes.Equal(data, e.Copy.Data)
+}
+
+// rebuild returns a text file as a new clone writes it if it has no saved version.
+func (t *Tree) rebuild(ctx context.Context, name, tableName string, l *importer.Layout) ([]byte, error) {
+	shown, w, err := t.newFileState(ctx, name, tableName)
+	if err != nil {
+		return nil, err
+	}
+	data, _, err := t.firstFile(ctx, &WriteResult{Path: name}, w, shown)
+	if err != nil {
+		return nil, err
+	}
+	e := &edits{Edits: importer.Edits{Table: shown}}
+	if e.Copy, err = w.ReadCopy(ctx, shown, data); err != nil {
+		return nil, err
+	}
+	data, _, err = t.arrange(ctx, name, w, l, e, importer.ArrangeRequest{})
+	return data, err
+}
+
+// currentVersion returns a file's copy with the present rows of its tables. A version must hold no value that
+// was replaced before it was stored, since an erasure would not look for it there.
+func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view savedView, data []byte, err error) {
+	main := t.record.Files[name]
+	view = savedView{Sum: main.Copy, Form: formDigest(main.Form.Shared, main.Form.Details), Outline: main.Form.Outline}
+	if p.edits != nil {
+		data, err = p.edits.File.Whole()
+	} else {
+		data, err = t.loadContent(main.Copy)
+	}
+	if err != nil {
+		return view, nil, err
+	}
+	for _, other := range t.withOtherTables(name) {
+		w := t.record.Files[other]
+		view.Tables = append(view.Tables, savedTable{Table: w.Table, View: importer.View{Columns: w.Columns, Reading: w.Reading}})
+		if w.Layout.Copy == main.Copy {
+			view.Tables[len(view.Tables)-1].Layout = w.Layout.Shared
+		}
+	}
+	isCurrent := (p.Made || p.edits != nil && main.Shows != position{}) && len(view.Tables) == 1
+	if isCurrent && !(isWorkbook(name) && main.Marked != "") {
+		return view, data, nil
+	}
+
+	d, err := t.patchRows(ctx, name, view, data)
+	if err != nil {
+		return view, nil, err
+	}
+	patched, err := d.withoutRemains(data)
+	if err != nil || bytes.Equal(patched, data) {
+		return view, data, err
+	}
+	view.Sum, view.Tables = contentName(patched), nil
+	for _, part := range d.tables {
+		view.Tables = append(view.Tables, savedTable{Table: part.state.Table, View: part.state.View})
+	}
+	return view, patched, nil
+}
+
+// withoutRemains returns the draft's file without the marks of conflicts, which each clone makes for itself,
+// and without the texts that patching has replaced in a workbook. original is the file before patching.
+func (d *bookDraft) withoutRemains(original []byte) (data []byte, err error) {
+	name, data := d.tables[0].name, d.data()
+	if !isWorkbook(name) {
+		return data, nil
+	}
+	for i := 0; i < len(d.tables) && formats.MayHaveMarks(formatOf(name), data); i++ {
+		if data, err = d.tables[i].file.WithMarks(nil); err != nil {
+			return nil, err
+		}
+		if err := d.reread(data, nil); err != nil {
+			return nil, err
+		}
+	}
+	if bytes.Equal(data, original) {
+		return data, nil
+	}
+	kind, _ := formats.Workbook(formatOf(name)) // it is a workbook
+	return kind.DropCopies(data)
+}
+
+// RenewSaved prepares a commit on top of the revision parent. If a table has changed since its file was
+// added, it stores the file's version again, so that the commit does not publish the replaced values.
+func (t *Tree) RenewSaved(ctx context.Context, parent string) error {
+	if !slices.ContainsFunc(sortedPaths(t.record.Files), func(name string) bool { return t.record.Files[name].Saved.Clock > 0 }) {
+		return nil
+	}
+	return t.update(ctx, func() error {
+		if _, err := t.trackedFiles(ctx); err != nil {
+			return err
+		}
+		for _, name := range sortedPaths(t.record.Files) {
+			isOutdated, err := t.hasOutdatedVersion(ctx, name, parent)
+			if isOutdated {
+				_, err = t.storeSaved(ctx, name, &plan{isBehind: true})
+			}
+			if err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+		}
+		return nil
+	})
+}
+
+// hasOutdatedVersion reports whether a file has a version that parent lacks, and that differs from its
+// tables.
+func (t *Tree) hasOutdatedVersion(ctx context.Context, name, parent string) (bool, error) {
+	w := t.record.Files[name]
+	versions, err := t.savedVersions(ctx, name, w.Table, "")
+	if err != nil || len(versions) == 0 {
+		return false, err
+	}
+	committed, err := t.savedVersions(ctx, name, w.Table, parent)
+	at := slices.IndexFunc(versions, func(v savedVersion) bool {
+		return !v.isEmpty() && !slices.ContainsFunc(committed, func(c savedVersion) bool { return c.id() == v.id() })
+	})
+	if err != nil || at < 0 {
+		return false, err
+	}
+	view, err := t.readView(ctx, versions[at])
+	if err != nil {
+		return false, err
+	}
+	now, err := t.position(ctx)
+	if err != nil || view.Sum == w.Copy && w.Shows.Operation == now.Operation && len(view.Tables) == 1 {
+		return false, err
+	}
+	data, err := t.readSaved(ctx, name, versions[at])
+	if err != nil {
+		return false, err
+	}
+	d, err := t.patchRows(ctx, name, view, data)
+	return err == nil && !bytes.Equal(d.data(), data), ctx.Err()
+}
