@@ -26,6 +26,9 @@ import (
 // The rules are frozen, so such a merge is made in steps instead: first what the edit's author had seen,
 // which creates the row, and then the rest.
 
+// ErrNeedsSteps is wrapped if such a merge must be made in one block.
+var ErrNeedsSteps = errors.New("the merge needs several commits")
+
 // findLostEdit returns the first edit that a merge has discarded for want of a row that its calls have
 // created, or nil.
 func (m *mergeJob) findLostEdit(ctx context.Context, res *merge.Result) (*merge.Exclusion, error) {
@@ -62,7 +65,7 @@ func (m mergeJob) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error
 	id := exchange.TxID{Batch: lost.Batch, Index: lost.Index}
 	refusal := fmt.Errorf("merge: %w: it would lose the change %s, to a row that a call creates", ErrConflict, id)
 	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil { // it takes one block only
-		return hint.With(refusal, "get this branch's commits with aergo pull, and propose again")
+		return hint.With(fmt.Errorf("%w%.0w", refusal, ErrNeedsSteps), "propose the commit with the call first, and then the rest")
 	}
 
 	m.ledger = WithWriter(m.ledger, m.writer)
