@@ -64,6 +64,7 @@ type edit struct {
 
 	seen    set     // the edits on the author's branch
 	origin  *origin // where the edit was committed
+	decider int     // where a decision was made
 	cancels set     // the edit that this one reverts
 	givesUp set     // the edits that this decision rejected
 	revives set     // older edits that this one may have made visible again

@@ -142,5 +142,6 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	}
 
 	d := w.model.record(edit{kind: decision, seen: b.committed, givesUp: setOf(givesUp...), revives: setOf(revives...)})
+	d.decider = s.repo.clone
 	b.committed = b.committed.union(setOf(d))
 }

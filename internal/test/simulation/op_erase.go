@@ -318,6 +318,9 @@ func (a *actor) forgetLeftOut() {
 		left := setOf(unpushed.filter(func(e *edit) bool {
 			return b.committed.has(e) && e.origin != nil && e.origin.clone != a.repo.clone && !slices.Contains(kept, a.model.signedAt[e.origin])
 		})...)
+		left = left.union(setOf(unpushed.filter(func(e *edit) bool { // with them go others' decisions about them
+			return e.kind == decision && e.decider != a.repo.clone && slices.ContainsFunc(a.model.list(e.revives.union(e.givesUp)), left.has)
+		})...))
 		b.committed = b.committed.minus(left)
 		for _, own := range unpushed.filter(func(e *edit) bool { return !left.has(e) }) {
 			own.seen, own.givesUp = own.seen.minus(left), own.givesUp.minus(left)

@@ -10,7 +10,7 @@ import (
 
 // layoutFamily returns the operations that change the working file's bytes, but not its values.
 func layoutFamily() family {
-	return family{weight: 2, operations: []operation{
+	return family{operations: []operation{
 		{"move-rows", 6, (*actor).moveRows},
 		{"respell-row", 8, (*actor).respellRow},
 		{"compare-with-clone", 2, (*actor).compareWithClone},

@@ -98,6 +98,13 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 			m.from[e.cell] = e.word
 		}
 	}
+	for back := 1; back < count && m.from != nil; back++ { // likewise if the earlier part is itself a revert
+		for c, text := range a.moveBetween(fmt.Sprintf("HEAD~%d", skip+back), base).from {
+			if before[c] == text && !isNumber(c) && m.from[c] != m.to[c] {
+				m.from[c] = text
+			}
+		}
+	}
 	hasUndoneAmount := targets.any(func(e *edit) bool { return e.amount != 0 && edits.fateOf(e) != due })
 	isReverted := a.run(line, func() {
 		if a.view.head() == a.before.head() {
