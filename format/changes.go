@@ -59,7 +59,7 @@ func newComparison(a, b *Table) *comparison {
 	c := &comparison{a: rowEncoder{t: a}, b: rowEncoder{t: b}, common: []string{}}
 	inB, names := columnNames(b.columns[b.keys:]), columnNames(a.columns[a.keys:])
 	for _, name := range names {
-		if slices.Contains(inB, name) {
+		if _, ok := slices.BinarySearch(inB, name); ok {
 			c.common = append(c.common, name)
 		}
 	}

@@ -18,7 +18,8 @@ import (
 // be in another notation.
 type columnGuess struct {
 	*infer.Survey
-	index int // index into Table.columns
+	index     int  // index into Table.columns
+	mayBeText bool // the column is new, and stays text if its numbers are ambiguous
 
 	exceptions, errors infer.CellList
 }
@@ -31,7 +32,8 @@ func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess
 	if !c.Stated {
 		c.Type = opt.Found[c.Name]
 	}
-	return &columnGuess{index: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
+	survey := infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})
+	return &columnGuess{index: i, Survey: survey, mayBeText: opt.Lenient && !opt.isKnown(c.Name) && !c.Key}
 }
 
 // surveyColumns passes the cells of each column in guesses to that column's [infer.Survey], which collects
@@ -99,6 +101,12 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 	var odd []*columnGuess
 	for _, s := range guesses {
 		d, q := s.Decide(e)
+		if q != nil && s.mayBeText {
+			t.addNote("%s is read as text, not as a number: on line %d, %s; to choose, run aergo undo, then aergo add FILE --decimal MARK",
+				s.Name, q.Line, q.Text)
+			t.columns[s.index].Type, t.columns[s.index].Digits = value.TypeText, 0
+			continue
+		}
 		if q != nil {
 			return t.cellError(q.Line, s.index, NewError(sentinelOf(q), "%s", q.Text))
 		}

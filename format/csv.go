@@ -82,9 +82,10 @@ type csvReader struct {
 	null    []byte
 
 	t        *Table
-	order    []int // for each of the table's columns, its index in a record
-	width    int   // number of cells in a record
-	nameless []int // indexes of unnamed columns, whose cells must be empty
+	order    []int    // for each of the table's columns, its index in a record
+	width    int      // number of cells in a record
+	nameless []int    // indexes of unnamed columns, whose cells must be empty
+	headings []string // the header's names, before unnamed columns got theirs
 	observed []csvColumn
 	scratch  []byte
 }
@@ -114,11 +115,17 @@ func (c *csvReader) readHeader() error {
 	if len(names) > table.MaxFields {
 		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns exceed the limit of %d", len(names), table.MaxFields)}
 	}
-	c.scanner.names, c.width = names, len(names)
+	c.scanner.names, c.headings, c.width = names, slices.Clone(names), len(names)
+	var err error
 	if c.opt.keyIsIndex(names) {
-		return c.nameIndex()
+		err = c.nameIndex()
+	} else {
+		err = c.orderCells(names)
 	}
-	return c.orderCells(names)
+	if err != nil || !c.isLenient() {
+		return err
+	}
+	return c.addKnownUnnamed()
 }
 
 // headerNames returns the column names in the current record. Trailing spaces are trimmed. Leading spaces are
@@ -187,7 +194,7 @@ func (c *csvReader) orderCells(names []string) error {
 		t.columns = append(t.columns, Column{Name: name, Position: i, Key: true})
 	}
 	for i, name := range names {
-		if !slices.Contains(opt.Key, name) && !slices.Contains(c.nameless, i) {
+		if !slices.Contains(opt.Key, name) && name != "" {
 			t.columns = append(t.columns, Column{Name: name, Position: i})
 		}
 	}
@@ -269,7 +276,7 @@ func (c *csvReader) storeRow() error {
 // returns false if the record is only a line of spaces.
 func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	s := c.scanner
-	blank := func(cell cell) bool { return !cell.quoted && len(bytes.TrimSpace(cell.data)) == 0 }
+	blank := cell.isBlank
 	for len(s.cells) > c.width && blank(s.cells[len(s.cells)-1]) {
 		s.cells = s.cells[:len(s.cells)-1]
 	}
@@ -279,14 +286,17 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == jsonscan.Fence {
 		return false, &Error{Line: s.line, Err: NewError(ErrLayout, jsonscan.FenceCause)}
 	}
-	if len(s.cells) != c.width {
-		return false, &Error{Line: s.line,
-			Err: NewError(ErrLayout, "wrong number of cells: %d in the row, %d in the header", len(s.cells), c.width)}
-	}
 	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
 		if err := c.nameIndex(); err != nil {
 			return false, err
 		}
+	}
+	if c.isLenient() {
+		return true, c.fitLeniently()
+	}
+	if len(s.cells) != c.width {
+		return false, &Error{Line: s.line,
+			Err: NewError(ErrLayout, "wrong number of cells: %d in the row, %d in the header", len(s.cells), c.width)}
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {

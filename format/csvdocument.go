@@ -103,7 +103,7 @@ func (d *csvDocument) cellsOf(record span) (cells []span, end []byte) {
 // contentOf returns a cell's text without quotes and padding.
 func (d *csvDocument) contentOf(cell []byte) []byte {
 	s := csvScanner{comma: d.comma}
-	if inner := cell[s.countSpaces(cell):]; len(inner) > 0 && inner[0] == '"' {
+	if inner := cell[s.countSpaces(cell):]; s.opensCell(inner) {
 		text, _ := s.quotedCell(inner)
 		return text
 	}

@@ -185,7 +185,7 @@ func (e *csvEditor) record(from int) span {
 // length of the text if there is none.
 func (e *csvEditor) cellEnd(at int) int {
 	s := csvScanner{comma: e.comma}
-	if from := at + s.countSpaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {
+	if from := at + s.countSpaces(e.text[at:]); s.opensCell(e.text[from:]) {
 		_, length := s.quotedCell(e.text[from:])
 		at = from + length
 	}
@@ -222,13 +222,19 @@ func (e *csvEditor) changeRow(c *Change) error {
 		return nil
 	}
 	cells := e.cells(record)
+	var beyond [][]byte // the cells after the end of a short row
 	for _, f := range c.Fields {
 		i := slices.IndexFunc(e.t.columns, func(k Column) bool { return !k.Key && k.Name == f.Name })
 		if i < 0 {
 			return NewError(ErrHeader, "there is no column %q", f.Name)
 		}
+		if extra := e.t.columns[i].Position - len(cells); extra >= 0 {
+			beyond = padCells(beyond, extra+1)
+			beyond[extra] = e.formatCell(i, f.After, false)
+			continue
+		}
 		at := cells[e.t.columns[i].Position]
-		with := e.formatCell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))
+		with := e.formatCell(i, f.After, (&csvScanner{comma: e.comma}).opensCell(bytes.TrimLeft(at.of(e.text), " ")))
 		if isTextFormula(at.of(e.text)) && len(with) > 0 && with[0] != '"' && value.KindOf(f.After) == value.KindText {
 			with = append([]byte("="), appendQuoted(nil, with)...)
 		}
@@ -239,7 +245,16 @@ func (e *csvEditor) changeRow(c *Change) error {
 		}
 		e.edits = append(e.edits, edit{at, with})
 	}
+	end := e.content(record).to
+	for _, cell := range beyond {
+		e.edits = append(e.edits, edit{span{end, end}, append([]byte{e.comma}, cell...)})
+	}
 	return nil
+}
+
+// padCells appends empty cells until there are at least n.
+func padCells(cells [][]byte, n int) [][]byte {
+	return append(cells, make([][]byte, max(n-len(cells), 0))...)
 }
 
 // reshape drops, renames and adds the cells of a record as s describes.
@@ -254,6 +269,10 @@ func (e *csvEditor) reshape(record span, s Shape) {
 			kept = append(kept, e.quoteName(s.Names[d.Nameless], false))
 		}
 	}
+	if len(s.Add)+len(s.Names) > 0 { // a short record gets the cells that it has left out
+		cells = append(cells, make([]span, max(len(e.t.dialect.Columns)-short-len(cells), 0))...)
+		cells = cells[:len(e.t.dialect.Columns)-short]
+	}
 	for i, at := range cells {
 		c := slices.IndexFunc(e.t.columns, func(c Column) bool { return c.Position == i+short })
 		switch {
@@ -261,6 +280,8 @@ func (e *csvEditor) reshape(record span, s Shape) {
 			kept = append(kept, e.quoteName(s.Names[e.t.columns[c].Name], quoted))
 		case c < 0 || !slices.Contains(s.Drop, e.t.columns[c].Name):
 			kept = append(kept, at.of(e.text))
+		case IsUnnamed(e.t.columns[c].Name) && i+1 < len(cells): // later ones keep their numbers
+			kept = append(kept, nil)
 		}
 	}
 	for _, text := range s.Add {
@@ -295,6 +316,7 @@ func (e *csvEditor) insertRow(next int, c *Change) error {
 			continue
 		}
 		if f := slices.IndexFunc(c.Fields, func(f FieldChange) bool { return f.Name == k.Name }); f >= 0 {
+			cells = padCells(cells, k.Position+1)
 			cells[k.Position] = e.formatCell(i, c.Fields[f].After, isName)
 		}
 	}

@@ -81,8 +81,12 @@ func (c *csvLineEncoder) header() []byte {
 	if nameless && c.dialect.ShortHeader && (c.comma == '\t' || c.dialect.Quotes != QuoteNeeded) {
 		order, nameless = order[1:], false
 	}
+	gaps := 0
 	for place, i := range order {
 		switch {
+		case place > 0 && (i < 0 || c.dialect.HidesUnnamed && !c.columns[i].Key && unnamedNumber(c.columns[i].Name) == gaps+1):
+			text = c.appendSeparator(text, place)
+			gaps++
 		case place == 0 && nameless && c.dialect.Quotes != QuoteNeeded:
 			text = appendQuoted(text, nil)
 		case i < 0, place == 0 && nameless:

@@ -26,6 +26,8 @@ type cell struct {
 	isError bool // the sheet marks the cell as an error
 }
 
+func (c cell) isBlank() bool { return !c.quoted && len(bytes.TrimSpace(c.data)) == 0 }
+
 // csvScanner splits CSV into records. Unlike encoding/csv, it distinguishes quoted from bare cells, preserves
 // \r\n inside cells and bounds its buffer. It also takes half the time.
 type csvScanner struct {
@@ -138,10 +140,29 @@ func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 			for before >= 0 && line[before] != s.comma && (line[before] == ' ' || line[before] == '\t') {
 				before--
 			}
-			open = before < 0 || line[before] == s.comma
+			open = (before < 0 || line[before] == s.comma) && s.opensCell(line[i:])
 		}
 	}
 	return open
+}
+
+// opensCell reports whether the text at the start of a cell begins a quoted cell. Most TSV files quote
+// nothing, so there a quoted word that more text follows on its line, as in "Jaws" and others, is plain text.
+func (s *csvScanner) opensCell(text []byte) bool {
+	if len(text) == 0 || text[0] != '"' || s.comma != '\t' {
+		return len(text) > 0 && text[0] == '"'
+	}
+	for i := 1; i < len(text) && text[i] != '\n' && text[i] != '\r'; i++ {
+		if text[i] != '"' {
+			continue
+		}
+		i++
+		if i == len(text) || text[i] != '"' {
+			rest := bytes.TrimLeft(text[i:], " ")
+			return len(rest) == 0 || rest[0] == '\t' || rest[0] == '\r' || rest[0] == '\n'
+		}
+	}
+	return true
 }
 
 var quoteMark = []byte{'"'}
@@ -171,7 +192,7 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 	for pos := 0; ; pos++ {
 		var c cell
 		var end int
-		if from := pos + s.countSpaces(raw[pos:]); from < len(raw) && raw[from] == '"' {
+		if from := pos + s.countSpaces(raw[pos:]); s.opensCell(raw[from:]) {
 			data, length := s.quotedCell(raw[from:])
 			if length == 0 {
 				return s.syntaxError(raw[:from], fmt.Sprintf("quoted cell has no closing quote within %d bytes", len(raw)-from))

@@ -152,7 +152,7 @@ func (c *csvReader) finishColumns(e infer.Evidence) {
 }
 
 // checkTotal checks whether the key of the last row looks like the label of a totals row. That is an error if
-// all other keys are numbers, and otherwise adds a note.
+// all other keys are numbers and Lenient is not set, and otherwise adds a note.
 func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 	t, n := c.t, c.t.Len()
 	if n < 3 || t.keys != 1 {
@@ -163,7 +163,7 @@ func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 	if !locale.IsTotal(cell) {
 		return nil
 	}
-	if len(guesses) > 0 && guesses[0].index == 0 && guesses[0].IsNumbersButOne() {
+	if len(guesses) > 0 && guesses[0].index == 0 && guesses[0].IsNumbersButOne() && !c.opt.Lenient {
 		return t.cellError(line, 0, NewError(ErrLayout, "%q follows a column of numbers, and looks like a totals row", cell))
 	}
 	t.addNote("%s %q on line %d was imported as a row; if it is a totals row, the table should end on line %d", t.columns[0].Name, cell, line, line-1)

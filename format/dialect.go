@@ -36,6 +36,8 @@ type Dialect struct {
 	// Guarded is set if texts that a spreadsheet would read as formulas are prefixed with an apostrophe (see
 	// package formulaguard). The setting depends on who reads the file, so it is not stored.
 	Guarded bool `json:"-"`
+	// HidesUnnamed leaves the headings of columns such as "unnamed 1" empty, for a lenient reader.
+	HidesUnnamed bool `json:"-"`
 	// Unsorted is set if the rows are not in key order.
 	Unsorted bool `json:"unsorted,omitempty"`
 }

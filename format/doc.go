@@ -9,7 +9,8 @@
 // The syntax is that of RFC 4180, with double quotes and a header line. Blank lines are skipped. A quote is
 // special only at the start of a cell, and is doubled inside a quoted cell. ="007" is the text 007. The
 // content of a quoted cell is preserved byte for byte, including line ends. A column's name is the field's
-// name, so nested fields are columns like name.first. An unnamed first column is called IndexName.
+// name, so nested fields are columns like name.first. An unnamed first column is called IndexName. For
+// other unnamed columns, and rows of other lengths than the header, see Options.Lenient.
 //
 // The separator, the line ending and the header line are detected, by searching for the names of the key
 // columns. Lines above the header and rows of empty cells are skipped. UTF-16 is detected; the caller must

@@ -88,8 +88,7 @@ func (s Shape) KeepingNumbers(t *Table) Shape {
 // noteNewNames adds a note for each new column whose name differs from its header cell.
 func (c *csvReader) noteNewNames(cells []string) {
 	for i, name := range ColumnNames(cells) {
-		_, isFound := c.opt.Found[name]
-		if _, isStated := c.opt.Types[name]; name != cells[i] && !isFound && !isStated {
+		if name != cells[i] && !c.opt.isKnown(name) {
 			c.addNote("column %d was renamed to %q, since column names must be short, unique and on one line", i+1, name)
 		}
 	}

@@ -206,7 +206,7 @@ func TestReadJSONRefuses(t *testing.T) {
 		{"fields of exported", `{"key":"x","fields":{"age":"1"}}`, Options{Types: integer}, `line 1, column 28 (age): "1" is not an integer`},
 		{"deep", `{"id":1,"v":` + strings.Repeat("[", 96) + "]}", Options{}, "line 1, column 21: nested deeper than 8: value above the limit"},
 		{
-			"nested lists", `{"id":1,"v":` + strings.Repeat("[", value.MaxDepth+1) + strings.Repeat("]", value.MaxDepth+1) + "}",
+			"nested lists", `{"id":1,"v":` + strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000) + "}",
 			Options{}, "line 1, column 21: nested deeper than 8: value above the limit",
 		},
 		{

@@ -18,8 +18,15 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	}
 	var b jsonscan.Brackets
 	n, closed := b.Scan(text)
-	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // may wrap the rows
-	if closed && !alone && opt.Sheet == "" && hasKey(text[:n], opt) {
+	if !closed && opt.Lenient { // the rows may follow a long description
+		if text, err = s.in.sample(s.in.limit); err != nil {
+			return err
+		}
+		n, closed = new(jsonscan.Brackets).Scan(text)
+	}
+	isAlone := len(bytes.TrimSpace(text[min(n, len(text)):])) == 0
+	mayWrap := isAlone && (len(opt.Key) == 0 || opt.Lenient && n > layoutBytes)
+	if closed && !mayWrap && opt.Sheet == "" && hasKey(text[:n], opt) {
 		s.stream = !jsonscan.IsLine(text, n)
 		return nil
 	}
@@ -30,16 +37,24 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 			return s.at.WrapError("", NewError(ErrSheet, "there is no member %q with an array of objects that have the key", opt.Sheet))
 		}
 	}
-	switch len(arrays) {
-	case 0:
+	if len(arrays) == 0 {
 		// No array holds rows, so read the top-level objects themselves as rows. Any error is reported for
 		// the first object.
 		s.stream = closed && !jsonscan.IsLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
 		return nil
-	case 1:
-	default:
-		return s.at.WrapError("", NewError(ErrSheet, "the rows could be in %q or in %q", arrays[0].Path, arrays[1].Path))
 	}
+
+	candidates := make([]Candidate, len(arrays))
+	for i, a := range arrays {
+		candidates[i] = Candidate{Path: a.Path, Bytes: a.Bytes}
+		candidates[i].Columns, _ = memberNames(a.First)
+		s.members = append(s.members, a.Path)
+	}
+	best, err := opt.ChooseRows(candidates)
+	if err != nil {
+		return s.at.WrapError("", err)
+	}
+	arrays[0], s.members[0], s.members[best] = arrays[best], s.members[best], s.members[0]
 	s.envelope, s.array = arrays[0].Depth, true
 	s.note = fmt.Sprintf("reading the rows from %q", arrays[0].Path)
 	s.consume(arrays[0].Offset)
@@ -49,17 +64,23 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 // hasKey reports whether the JSON object in text is a table row: either it has a member for each key column,
 // or it is a row as aergo exports it.
 func hasKey(text []byte, opt Options) bool {
-	text, _ = jsonscan.RoundTiny(text)
-	jsonscan.BlankCommas(text)
-	j := newJSONReader(opt)
-	if j.isExported(text) {
+	names, err := memberNames(text)
+	if err == nil && !slices.ContainsFunc(opt.Key, func(name string) bool { return !slices.Contains(names, name) }) {
 		return true
 	}
-	j.reader.Begin(text)
-	fields, err := j.reader.Fields()
-	return err == nil && !slices.ContainsFunc(opt.Key, func(name string) bool {
-		return !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == name })
-	})
+	return newJSONReader(opt).isExported(text)
+}
+
+// memberNames returns the columns that the JSON object in text would have as a row.
+func memberNames(text []byte) (names []string, err error) {
+	jsonscan.BlankCommas(text)
+	text, _ = jsonscan.RoundTiny(text)
+	text, _ = jsonscan.FoldDeep(text)
+	fields, err := value.ParseJSONObject(text)
+	for _, f := range fields {
+		names = append(names, f.Name)
+	}
+	return names, err
 }
 
 // closeEnvelope skips the rest of the objects that enclose the array of rows.

@@ -40,10 +40,15 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 			if s.note != "" {
 				j.t.notes = append(j.t.notes, s.note)
 			}
+			j.t.members = s.members
 			return j.finish()
 		}
 		err = j.readRow(text, at)
 		if err != nil && jsonscan.BlankCommas(text) {
+			err = j.readRow(text, at)
+		}
+		if errors.Is(err, value.ErrLimit) {
+			text, _ = jsonscan.FoldDeep(text)
 			err = j.readRow(text, at)
 		}
 		if errors.Is(err, value.ErrRange) {

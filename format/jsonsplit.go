@@ -22,6 +22,7 @@ type jsonSplitter struct {
 	at           Position // position of the next unconsumed byte
 	afterElement bool     // an element has been read
 	note         string
+	members      []string // see Table.Members
 }
 
 // newJSONLines returns a splitter for JSON lines of at most objectBytes each.

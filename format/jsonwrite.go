@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/format/jsonscan"
 	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -67,7 +68,8 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 				"rename the column with aergo schema TABLE --rename OLD=NEW, or export in another format")
 		}
 	}
-	return value.AppendJSONObject(dst, fields), nil
+	out := value.AppendJSONObject(dst, fields)
+	return append(out[:len(dst)], jsonscan.UnfoldDeep(out[len(dst):])...), nil
 }
 
 type jsonWriter struct {

@@ -2,7 +2,6 @@ package format
 
 import (
 	"maps"
-	"slices"
 	"strings"
 
 	"aergo/table/value"
@@ -180,8 +179,12 @@ func (t *TypedRows) Table() (*Table, error) {
 		return nil, err
 	}
 	table.notes = append(t.notes, table.notes...)
+	positions := make(map[string]int, len(t.names))
+	for at, name := range t.names {
+		positions[name] = at
+	}
 	for i := range table.columns {
-		if at := slices.Index(t.names, table.columns[i].Name); at >= 0 {
+		if at, ok := positions[table.columns[i].Name]; ok {
 			table.columns[i].Position = at
 		}
 	}

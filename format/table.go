@@ -21,6 +21,9 @@ type Options struct {
 	// Guarded removes from CSV cells the leading apostrophes that keep a spreadsheet from running a text as a
 	// formula; see package formulaguard.
 	Guarded bool
+	// Lenient takes a file as people keep it, since the file itself is versioned too. Rows of CSV may be
+	// short or long, a totals row is a row, and of several lists in a document the likeliest is the table.
+	Lenient bool
 	// Key names the key columns in order. It may be empty only if Heads is set.
 	Key []string
 	// Heads reports whether a line is the table's header. It is used if Key is empty; the rows then have no
@@ -67,6 +70,8 @@ type Options struct {
 	// Sheet selects a table in a file that has several: a sheet of a workbook, a table of a database, or the
 	// dotted path of a JSON member. It may be empty if the file has only one table.
 	Sheet string
+	// Cache, which may be nil, saves parsing a document again.
+	Cache *ParseCache
 	// RecordBytes is the maximum length of a CSV row or a JSON object. It defaults to MaxRecordBytes or
 	// MaxJSONBytes.
 	RecordBytes int
@@ -110,7 +115,8 @@ type Table struct {
 	dialect Dialect
 	blanks  bool // empty cells are empty texts in text columns, and null in others
 	notes   []string
-	parts   []Part // the source files, if the table was joined from several
+	members []string // see Members
+	parts   []Part   // the source files, if the table was joined from several
 
 	inputOrder func() []int // nil before Sort
 }
@@ -122,6 +128,9 @@ func (t *Table) Notes() []string { return slices.Clone(t.notes) }
 func (t *Table) addNote(text string, args ...any) {
 	t.notes = append(t.notes, fmt.Sprintf(text, args...))
 }
+
+// Members returns the members of a JSON object that hold lists of rows, beginning with the one that was read.
+func (t *Table) Members() []string { return t.members }
 
 // Dialect returns how the file was written.
 func (t *Table) Dialect() Dialect { return t.dialect }

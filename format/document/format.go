@@ -92,6 +92,9 @@ const SampleBytes = 64 << 10
 // HasIDs. That is so if the file is a single object in which a nested object comes before any array of
 // objects.
 func MayHaveIDs(sample []byte, opt format.Options) bool {
+	if IsWhole(opt.Sheet) {
+		return true
+	}
 	text := bytes.TrimLeft(sample[:min(len(sample), SampleBytes)], byteOrderMark+" \t\r\n")
 	var outer jsonscan.Brackets
 	if !bytes.HasPrefix(text, []byte("{")) {
@@ -110,7 +113,14 @@ func HasIDs(text []byte, opt format.Options) bool {
 	if !MayHaveIDs(text, opt) {
 		return false
 	}
-	s, err := parse(JSON, text)
+	if IsWhole(opt.Sheet) {
+		return true
+	}
+	isSheet := func(a jsonscan.Array) bool { return a.Path == opt.Sheet }
+	if opt.Sheet != "" && slices.ContainsFunc(jsonscan.FindArrays(text, func([]byte) bool { return true }), isSheet) {
+		return false
+	}
+	s, err := parseWith(opt.Cache, JSON, text)
 	if err != nil {
 		return opt.Sheet == RootSheet // only documents use RootSheet, so let Read report the error
 	}

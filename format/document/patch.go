@@ -57,7 +57,7 @@ func (f *file) patch(targets []*target) ([]byte, error) {
 			break
 		}
 
-		s, err := parse(f.Syntax, text)
+		s, err := parseWith(f.cache, f.Syntax, text)
 		if err != nil {
 			return nil, format.NewError(format.ErrRefused, "the change cannot be written into the file: %v", err)
 		}
@@ -153,7 +153,7 @@ func (r *round) insertRows(targets []*target) {
 		e := &entry{name: t.id, value: t.row}
 		done := func() { t.isNew = false }
 		switch {
-		case len(r.rows.entries) == 0:
+		case len(r.rows.entries) == 0 && r.sheet() != NoRows:
 			r.steps = append(r.steps, step{splices: r.insertFirstRow(e), done: done})
 			return
 		case r.rows.isOpaque || len(r.rows.ownEntries()) < len(r.rows.entries):

@@ -86,7 +86,7 @@ func (f *file) reorder(sources []int) ([]byte, error) {
 
 // reopen parses another version of the file, and reports whether it has rows at the same path.
 func (f *file) reopen(text []byte) (*file, bool) {
-	s, err := parse(f.Syntax, text)
+	s, err := parseWith(f.cache, f.Syntax, text)
 	if err != nil {
 		return nil, false
 	}

@@ -9,11 +9,23 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/jsonscan"
 	"aergo/table/value"
 )
 
 // RootSheet is the sheet name for rows that are directly in the document's root.
 const RootSheet = "."
+
+// The sheet names for a document without a table.
+const (
+	OneRow = "(one row)" // the root's members are the columns of a row with the id wholeID
+	NoRows = "(no rows)" // the template holds everything
+)
+
+const wholeID = "all"
+
+// IsWhole reports whether a sheet name is OneRow or NoRows.
+func IsWhole(sheet string) bool { return sheet == OneRow || sheet == NoRows }
 
 // hiddenKey duplicates hiddenkey.Column, the generated key that files do not show. Package keyless imports
 // this package, so it cannot be imported here.
@@ -32,7 +44,7 @@ func knownColumns(opt format.Options) []string {
 }
 
 // maxPathLength is the maximum depth at which rows are searched for, unless the caller gives their path.
-const maxPathLength = 3
+const maxPathLength = 8
 
 // file is a document whose rows have been located.
 type file struct {
@@ -43,7 +55,7 @@ type file struct {
 }
 
 func open(syntax Syntax, text []byte, opt format.Options) (*file, error) {
-	s, err := parse(syntax, text)
+	s, err := parseWith(opt.Cache, syntax, text)
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +91,9 @@ func (f *file) hasMember(name string) bool {
 
 func (f *file) unusedName() string {
 	name := "id"
+	if f.sheet() == OneRow { // the file may get a member id later
+		name = "aergo_part"
+	}
 	for n := 1; f.hasMember(name); n++ {
 		name = "key"
 		if n > 1 {
@@ -91,6 +106,14 @@ func (f *file) unusedName() string {
 // resolvePath sets f.rows to the node at f.path, and reports whether that node can hold rows. TOML cannot
 // express an empty array of tables, so there a missing last member counts as an empty list.
 func (f *file) resolvePath() bool {
+	switch f.sheet() {
+	case NoRows:
+		f.rows = &node{kind: mapping, isOpaque: true}
+		return true
+	case OneRow:
+		f.rows = &node{kind: mapping, isOpaque: true, entries: []*entry{{span: f.root.span, name: wholeID, value: f.root}}}
+		return f.root.kind == mapping
+	}
 	f.rows = f.root
 	for i, name := range f.path {
 		e := f.rows.member(name)
@@ -114,19 +137,20 @@ func (f *file) locate(opt format.Options) error {
 		}
 		// A missing TOML member counts as an empty table only in a tracked file, whose known columns show
 		// that the member once existed.
-		if !f.resolvePath() || f.rows.isOpaque && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
+		if !f.resolvePath() || f.rows.isOpaque && opt.Sheet != NoRows && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
 			return &format.Error{Err: format.NewError(format.ErrSheet, "there is no member %q that holds rows", opt.Sheet)}
 		}
 		return nil
 	}
 
-	paths := findTables(f.root, nil, opt)
+	tables := findTables(f.root, nil, opt)
+	best, err := opt.ChooseRows(tables)
 	switch {
-	case len(paths) > 1:
-		return &format.Error{Err: format.NewError(format.ErrSheet, "the rows could be in %q or in %q",
-			value.JoinPath(paths[0]...), value.JoinPath(paths[1]...))}
-	case len(paths) == 1:
-		f.path = paths[0]
+	case err != nil:
+		return &format.Error{Err: err}
+	case len(tables) > 0 && tables[best].Path != "":
+		f.path = value.SplitPath(tables[best].Path)
+	case len(tables) > 0:
 	case f.root.kind != list && !f.root.isNull() && (f.root.kind == scalar || len(f.root.entries) > 0):
 		return &format.Error{Err: format.NewError(format.ErrSheet, "found no table: the file has neither a list of objects nor similar objects stored by ID")}
 	}
@@ -134,18 +158,20 @@ func (f *file) locate(opt format.Options) error {
 	return nil
 }
 
-// findTables returns the paths of the outermost containers that look like tables.
-func findTables(n *node, path []string, opt format.Options) (paths [][]string) {
+// findTables returns the outermost containers that look like tables.
+func findTables(n *node, path []string, opt format.Options) (tables []format.Candidate) {
 	if isTable(n, opt) {
-		return [][]string{path}
+		first, last := n.entries[0], n.entries[len(n.entries)-1]
+		columns := appendNames(nil, map[string]bool{}, first.value, nil)
+		return []format.Candidate{{Path: value.JoinPath(path...), Columns: columns, Bytes: last.to - first.from}}
 	}
 	if n.kind != mapping || len(path) == maxPathLength {
 		return nil
 	}
 	for _, e := range n.entries {
-		paths = append(paths, findTables(e.value, append(slices.Clone(path), e.name), opt)...)
+		tables = append(tables, findTables(e.value, append(slices.Clone(path), e.name), opt)...)
 	}
-	return paths
+	return tables
 }
 
 // isTable reports whether a container's entries are rows. The entries of a mapping must share member names
@@ -186,10 +212,23 @@ func (f *file) fieldsOf(row *entry) ([]value.Field, error) {
 	if row.value.kind != mapping || len(row.value.entries) == 0 {
 		return nil, nil
 	}
-	fields, err := value.ParseJSONObject(appendJSON(nil, row.value))
-	if err != nil {
-		return nil, errorAt(f.text, row.from, format.ErrSyntax, "%v", err)
+	fields, nested := make([]value.Field, 0, len(row.value.entries)+1), node{kind: mapping}
+	for _, e := range row.value.entries {
+		if e.value.kind == scalar && !strings.ContainsAny(e.name, `$.\`) && value.CheckName(e.name) == nil {
+			fields = append(fields, value.Field{Name: e.name, Enc: e.value.enc})
+		} else {
+			nested.entries = append(nested.entries, e)
+		}
 	}
+	if len(nested.entries) > 0 { // the reader of JSON knows how paths and lists are stored
+		text, _ := jsonscan.FoldDeep(appendJSON(nil, &nested))
+		more, err := value.ParseJSONObject(text)
+		if err != nil {
+			return nil, errorAt(f.text, row.from, format.ErrSyntax, "%v", err)
+		}
+		fields = append(fields, more...)
+	}
+	slices.SortFunc(fields, compareFields)
 	return fields, nil
 }
 

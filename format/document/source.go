@@ -35,9 +35,21 @@ type source struct {
 	start   int // offset after the byte order mark
 	root    *node
 	newline string
+	cache   *format.ParseCache
 }
 
 const byteOrderMark = "\ufeff"
+
+// parseWith is like parse, but uses a cache, which may be nil, also for later versions of the text.
+func parseWith(cache *format.ParseCache, syntax Syntax, text []byte) (*source, error) {
+	tree, err := cache.Parse(syntax, text, func(text []byte) (any, error) { return parse(syntax, text) })
+	if err != nil {
+		return nil, err
+	}
+	s := *tree.(*source)
+	s.cache = cache
+	return &s, nil
+}
 
 func parse(syntax Syntax, text []byte) (*source, error) {
 	for at := 0; at < len(text); {

@@ -213,8 +213,13 @@ func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter form
 	if err != nil {
 		return false
 	}
-	optBefore.Sheet = old.sheet()
-	t, err := openTemplate(syntax, old.template(), optBefore)
+	old, now = withoutCommonRows(old, now)
+	after, optBefore.Sheet = now.text, old.sheet()
+	blank := old.template()
+	if bytes.Equal(blank, now.template()) {
+		return true
+	}
+	t, err := openTemplate(syntax, blank, optBefore)
 	if err != nil {
 		return false
 	}

@@ -22,20 +22,26 @@ import (
 
 // Result describes the key that Find has chosen.
 type Result struct {
-	Key   string // hiddenkey.Column if no column fits
-	Sheet string // the sheet with the table, in a workbook or a document
-	Rows  int
-	Named bool // the column's name suggests a key
+	Key     string // hiddenkey.Column if no column fits
+	Sheet   string // the sheet with the table, in a workbook or a document
+	Rows    int
+	IsGuess bool // the column merely happens to be unique, unlike the ids of rows that are stored by id
+	Named   bool // the column's name suggests a key
 	// Note is an optional message for the user, such as why a column whose name suggests a key was rejected.
 	Note string
 
-	cells int // number of cells in the table
+	cells        int
+	columns      int  // counted only for rows that are stored by id
+	isLoneObject bool // the only row is the whole file, and has no column named like a key
 }
 
 // Find chooses the key of a file that is to become the table tableName. opt.Key is ignored. If there are
 // several sheets, it takes the first with a column named like a key, or otherwise the largest. It fails only
 // if the file cannot be read.
 func Find(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
+	if opt.Lenient && opt.Sheet == "" && formats.MayBeDocument(formatName) {
+		return findInDocument(formatName, data, opt, tableName)
+	}
 	sheets, err := formats.Headings(formatName, data)
 	if err != nil {
 		return Result{}, err
@@ -70,8 +76,11 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
 	if syntax := formats.SyntaxOf(formatName, data, opt); syntax != nil {
 		at, err := document.Locate(syntax, data, opt)
-		if err != nil || at.IDColumn != "" {
-			return Result{Key: at.IDColumn, Sheet: at.Sheet, Named: true, Rows: at.Rows}, err
+		if err != nil {
+			return Result{}, err
+		}
+		if at.IDColumn != "" {
+			return findByID(formatName, data, opt, at)
 		}
 		opt.Sheet = at.Sheet
 	}
@@ -86,6 +95,9 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 
 	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
 	out := Result{Key: hiddenkey.Column, Sheet: opt.Sheet, Rows: t.Len(), cells: len(names) * t.Len()}
+	if len(t.Members()) > 1 {
+		out.Sheet = t.Members()[0]
+	}
 	if keyless.IsExported(t) {
 		out.Key, out.Named = "id", true
 		return out, nil
@@ -97,19 +109,23 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	if len(names) > 0 {
 		first = names[0]
 	}
-	slices.SortStableFunc(names, func(a, b string) int { return rankName(a, tableName) - rankName(b, tableName) })
+	ranks := map[string]int{}
 	for _, name := range names {
-		r := rankName(name, tableName)
-		if r == unnamed && isAmount(name) {
+		ranks[name] = rankName(name, tableName)
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return ranks[a] - ranks[b] })
+	for _, name := range names {
+		r := ranks[name]
+		if r == unnamed && isAmount(name) || format.IsUnnamed(name) {
 			continue
 		}
 		c, err := surveyColumn(t, name)
 		if err != nil {
 			return Result{}, err
 		}
-		why := c.rejectReason(r, name == first)
+		why := c.rejectReason(r, name == first, opt.Lenient)
 		if why == "" {
-			out.Key, out.Named = name, r != unnamed
+			out.Key, out.Named, out.IsGuess = name, r != unnamed, true
 			break
 		}
 		if r < likeTable && out.Note == "" {
@@ -119,6 +135,8 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	if out.Key == hiddenkey.Column {
 		out.Note = cmp.Or(out.Note, totalsNote(t))
 	}
+	out.isLoneObject = t.Len() == 1 && (!out.Named || len(names) > maxMembers) && out.Sheet == "" && len(t.Members()) == 0 &&
+		bytes.HasPrefix(bytes.TrimLeft(data, "\ufeff \t\r\n"), []byte("{"))
 	return out, nil
 }
 
@@ -140,9 +158,10 @@ func totalsNote(t *format.Table) (note string) {
 // occurrence.
 func namesOf(t *format.Table, data []byte, isJSON bool) (names []string) {
 	at := map[string]int{}
-	for _, c := range t.Columns() {
+	columns := t.Columns()
+	for _, c := range columns {
 		names = append(names, c.Name)
-		if isJSON {
+		if isJSON && len(columns) <= maxMembers {
 			path := value.SplitPath(c.Name)
 			at[c.Name] = bytes.Index(data, []byte(`"`+path[len(path)-1]+`"`))
 		}

@@ -47,6 +47,7 @@ const (
 
 // rankName rates how strongly a column's name suggests that it is the table's key.
 func rankName(name, tableName string) int {
+	name = strings.TrimPrefix(name, "properties.") // where GeoJSON has a feature's columns
 	name, single := foldName(name), strings.TrimSuffix(foldName(tableName), "s")
 	if name == "id" {
 		return 0
@@ -99,7 +100,7 @@ func matchesList(list, name string) bool {
 // foldName returns the letters and digits of a name, in lower case and without accents.
 func foldName(name string) string {
 	const accented, bare = "àáâãäçèéêëìíîïłñòóôõöùúûüº°", "aaaaaceeeeiiiilnooooouuuuoo"
-	name = strings.NewReplacer("#", "no", "№", "no").Replace(strings.ToLower(name))
+	name = strings.ReplaceAll(strings.ReplaceAll(strings.ToLower(name), "#", "no"), "№", "no")
 	return strings.Map(func(r rune) rune {
 		if at := slices.Index([]rune(accented), r); at >= 0 {
 			return rune(bare[at])

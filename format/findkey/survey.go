@@ -103,7 +103,7 @@ func classifyNumber(cell []byte) (is, isDecimal bool) {
 
 // rejectReason returns why the column cannot be the key, or "" if it can. rank is the rank of its name: the
 // less the name suggests a key, the more readily the column is rejected.
-func (c *columnStats) rejectReason(rank int, isFirst bool) string {
+func (c *columnStats) rejectReason(rank int, isFirst, isLenient bool) string {
 	mostlyDecimals := c.decimals+c.measures > 0 && 2*(c.numerals+c.measures) >= c.cells
 	switch {
 	case c.fault != "":
@@ -112,7 +112,7 @@ func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 		rank >= likeTable && mostlyDecimals,
 		rank >= likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // amounts may be distinct by chance
 		return "it holds amounts"
-	case c.empty > 0 && (rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
+	case c.empty > 0 && (isLenient || rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
 		// If this case does not apply, a column is still the likely key even though it has an empty cell.
 		// That cell is then a mistake or belongs to a totals row, and the import reports the cell.
 		return fmt.Sprintf("it is empty on line %d", c.empty)

@@ -30,6 +30,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 			return plain.NewWriter(out, t)
 		}
 		d := f.dialect(schema)
+		d.HidesUnnamed = true
 		if formatName == "tsv" {
 			d.Delimiter = cmp.Or(d.Delimiter, "\t")
 		}

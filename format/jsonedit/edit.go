@@ -118,7 +118,7 @@ func (e *editor) path(column string) []string {
 
 // encodeValue returns a value of a column as the file writes it.
 func (e *editor) encodeValue(column string, enc []byte) []byte {
-	return value.AppendJSON(nil, e.rows.InLayout(column, enc))
+	return jsonscan.UnfoldDeep(value.AppendJSON(nil, e.rows.InLayout(column, enc)))
 }
 
 func (e *editor) changeRow(c *format.Change) error {
@@ -157,6 +157,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 	text := e.file[model.from:model.to]
 	var r value.JSONReader
 	rounded, _ := jsonscan.RoundTiny(text)
+	rounded, _ = jsonscan.FoldDeep(rounded)
 	r.Begin(rounded)
 	fields, err := r.Fields()
 	if err != nil { // a trailing comma, which the new row would copy
@@ -285,6 +286,8 @@ func setMember(object []byte, path []string, to []byte) []byte {
 				return object
 			}
 			to = setMember(inner, path[1:], to)
+		} else if bytes.Equal(to, null) && old.holdsColumns(object) {
+			return object
 		}
 		return replace(object, old.value, to)
 	}
@@ -318,13 +321,17 @@ func dropMember(object []byte, path []string) []byte {
 	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
 	switch {
-	case at < 0:
+	case at < 0, len(path) == 1 && all[at].holdsColumns(object):
 		return object
 	case len(path) > 1:
 		if !all[at].isObject {
 			return object
 		}
-		return replace(object, all[at].value, dropMember(object[all[at].value.from:all[at].value.to], path[1:]))
+		dropped := replace(object, all[at].value, dropMember(object[all[at].value.from:all[at].value.to], path[1:]))
+		if len(dropped) < len(object) && !parseMembers(dropped)[at].holdsColumns(dropped) { // {} would be a value
+			return dropMember(dropped, path[:1])
+		}
+		return dropped
 	case at > 0:
 		return replace(object, span{all[at-1].value.to, all[at].value.to}, nil)
 	case len(all) > 1:

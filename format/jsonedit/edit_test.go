@@ -77,7 +77,7 @@ func TestColumnsComeAndGo(t *testing.T) {
 	out, err := jsonedit.Reshape([]byte(file), read(t, file, opt),
 		format.Shape{Names: map[string]string{"name.first": "given"}, Drop: []string{"x"}, Add: []string{"city"}}, opt)
 	must.Do(t, err)
-	want := `{"key":"1","fields":{"city":null,"given":"Ada","name":{}}}` + "\n" + `{"key":"2","fields":{"city":null}}` + "\n"
+	want := `{"key":"1","fields":{"city":null,"given":"Ada"}}` + "\n" + `{"key":"2","fields":{"city":null}}` + "\n"
 	var got bytes.Buffer
 	w := format.NewJSONLinesWriter(&got)
 	must.Do(t, read(t, string(out), opt).Each(func(_ int, tuple, row []byte) error { return w.WriteRow(tuple, row) }))

@@ -75,6 +75,16 @@ type member struct {
 	isObject bool
 }
 
+// holdsColumns reports whether m, a member of the object in text, is an object whose members are other
+// columns.
+func (m member) holdsColumns(text []byte) bool {
+	if !m.isObject {
+		return false
+	}
+	inner := parseMembers(text[m.value.from:m.value.to])
+	return len(inner) > 0 && inner[0].name != "$bytes"
+}
+
 // parseMembers returns the members of the JSON object in text.
 func parseMembers(text []byte) (all []member) {
 	for i := 1; i < len(text); i++ {

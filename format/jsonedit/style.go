@@ -7,6 +7,7 @@ import (
 	"unicode/utf16"
 
 	"aergo/format"
+	"aergo/format/jsonscan"
 	"aergo/format/spelling"
 	"aergo/table/value"
 )
@@ -37,7 +38,7 @@ func (c *columnStyle) encode(t value.Type, enc []byte) []byte {
 	case t.IsDate() && value.KindOf(enc) == value.KindText:
 		enc = value.AppendText(nil, string(c.Append(nil, t, enc)))
 	}
-	text := value.AppendJSON(nil, enc)
+	text := jsonscan.UnfoldDeep(value.AppendJSON(nil, enc))
 	if text[0] == '[' && c.List != (listStyle{}) {
 		text = c.List.spread(text)
 	}

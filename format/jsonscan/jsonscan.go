@@ -5,6 +5,7 @@ package jsonscan
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"strings"
 
@@ -53,6 +54,8 @@ type Array struct {
 	Path   string // member names, joined by dots
 	Offset int    // offset after the opening bracket
 	Depth  int    // number of enclosing objects
+	Bytes  int    // its length, as far as the text has it
+	First  []byte // the first row
 }
 
 // FindArrays searches a JSON object, at any depth, for arrays whose first element is a row according to
@@ -84,15 +87,12 @@ func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
 			}
 			i = end
 		case '[':
-			first := len(text) - len(bytes.TrimLeft(text[i+1:], " \t\r\n"))
-			if first < len(text) && text[first] == '{' {
-				var b Brackets
-				if n, closed := b.Scan(text[first:]); closed && isRow(text[first:first+n]) {
-					found = append(found, Array{strings.Join(path, "."), i + 1, len(path)})
+			n, closed := new(Brackets).Scan(text[i:])
+			if first := bytes.TrimLeft(text[i+1:], " \t\r\n"); len(first) > 0 && first[0] == '{' {
+				if end, ok := new(Brackets).Scan(first); ok && isRow(first[:end]) {
+					found = append(found, Array{strings.Join(path, "."), i + 1, len(path), cmp.Or(n, len(text)-i), first[:end]})
 				}
 			}
-			var b Brackets
-			n, closed := b.Scan(text[i:])
 			if !closed {
 				return found
 			}

@@ -32,6 +32,10 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 		_, _ = formats.Read(formatName, bytes.NewReader(data), look) // the real read reports any error
 	}
 
+	isTabbed := func(l line) bool { return l.separator == '\t' && l.width() > 1 }
+	if formatName == "tsv" && slices.ContainsFunc(lines, isTabbed) { // rows of different lengths would hide the separator
+		lines = slices.DeleteFunc(lines, func(l line) bool { return l.separator != '\t' })
+	}
 	header := findHeaderByNames(lines, opt.Types, opt.Found)
 	if header == nil {
 		header = findHeaderByShape(lines)
@@ -136,11 +140,11 @@ func findHeaderByShape(lines []line) (header *line) {
 }
 
 // skipTitles returns the index of the first line that is not a title. Titles are narrower than the table. A
-// single row that is too wide, and is refused later, does not turn the rows above it into titles.
+// single row that is too wide does not turn the rows above it into titles.
 func skipTitles(lines []line) (at int) {
 	for i := range lines {
 		width := lines[at].width()
-		if lines[i].width() <= width {
+		if lines[i].width() <= width || lines[at].isHeaderOf(lines[i:]) {
 			continue
 		}
 		wider := 0
@@ -154,6 +158,16 @@ func skipTitles(lines []line) (at int) {
 		}
 	}
 	return at
+}
+
+// isHeaderOf reports whether l is the header of wider lines, and merely leaves their last columns unnamed.
+func (l *line) isHeaderOf(rows []line) bool {
+	if l.width() < 2 || 2*l.width() <= rows[0].width() || !l.looksLikeHeader() || strings.HasSuffix(l.cells[0], ":") {
+		return false
+	}
+	// A line of names above a line with numbers is the better header.
+	isNumber := func(cell string) bool { return cell != "" && !strings.ContainsFunc(cell, unicode.IsLetter) }
+	return !rows[0].looksLikeHeader() || len(rows) == 1 || !slices.ContainsFunc(rows[1].cells, isNumber)
 }
 
 // Read reads a file of a table without a key, and also returns the options for editing the file. The rows are
