@@ -246,6 +246,17 @@ func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error
 		return err
 	}
 
+	ops, err := k.alignedRows(head, source)
+	if err != nil {
+		return err
+	}
+	if head, err = k.align(m.target.ID, head, ops[0]); err != nil {
+		return err
+	}
+	if source, err = k.align(m.plan.Source.Branch, source, ops[1]); err != nil {
+		return err
+	}
+
 	m.ledger = l
 	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
 	if err != nil {
@@ -274,7 +285,8 @@ type keySetter struct {
 	ledger *branch.Ledger
 	writer store.Writer
 	tables []keyChange
-	plan   *merge.Plan // the plan of the merge that the user requested
+	plan   *merge.Plan  // the plan of the merge that the user requested
+	aside  []table.Spec // the insertions of the rows that setAside has deleted
 }
 
 // setKeys makes a block on top of head that sets the key columns of the tables: to the columns that they will
@@ -306,14 +318,26 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		names := columnNames(schema, fields)
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
 		on := Base{Ledger: k.ledger, Head: head, Pending: p}
+		if !isMerged {
+			if err := k.setAside(change, on, tree, schema, &t); err != nil {
+				return head, err
+			}
+			if tree, err = k.ledger.PendingState(k.ctx, p, head); err != nil {
+				return head, err
+			}
+		}
 		rekey := newSchemaStep(SchemaChange{Table: t.table, Key: names})
 		if err := changeSchema(k.ctx, change, on, tree, rekey, new(SchemaChangeResult)); err != nil {
 			return head, k.explainMisfits(&t, names, err)
 		}
-		if isMerged && t.dropsGeneratedKey() {
-			if err := k.dropGeneratedKey(change, on, t.table); err != nil {
-				return head, err
-			}
+		switch {
+		case isMerged && t.dropsGeneratedKey():
+			err = k.dropGeneratedKey(change, on, t.table)
+		case isMerged:
+			err = k.bringBack(change, on, schema, t.table)
+		}
+		if err != nil {
+			return head, err
 		}
 	}
 	if p.Count() == 0 {

@@ -19,6 +19,9 @@ import (
 	"aergo/table/value"
 )
 
+// GuessedKeyNote names the note of a schema that holds the field of a key column which nobody has stated.
+const GuessedKeyNote = "guessed-key"
+
 // rekey changes the key columns, and returns the transactions that move the rows to their new keys. It fails
 // if the new keys are not unique.
 func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
@@ -45,7 +48,10 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 			}
 		}
 		for _, name := range ch.req.Key {
-			_, has := table.Lookup(row, ch.fieldOf(name))
+			enc, has := table.Lookup(row, ch.fieldOf(name))
+			if text, _ := value.AsText(enc); name == hiddenkey.Column {
+				ch.req.generated.last = max(ch.req.generated.last, string(text))
+			}
 			isField = isField || has
 		}
 		for name := range table.Fields(row) {
@@ -111,6 +117,7 @@ func (ch *schemaChanger) declareGeneratedKey() error {
 
 // generatedKeys assigns generated keys to the rows of a table that is changed to have no key columns.
 type generatedKeys struct {
+	last  string // the highest key that a row has kept from before
 	next  func() string
 	byRow map[string]string // generated key by encoded former key
 }
@@ -118,7 +125,7 @@ type generatedKeys struct {
 // keyFor returns the generated key for the row with the given former key. Repeated calls return the same key.
 func (g *generatedKeys) keyFor(former []rowkey.Component) string {
 	if g.next == nil {
-		g.next = hiddenkey.KeysAfter("")
+		g.next = hiddenkey.KeysAfter(g.last)
 		g.byRow = map[string]string{}
 	}
 	row := string(rowkey.Append(nil, former...))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -75,6 +76,11 @@ type SchemaChangeResult struct {
 // ChangeSchema adds pending transactions to the checked-out branch that change a table's schema and convert
 // its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
 func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChangeResult, error) {
+	if len(req.Key) > 0 && !hiddenkey.Is(req.Key) { // the key is stated from now on
+		notes := map[string]string{GuessedKeyNote: ""}
+		maps.Copy(notes, req.Notes)
+		req.Notes = notes
+	}
 	var out SchemaChangeResult
 	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
@@ -314,6 +320,21 @@ func (ch *schemaChanger) renameColumns() error {
 		ch.next = ch.next.With(c)
 	}
 	return nil
+}
+
+// DropTransaction returns the transaction that drops some of the columns that a schema declares.
+func DropTransaction(tableName string, schema *table.Schema, edition uint64, names []string) (tx []table.Spec, err error) {
+	req := newSchemaStep(SchemaChange{Table: tableName, Drop: names})
+	ch := &schemaChanger{req: req, edition: edition, before: schema, next: schema.Copy()}
+	ch.write = func(_ int, specs []table.Spec) (bool, error) {
+		tx = specs
+		return true, nil
+	}
+	if err := ch.dropColumns(); err != nil {
+		return nil, err
+	}
+	err = ch.writeSchema()
+	return tx, err
 }
 
 func (ch *schemaChanger) dropColumns() error {

@@ -1,0 +1,95 @@
+package edit
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/hiddenkey"
+	"aergo/table/value"
+)
+
+// If both sides of a merge have given a table hidden keys, each has created every row anew, and the merge
+// would take the two for rivals unless they are identical. So both sides first get the same merged rows. A
+// row in which both have changed a cell stays as it is, and conflicts.
+
+// alignedRows returns the operations for the target and for the source, which both have the merge base's
+// keys.
+func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spec, err error) {
+	base := k.ledger.State(k.plan.Bases[0])
+	for _, t := range k.tables {
+		if !hiddenkey.Is(t.ours.Key) || !hiddenkey.Is(t.theirs.Key) {
+			continue
+		}
+		prefix := rowkey.TablePrefix(t.table)
+		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		err := state.DiffWithin(k.ctx, k.ledger.State(target), k.ledger.State(source), rows, func(at, ours, theirs []byte) error {
+			old, isOld, err := base.Get(k.ctx, at)
+			if err != nil || !isOld {
+				return err
+			}
+			comps, err := rowkey.Decode(slices.Clone(at[len(prefix):]))
+			fields, ok := t.mergeCells(old, ours, theirs)
+			for side, row := range [][]byte{ours, theirs} {
+				if ok && row != nil {
+					ops[side] = append(ops[side], table.Spec{Code: table.Del, Table: t.table, Key: comps})
+				}
+				if ok && ours != nil && theirs != nil {
+					ops[side] = append(ops[side], table.Spec{Code: table.Insert, Table: t.table, Key: comps, Fields: fields, Whole: true})
+				}
+			}
+			return err
+		})
+		if err != nil {
+			return ops, err
+		}
+	}
+	return ops, nil
+}
+
+// mergeCells returns the fields of a row with the changes of both sides, and with the source's hidden key. It
+// returns false if they conflict, or if one side lacks the column of a value.
+func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field, ok bool) {
+	names := map[string]bool{}
+	for _, f := range slices.Concat(table.FieldList(ours), table.FieldList(theirs)) {
+		names[f.Name] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		old, _ := table.Lookup(base, name)
+		our, _ := table.Lookup(ours, name)
+		merged, _ := table.Lookup(theirs, name)
+		column, inOurs := t.ours.For(name)
+		other, inTheirs := t.theirs.For(name)
+		switch {
+		case !inOurs || !inTheirs || column.Dropped || other.Dropped,
+			(ours == nil || theirs == nil) && old == nil && name != t.next[0]: // a new value in a deleted row
+			return nil, false
+		case name == t.next[0], value.Same(our, old), value.Same(our, merged) && !column.Counter:
+		case value.Same(merged, old):
+			merged = our
+		default:
+			return nil, false
+		}
+		if merged != nil {
+			fields = append(fields, value.Field{Name: name, Enc: slices.Clone(merged)})
+		}
+	}
+	return fields, true
+}
+
+// align makes a block on top of head with the operations that alignedRows has returned for it.
+func (k *keySetter) align(onBranch object.Hash, head branch.Block, ops []table.Spec) (branch.Block, error) {
+	if len(ops) == 0 {
+		return head, nil
+	}
+	on := Base{Ledger: k.ledger, Head: head, Pending: branch.NewPendingBatch(head)}
+	if err := k.writeEach(&plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}, on, ops); err != nil {
+		return head, err
+	}
+	return k.seal(onBranch, head, on.Pending, "Give the rows the same hidden keys on both sides")
+}

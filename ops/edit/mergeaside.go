@@ -1,0 +1,104 @@
+package edit
+
+import (
+	"slices"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/hiddenkey"
+	"aergo/table/value"
+)
+
+// A table usually gets hidden keys because its key column has stopped being unique. Its rows then cannot all
+// move back to that key for a merge. Of the rows with one value, the one most like the merge base's row
+// moves. The others, and rows without a value, are set aside, and return once the merged rows have hidden
+// keys.
+
+// setAside deletes the rows of a table with hidden keys that do not fit its key at the merge base, and
+// records them in k.aside. tree is the state after on.Pending.
+func (k *keySetter) setAside(change *plumbing.Change, on Base, tree state.Tree, schema *table.Schema, t *keyChange) error {
+	column, ok := schema.Column(columnNames(schema, t.base)[0])
+	if !ok || len(t.base) > 1 || !hiddenkey.Is(schema.Key) || !slices.Equal(t.next, keyFields(schema)) {
+		return nil
+	}
+	type rival struct {
+		table.Spec
+		likeness int
+	}
+	var aside []table.Spec
+	kept, spelling := map[string]rival{}, query.SpellingOf(schema)
+	base, prefix := k.ledger.State(k.plan.Bases[0]), rowkey.TablePrefix(t.table)
+	err := tree.Range(k.ctx, prefix, rowkey.PrefixEnd(prefix), func(at, row []byte) (err error) {
+		r := rival{Spec: table.Spec{Code: table.Insert, Table: t.table, Fields: table.FieldList(slices.Clone(row)), Whole: true}}
+		if r.Key, err = rowkey.Decode(slices.Clone(at[len(prefix):])); err != nil {
+			return err
+		}
+		enc, _ := table.Lookup(row, column.Field())
+		former, ok := format.KeyOf(column.Type, enc)
+		if !ok {
+			aside = append(aside, r.Spec)
+			return nil
+		}
+		old, _, err := base.Get(k.ctx, rowkey.RowFromEncoded(t.table, rowkey.Append(nil, former)))
+		r.likeness = countSame(r.Fields, old)
+		name := spelling.Canonical([]rowkey.Component{former})
+		if other, isTaken := kept[name]; isTaken {
+			if other.likeness >= r.likeness {
+				r, other = other, r
+			}
+			aside = append(aside, other.Spec)
+		}
+		kept[name] = r
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	k.aside = append(k.aside, aside...)
+	for i := range aside {
+		aside[i] = table.Spec{Code: table.Del, Table: t.table, Key: aside[i].Key}
+	}
+	return k.writeEach(change, on, aside)
+}
+
+func countSame(fields []value.Field, row []byte) (n int) {
+	for _, f := range fields {
+		if enc, ok := table.Lookup(row, f.Name); ok && value.Same(enc, f.Enc) {
+			n++
+		}
+	}
+	return n
+}
+
+// bringBack inserts the rows of a table that setAside has deleted.
+func (k *keySetter) bringBack(change *plumbing.Change, on Base, schema *table.Schema, tableName string) error {
+	rows := slices.DeleteFunc(slices.Clone(k.aside), func(s table.Spec) bool { return s.Table != tableName })
+	for i := range rows {
+		rows[i].Fields = slices.DeleteFunc(rows[i].Fields, func(f value.Field) bool {
+			return slices.ContainsFunc(schema.Dropped, func(c table.Column) bool { return c.Field() == f.Name })
+		})
+	}
+	return k.writeEach(change, on, rows)
+}
+
+// writeEach adds a transaction for each operation to on.Pending.
+func (k *keySetter) writeEach(change *plumbing.Change, on Base, specs []table.Spec) error {
+	if len(specs) == 0 {
+		return nil
+	}
+	tree, err := k.ledger.PendingState(k.ctx, on.Pending, on.Head)
+	if err != nil {
+		return err
+	}
+	writer, err := newSpecWriter(k.ctx, change, on, tree, branch.NewOverlay(k.ctx, k.ledger.Runtime, tree))
+	for i := 0; err == nil && i < len(specs); i++ {
+		_, err = writer.write(0, specs[i:i+1])
+	}
+	return err
+}
