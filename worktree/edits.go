@@ -16,6 +16,8 @@ type edits struct {
 	importer.Edits
 	missing bool  // the file does not exist
 	readErr error // the reason why the file cannot be read
+	// keyless holds the edits of a file that can be read only once its table has given up a guessed key.
+	keyless *importer.Edits
 
 	book       *bookEdits // nil unless the file is a workbook whose form has been compared
 	hasNewForm bool       // the user has changed the file's form
@@ -26,6 +28,7 @@ type edits struct {
 	saved       bool         // the file's rows differ from aergo's last write
 	unseen      change.List  // writes by aergo that a later save has overwritten
 	dropped     change.Names // dropped columns that a later save brought back, by field
+	gained      []string     // columns that aergo added, and that a later save has overwritten
 	keptColumns []string     // dropped columns that stay in the file because they have edits
 	disputed    change.Cells // cells that aergo wrote and the user edited in an older version
 	withheld    change.List  // the writes by aergo to these cells
@@ -78,7 +81,9 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 		readErr = e.compareForms(name, w, e.Copy)
 	}
 	if readErr != nil {
-		return &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr}, nil
+		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr}
+		e.findWithoutKey(w, data)
+		return e, nil
 	}
 	e.compareFrames(name, w)
 	for _, column := range droppedIn(e.Copy) {
@@ -86,6 +91,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	}
 	e.saved = true
 	if !mayBeOld {
+		e.findDeletedColumns(w)
 		return e, nil
 	}
 	var err error
@@ -95,6 +101,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	if err := t.findAncestor(w, e); err != nil {
 		return nil, err
 	}
+	e.findDeletedColumns(w)
 	return e, t.findDropped(name, w, e)
 }
 

@@ -102,7 +102,7 @@ func (e *edits) compareForms(name string, w *fileState, then importer.File) erro
 
 // hasEdits reports whether a file has changes that are not staged.
 func (e *edits) hasEdits(w *fileState) bool {
-	return e.readErr != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0
+	return e.readErr != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Lacking)+len(e.Renamed)+len(e.Damage())+len(w.Disputed) > 0
 }
 
 // planForm adds to the plan p the transaction that stores a file's form for all clones, if the form has

@@ -100,6 +100,9 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	if e.File.Rows == nil {
 		edit.File = e.Copy
 	}
+	if p.isRekeyed {
+		edit.Copy = importer.File{}
+	}
 	all, err := l.Transactions(ctx, edit)
 	p.transactions, p.Transactions = append(p.transactions, all...), p.Transactions+uint64(len(all))
 	p.Order, p.lacksLayout = e.isReordered(p.Path), p.state.Layout.Shared != l.Digest() || !hasSharedFrame

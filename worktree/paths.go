@@ -8,12 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
-	"aergo/repo"
 )
 
 // isExternal reports whether a file is outside the repository's parent folder. Such a file is tracked in this
@@ -146,55 +144,6 @@ func IsDeleted(err error) bool {
 	return errors.As(err, &absent) && absent.isDeleted
 }
 
-// FilesIn returns the files in a folder that have something to stage: edited working files at any depth, and
-// new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
-// none.
-func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
-	if !isWithin(folder, t.root.Name()) { // external files must be named individually
-		name, err := t.Path(folder)
-		return []string{name}, err
-	}
-	edited, err := t.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	tracked, err := t.trackedFiles(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var names []string
-	for i := range edited {
-		if e := &edited[i]; e.IsUsable() && t.isBelow(e.Path, folder) {
-			names = append(names, e.Path)
-		}
-	}
-	entries, err := os.ReadDir(folder)
-	if err != nil {
-		return nil, err
-	}
-	ignored := t.readIgnored()
-	for _, e := range entries {
-		if !isTableEntry(e) {
-			continue
-		}
-		name, err := t.Path(filepath.Join(folder, e.Name()))
-		if errors.Is(err, ErrPath) { // the name is not allowed for a working file
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		if tracked[name] == "" && !ignored.matches(name) && t.describeUntracked(ctx, name).CopyOf == "" {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
-		return nil, hint.With(fmt.Errorf("%w: no CSV, TSV or XLSX file in %s is new or edited", repo.ErrNothing, folder),
-			"edit and save a file first, or name one: aergo add FILE")
-	}
-	return names, nil
-}
-
 // isBelow reports whether a working file is in a folder, given by its absolute path, or in one of its
 // subfolders.
 func (t *Tree) isBelow(name, folder string) bool {
@@ -212,19 +161,6 @@ func isWithin(folder, other string) bool {
 	}
 	rel, err := filepath.Rel(other, folder)
 	return err == nil && filepath.IsLocal(rel)
-}
-
-// isTableEntry reports whether a folder entry is certainly a table. JSON and text files are not, since they
-// may hold anything. It also excludes hidden files, and the lock files of spreadsheets, whose names begin
-// with ~$.
-func isTableEntry(e fs.DirEntry) bool {
-	return IsAddedWithFolder(e.Name()) && e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
-}
-
-// IsAddedWithFolder reports whether a new file with this name is included when its whole folder is added,
-// that is, whether FilesIn returns it.
-func IsAddedWithFolder(name string) bool {
-	return slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(path.Ext(name)))
 }
 
 // IsFileName reports whether name has the suffix of a format that a working file can have.

@@ -76,6 +76,8 @@ type fileState struct {
 	// Wider holds stored versions of the file from before aergo removed columns from it, newest first. It
 	// covers the removals since the user last saved the file.
 	Wider []widerCopy `json:"wider,omitempty"`
+	// Gained lists the fields of the columns that aergo has added to the file since the user last saved it.
+	Gained []string `json:"gained,omitempty"`
 	// Aliases covers the writes in which aergo gave a workbook a new version stamp without changing this
 	// table's rows. It maps the stamp of each such write to the workbook's last stamp before it that does not
 	// come from such a write.
@@ -184,7 +186,7 @@ func (t *Tree) save() error {
 	if err := t.writeRecord(); err != nil {
 		return err
 	}
-	if err := t.refreshMarkers(); err != nil {
+	if err := t.refreshMarkers(); err != nil || t.keepsContents {
 		return err
 	}
 	used := map[string]bool{}

@@ -39,7 +39,7 @@ func (t *Tree) detectRenames(ctx context.Context) error {
 			return err
 		}
 		if untracked == nil {
-			untracked = t.listUntracked(tracked)
+			untracked = t.listUntracked(tracked, maxEntries)
 		}
 
 		var matches []string

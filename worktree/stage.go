@@ -29,6 +29,11 @@ type Request struct {
 	// AsIs makes the table match the file: the file's values overwrite even newer values in the table, and
 	// rows that the file lacks are deleted.
 	AsIs bool
+	// Repairs takes the file's edits, and gives it back the values that a spreadsheet has damaged and the
+	// columns that it lacks.
+	Repairs bool
+	// IsFolder is set if the files were found in a folder. Each new one then gets a table of its own.
+	IsFolder bool
 	// Form selects whether a working file keeps its own form or gets the form stored in the repository. If
 	// Form is "", whichever of the two forms has changed is used.
 	Form Side
@@ -68,26 +73,27 @@ func anchorLastRow(r *ReadSettings, data []byte) error {
 
 // StageResult describes the outcome of turning a file's edits into uncommitted transactions.
 type StageResult struct {
-	Path         string                  `json:"file"`
-	Table        string                  `json:"table"`
-	Made         bool                    `json:"made"` // the table is new
-	Tied         bool                    `json:"tied"` // the file has just become a working file
-	Added        uint64                  `json:"added"`
-	Changed      uint64                  `json:"changed"`
-	Removed      uint64                  `json:"removed"`
-	Transactions uint64                  `json:"transactions"`
-	Key          []string                `json:"key,omitempty"`       // the key columns, if the table is new
-	KeyFound     bool                    `json:"key_found,omitempty"` // the key was detected, not stated
-	MayCount     []string                `json:"may_count,omitempty"` // columns of a new table that seem to be counters
-	Notes        []string                `json:"notes,omitempty"`     // notes for the user on how the file was read
-	Grown        []WidenedColumn         `json:"grown,omitempty"`
-	Renamed      []importer.ColumnRename `json:"renamed,omitempty"`
-	RenamedFrom  string                  `json:"renamed_from,omitempty"` // the file's previous name
-	Form         bool                    `json:"form,omitempty"`         // the file's new form is shared
-	Order        bool                    `json:"order,omitempty"`        // the file's new row order is shared
-	FormDropped  bool                    `json:"-"`                      // the file loses a change of its form
-	Counters     table.Tallies           `json:"-"`                      // the outcome of the edits of counters
-	Dropped      int                     `json:"-"`                      // the number of disputed edits that the file loses
+	Path           string                  `json:"file"`
+	Table          string                  `json:"table"`
+	Made           bool                    `json:"made"` // the table is new
+	Tied           bool                    `json:"tied"` // the file has just become a working file
+	Added          uint64                  `json:"added"`
+	Changed        uint64                  `json:"changed"`
+	Removed        uint64                  `json:"removed"`
+	Transactions   uint64                  `json:"transactions"`
+	Key            []string                `json:"key,omitempty"`       // the key columns, if the table is new
+	KeyFound       bool                    `json:"key_found,omitempty"` // the key was detected, not stated
+	MayCount       []string                `json:"may_count,omitempty"` // columns of a new table that seem to be counters
+	Notes          []string                `json:"notes,omitempty"`     // notes for the user on how the file was read
+	Grown          []WidenedColumn         `json:"grown,omitempty"`
+	Renamed        []importer.ColumnRename `json:"renamed,omitempty"`
+	DeletedColumns []string                `json:"deleted_columns,omitempty"`
+	RenamedFrom    string                  `json:"renamed_from,omitempty"` // the file's previous name
+	Form           bool                    `json:"form,omitempty"`         // the file's new form is shared
+	Order          bool                    `json:"order,omitempty"`        // the file's new row order is shared
+	FormDropped    bool                    `json:"-"`                      // the file loses a change of its form
+	Counters       table.Tallies           `json:"-"`                      // the outcome of the edits of counters
+	Dropped        int                     `json:"-"`                      // the number of disputed edits that the file loses
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
@@ -116,6 +122,8 @@ type plan struct {
 	edits        *edits     // nil if there are no edits to record
 	nextState    fileState  // the file's record after staging
 	after        uint64     // the last operation that the edits were merged with
+	newTable     string     // the table for a file that is not tracked yet
+	isRekeyed    bool       // the table has just given up its key, by which the shared order names the rows
 	isBehind     bool       // the table will have changes that the file lacks
 	hasLayout    bool       // the file is in the shared layout once it is staged
 	lacksLayout  bool       // others have changed the shared layout since the file got it
@@ -136,8 +144,10 @@ func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []St
 		}
 	}
 	err = t.update(ctx, func() error {
-		out, err = t.stageTables(ctx, names, req)
-		return err
+		return t.atomically(ctx, func() error {
+			out, err = t.stageTables(ctx, names, req)
+			return err
+		})
 	})
 	return out, err
 }
@@ -173,10 +183,11 @@ func withoutRepeats(names []string) []string {
 // planAll computes for each file a [plan] of how its edits will become transactions. It changes no table.
 func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
 	tracked, err := t.trackedFiles(ctx)
-	plans := make([]plan, len(names))
+	plans, newTables := make([]plan, len(names)), t.nameNewTables(names, tracked, req)
 	for i := 0; err == nil && i < len(names); i++ {
 		p := &plans[i]
 		p.Path, p.Table = names[i], tracked[names[i]]
+		p.newTable = newTables[p.Path]
 		if err := t.checkNoCopy(p.Path); err != nil && p.Table+req.Table == "" {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
@@ -198,7 +209,7 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		case !p.Tied:
 			err = t.plan(ctx, p, req)
 		case len(names) > 1: // check the import before any file is staged
-			_, err = t.importFile(ctx, &StageResult{Path: p.Path}, req, true)
+			_, err = t.importFile(ctx, &StageResult{Path: p.Path, Table: p.newTable}, req, true)
 		}
 	}
 	return plans, err
@@ -208,7 +219,7 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	switch {
 	case p.Tied:
-		p.StageResult = StageResult{Path: p.Path, Tied: true}
+		p.StageResult = StageResult{Path: p.Path, Table: p.newTable, Tied: true}
 		err = t.trackNew(ctx, p, req)
 	case p.edits != nil:
 		err = t.recordStagedEdits(ctx, p)
@@ -312,7 +323,15 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		}
 	}
 	p.state = t.record.Files[p.Path]
+	if err := t.followHiddenKeys(ctx, p.Path); err != nil {
+		return fmt.Errorf("%s: %w", p.Path, err)
+	}
 	err := t.planTransactions(ctx, p, req)
+	if e := t.editsCache[p.Path]; err != nil && e != nil && e.keyless != nil && len(req.Key) == 0 {
+		if err = t.giveUpKey(ctx, p, req); err == nil {
+			err = t.planTransactions(ctx, p, req)
+		}
+	}
 	if err == nil && !req.Drops {
 		err = t.planRename(ctx, p)
 	}
@@ -370,7 +389,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	case e.readErr != nil:
 		return &ReadError{p.Path, p.Table, e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
-		!e.hasNewLayout(p.Path) && !e.hasNewResults():
+		len(e.Lacking)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.clearDisputes()
 		err := errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 		p.sharesBytes = p.hasNewBytes(e, req)
@@ -379,17 +398,19 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
 		return fmt.Errorf("%s: %w", p.Path, conflict)
 	}
-	if err := e.CheckNeedsConfirmation(); err != nil && !req.AsIs {
-		// The user may confirm the edits by adding the file again with req.AsIs. That second attempt must not
-		// mistake keys that have lost their leading zeros for new keys, so record now how this version of the
-		// file writes its values.
-		w.Reading.Dates = e.File.Reading.Dates
+	if err := e.CheckNeedsConfirmation(req.Repairs); err != nil && !req.AsIs {
 		return fmt.Errorf("%s: %w", p.Path, err)
+	}
+	if req.Repairs {
+		e.gained, e.Lacking = append(e.gained, e.Lacking...), nil
 	}
 
 	m, at, err := p.merge(ctx, e)
 	if err != nil {
 		return err
+	}
+	if err := e.checkDeletedColumns(w, m.ForFile); err != nil && !req.AsIs {
+		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 	// If the user names a file, the file's values win its conflicts with the table, but only after the user
 	// has been shown the table's values.
@@ -417,8 +438,10 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	p.nextState, p.after, p.sharesBytes = *w, at.Operation, p.hasNewBytes(e, req)
 	p.nextState.Saved.IsDue = p.sharesBytes && hasTrackingRow(p.Path) // for the intent
 	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""
+	p.nextState.Reading.Dates = e.Copy.Reading.Dates // damaged cells then differ from the table, and are written again
 	p.nextState.clearDisputes()
 	if e.saved {
+		p.nextState.Gained = nil
 		p.nextState.Since, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
 	}
 	return nil
@@ -439,8 +462,8 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 	p.addSummary(repo.PendingSummary{Grown: grown})
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable.Then(results.Changes))
 	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
-	p.Renamed, p.Transactions = e.Renamed, uint64(len(p.transactions))
-	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0 || results.IsBehind
+	p.Renamed, p.DeletedColumns, p.Transactions = e.Renamed, e.Lacking, uint64(len(p.transactions))
+	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+len(e.Damage())+p.Dropped > 0 || results.IsBehind
 	return nil
 }
 
@@ -485,7 +508,7 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	// next writes the file.
 	w.Columns = w.Columns.Clone()
 	maps.DeleteFunc(w.Columns, func(field, name string) bool {
-		return e.File.Names[name] != "" || e.misses(change.NamesIn(schema)[field])
+		return e.File.Names[name] != "" || slices.Contains(e.Lacking, e.Copy.Names[name]) || e.misses(change.NamesIn(schema)[field])
 	})
 	maps.Copy(w.Columns, e.dropped)
 	for name, before := range e.File.Names {
@@ -493,7 +516,9 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, importer.ColumnRename{From: before, To: name}) {
 			column, _ = schema.Column(name)
 		}
-		w.Columns[column.Field()] = name
+		if !slices.Contains(e.Lacking, before) {
+			w.Columns[column.Field()] = name
+		}
 	}
 	if err := t.storeRowKeys(w, e.File); err != nil {
 		return err

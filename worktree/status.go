@@ -35,6 +35,12 @@ type FileStatus struct {
 	// of Columns that were dropped from the table, but stay in the file because they have edits.
 	TableDropped   bool     `json:"table_dropped,omitempty"`
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
+	// DeletedColumns are the columns that the user has deleted from the file, and that aergo add drops.
+	DeletedColumns []string `json:"deleted_columns,omitempty"`
+	// LostKey says why the table's guessed key will give way to hidden keys.
+	LostKey string `json:"lost_key,omitempty"`
+	// Damage has examples of changes that look like a spreadsheet's work, and that aergo add asks about.
+	Damage []string `json:"-"`
 	// RenamedFrom is the file's previous name. It is set until aergo add has recorded the new name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Respelled is set if the file's bytes have changed, but none of the above.
@@ -46,7 +52,7 @@ type FileStatus struct {
 // IsEdited reports whether the file has any edits for aergo add to record.
 func (e *FileStatus) IsEdited() bool {
 	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Order ||
-		e.Unread != "" || e.RenamedFrom != ""
+		len(e.DeletedColumns)+len(e.Damage) > 0 || e.LostKey != "" || e.Unread != "" || e.RenamedFrom != ""
 }
 
 // IsUsable reports whether the file exists, has a table and belongs to this clone.
@@ -108,7 +114,7 @@ func WithoutRepeatedFiles(all []FileStatus) []FileStatus {
 	})
 }
 
-// DamagedFile is a file in which a spreadsheet has damaged values. The damage does not count as an edit.
+// DamagedFile is a file in which a spreadsheet has damaged values.
 type DamagedFile struct {
 	Path  string   `json:"file"`
 	Notes []string `json:"notes"`
@@ -118,7 +124,7 @@ type DamagedFile struct {
 // path.
 func (t *Tree) DamagedFiles() (out []DamagedFile) {
 	for _, name := range sortedPaths(t.editsCache) {
-		if notes := t.editsCache[name].DamageNotes(); len(notes) > 0 {
+		if notes := t.editsCache[name].Damage(); len(notes) > 0 {
 			out = append(out, DamagedFile{name, notes})
 		}
 	}
@@ -137,10 +143,15 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 
 // summary returns the status of a file with these edits.
 func (e *edits) summary(name string, w *fileState) FileStatus {
+	if e.keyless != nil {
+		out := (&edits{Edits: *e.keyless}).summary(name, w)
+		out.LostKey, out.DeletedColumns = e.readErr.Error(), e.keyless.LackingColumns()
+		return out
+	}
 	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Missing: e.missing}
 	out.Form = e.hasNewForm || e.hasOldForm || e.frame.isChanged()
 	out.Added, out.Changed, out.Removed = e.count(e.Changes.Then(e.Results))
-	out.DroppedColumns = e.keptColumns
+	out.DroppedColumns, out.DeletedColumns, out.Damage = e.keptColumns, e.Lacking, e.Damage()
 	out.Order = e.isReordered(name)
 	out.RenamedFrom = w.RenamedFrom
 	out.Disputed = e.openDisputes(w.Disputed).With(e.disputed)
@@ -170,6 +181,9 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 	})
 	if err != nil {
 		return err
+	}
+	if e.keyless != nil {
+		e = &edits{Edits: *e.keyless}
 	}
 	for _, c := range e.UnderNewNames(e.Changes.Then(e.Results)) {
 		if err := fn(c); err != nil {

@@ -46,7 +46,7 @@ func (e *edits) version() string {
 // records the argument ahead: the edits in the file that its table does not have yet.
 func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // after a save, no editor has an older version open
-		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
+		w.Since, w.Was, w.Gained, w.Open = nil, nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
 	if e.saved && len(e.dropped)+len(e.keptColumns) == 0 {
 		w.Wider = nil
@@ -58,6 +58,9 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	for field, name := range change.NamesIn(e.Table.Schema) {
 		if old := cmp.Or(w.Was[field], e.WasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
 			w.Was[field] = old
+		}
+		if w.Columns[field] == "" && !t.Own {
+			w.Gained = append(slices.Clip(w.Gained), field)
 		}
 	}
 	if w.Ahead, err = t.storeChanges(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {

@@ -109,7 +109,7 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	if err != nil {
 		return err
 	}
-	t.Unattended = true
+	t.Unattended, t.Prunes = true, true
 	return errors.Join(fn(t), t.Close())
 }
 

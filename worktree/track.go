@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/format/document"
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/ops/importer"
@@ -95,7 +96,7 @@ type importedFile struct {
 // importFile imports a file into its table and tracks it. With dryRun it only checks that the import would
 // succeed.
 func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dryRun bool) (file importedFile, err error) {
-	out.Table, file.reading = cmp.Or(req.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
+	out.Table, file.reading = cmp.Or(req.Table, out.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
 	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
 		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
 	} else if err != nil {
@@ -134,7 +135,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 
 	file.result = done
 	if done.FoundKey != "" {
-		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, true, done.Sheet
+		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, !document.IsWhole(done.Sheet), done.Sheet
 	}
 	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
 	out.addSummary(done.Prepared)

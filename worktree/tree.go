@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/format"
 	"aergo/internal/pieces"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
@@ -52,6 +53,7 @@ type Tree struct {
 	lock       lock.Lock
 	record     record
 	recordText []byte // the record as it was last read or written
+	parsed     format.ParseCache
 	codec      codec
 	scale      pieces.Scale // the piece sizes, from the context of the last command
 	// Own is set if the tables changed because the user discarded their own edits. If the user then saves the
@@ -59,9 +61,12 @@ type Tree struct {
 	Own bool
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
+	// Prunes is set if the branch has moved to other commits. Write then removes the files that these lack.
+	Prunes bool
 
-	isRepairing  bool // see OpenToRepair
-	isRecordLost bool // recordFile is damaged
+	keepsContents bool // an earlier record may come back; see atomically
+	isRepairing   bool // see OpenToRepair
+	isRecordLost  bool // recordFile is damaged
 
 	editsCache    map[string]*edits   // cached comparisons, by path
 	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
@@ -271,7 +276,11 @@ func sortedPaths[T any](of map[string]T) []string { return slices.Sorted(maps.Ke
 
 // table opens a table, including its uncommitted changes.
 func (t *Tree) table(ctx context.Context, name string) (*importer.Table, error) {
-	return importer.Open(ctx, t.api, name, "")
+	shown, err := importer.Open(ctx, t.api, name, "")
+	if err == nil {
+		shown.Cache = &t.parsed
+	}
+	return shown, err
 }
 
 // position identifies the state of the repository in which a table matched the saved copy of its working

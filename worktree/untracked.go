@@ -44,6 +44,11 @@ func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
 	if t.record.None {
 		return nil, nil
 	}
+	return t.findUntracked(ctx, maxEntries)
+}
+
+// findUntracked is like Untracked, but searches folders until it has seen limit entries.
+func (t *Tree) findUntracked(ctx context.Context, limit int) ([]UntrackedFile, error) {
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, err
 	}
@@ -53,8 +58,8 @@ func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
 	}
 
 	var out []UntrackedFile
-	for _, name := range t.listUntracked(tracked) {
-		if file := t.describeUntracked(ctx, name); file.CopyOf != "" || !isExternal(name) && isTableName(name) {
+	for _, name := range t.listUntracked(tracked, limit) {
+		if file := t.describeUntracked(ctx, name); file.CopyOf != "" || !isExternal(name) && IsDataFile(name) {
 			out = append(out, file)
 		}
 	}
@@ -115,14 +120,9 @@ func rowCell(c format.Change) change.Cell {
 	return change.Cell{Key: change.KeyText(c.Tuple), File: "present", Table: "missing"}
 }
 
-// isTableName reports whether a file's name is surely that of a table. JSON, YAML and text may be anything.
-func isTableName(name string) bool {
-	return slices.Contains([]string{".csv", ".tsv", ".xlsx", ".xlsm", ".ods"}, strings.ToLower(path.Ext(name)))
-}
-
 // listUntracked returns the sorted paths of all files that could be working files and are not. It searches
 // breadth first, and skips hidden folders, links, other repositories, and folders that cannot be read.
-func (t *Tree) listUntracked(tracked map[string]string) (names []string) {
+func (t *Tree) listUntracked(tracked map[string]string, limit int) (names []string) {
 	ignored := t.readIgnored()
 	folders := []string{"."}
 	for _, name := range sortedPaths(tracked) {
@@ -132,7 +132,7 @@ func (t *Tree) listUntracked(tracked map[string]string) (names []string) {
 	}
 	required, listed, entries := len(folders), map[string]bool{}, 0
 
-	for i := 0; i < len(folders) && (i < required || entries < maxEntries); i++ {
+	for i := 0; i < len(folders) && (i < required || entries < limit); i++ {
 		folder := folders[i]
 		if listed[folder] {
 			continue
@@ -147,8 +147,8 @@ func (t *Tree) listUntracked(tracked map[string]string) (names []string) {
 		for _, e := range found {
 			name := joinPath(folder, e.Name())
 			switch {
-			case strings.HasPrefix(e.Name(), ".") || strings.HasPrefix(e.Name(), "~$") || ignored.matches(name):
-			case e.IsDir() && !isExternal(folder) && e.Name() != "node_modules":
+			case isHiddenName(e.Name()) || ignored.matches(name):
+			case e.IsDir() && !isExternal(folder):
 				folders = append(folders, name)
 			case e.Type().IsRegular() && tracked[name] == "" && formatOf(name) != "" && t.record.Exports[t.absolute(name)].Table == "":
 				if isExternal(name) || !strings.ContainsAny(name, forbiddenInPaths) {

@@ -285,7 +285,7 @@ func (d descent) scoreUnseen(written change.List, counters change.Counters) int 
 // misses reports whether the working file lacks a column because the user has saved an older version of the
 // file, from before aergo added the column to it.
 func (e *edits) misses(column string) bool {
-	return len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
+	return slices.Contains(e.gained, column) || len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
 		slices.ContainsFunc(e.unseen, func(c format.Change) bool { return change.FieldIn(&c, column) != nil })
 }
 

@@ -23,6 +23,7 @@ type WriteResult struct {
 	Path, Table string
 	Rows        uint64 // the number of rows changed in the file
 	Created     bool
+	Removed     bool          // the branch does not have the file
 	Rearranged  bool          // the file got the shared row order and spelling
 	Disputed    change.Cells  // disputed cells, in which the file keeps the user's values
 	Dropped     *DroppedError // columns that the file keeps because they have edits
@@ -51,12 +52,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		if err != nil {
 			return err
 		}
-		// A file that is no longer tracked stays on disk, without an owner.
-		for name, w := range t.record.Files {
-			if !isOtherTable(name) && tracked[name] != w.Table {
-				t.forget(name)
-			}
-		}
+		out = t.removeLeftovers(ctx, tracked)
 
 		for _, name := range sortedPaths(tracked) {
 			if t.record.Claims[name].Untracked || isOtherTable(name) && t.record.Files[pathOf(name)] != nil {
@@ -139,7 +135,7 @@ func (t *Tree) isWorthReporting(w *WriteResult) bool {
 		*w = WriteResult{Path: w.Path, Table: w.Table, Left: conflict}
 		return conflict != nil && isDropped
 	}
-	if isGone && isOtherTable(w.Path) {
+	if isGone && (isOtherTable(w.Path) || errors.Is(w.Left, ErrKey)) {
 		return false
 	}
 	return w.Rows > 0 || w.Created || w.Rearranged || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0
@@ -231,7 +227,10 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 			return out, err
 		}
 	}
-	if t.hasNewKeyColumn(ctx, w) {
+	if err := t.followHiddenKeys(ctx, name); err != nil {
+		return out, err
+	}
+	if t.hasNewKeyColumn(ctx, w) || t.hasKeyAgain(ctx, w) {
 		return t.recreate(ctx, out)
 	}
 	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // on error, all rows are compared

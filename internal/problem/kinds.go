@@ -48,6 +48,8 @@ func fileKinds() []Kind {
 		{ID: "files.disputed", Exit: ExitNo, Code: "disputed", Hint: "correct the file, then run aergo add FILE"},
 		{ID: "files.edited", Exit: ExitNo, Code: "pending", Hint: "commit them first: aergo commit -a"},
 		{ID: "files.most-rows", Exit: ExitNo, Code: "most-rows", Hint: "to delete these rows from the table, run aergo add --as-is FILE"},
+		{ID: "files.damage", Exit: ExitNo, Code: "converted", Hint: "to get the old values back and keep your other edits, run aergo add --repair FILE; to take the new ones, aergo add --as-is FILE"},
+		{ID: "files.unseen-column", Exit: ExitNo, Code: "disputed", Hint: "to get it back and keep your edits, run aergo add --repair FILE; to drop it, aergo add --as-is FILE"},
 		{ID: "files.zeros", Exit: ExitNo, Code: "lost-zeros", Hint: "format the column as text and type the keys again, or accept the new keys with aergo add --as-is FILE"},
 		{ID: "files.open", Exit: ExitBusy, Code: "busy", Hint: "close the file, or remove its lock file if the spreadsheet has crashed; then run aergo sync"},
 		{ID: "files.cut", Exit: ExitNo, Code: "most-rows", Hint: "save the file again; if it is complete, run aergo add FILE"},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/format"
 	"aergo/format/workbook"
@@ -31,17 +32,20 @@ type Edits struct {
 	Calculations []workbook.Calculation
 
 	Fresh   []string       // columns that the table does not have
+	Lacking []string       // columns that the table is to drop; see LackingColumns
 	Renamed []ColumnRename // columns that the table has under another name
 	// WasCalled maps fields to the outdated column names that the file still uses.
 	WasCalled change.Names
 
-	notes []string // notes on changes that are only a spreadsheet's reformatting
+	asIs   bool     // see Find
+	damage []string // examples of the changes that look like a spreadsheet's work, and that Changes leaves out
 }
 
 // Find parses data, the user's version of a file, and compares it with e.Copy, the version from which the
-// user started. If asIs is set, it looks neither for renamed columns nor for keys that have lost their
-// leading zeros. Any error is caused by the user's version.
+// user started. If asIs is set, it looks neither for renamed columns nor for a spreadsheet's
+// damage. Any error is caused by the user's version.
 func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error) {
+	e.asIs = asIs
 	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) {
 		return v.Read(e.Table, r, data)
 	}, func(f File) (change.List, error) {
@@ -88,7 +92,7 @@ func (e *Edits) computeEdits() (err error) {
 	if err != nil {
 		return err
 	}
-	if all, e.notes, err = userEdits(e.Copy, e.File, all); err != nil {
+	if all, err = e.withoutDamage(all); err != nil {
 		return err
 	}
 	if err := e.findCalculations(); err != nil {
@@ -181,8 +185,11 @@ func (f File) withKeysOf(other File) (File, error) {
 }
 
 // CheckNeedsConfirmation returns an error if the user must confirm the edits before they are applied: keys
-// have lost their leading zeros, or most rows are missing.
-func (e *Edits) CheckNeedsConfirmation() error {
+// have lost their leading zeros, most rows are missing, or values are damaged and will not be repaired.
+func (e *Edits) CheckNeedsConfirmation(repairs bool) error {
+	if len(e.damage) > 0 && !repairs {
+		return fmt.Errorf("%w: %s", ErrDamage, strings.Join(e.damage, "; "))
+	}
 	var removed [][]byte
 	for i := range e.Changes {
 		if e.Changes[i].Removed {
@@ -219,15 +226,14 @@ func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counte
 	return m, err
 }
 
-// DamageNotes returns the notes on changes that are only a spreadsheet's reformatting, and so do not count as
-// edits.
-func (e *Edits) DamageNotes() []string { return e.notes }
+// Damage returns an example for each kind of change that looks like a spreadsheet's work.
+func (e *Edits) Damage() []string { return e.damage }
 
 // Notes returns notes for the user on how the edits were found.
 func (e *Edits) Notes() []string {
-	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.formatNotes(), e.notes)
+	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.Copy.formatNotes())
 	if len(e.Fresh) > 0 {
-		notes = append(notes, e.noteOnColumns())
+		notes = append(notes, "new columns in the table: "+strings.Join(e.Fresh, ", "))
 	}
 	return notes
 }

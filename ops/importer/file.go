@@ -61,6 +61,7 @@ func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
+	opt.Cache = t.Cache
 	f, err := r.readBytes(data, opt)
 	if err != nil {
 		return f, err

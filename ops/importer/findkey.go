@@ -19,6 +19,7 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	opt.Cache = im.before.Cache
 	data, err := io.ReadAll(in)
 	if err != nil {
 		return nil, err
@@ -42,6 +43,7 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 			"name the column that identifies each row, with --key COLUMN")
 	}
 	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
+	req.IsKeyGuessed = req.Lenient && found.IsGuess
 	if len(req.Parts) == 0 {
 		req.Sheet = found.Sheet
 	}

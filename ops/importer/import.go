@@ -17,6 +17,7 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
@@ -92,6 +93,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
+	opt.Cache = t.Cache
 	// If no schema states the key's type, read it as text when all existing keys of the table are texts.
 	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny &&
 		opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
@@ -116,6 +118,9 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 		return err
 	}
 
+	if err := checkRowSizes(rows); err != nil {
+		return err
+	}
 	r := ReadSettings{Format: req.Format, once: req}
 	if r.Known, err = t.Known(ctx, ""); err == nil {
 		im.file, err = r.buildFile(data, rows, opt)
@@ -128,6 +133,10 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block) (err error) {
 	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
 	g := t.extendSchema(rows.Columns(), im.req.Types)
+	if im.req.IsKeyGuessed && !HasKey(t.Schema) && editions.Of(t.Edition).SchemaNotes {
+		column, _ := g.schema.Column(g.schema.Key[0])
+		g.schema.SetNote(edit.GuessedKeyNote, column.Field())
+	}
 	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
 	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.DateWarnings(rows))
 	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
@@ -146,6 +155,9 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	}
 	defer im.ingest.Abort()
 	for _, specs := range append(t.schemaTransaction(g.schema), first...) {
+		if im.isTrackedAs(specs) {
+			continue
+		}
 		if err := im.ingest.addTransaction(specs); err != nil {
 			return err
 		}
@@ -265,8 +277,8 @@ func (im *importer) isSameCell(f format.FieldChange) bool {
 	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
 	isTyped := im.req.Format == jsonName // JSON has types, and distinguishes null, a missing field and ""
 	switch {
-	case is == nil:
-		return !isTyped
+	case is == nil: // a file that replaces the table has no value where it has no member
+		return !isTyped && !(im.req.Lenient && im.req.DeleteMissing)
 	case was == nil:
 		return !isTyped && normalize.SamePlain(nil, is)
 	case value.HasChanges(was):

@@ -37,7 +37,7 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 		return nil, err
 	}
 	p := &currentTable{Snapshot: s, view: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)}
-	p.Table = Table{Name: tableName, Edition: s.Ledger.Edition, from: p}
+	p.Table = Table{Name: tableName, Edition: s.Ledger.Edition, Cache: new(format.ParseCache), from: p}
 	schemas := query.NewSchemas(ctx, p.view)
 	if p.Schema, err = schemas.Of(tableName); err != nil {
 		return nil, err
@@ -231,4 +231,26 @@ func (r singleRowView) Row([]byte) ([]byte, bool, error) { return r, r != nil, n
 func (r singleRowView) Field(_ []byte, name string) ([]byte, bool, error) {
 	enc, ok := table.Lookup(r, name)
 	return enc, ok, nil
+}
+
+// checkRowSizes refuses a row that is too large even with its long values stored apart. Only a row of very
+// many columns can be, and declaring these would take long.
+func checkRowSizes(rows *format.Table) error {
+	const manyColumns = 1000
+	if len(rows.Columns()) < manyColumns {
+		return nil
+	}
+	return rows.Each(func(i int, _, row []byte) error {
+		if len(row) <= table.MaxRowBytes {
+			return nil
+		}
+		fields := table.FieldList(row)
+		if err := largevalue.Shorten(fields, 0, func(object.Hash, []byte) error { return nil }); err != nil {
+			return err
+		}
+		if size := len(largevalue.AppendInputRow(nil, fields)); size > table.MaxRowBytes {
+			return fmt.Errorf("line %d: %w: its columns have %d bytes, and the limit is %d", rows.Line(i), table.ErrRowTooLarge, size, table.MaxRowBytes)
+		}
+		return nil
+	})
 }

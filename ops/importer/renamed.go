@@ -65,14 +65,37 @@ func mostSimilarColumn(all []columnSimilarity) int {
 	return best
 }
 
-// noteOnColumns returns a note that lists the columns that are added to the table, and the columns that the
-// table keeps although the file no longer has them.
-func (e *Edits) noteOnColumns() string {
-	note := "new columns in the table: " + strings.Join(e.Fresh, ", ")
-	if gone := e.Copy.columnsMissingFrom(e.File); len(gone) > 0 {
-		note += "; missing from the file, but kept in the table: " + strings.Join(gone, ", ")
+// LackingColumns returns the table's names for the columns that the copy has and the file lacks. A document
+// lists no columns, so there they are the inferred columns whose last member the user has deleted.
+func (e *Edits) LackingColumns() (names []string) {
+	for _, name := range e.Copy.columnsMissingFrom(e.File) {
+		if _, ok := e.Table.Schema.Column(e.Copy.Names[name]); ok {
+			names = append(names, e.Copy.Names[name])
+		}
 	}
-	return note
+	if _, hasHeader := e.File.Rows.FieldNames(); hasHeader || e.File.IsExcerpt() {
+		return names
+	}
+
+	emptied := map[string]bool{}
+	for _, c := range e.Changes {
+		for _, f := range c.Fields {
+			if !c.Removed && f.After == nil {
+				emptied[f.Name] = true
+			}
+		}
+	}
+	for i := 0; i < e.File.Rows.Len() && len(emptied) > 0; i++ {
+		for name := range table.Fields(e.File.rowAt(i, true).data) {
+			delete(emptied, e.File.Names[string(name)])
+		}
+	}
+	for _, c := range e.Table.Schema.Columns {
+		if emptied[c.Name] && c.Found && !slices.Contains(names, c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // columnIndex returns the position of a column in the file.

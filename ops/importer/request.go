@@ -17,6 +17,8 @@ var (
 	ErrUnchanged = problem.New("repo.unchanged", "nothing changed")
 	// ErrMostRows says that a file has lost most of its rows.
 	ErrMostRows = problem.New("files.most-rows", "file has lost most of its rows")
+	// ErrDamage says that changes in a file look like the work of a spreadsheet.
+	ErrDamage = problem.New("files.damage", "a spreadsheet seems to have changed values")
 	// ErrKey says that no column is known to be a table's key.
 	ErrKey = problem.New("files.key", "cannot tell which column is the key")
 )
@@ -45,6 +47,9 @@ type Request struct {
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
 	Guarded   bool   // a leading apostrophe in CSV only guards against formulas, and is stripped
+	Lenient   bool   `json:",omitempty"` // read the file as a working file: see format.Options
+	// IsKeyGuessed says that Key was detected, so that it gives way when a working file disproves it.
+	IsKeyGuessed bool `json:",omitempty"`
 }
 
 // Part is one of several files that are imported together. Their contents follow each other in the input.

@@ -16,40 +16,46 @@ import (
 )
 
 // A spreadsheet reformats cells when it saves a file: 2024-01-13 becomes 13.01.2024, 00150 becomes 150, and
-// 9783161484100 becomes 9.78316E+12. A reformatting of most cells of a column is not an edit. For dates and
-// numeric codes, the new format of the column is recorded as its layout, and is used to read its edited and
-// new cells as well.
+// 9783161484100 becomes 9.78316E+12. Such damage is kept apart from the user's edits, until the user
+// takes it as it is or has it repaired. For dates and numeric codes, the new format of the column is recorded
+// as its layout, and is used to read its edited and new cells as well.
 
-// userEdits takes the list of all changes from the file version a to the version b, and returns only the
-// user's edits. It leaves out the changes that are only a spreadsheet's reformatting, and returns messages
-// about them. It also records in b the date layouts that it detects.
-func userEdits(a, b File, all change.List) (change.List, []string, error) {
-	tally := autoconvert.Tally{}
-	for i := range all {
-		countChangedCells(tally, &all[i])
+// withoutDamage takes all changes from the copy to the file, and returns those that a spreadsheet does not
+// explain. It describes the others in e.damage, and records in e.File the layouts that it detects.
+func (e *Edits) withoutDamage(all change.List) (change.List, error) {
+	a, b, tally := e.Copy, e.File, autoconvert.Tally{}
+	if !e.asIs && (b.Reading.IsText() || b.IsWorkbook() || b.Reading.once != nil) {
+		for i := range all {
+			countChangedCells(tally, &all[i])
+		}
 	}
 	if a.IsExcerpt() && len(tally.Kinds()) > 0 { // only the whole column shows whether it was reformatted
-		return nil, nil, ErrExcerpt
+		return nil, ErrExcerpt
 	}
-	var notes []string
+	e.damage = nil
+	for _, name := range b.Options.Key {
+		if a.Reading.Dates[name] != b.Reading.Dates[name] {
+			e.damage = append(e.damage, name+": the keys have lost their leading zeros")
+		}
+	}
 	reformatted := map[string][]autoconvert.Conversion{}
 	for _, kind := range tally.Kinds() {
 		layout, is := detectReformatting(a, b, kind, tally[kind])
+		// Programs differ in how many digits of a floating-point number they save in a workbook.
+		isNoise := b.IsWorkbook() && b.Reading.once == nil &&
+			(kind.Conversion == autoconvert.LongDecimal || kind.Conversion == autoconvert.Decimal)
 		switch {
-		case !is || b.Reading.Dates[kind.Column] != "" && kind.Conversion >= autoconvert.Code:
+		case !is || isNoise || a.Reading.Dates[kind.Column] != "" && kind.Conversion >= autoconvert.Code:
+			continue
 		case layout != "":
 			b.Reading.Dates[kind.Column] = layout
 		default:
 			reformatted[kind.Column] = append(reformatted[kind.Column], kind.Conversion)
-			before, after := words.Clean(tally[kind].Before), words.Clean(tally[kind].After)
-			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, its previous value", kind.Column, after, before))
 		}
-	}
-	if len(notes) > 0 {
-		notes = append(notes, "these changes look like a spreadsheet's reformatting, and are ignored; to make one on purpose, use aergo put")
+		e.damage = append(e.damage, fmt.Sprintf("%s: %s became %s", kind.Column, words.Clean(tally[kind].Before), words.Clean(tally[kind].After)))
 	}
 	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(reformatted) == 0 {
-		return all, nil, nil
+		return all, nil
 	}
 
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
@@ -59,7 +65,7 @@ func userEdits(a, b File, all change.List) (change.List, []string, error) {
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
 		return !isReformatted && !normalize.SamePlain(f.Before, f.After)
-	}), notes, nil
+	}), nil
 }
 
 // countChangedCells adds to tally the old and the new text of each cell that c changes. It skips cells that

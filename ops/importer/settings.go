@@ -60,7 +60,7 @@ func (r *ReadSettings) IsText() bool { return r.Format == "" || formats.IsSepara
 func (r *ReadSettings) Request() Request {
 	req := Request{
 		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
-		HeaderRow: r.HeaderRow, LastRow: r.LastRow, Guarded: true,
+		HeaderRow: r.HeaderRow, LastRow: r.LastRow, Guarded: true, Lenient: true,
 	}
 	if r.once != nil {
 		req = *r.once
@@ -94,7 +94,7 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
 		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: editions.Of(edition).ExtendedTypes,
 	}
-	opt.Guarded = req.Guarded
+	opt.Guarded, opt.Lenient = req.Guarded, req.Lenient
 
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {
@@ -178,6 +178,9 @@ func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err er
 		rows, opt, err = readRows(r.Format, bytes.NewReader(data), opt)
 	}
 	if err != nil {
+		return f, err
+	}
+	if err := checkRowSizes(rows); err != nil {
 		return f, err
 	}
 	dialect := rows.Dialect()

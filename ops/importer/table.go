@@ -47,8 +47,9 @@ type conflictReader interface {
 // Table is a table that files are compared with.
 type Table struct {
 	Name    string
-	Schema  *table.Schema // as it was when the table was opened
-	Edition uint64        // the repository's edition
+	Schema  *table.Schema      // as it was when the table was opened
+	Edition uint64             // the repository's edition
+	Cache   *format.ParseCache // for reading the table's files; may be nil
 
 	from      rowReader
 	conflicts conflictReader

@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"slices"
+
 	"aergo/format/form"
 	"aergo/ops/query"
 	"aergo/repo/editions"
@@ -50,4 +52,17 @@ func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, e
 	}
 	put.Fields = append(put.Fields, value.Field{Name: TrackedTableField, Enc: value.AppendText(nil, im.req.Table)})
 	return [][]table.Spec{{put}}, nil
+}
+
+// isTrackedAs reports whether a transaction only repeats what the file's row in TrackedFilesTable says.
+func (im *importer) isTrackedAs(specs []table.Spec) bool {
+	put := specs[0]
+	if len(specs) > 1 || put.Table != TrackedFilesTable || len(put.Unset) > 0 {
+		return false
+	}
+	row, _, err := im.before.view.Row(key.RowFromEncoded(TrackedFilesTable, key.Append(nil, put.Key...)))
+	return err == nil && !slices.ContainsFunc(put.Fields, func(f value.Field) bool {
+		old, _ := table.Lookup(row, f.Name)
+		return !value.Equal(old, f.Enc)
+	})
 }

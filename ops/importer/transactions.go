@@ -92,7 +92,8 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 	return spec, err
 }
 
-// Transactions returns the transactions that rename and add columns to match the file, and then change rows.
+// Transactions returns the transactions that rename and add columns to match the file, change rows, and drop
+// columns.
 // grown lists the key columns whose type is widened; other columns are widened when they get their values.
 func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.WidenedColumn, err error) {
 	t := e.Table
@@ -121,5 +122,9 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 		}
 		all = append(all, []table.Spec{spec})
 	}
-	return all, g.grown, nil
+	if len(e.Lacking) == 0 {
+		return all, g.grown, nil
+	}
+	drop, err := edit.DropTransaction(t.Name, t.Schema, t.Edition, e.Lacking)
+	return append(all, drop), g.grown, err
 }

@@ -82,7 +82,7 @@ var stagingCommands = []string{"commit", "restore", "stash", "sync"}
 func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
 	start := entries[len(entries)-1].N
 	n := len(entries)
-	for n > 0 && entries[n-1].Start() == start && entries[n-1].Verb == "add" {
+	for n > 0 && entries[n-1].Start() == start && slices.Contains([]string{"add", "schema"}, entries[n-1].Verb) {
 		n--
 	}
 	if n > 0 && entries[n-1].Start() == start && slices.Contains(stagingCommands, entries[n-1].Command) {

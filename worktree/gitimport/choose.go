@@ -1,7 +1,6 @@
 package gitimport
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,15 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"aergo/format"
-	"aergo/format/document"
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/internal/hint"
-	rowkey "aergo/repo/state/key"
-	"aergo/table/hiddenkey"
 	"aergo/worktree"
 )
 
@@ -27,6 +22,8 @@ type dataFile struct {
 	table    string
 	key      []string
 	keyFound bool
+	isGuess  bool // see findkey.Result
+	sheet    string
 	wasRead  bool            // at least one revision was read as a table
 	skip     *Skip           // nil until a revision cannot be read
 	skipped  map[string]bool // blob IDs of the unreadable revisions
@@ -64,9 +61,14 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 	if err != nil {
 		return err
 	}
-	nameTables(all)
+	var paths []string
+	for _, f := range all {
+		paths = append(paths, f.path)
+	}
+	tables := worktree.NameTables(paths, map[string]bool{})
 	var fault error
 	for _, f := range all {
+		f.table = tables[f.path]
 		last := f.blob
 		for i := len(commits) - 1; last.id == "" && i >= 0; i-- {
 			last = commits[i].diffs[0].changes[f.path].after
@@ -75,7 +77,7 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 			return hint.With(fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData),
 				"give FILE as a path from the top of the git repository; git ls-files lists the paths")
 		}
-		switch err := im.findKey(f, last, len(w.files) > 0); {
+		switch err := im.findKey(f, last); {
 		case err == nil:
 			im.files, newest.files = append(im.files, f), append(newest.files, f.location)
 		case errors.Is(err, ErrGit):
@@ -87,7 +89,7 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 			return fmt.Errorf("%s: %w", f.path, err)
 		default:
 			fault = errors.Join(fault, fmt.Errorf("%s: %w", f.path, err))
-			im.result.LeftOut = append(im.result.LeftOut, SkippedFile{File: f.path, Reason: err.Error(), NeedsKey: errors.Is(err, worktree.ErrKey)})
+			im.leaveOut(f.path, err.Error())
 		}
 	}
 	if len(im.files) == 0 {
@@ -96,11 +98,7 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 				fault = fmt.Errorf("%s: %s", l.File, l.Reason)
 			}
 		}
-		err := errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
-		if errors.Is(fault, worktree.ErrKey) && (lacksContent(fault) || errors.Is(fault, errSettings)) { // advise on the key first
-			return hint.With(err, "name the key column: aergo import-git PATH --key FILE=COLUMN")
-		}
-		return err
+		return errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
 	}
 	for _, p := range slices.Sorted(maps.Keys(w.keys)) {
 		if !slices.ContainsFunc(all, func(f *dataFile) bool { return f.path == p }) {
@@ -131,11 +129,10 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	for _, p := range files {
 		switch {
 		case !strings.HasPrefix(p.path, im.git.prefix):
-		case isDocument(p.path) && w.keys[p.path] == nil && strings.Contains("/"+p.path, "/."): // a tool's configuration
-		case isText(p.path) || isDocument(p.path) || w.keys[p.path] != nil:
+		case worktree.IsDataFile(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
-		case formats.ByFileName(p.path) != nil:
-			im.leaveOut(p.path, "only CSV, TSV, JSON, YAML and TOML files are imported by default; to import it, name it as a FILE")
+		case formats.ByFileName(p.path) != nil && !strings.Contains("/"+p.path, "/."):
+			im.leaveOut(p.path, "it looks like a program's own file; to import it, name it as a FILE")
 		}
 	}
 	for _, p := range submodules {
@@ -146,15 +143,8 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	return all, nil
 }
 
-// minNestedRows is the minimum number of rows for which a table that is nested in a document is imported
-// automatically, without the user naming it.
-const minNestedRows = 10
-
-var errSettings = hint.With(errors.New("it looks like a configuration file; to import it, name it as a FILE"),
-	"to import it anyway, name it: aergo import-git PATH FILE")
-
 // findKey sets the key of f by inspecting one revision of the file. It does nothing if f already has a key.
-func (im *importer) findKey(f *dataFile, revision blob, isRequested bool) error {
+func (im *importer) findKey(f *dataFile, revision blob) error {
 	if f.key != nil {
 		return nil
 	}
@@ -162,21 +152,11 @@ func (im *importer) findKey(f *dataFile, revision blob, isRequested bool) error 
 	if err != nil {
 		return err
 	}
-	found, err := findkey.Find(formatOf(f.path), data, format.Options{}, f.table)
+	found, err := findkey.Find(formatOf(f.path), data, format.Options{Lenient: true}, f.table)
 	if err != nil {
 		return err
 	}
-	// Any JSON object can be read as one row, but most such files in git are configuration, like
-	// package.json.
-	isObject := formatOf(f.path) == "json" && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{"))
-	isNested := found.Sheet != "" && found.Sheet != document.RootSheet // like the services in compose.yaml
-	if isNested && !isRequested && formats.SyntaxOf(formatOf(f.path), data, format.Options{}) != nil && found.Rows < minNestedRows {
-		return errSettings
-	}
-	if found.Key == hiddenkey.Column || isObject && !found.Named && !isRequested {
-		return worktree.ErrKey
-	}
-	f.key, f.keyFound = []string{found.Key}, true
+	f.key, f.keyFound, f.isGuess, f.sheet = []string{found.Key}, true, found.IsGuess, found.Sheet
 	return nil
 }
 
@@ -196,7 +176,7 @@ func (im *importer) leaveOutDeleted(commits []*commit) {
 		}
 	}
 	for _, p := range slices.Sorted(maps.Keys(gone)) {
-		if !known[p] && isText(p) && strings.HasPrefix(p, im.git.prefix) {
+		if !known[p] && worktree.IsDataFile(p) && strings.HasPrefix(p, im.git.prefix) {
 			im.leaveOut(p, "it is not in the latest commit; to import its history, name it as a FILE")
 		}
 	}
@@ -209,53 +189,4 @@ func formatOf(name string) string {
 		return f.Name()
 	}
 	return ""
-}
-
-// isText reports whether a file name implies delimited text or JSON.
-func isText(name string) bool {
-	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
-}
-
-func isDocument(name string) bool { return formats.IsDocumentFormat(formatOf(name)) }
-
-// nameTables gives each file a distinct table name, normally the file name without its extension. If several
-// files share that name, a file at the top of the repository gets it, or failing that the first file. The
-// other files' tables are prefixed with their folders and then, if necessary, suffixed with the extension or
-// a number.
-func nameTables(files []*dataFile) {
-	taken := map[string]bool{}
-	name := func(f *dataFile, name string) {
-		name = tableName(name)
-		if f.table == "" && !taken[name] && rowkey.CheckTable(name) == nil {
-			f.table, taken[name] = name, true
-		}
-	}
-	for _, atTop := range []bool{true, false} {
-		for _, f := range files {
-			if atTop != strings.Contains(f.path, "/") {
-				name(f, stemOf(f.path))
-			}
-		}
-	}
-	for _, f := range files {
-		ending := path.Ext(f.path)
-		long := strings.TrimSuffix(f.path, ending)
-		name(f, long)
-		name(f, long+"-"+strings.TrimPrefix(ending, "."))
-		for n := 2; f.table == ""; n++ {
-			name(f, fmt.Sprintf("%.20s-%d", stemOf(f.path), n))
-			name(f, fmt.Sprint("table-", n))
-		}
-	}
-}
-
-// tableName replaces or trims the characters of name that a table name cannot contain.
-func tableName(name string) string {
-	name = strings.Map(func(r rune) rune {
-		if r == unicode.ReplacementChar || rowkey.CheckTable("a"+string(r)+"a") != nil {
-			return '-'
-		}
-		return r
-	}, name)
-	return strings.TrimRight(strings.TrimLeft(name, " .-"), " ")
 }

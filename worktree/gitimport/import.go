@@ -2,7 +2,6 @@ package gitimport
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,7 +103,7 @@ func (im *importer) plan(w selection, refs []gitRef) ([]*commit, error) {
 		im.leaveOutDeleted(commits)
 	}
 	im.branchOf = assignBranches(commits, refs)
-	return commits, nil
+	return commits, im.checkGuessedKeys(commits)
 }
 
 // renameInitialBranch gives the ledger's only branch the name of git's main branch. The old name must be
@@ -134,11 +133,12 @@ func (im *importer) importCommit(c *commit) error {
 	}
 	var changed []int
 	for i, now := range c.files {
-		var before blob
+		var before location
 		if len(c.parents) > 0 {
-			before = c.parents[0].files[i].blob
+			before = c.parents[0].files[i]
 		}
-		if now.blob != before || len(others) > 0 { // merging by cell may give a different result than git did
+		isRenamed := now.exists() && now.path != before.path
+		if now.blob != before.blob || isRenamed || len(others) > 0 { // merging by cell may give a different result than git did
 			changed = append(changed, i)
 		}
 	}
@@ -195,14 +195,16 @@ func (im *importer) checkout(name ref.Name, from object.Hash) error {
 func (im *importer) updateTable(f *dataFile, at location, commit string) (pending bool, err error) {
 	if !at.exists() {
 		n, err := im.clearTable(f.table)
-		return n > 0, err
+		if err != nil {
+			return false, err
+		}
+		wasTracked, err := im.untrackOthers(f.table, "")
+		return n > 0 || wasTracked, err
 	}
 	data, err := im.git.content(at.blob)
 	var done repo.ImportResult
 	if err == nil {
-		done, err = im.api.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
-			Table: f.table, Format: cmp.Or(formatOf(at.path), formatOf(f.path)), Key: f.key, AddColumns: true, DeleteMissing: true,
-		})
+		done, _, err = im.importRevision(f, at.path, data)
 	}
 	if errors.Is(err, ErrGit) || err != nil && im.ctx.Err() != nil {
 		return false, err
@@ -216,7 +218,11 @@ func (im *importer) updateTable(f *dataFile, at location, commit string) (pendin
 	}
 	f.wasRead = true
 	gone, err := im.dropColumns(f.table, done.Columns)
-	return done.Transactions > 0 || gone, err
+	if err != nil {
+		return false, err
+	}
+	isRenamed, err := im.untrackOthers(f.table, at.path)
+	return done.Transactions > 0 || gone || isRenamed, err
 }
 
 // dropColumns drops the columns of a table that its file no longer has.

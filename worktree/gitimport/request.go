@@ -55,7 +55,7 @@ type Key struct {
 type SkippedFile struct {
 	File     string `json:"file"`
 	Reason   string `json:"reason"`
-	NeedsKey bool   `json:"needs_key,omitempty"` // the file is readable, but no key column was found
+	NeedsKey bool   `json:"needs_key,omitempty"` // never set, since a file needs no key
 }
 
 // RenamedFile lists the other paths under which a file appears in the history.

@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
 	"path"
 	"strings"
@@ -13,7 +12,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
-	"aergo/worktree"
+	"aergo/table/hiddenkey"
 	"aergo/worktree/gitimport"
 )
 
@@ -23,8 +22,8 @@ func (a Commands) ImportGit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
 		Short: "Import a git repository of data files, with its history",
-		Long: `Import the history of a git repository of CSV, TSV or JSON files into this
-repository, which must be empty. Each file becomes a table, with its commits,
+		Long: `Import the history of a git repository of data files into this repository, which
+must be empty. Each file becomes a table and a working file, with its commits,
 authors, dates, merges, branches and tags. You sign all of it.
 
 PATH is a folder, a bundle or anything that git clone accepts. Without FILE, all
@@ -60,9 +59,6 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 		req.Progress = func(done, total int) { bars.Show("importing commits", uint64(done), uint64(total)) }
 		done, err := gitimport.Import(ctx, r, req)
 		bars.Done()
-		if errors.Is(err, worktree.ErrKey) {
-			return cli.WithHint("name the key column: "+keyOption, err)
-		}
 		if err != nil {
 			return err
 		}
@@ -93,9 +89,6 @@ func (a Commands) noteLeftOut(done *gitimport.Result) {
 		if i == leftOutLines {
 			a.UI.Note("%s skipped; --json lists them all", cli.Count(len(done.LeftOut)-i, "more file is", "more files are"))
 			break
-		}
-		if l.NeedsKey {
-			l.Reason += "; to import it, add --key FILE=COLUMN"
 		}
 		a.UI.Note("skipped %s: %s", ui.Clean(l.File), ui.Clean(l.Reason))
 	}
@@ -128,7 +121,9 @@ const keyOption = "aergo import-git PATH --key FILE=COLUMN"
 func detectedKeyLines(all []gitimport.Key) string {
 	var lines strings.Builder
 	for _, k := range all {
-		if k.Found {
+		if k.Found && hiddenkey.Is(k.Columns) {
+			lines.WriteString("  the rows of " + ui.Clean(k.File) + " have hidden keys\n")
+		} else if k.Found {
 			lines.WriteString("  the key of " + ui.Clean(k.File) + " is " + ui.Clean(k.Columns[0]) + "\n")
 		}
 	}

@@ -104,7 +104,6 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	tables.New(a.App).PrintFiles(files.Edited)
 	tables.New(a.App).PrintBehind(files.Behind, string(st.Branch))
 	tables.New(a.App).PrintInTheWay(files.InTheWay)
-	tables.New(a.App).NoteDamage(files.Damaged)
 	if err := drafts.Mention(ctx, a.App); err != nil {
 		return err
 	}

@@ -15,9 +15,14 @@ import (
 
 // filesAt returns the name of the working file at an absolute path or, for a folder, the names of its files
 // that aergo add would add.
-func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error) {
+func (a Commands) filesAt(ctx context.Context, t *worktree.Tree, at string, req *worktree.Request) ([]string, error) {
 	if info, err := os.Stat(at); err == nil && info.IsDir() {
-		return t.FilesIn(ctx, at)
+		names, skipped, err := t.FilesIn(ctx, at)
+		for _, why := range skipped {
+			a.UI.Note("skipped %s", ui.Clean(why.Error()))
+		}
+		req.IsFolder = true
+		return names, err
 	}
 	name, err := t.Path(at)
 	return []string{name}, err

@@ -37,15 +37,6 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 	return report, err
 }
 
-// NoteDamage says which values a spreadsheet has damaged in working files.
-func (a Commands) NoteDamage(damaged []worktree.DamagedFile) {
-	for _, file := range damaged {
-		for _, note := range file.Notes {
-			a.UI.Note("%s: %s", ui.Clean(file.Path), note)
-		}
-	}
-}
-
 // PrintInTheWay lists the files that keep aergo from writing working files of the same names.
 func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
 	for _, f := range files {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,8 +34,8 @@ checkout keep it up to date, and preserve edits that you have not added yet. The
 file can be CSV, JSON, JSON lines, or a workbook. To create a table from another
 sheet too, add the workbook again with --sheet.
 
-Given a folder, add reads your edits to the working files in it, and starts
-tracking all other CSV, TSV and XLSX files.
+Given a folder, add reads your edits to the working files below it, and starts
+tracking the data files that aergo status lists as untracked.
 
 Only the cells that you edited become changes. Clones get the file too, with its
 layout: separators, titles, and a workbook's formulas and other sheets. A file
@@ -60,6 +61,9 @@ deleted.`,
 				return cli.Usagef("write --form mine or --form theirs, to say whose titles, formulas and formatting win",
 					"add: --form takes mine or theirs, not %q", req.Form)
 			}
+			if req.Repairs && (req.AsIs || untrack) {
+				return cli.Usagef("usage: aergo add --repair FILE", "add: --repair goes with neither --as-is nor --untrack")
+			}
 			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
 				return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
 			}
@@ -73,7 +77,8 @@ deleted.`,
 	f.StringVarP(&req.Table, "table", "t", "", "name the table `NAME` (default: the file's name)")
 	f.StringSliceVarP(&req.Key, "key", "k", nil,
 		"use `COLUMN,...` as the key of a new table (default: a column named like a key, or the first unique one)")
-	f.BoolVar(&req.AsIs, "as-is", false, "accept the file even if it undoes others' changes or has lost most rows")
+	f.BoolVar(&req.AsIs, "as-is", false, "accept the file even if it undoes others' changes, looks damaged or has lost most rows")
+	f.BoolVar(&req.Repairs, "repair", false, "add your edits, but restore missing columns and the values that a spreadsheet has changed")
 	f.BoolVar(&req.TakeOver, "take-over", false, "move the file from another clone to this one")
 	f.BoolVar(&untrack, "untrack", false, "stop tracking a file outside the folder, another clone's file, or a sheet (FILE:TABLE)")
 	f.StringVar((*string)(&req.Form), "form", "",
@@ -127,7 +132,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 				if err != nil {
 					return err
 				}
-				more, err := filesAt(ctx, t, at)
+				more, err := a.filesAt(ctx, t, at, &req)
 				if err != nil {
 					return err
 				}
@@ -190,10 +195,13 @@ func (a Commands) RenewSaved(ctx context.Context, r repo.API, amends bool) (err 
 	return err
 }
 
-// noteColumns prints a note for each column that was widened or renamed to match its file.
+// noteColumns prints a note for each column that was widened, dropped or renamed to match its file.
 func (a Commands) noteColumns(done *worktree.StageResult) {
 	for _, g := range done.Grown {
 		a.UI.Note("column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From)
+	}
+	for _, name := range done.DeletedColumns {
+		a.UI.Note("table %s: dropped column %s, as in %s", ui.Clean(done.Table), ui.Clean(name), ui.Clean(done.Path))
 	}
 	for _, r := range done.Renamed {
 		a.UI.Note("table %s: renamed column %s to %s, as in %s", ui.Clean(done.Table), ui.Clean(r.From), ui.Clean(r.To), ui.Clean(done.Path))
@@ -209,7 +217,7 @@ func rowsChanged(added, changed, removed uint64) string {
 // writesFiles is the set of commands after which the working files may need updating.
 var writesFiles = map[string]bool{
 	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
-	"reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true,
+	"reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true, "import-git": true,
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
@@ -221,6 +229,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 	}
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		t.Own = a.CommandName == "restore" || a.CommandName == "stash" || a.CommandName == "undo"
+		t.Prunes = slices.Contains([]string{"checkout", "switch", "pull", "push", "merge", "reset", "revert", "cherry-pick"}, a.CommandName)
 		if a.CommandName != "erase" && a.CommandName != "pull" {
 			return a.write(ctx, t)
 		}
@@ -267,6 +276,8 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
 	case f.Left != nil:
 		a.UI.Note("%s was not updated: %v", f.Path, f.Left)
+	case f.Removed:
+		a.UI.Note("removed %s, which this branch does not have", f.Path)
 	case f.Created:
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
 	case f.Rows > 0:
@@ -352,6 +363,16 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	for _, r := range e.Renamed {
 		item.Text += ", column " + r.From + " renamed to " + r.To
 	}
+	if len(e.DeletedColumns) > 0 {
+		item.Text += ", " + cli.Count(len(e.DeletedColumns), "deleted column", "") + ": " + strings.Join(e.DeletedColumns, ", ")
+	}
+	if e.LostKey != "" {
+		item.Details = append(item.Details, e.LostKey+"; aergo add gives the rows hidden keys")
+	}
+	if len(e.Damage) > 0 {
+		item.Text += ", and a spreadsheet seems to have changed values"
+		item.Details = slices.Concat(item.Details, e.Damage, []string{"aergo add --repair restores them, and aergo add --as-is takes them"})
+	}
 	if len(e.DroppedColumns) > 0 {
 		drop := &worktree.DroppedError{Path: e.Path, Table: e.Table, Columns: e.DroppedColumns}
 		item.Details = append(item.Details, drop.Error(), dropAdvice(drop))
@@ -406,11 +427,17 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (
 			if err != nil {
 				return err
 			}
+			for _, name := range e.DeletedColumns {
+				a.UI.Note("%s: column %s is deleted", ui.Clean(e.Path), ui.Clean(name))
+			}
+			for _, example := range e.Damage {
+				a.UI.Note("%s: %s", ui.Clean(e.Path), ui.Clean(example))
+			}
 			hasNewForm, err := a.diffForm(ctx, t, e.Path)
 			if err != nil {
 				return err
 			}
-			differ = differ || hasNewForm
+			differ = differ || hasNewForm || len(e.DeletedColumns)+len(e.Damage) > 0
 		}
 		return nil
 	})

@@ -3,7 +3,6 @@ package tables
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"aergo/cmd/aergo/cli"
@@ -39,14 +38,10 @@ func DescribeUntracked(files []worktree.UntrackedFile) (paragraphs []string) {
 		return paragraphs
 	}
 
-	command := "aergo add ."
-	if slices.ContainsFunc(names, func(name string) bool { return !worktree.IsAddedWithFolder(name) || strings.Contains(name, "/") }) {
-		command = "aergo add FILE"
-	}
 	if more := len(names) - maxListedUntracked; more > 0 {
 		names = append(names[:maxListedUntracked], "and "+cli.Number(more)+" more")
 	}
-	return append(paragraphs, "Untracked files; run "+command+"\n  "+strings.Join(names, "\n  "))
+	return append(paragraphs, "Untracked files; run aergo add .\n  "+strings.Join(names, "\n  "))
 }
 
 func describeCopy(f worktree.UntrackedFile) string {

@@ -212,7 +212,7 @@ func TestLosingMostRowsNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	l := newImportLedger(t, stock)
 	for file, want := range map[string]error{"id,name,n\n1,nut,10\n2,bolt,20\n": nil, "id,name,n\n1,nut,10\n": imports.ErrMostRows} {
-		if err := editsOf(t, l, file).CheckNeedsConfirmation(); !errors.Is(err, want) {
+		if err := editsOf(t, l, file).CheckNeedsConfirmation(false); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", file, err, want)
 		}
 	}

@@ -1,0 +1,56 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"aergo/repo"
+)
+
+// removeLeftovers forgets the files that the branch does not track. If t.Prunes is set, it also removes the
+// files that a new clone would not get, provided that a commit has all that they hold.
+func (t *Tree) removeLeftovers(ctx context.Context, tracked map[string]string) (removed []WriteResult) {
+	for _, name := range sortedPaths(t.record.Files) {
+		w := t.record.Files[name]
+		if isOtherTable(name) {
+			continue
+		}
+		isTracked := tracked[name] == w.Table
+		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name) && t.root.Remove(name) == nil {
+			for folder := path.Dir(name); folder != "." && t.root.Remove(folder) == nil; { // fails unless it is empty
+				folder = path.Dir(folder)
+			}
+			isTracked, removed = false, append(removed, WriteResult{Path: name, Table: w.Table, Removed: true})
+		}
+		if !isTracked {
+			t.forget(name)
+		}
+	}
+	return removed
+}
+
+// hasNoTable reports whether all tables of a file have been dropped.
+func (t *Tree) hasNoTable(ctx context.Context, name string) bool {
+	for _, tableName := range t.tablesOf(t.withOtherTables(name)) {
+		schema, err := t.api.Schema(ctx, tableName, "")
+		if !errors.Is(err, repo.ErrNoTable) && (schema == nil || len(schema.Key) > 0) {
+			return false
+		}
+	}
+	return true
+}
+
+// isDisposable reports whether a file is this clone's alone, is closed, and has no uncommitted edits.
+func (t *Tree) isDisposable(ctx context.Context, name string) bool {
+	if !t.isMovable(name) || t.checkPath(name) != nil || t.checkClosed(name) != nil {
+		return false
+	}
+	for _, part := range t.withOtherTables(name) {
+		w := t.record.Files[part]
+		if _, isEdited, err := t.readIfTouched(part, w); err != nil || isEdited || w.Shows.Block == "" || w.RenamedFrom != "" {
+			return false
+		}
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,85 @@
+package worktree
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+
+	"aergo/repo"
+	"aergo/table"
+)
+
+// Staging checks what it can beforehand, but may take several operations, of which a later one can fail.
+
+// journal is an API that counts the operations of one staging.
+type journal struct {
+	repo.API
+	tree       *Tree
+	operations uint64
+	record     []byte // the record of the working files before the first operation
+}
+
+func (j *journal) count(transactions uint64, err error) {
+	if err != nil || transactions == 0 {
+		return
+	}
+	if j.operations == 0 {
+		j.record = j.tree.recordText
+	}
+	j.operations++
+}
+
+func (j *journal) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (repo.PendingSummary, error) {
+	done, err := j.API.Apply(ctx, operation, transactions)
+	j.count(done.Transactions, err)
+	return done, err
+}
+
+func (j *journal) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (repo.ImportResult, error) {
+	done, err := j.API.Import(ctx, in, req)
+	if !req.DryRun {
+		j.count(done.Transactions, err)
+	}
+	return done, err
+}
+
+func (j *journal) ChangeSchema(ctx context.Context, req repo.SchemaChange) (repo.SchemaChangeResult, error) {
+	done, err := j.API.ChangeSchema(ctx, req)
+	j.count(done.Transactions, err)
+	return done, err
+}
+
+// atomically calls stage, and takes back its operations if it fails. They stay if anybody else has changed
+// the repository meanwhile, and after a conflict, which the record must remember having reported.
+func (t *Tree) atomically(ctx context.Context, stage func() error) error {
+	before, err := t.position(ctx)
+	if err != nil {
+		return err
+	}
+	j := &journal{API: t.api, tree: t}
+	t.api, t.keepsContents = j, true
+	failure := stage()
+	t.api, t.keepsContents = j.API, false
+	if failure == nil || j.operations == 0 || errors.Is(failure, ErrDisputed) {
+		return failure
+	}
+
+	ctx = context.WithoutCancel(ctx)
+	if now, err := t.position(ctx); err != nil || now.Operation != before.Operation+j.operations {
+		return failure
+	}
+	var old record
+	if j.record != nil && json.Unmarshal(j.record, &old) != nil {
+		return failure
+	}
+	if _, err := t.api.UndoMany(ctx, repo.UndoRequest{To: before.Operation}); err != nil {
+		return failure // the command lists the steps that it has completed
+	}
+	clear(t.record.Files)
+	clear(t.editsCache)
+	for name, w := range old.Files {
+		w.Intent, t.record.Files[name] = nil, w
+	}
+	return errors.Join(failure, t.writeRecord())
+}
