@@ -17,6 +17,7 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/worktree"
 )
 
 // importer holds the state of one import.
@@ -202,9 +203,10 @@ func (im *importer) updateTable(f *dataFile, at location, commit string) (pendin
 		return n > 0 || wasTracked, err
 	}
 	data, err := im.git.content(at.blob)
+	file := worktree.ImportedFile{Path: at.path, Table: f.table, Data: data}
 	var done repo.ImportResult
 	if err == nil {
-		done, _, err = im.importRevision(f, at.path, data)
+		done, file.Reading, err = im.importRevision(f, at.path, data)
 	}
 	if errors.Is(err, ErrGit) || err != nil && im.ctx.Err() != nil {
 		return false, err
@@ -222,7 +224,12 @@ func (im *importer) updateTable(f *dataFile, at location, commit string) (pendin
 		return false, err
 	}
 	isRenamed, err := im.untrackOthers(f.table, at.path)
-	return done.Transactions > 0 || gone || isRenamed, err
+	pending = done.Transactions > 0 || gone || isRenamed
+	if err != nil || !worktree.CanTrack(at.path) {
+		return pending, err
+	}
+	isSaved, err := file.Save(im.ctx, im.api)
+	return pending || isSaved, err
 }
 
 // dropColumns drops the columns of a table that its file no longer has.
