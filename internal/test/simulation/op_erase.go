@@ -333,7 +333,9 @@ func (a *actor) takeMergedOrigin() {
 	for name, b := range a.repo.branches {
 		if theirs := a.hub.repo.branches[name]; theirs != nil && strings.Contains(a.last.notes, "merged the origin's "+name+" before") {
 			for _, e := range a.model.list(b.committed.minus(theirs.committed)) { // as if it had been pending during a pull
-				e.seen = e.seen.union(theirs.committed)
+				if !a.view.isOpen(e.cell) {
+					e.seen = e.seen.union(theirs.committed)
+				}
 			}
 			b.committed = b.committed.union(theirs.committed)
 		}
