@@ -154,7 +154,7 @@ func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {
 	if message == "" {
 		message = s.Describe(ctx, s.API, staged)
 	}
-	done, err := s.API.Commit(ctx, repo.CommitRequest{Message: message})
+	done, err := s.API.Commit(ctx, repo.CommitRequest{Message: message, Squashes: true})
 	if errors.Is(err, repo.ErrNothing) { // another command was faster
 		return nil
 	}

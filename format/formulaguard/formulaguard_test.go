@@ -35,3 +35,15 @@ func FuzzRemoveUndoesAdd(f *testing.F) {
 		}
 	})
 }
+
+func TestAddToCallsGuardsOnlyCalls(t *testing.T) {
+	for text, want := range map[string]string{
+		"-ing": "-ing", "+3V3": "+3V3", "=A1*(2+B1)": "=A1*(2+B1)", "-2 (about)": "-2 (about)", "- done!": "- done!", "f(x);=A1": "f(x);=A1",
+		"'=SUM(A1)": "'=SUM(A1)", "=SUM (A1)": "'=SUM (A1)", "-2+LOG10(A1)": "'-2+LOG10(A1)", "@cmd|x": "'@cmd|x",
+		"a;=NOW()": "a;'=NOW()", "=[b]c!A1": "'=[b]c!A1", "='file:///b'#$c.A1": "'='file:///b'#$c.A1",
+	} {
+		if got := AddToCalls([]byte(text)); string(got) != want {
+			t.Errorf("%s became %s, want %s", text, got, want)
+		}
+	}
+}

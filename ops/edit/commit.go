@@ -27,6 +27,9 @@ type CommitRequest struct {
 	Date       time.Time // author date; zero for now
 	AllowEmpty bool
 	Offer      object.Offer `json:",omitzero"` // fee offer, for a network that charges fees
+	// Squashes leaves out the values that the pending transactions write and then replace. The commit may
+	// then have fewer transactions, with other numbers.
+	Squashes bool `json:",omitempty"`
 }
 
 // TimeMillis returns Date in Unix milliseconds, or now if Date is zero.
@@ -108,7 +111,12 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
-func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (CommitResult, error) {
+func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (_ CommitResult, err error) {
+	if req.Squashes {
+		if on.Pending, err = squashPending(ctx, c, on); err != nil {
+			return CommitResult{}, err
+		}
+	}
 	block, batch, err := CommitPending(ctx, c, on, req)
 	if err != nil {
 		return CommitResult{}, err

@@ -123,6 +123,6 @@ func stageAndCommit(ctx context.Context, api repo.API, stage func() (message str
 	if err != nil {
 		return object.Hash{}, err
 	}
-	done, err := api.Commit(ctx, repo.CommitRequest{Message: message})
+	done, err := api.Commit(ctx, repo.CommitRequest{Message: message, Squashes: true})
 	return done.Block, plumbing.Ignore(err, repo.ErrNothing)
 }

@@ -126,7 +126,7 @@ func switchTo(ctx context.Context, r Repository, args arguments) ([]any, error) 
 // commit implements aergo_commit. If there is nothing to commit, it returns a NULL block rather than an
 // error, which would abort the caller's transaction.
 func commit(ctx context.Context, r Repository, args arguments) ([]any, error) {
-	done, err := r.Commit(ctx, edit.CommitRequest{Message: args["message"]})
+	done, err := r.Commit(ctx, edit.CommitRequest{Message: args["message"], Squashes: true})
 	if errors.Is(err, plumbing.ErrNothing) {
 		return []any{nil, uint64(0)}, nil
 	}

@@ -34,6 +34,7 @@ func (a Commands) Commit() *cobra.Command {
 	var req repo.CommitRequest
 	var date string
 	var all, amend, force, skipEmpty, showsPrice bool
+	var keepsReplaced bool
 	c := &cobra.Command{
 		Use:   "commit [-m MESSAGE]",
 		Short: "Sign and record your changes",
@@ -60,6 +61,7 @@ func (a Commands) Commit() *cobra.Command {
 			if c.Flags().Changed("message") && strings.TrimSpace(req.Message) == "" && a.CanAskMessage() {
 				return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
 			}
+			req.Squashes = !keepsReplaced
 			var err error
 			if req.Date, err = a.ParseTime(date); err != nil {
 				return err
@@ -82,6 +84,7 @@ func (a Commands) Commit() *cobra.Command {
 	f.BoolVar(&force, "force", false, "with --amend, replace a published commit")
 	f.BoolVar(&req.AllowEmpty, "allow-empty", false, "commit even without changes; the commit then has no message")
 	f.BoolVar(&skipEmpty, "skip-empty", false, "exit with 0 and make no commit if nothing has changed")
+	f.BoolVar(&keepsReplaced, "keep-replaced", false, "also record the values that you replaced before this commit")
 	f.StringVar(&req.As, "as", "", "sign as `NAME`, an identity whose key you have")
 	f.StringVar(&date, "date", "", "use `TIME` as the author date (default: now)")
 	cli.AddOfferFlags(c, &req.Offer, &showsPrice)
