@@ -215,12 +215,21 @@ func (p partialReader) explain(h object.Hash, err error) error {
 		return err
 	}
 	switch lacks := p.repo.Partial(); {
+	case lacks == nil && p.repo.expectsGaps.Load():
+		return &lackingError{h, ErrBeyond}
 	case lacks == nil:
 		return err
 	case len(lacks.Tables) > 0:
 		return &lackingError{h, ErrLeftOut}
 	}
 	return &lackingError{h, p.repo.WhyBeyond()}
+}
+
+// ExpectGaps reports missing objects as a shallow clone does, if c makes the repository one, until done is
+// called.
+func (c *Change) ExpectGaps() (done func()) {
+	c.Repo.expectsGaps.Store(c.Config != nil && c.Config.Partial != nil)
+	return func() { c.Repo.expectsGaps.Store(false) }
 }
 
 // partialWriter reports missing objects in the same way as partialReader.

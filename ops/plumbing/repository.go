@@ -60,10 +60,13 @@ type sharedState struct {
 	values   map[any]any
 	valuesMu sync.RWMutex
 
-	keys      *key.Cache
-	executed  branch.ForkCache // blocks of forks that have been executed
-	erased    atomic.Pointer[erasure.Set]
-	erasures  atomic.Uint64               // counts the changes of erased
+	keys     *key.Cache
+	executed branch.ForkCache // blocks of forks that have been executed
+	erased   atomic.Pointer[erasure.Set]
+	erasures atomic.Uint64 // counts the changes of erased
+
+	expectsGaps atomic.Bool // see Change.ExpectGaps
+
 	abandoned atomic.Uint64               // number of an interrupted operation that cannot be rolled back on a read-only disk
 	nodeCache atomic.Pointer[state.Cache] // tree nodes that consecutive blocks reuse; only in a network
 

@@ -249,6 +249,7 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	if err := admitDepth(ctx, f.repo, c, rc, f.depth, f.heads...); err != nil {
 		return err
 	}
+	defer c.ExpectGaps()()
 	if keepsAllFiles(f.repo) {
 		if err := rc.DeferFiles(ctx, f.repo); err != nil {
 			return err
