@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 )
 
@@ -98,10 +99,11 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 			m.from[e.cell] = e.word
 		}
 	}
-	for back := 1; back < count && m.from != nil; back++ { // likewise if the earlier part is itself a revert
-		for c, text := range a.moveBetween(fmt.Sprintf("HEAD~%d", skip+back), base).from {
-			if before[c] == text && !isNumber(c) && m.from[c] != m.to[c] {
-				m.from[c] = text
+	for back := 1; back < count && m.from != nil; back++ { // likewise for a revert or a drop in the range
+		between := a.moveBetween(fmt.Sprintf("HEAD~%d", skip+back), base).from
+		for _, c := range slices.AppendSeq(slices.Collect(maps.Keys(m.from)), maps.Keys(between)) {
+			if before[c] == between[c] && !isNumber(c) {
+				m.from[c] = between[c]
 			}
 		}
 	}
