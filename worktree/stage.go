@@ -165,6 +165,9 @@ func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []St
 		err = t.stageSaved(ctx, plans)
 	}
 	for i := 0; err == nil && i < len(plans); i++ {
+		if plans[i].Tied {
+			t.indexFirstCopy(ctx, plans[i].state)
+		}
 		out = append(out, plans[i].StageResult)
 	}
 	return out, err

@@ -80,9 +80,6 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	}
 
 	_, err = t.write(ctx, p.Path, p.Table) // add the table's rows that the file lacks
-	if err == nil {
-		t.indexFirstCopy(ctx, w)
-	}
 	return err
 }
 
