@@ -56,9 +56,10 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 		t.rows.ReleaseBehind(row)
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
 		if t.encoded {
+			var fields table.Finder
 			open = slices.DeleteFunc(open, func(s *columnGuess) bool {
 				var there bool
-				plain, there = t.appendPlainOf(plain[:0], rest, s.index)
+				plain, there = t.appendPlainOf(plain[:0], rest, s.index, &fields)
 				return there && !fn(s, line, plain)
 			})
 			continue
@@ -81,7 +82,7 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 
 // appendPlainOf appends the value in column i of an encoded row (see Table.encoded) as unformatted text. It
 // reports whether the row has a non-null value in that column.
-func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
+func (t *Table) appendPlainOf(dst, row []byte, i int, fields *table.Finder) ([]byte, bool) {
 	tuple, _, rest := arena.TakeCell(row)
 	if i < t.keys {
 		comps, err := key.Decode(tuple)
@@ -91,7 +92,7 @@ func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 		return append(dst, comps[i].String()...), true
 	}
 	body, _, _ := arena.TakeCell(rest)
-	enc, there := table.Lookup(body, t.columns[i].Name)
+	enc, there := fields.Lookup(body, t.columns[i].Name)
 	return value.AppendPlain(dst, enc), there && value.KindOf(enc) != value.KindNull
 }
 

@@ -224,6 +224,9 @@ func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown 
 		return importer.File{}, nil, err
 	}
 	file, err := t.fill(ctx, w, shown, f)
+	if err == nil {
+		file, err = t.withSharedComments(ctx, name, file)
+	}
 	return file, nil, err
 }
 

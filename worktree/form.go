@@ -62,7 +62,7 @@ func (t *Tree) sharedForm(name string) string {
 	workbook, _ := table.Lookup(t.trackingRows[name], form.WorkbookField)
 	template, _ := table.Lookup(t.trackingRows[name], form.TemplateField)
 	sum := sha256.Sum256(slices.Concat(layout, workbook, template))
-	return hex.EncodeToString(sum[:16])
+	return hex.EncodeToString(sum[:16]) + t.amendmentsDigest(name)
 }
 
 // hasNewerForm reports whether other clones have shared a form that the file does not have yet.
@@ -128,7 +128,7 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 	if err := t.readCopy(ctx, p.state, e); err != nil || !editions.Of(e.Table.Edition).LongValues {
 		return err // earlier editions cannot store a form in a row
 	}
-	planPut := t.planWholeForm
+	planPut := t.planTextForm
 	if isWorkbook(p.Path) {
 		planPut = t.planBook
 	}

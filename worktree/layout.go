@@ -351,7 +351,7 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 // its own order. Without this common order, columns that two people have added concurrently would stay in a
 // different order in each person's file.
 func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
-	for _, column := range f.Columns {
+	for _, column := range f.OrderedColumns(schema) {
 		field := cmp.Or(f.Fields[column], column)
 		if now, exists := schema.Column(column); exists && isReadded(now) {
 			field = now.Field() // the form was made before the column had its new field

@@ -188,7 +188,9 @@ func (s *savedWrite) patch(ctx context.Context, v savedVersion) (*bookDraft, err
 	}
 	details, err := s.sharedDetails(ctx, s.name)
 	isNewForm := view.Form != formDigest(s.sharedForm(s.name), details)
-	if err != nil || isNewForm && !formats.IsSeparated(formatOf(s.name)) || len(view.Tables) == 0 || view.Tables[0].Table != s.table {
+	canAmend := formats.IsSeparated(formatOf(s.name)) ||
+		!isWorkbook(s.name) && withoutAmendments(view.Form) == withoutAmendments(s.sharedForm(s.name))
+	if err != nil || isNewForm && !canAmend || len(view.Tables) == 0 || view.Tables[0].Table != s.table {
 		return nil, err
 	}
 	data, err := s.readSaved(ctx, s.name, v)
@@ -215,7 +217,10 @@ func (s *savedWrite) patch(ctx context.Context, v savedVersion) (*bookDraft, err
 			return nil, err
 		}
 	}
-	return d, nil
+	if isNewForm {
+		d.tables[0].file, err = s.withSharedComments(ctx, s.name, d.tables[0].file)
+	}
+	return d, err
 }
 
 // patchRows returns a version of a file with the columns and rows that its tables have now. Every row is

@@ -31,9 +31,10 @@ const (
 // Form is the form of one file. The zero value is the form of a new file.
 type Form struct {
 	Layout
-	Template []byte  // template of a document; nil for other files
-	Workbook []byte  // the workbook without its table's values; nil for other formats
-	Details  Details // changes since Workbook was stored
+	Amendments Amendments // changes since Layout or Template was stored
+	Template   []byte     // template of a document; nil for other files
+	Workbook   []byte     // the workbook without its table's values; nil for other formats
+	Details    Details    // changes since Workbook was stored
 
 	Order workbook.Order // places the rows that Workbook lacks; it is not stored
 }
@@ -142,6 +143,11 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 			put.Fields = append(put.Fields, field.Field)
 		}
 	}
+	for field := range table.Fields(row) {
+		if IsAmendment(string(field)) {
+			put.Unset = append(put.Unset, string(field))
+		}
+	}
 	old, _ := DetailsIn(row, func(enc []byte) ([]byte, error) { return enc, nil }) // cannot fail
 	StoreDetails(put, old, f.Details)
 	return err
@@ -178,6 +184,19 @@ func FromRow(row []byte, loadValue func(enc []byte) ([]byte, error)) (f Form, er
 			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
 				"the stored formatting of the table's file is damaged, but the rows are not; aergo export TABLE writes them without it")
 		}
+	}
+	for field, enc := range table.Fields(row) {
+		if !IsAmendment(string(field)) {
+			continue
+		}
+		if enc, err = loadValue(enc); err != nil {
+			return f, err
+		}
+		if f.Amendments == nil {
+			f.Amendments = Amendments{}
+		}
+		text, _ := value.AsText(enc)
+		f.Amendments[string(field)] = string(text)
 	}
 	if f.Workbook != nil {
 		f.Details, err = DetailsIn(row, loadValue)

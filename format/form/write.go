@@ -3,7 +3,6 @@ package form
 import (
 	"cmp"
 	"io"
-	"slices"
 
 	"aergo/format"
 	"aergo/format/formats"
@@ -61,7 +60,7 @@ func (f *Form) renamedColumns(schema *table.Schema) map[string]string {
 // dialect returns the form's CSV dialect, with the current column names.
 func (f *Form) dialect(schema *table.Schema) format.Dialect {
 	d, renamed := f.Dialect, f.renamedColumns(schema)
-	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Style{}
+	d.Columns, d.Notations = f.OrderedColumns(schema), map[string]locale.Style{}
 	for i, name := range d.Columns {
 		d.Columns[i] = cmp.Or(renamed[name], name)
 	}

@@ -49,7 +49,7 @@ func surroundingText(field string, enc []byte) []byte {
 		row, _ := table.AppendRow(nil, []value.Field{{Name: field, Enc: enc}})
 		layout, _ := form.LayoutIn(row) // empty if the field is not a valid layout
 		return []byte(layout.Preamble)
-	case field != form.TemplateField && !frame.IsField(field) || field == frame.RowsPath:
+	case field != form.TemplateField && !form.IsAmendment(field) && !frame.IsField(field) || field == frame.RowsPath:
 		return nil
 	case isBytes:
 		return bytes.ToValidUTF8(data, nil)
@@ -69,7 +69,7 @@ func frameTarget(r *plumbing.Repository, path string, row query.Row, words *rege
 	for field, enc := range table.Fields(data) {
 		if hasWord(string(field), enc) {
 			r.Opts.Note(fmt.Sprintf("%[1]s also has an erased value outside its rows (%[3]s); remove it there, "+
-				"run aergo commit -a, and erase %[2]s %[1]s", path, query.TrackedFilesTable, field))
+				"run aergo add %[1]s --form mine, commit, and erase %[2]s %[1]s", path, query.TrackedFilesTable, field))
 		}
 	}
 	is := func(field string, enc []byte) bool {

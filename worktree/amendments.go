@@ -1,0 +1,111 @@
+package worktree
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// maxAmendments is the number of [form.Amendments] beyond which the whole form is stored again.
+const maxAmendments = 500
+
+// amendedMark separates the hash of a stored form from that of its amendments; see sharedForm.
+const amendedMark = "+"
+
+func withoutAmendments(shared string) string {
+	stored, _, _ := strings.Cut(shared, amendedMark)
+	return stored
+}
+
+// amendmentsDigest returns the suffix of sharedForm for a file's amendments.
+func (t *Tree) amendmentsDigest(name string) string {
+	var all []byte
+	for field, enc := range table.Fields(t.trackingRows[name]) {
+		if form.IsAmendment(string(field)) {
+			all = append(append(all, field...), enc...)
+		}
+	}
+	if all == nil {
+		return ""
+	}
+	return amendedMark + contentName(all)
+}
+
+// amendments returns the change of a text file's form as old and new amendments, or nil if it is more than
+// that.
+func (e *edits) amendments() (before, after form.Amendments) {
+	if !formats.IsSeparated(e.File.Format) {
+		return form.ChangedComments(e.Copy.File, e.File.File)
+	}
+	old := e.File.Names.Clone()
+	for _, name := range e.Fresh {
+		delete(old, name)
+	}
+	if form.Compare(e.Copy.File, e.File.File, e.Copy.Names, old).Changed {
+		return nil, nil
+	}
+	return nil, form.InsertedColumns(e.File.File, columnsIn(e.File, e.Table.Schema))
+}
+
+// planTextForm is like planWholeForm, but stores only amendments if they describe the user's change.
+func (t *Tree) planTextForm(ctx context.Context, p *plan, e *edits, req Request) (put table.Spec, next formState, err error) {
+	shared, damage := t.formOf(ctx, p.Path)
+	if damage != nil || req.Form != "" || !e.hasNewForm || !importer.HasTitleField(e.Table.Edition) || t.hasPendingTemplate(ctx, p.Path) {
+		return t.planWholeForm(ctx, p, e, req)
+	}
+	before, after := e.amendments()
+	if len(after) == 0 || len(after)+len(shared.Amendments) > maxAmendments {
+		return t.planWholeForm(ctx, p, e, req)
+	}
+
+	put = importer.TrackingPut(p.Path)
+	isBehind, isStale := t.hasNewerForm(p.Path, p.state), len(e.unseen) > 0
+	for _, field := range sortedPaths(after) {
+		switch theirs, isAmended := shared.Amendments[field]; {
+		case isAmended && isStale && after[field] == "": // the user has not seen it
+		case isAmended && theirs != after[field] && (isStale || isBehind && theirs != before[field]):
+			return put, next, fmt.Errorf("%s: %w: %q in your file is %q there", p.Path, ErrForm, after[field], theirs)
+		default:
+			put.Fields = append(put.Fields, value.Field{Name: field, Enc: value.AppendText(nil, after[field])})
+		}
+	}
+	if isBehind || isStale {
+		next.Shared = withoutAmendments(p.state.Form.Shared) + amendedMark + outdatedForm
+	}
+	return put, next, nil
+}
+
+// hasPendingTemplate reports whether a file's template is uncommitted. It is then stored again, so that a
+// replaced comment is not published.
+func (t *Tree) hasPendingTemplate(ctx context.Context, name string) (is bool) {
+	err := t.api.Diff(ctx, "", "", repo.TrackedFilesTable, func(d repo.Difference) error {
+		isTemplate := func(f repo.FieldDifference) bool { return f.Name == form.TemplateField }
+		is = is || len(d.Key) == 1 && d.Key[0].String() == name && slices.ContainsFunc(d.Fields, isTemplate)
+		return nil
+	})
+	return is || err != nil
+}
+
+// withSharedComments returns a version of a file with the comments that amend its stored form.
+func (t *Tree) withSharedComments(ctx context.Context, name string, file importer.File) (importer.File, error) {
+	if t.amendmentsDigest(name) == "" || !formats.IsDocumentFormat(file.Format) {
+		return file, nil
+	}
+	f, err := t.formOf(ctx, name)
+	if err != nil {
+		return file, err
+	}
+	data, err := f.Amendments.WithComments(file.File)
+	if err != nil {
+		return file, err
+	}
+	return file.Reread(data)
+}
