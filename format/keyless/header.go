@@ -157,17 +157,35 @@ func skipTitles(lines []line) (at int) {
 			at = i
 		}
 	}
+	if at+2 < len(lines) && lines[at].groups(&lines[at+1]) && lines[at+2].hasNumber() {
+		at++
+	}
 	return at
+}
+
+// groups reports whether l has names for groups of the columns that next names: at least half of it is gaps.
+func (l *line) groups(next *line) bool {
+	names := slices.DeleteFunc(slices.Clone(l.cells), func(cell string) bool { return cell == "" })
+	return next.looksLikeHeader() && next.width() == l.width() && len(names) > 1 && 2*len(names) <= next.width()
 }
 
 // isHeaderOf reports whether l is the header of wider lines, and merely leaves their last columns unnamed.
 func (l *line) isHeaderOf(rows []line) bool {
-	if l.width() < 2 || 2*l.width() <= rows[0].width() || !l.looksLikeHeader() || strings.HasSuffix(l.cells[0], ":") {
+	if l.width() < 2 || !l.looksLikeHeader() || strings.HasSuffix(l.cells[0], ":") {
 		return false
 	}
-	// A line of names above a line with numbers is the better header.
-	isNumber := func(cell string) bool { return cell != "" && !strings.ContainsFunc(cell, unicode.IsLetter) }
-	return !rows[0].looksLikeHeader() || len(rows) == 1 || !slices.ContainsFunc(rows[1].cells, isNumber)
+	if len(rows) > 1 && !slices.ContainsFunc(rows[1:], func(row line) bool { return row.width() > l.width() }) && !rows[1].hasNumber() {
+		return true // a single row has remarks
+	}
+	if 2*l.width() <= rows[0].width() {
+		return false
+	}
+	// A wider line of names is the better header, unless l has as many cells, and no numbers follow.
+	return !rows[0].looksLikeHeader() || len(l.cells) == len(rows[0].cells) && (len(rows) == 1 || !rows[1].hasNumber())
+}
+
+func (l *line) hasNumber() bool {
+	return slices.ContainsFunc(l.cells, func(cell string) bool { return cell != "" && !strings.ContainsFunc(cell, unicode.IsLetter) })
 }
 
 // Read reads a file of a table without a key, and also returns the options for editing the file. The rows are
