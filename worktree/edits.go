@@ -82,7 +82,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	}
 	if readErr != nil {
 		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr}
-		e.findWithoutKey(w, data)
+		t.findWithoutKey(ctx, w, e, data)
 		return e, nil
 	}
 	e.compareFrames(name, w)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/contract/rule"
 	"aergo/format"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table/hiddenkey"
+	"aergo/table/value"
 )
 
 // A key that nobody has stated is a guess. When a file disproves it, with a repeated or an empty value, the
@@ -17,14 +19,27 @@ import (
 // file to these keys, and so keeps its edits.
 
 // findWithoutKey sets e.keyless if only a guessed key keeps the file from being read.
-func (e *edits) findWithoutKey(w *fileState, data []byte) {
-	if e.Copy.IsExcerpt() || !e.Table.MayLoseKey(e.readErr) || len(w.Disputed) > 0 {
+func (t *Tree) findWithoutKey(ctx context.Context, w *fileState, e *edits, data []byte) {
+	if e.Copy.IsExcerpt() || !e.Table.MayLoseKey(e.readErr) || len(w.Disputed) > 0 || t.isReferenced(ctx, w.Table) {
 		return
 	}
 	found, err := e.FindWithoutKey(w.View, data)
 	if err == nil && len(found.File.Names) > len(found.Fresh)+len(found.Renamed) { // otherwise the header is missing
 		e.keyless = found
 	}
+}
+
+// isReferenced reports whether a rule refers to the key of a table, and so states it. In doubt it does.
+func (t *Tree) isReferenced(ctx context.Context, tableName string) bool {
+	refers := func(f value.Field) bool {
+		r, err := rule.Parse(f)
+		return err != nil || r.Table == tableName
+	}
+	tables, err := t.api.Tables(ctx, "")
+	return err != nil || slices.ContainsFunc(tables, func(other repo.Table) bool {
+		schema, _ := t.api.Schema(ctx, other.Name, "") // a filtered clone lacks some
+		return schema != nil && slices.ContainsFunc(schema.Rules, refers)
+	})
 }
 
 // giveUpKey gives a table hidden keys if its file has disproved the guessed key.

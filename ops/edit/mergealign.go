@@ -16,19 +16,24 @@ import (
 
 // If both sides of a merge have given a table hidden keys, each has created every row anew, and the merge
 // would take the two for rivals unless they are identical. So both sides first get the same merged rows. A
-// row in which both have changed a cell stays as it is, and conflicts.
+// row in which both have changed a cell stays as it is, and conflicts. Likewise, a row that one side has
+// deleted must not seem to be created by the other.
 
 // alignedRows returns the operations for the target and for the source, which both have the merge base's
 // keys.
 func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spec, err error) {
 	base := k.ledger.State(k.plan.Bases[0])
 	for _, t := range k.tables {
-		if !hiddenkey.Is(t.ours.Key) || !hiddenkey.Is(t.theirs.Key) {
+		isAnew := [2]bool{t.oursRekeyed && hiddenkey.Is(t.ours.Key), t.theirsRekeyed && hiddenkey.Is(t.theirs.Key)}
+		if isAnew != [2]bool{t.oursRekeyed, t.theirsRekeyed} {
 			continue
 		}
 		prefix := rowkey.TablePrefix(t.table)
 		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
 		err := state.DiffWithin(k.ctx, k.ledger.State(target), k.ledger.State(source), rows, func(at, ours, theirs []byte) error {
+			if isAnew[0] != isAnew[1] && ours != nil && theirs != nil {
+				return nil
+			}
 			old, isOld, err := base.Get(k.ctx, at)
 			if err != nil || !isOld {
 				return err
@@ -36,7 +41,7 @@ func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spe
 			comps, err := rowkey.Decode(slices.Clone(at[len(prefix):]))
 			fields, ok := t.mergeCells(old, ours, theirs)
 			for side, row := range [][]byte{ours, theirs} {
-				if ok && row != nil {
+				if ok && row != nil && isAnew[side] {
 					ops[side] = append(ops[side], table.Spec{Code: table.Del, Table: t.table, Key: comps})
 				}
 				if ok && ours != nil && theirs != nil {
@@ -66,10 +71,11 @@ func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field,
 		column, inOurs := t.ours.For(name)
 		other, inTheirs := t.theirs.For(name)
 		switch {
+		case name == t.next[0]:
 		case !inOurs || !inTheirs || column.Dropped || other.Dropped,
-			(ours == nil || theirs == nil) && old == nil && name != t.next[0]: // a new value in a deleted row
+			(ours == nil || theirs == nil) && old == nil: // a new value in a deleted row
 			return nil, false
-		case name == t.next[0], value.Same(our, old), value.Same(our, merged) && !column.Counter:
+		case value.Same(our, old), value.Same(our, merged) && !column.Counter:
 		case value.Same(merged, old):
 			merged = our
 		default:
@@ -91,5 +97,5 @@ func (k *keySetter) align(onBranch object.Hash, head branch.Block, ops []table.S
 	if err := k.writeEach(&plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}, on, ops); err != nil {
 		return head, err
 	}
-	return k.seal(onBranch, head, on.Pending, "Give the rows the same hidden keys on both sides")
+	return k.seal(onBranch, head, on.Pending, "Prepare the rows with hidden keys for a merge")
 }

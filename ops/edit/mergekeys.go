@@ -60,6 +60,7 @@ func (t *keyChange) command(s *table.Schema, fields []string) string {
 func (t *keyChange) adviseOldKey(p *merge.Plan) string {
 	const commit, rest = " && aergo commit -m 'Old key' && aergo merge ", "; then resolve, and change the key again"
 	switch {
+	case t.ours.Note(GuessedKeyNote) != "" && t.theirs.Note(GuessedKeyNote) != "": // the rows no longer fit the old key
 	case !t.theirsRekeyed:
 		return t.command(t.ours, t.base) + commit + p.Source.ID.Short() + rest
 	case !t.oursRekeyed:
