@@ -57,6 +57,12 @@ func (t *Tree) findUntracked(ctx context.Context, limit int) ([]UntrackedFile, e
 		return nil, err
 	}
 
+	for name := range t.record.Files { // a new clone would not get these; Status reports those with edits
+		if hasTrackingRow(name) && t.hasNoTable(ctx, name) && t.droppedTable(name) == nil {
+			delete(tracked, name)
+		}
+	}
+
 	var out []UntrackedFile
 	for _, name := range t.listUntracked(tracked, limit) {
 		if file := t.describeUntracked(ctx, name); file.CopyOf != "" || !isExternal(name) && IsDataFile(name) {

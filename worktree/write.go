@@ -433,7 +433,7 @@ func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edit
 		}
 	}
 	if shape.IsNone() {
-		return c, nil
+		return c.WithRoomFor(schema, e.Lacking), nil
 	}
 
 	data, err := formats.Reshape(c.Reading.Format, c.Data, c.Rows, shape, c.Options)
@@ -441,5 +441,8 @@ func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edit
 		return c, err
 	}
 	now.Reading = c.Reading.Renamed(shape.Names)
-	return now.ReadOwn(t, data)
+	if c, err = now.ReadOwn(t, data); err != nil {
+		return c, err
+	}
+	return c.WithRoomFor(schema, e.Lacking), nil
 }

@@ -165,6 +165,22 @@ func (f File) Within(all change.List) change.List {
 	return all.Where(func(_ *format.Change, c *format.FieldChange) bool { return has[c.Name] != "" })
 }
 
+// WithRoomFor returns f, ready to take values in all columns of a schema but the deleted ones. JSON has no
+// header, so it lacks a column until a row has such a member.
+func (f File) WithRoomFor(schema *table.Schema, deleted []string) File {
+	if _, hasHeader := f.Rows.FieldNames(); hasHeader {
+		return f
+	}
+	has := f.Names.Reversed()
+	f.Names = f.Names.Clone()
+	for _, c := range schema.Columns {
+		if has[c.Name]+f.Names[c.Name] == "" && !slices.Contains(schema.Key, c.Name) && !slices.Contains(deleted, c.Name) {
+			f.Names[c.Name] = c.Name
+		}
+	}
+	return f
+}
+
 // UnknownTo returns the columns that are new to a table.
 func (f File) UnknownTo(schema *table.Schema) (names []string) {
 	for _, k := range f.Rows.Columns() {
