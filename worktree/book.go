@@ -289,13 +289,13 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 			return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, t.describeFormConflict(ctx, p.Path, words))
 		}
 		dropSuperseded(&c, e.book.others, next, known)
-		renewRanges(c.now, next, known)
 		if err := t.storeBook(&put, p.Path, e, workbook.Manifest{Outline: c.now.Outline, Changes: words}, next); err != nil {
 			return put, after, err
 		}
 		after.Shared = ""
 	}
 
+	renewRanges(c.now, next, known, after.Shared == "")
 	form.StoreDetails(&put, shared, next)
 	after.Details = known
 	return put, after, nil
@@ -330,11 +330,11 @@ func dropSuperseded(c *bookChange, others []sheetTable, shared, known form.Detai
 	}
 }
 
-// renewRanges gives the stored formulas the ranges that they have now, which may end in other rows than when
-// they were edited. Otherwise they would put the old ranges into a workbook that is stored again.
-func renewRanges(now *workbook.Snapshot, shared, known form.Details) {
+// renewRanges gives a stored formula the ranges that it has now, if they ended in a row that is gone. If the
+// whole workbook is stored again, it does so for all formulas, which would put their old ranges into it.
+func renewRanges(now *workbook.Snapshot, shared, known form.Details, isWhole bool) {
 	for a := range now.Ranges.Details {
-		if known[a] != "" && known[a] == shared[a] && a.Aspect != workbook.Drawing {
+		if known[a] != "" && known[a] == shared[a] && a.Aspect != workbook.Drawing && (isWhole || !now.Ranges.HasRowsOf(known[a])) {
 			shared[a], known[a] = now.Text(a), now.Text(a)
 		}
 	}

@@ -61,6 +61,7 @@ type fileState struct {
 	// See layout.go.
 	Layout layoutState `json:"layout,omitzero"`
 	Saved  savedState  `json:"saved,omitzero"`
+	Merge  mergeState  `json:"merge,omitzero"`
 	// Rows names the stored list of the keys of the rows in the file's saved copy. It is set only if the file
 	// has no key columns.
 	Rows string `json:"rows,omitempty"`

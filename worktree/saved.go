@@ -87,8 +87,12 @@ func (t *Tree) savedVersions(ctx context.Context, name, tableName, rev string) (
 			return nil, err
 		}
 	}
-	slices.SortFunc(all, func(a, b savedVersion) int { return cmp.Or(cmp.Compare(b.clock, a.clock), cmp.Compare(b.id(), a.id())) })
+	slices.SortFunc(all, newestFirst)
 	return all, nil
+}
+
+func newestFirst(a, b savedVersion) int {
+	return cmp.Or(cmp.Compare(b.clock, a.clock), cmp.Compare(b.id(), a.id()))
 }
 
 // stateOf returns the savedState of a copy that follows from the given versions.

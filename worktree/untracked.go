@@ -81,6 +81,9 @@ func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile
 		if kind == noCopy {
 			continue
 		}
+		if m := t.record.Files[original].Merge; slices.Contains(m.Files, name) {
+			return UntrackedFile{Path: name, CopyOf: original, Unread: "it is one side of a merge whose formulas conflict; see aergo conflicts"}
+		}
 		e, err := t.compareOther(ctx, t.record.Files[original], name)
 		switch {
 		case err != nil && kind == certainCopy:

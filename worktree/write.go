@@ -82,13 +82,16 @@ func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts 
 		return []WriteResult{{Path: name, Table: tableName, Left: err}}
 	}
 	if isCreated, err := s.create(ctx, &main); isCreated || err != nil {
-		main.Left = err
+		main.Left = cmp.Or(err, s.checkMerge(ctx, &main))
 		return []WriteResult{main}
 	}
 
 	all := t.patchTables(ctx, name, tableName, layouts, s.keepsSpelling())
 	if err := s.finish(ctx, &all[0]); all[0].Left == nil {
 		all[0].Left = err
+	}
+	if all[0].Left == nil {
+		all[0].Left = s.checkMerge(ctx, &all[0])
 	}
 	return all
 }

@@ -110,7 +110,7 @@ func (d *digester) setContent(sheet *xmledit.Node, a workbook.Address, text stri
 		return true
 	}
 
-	written, link := "", linkOf(c)
+	written, link, old := "", linkOf(c), cellValue(c)
 	switch kind {
 	case workbook.FormulaInput, workbook.ErrorInput:
 		resolved, ok := d.ResolveFormula(strings.TrimPrefix(text, "="), a.Sheet)
@@ -137,6 +137,9 @@ func (d *digester) setContent(sheet *xmledit.Node, a workbook.Address, text stri
 	if written != "" {
 		d.declare("of")
 		c.Set("table:formula", written)
+	}
+	if kind == workbook.FormulaInput {
+		invalidateResult(c, old) // a table's cell must keep a value
 	}
 	d.touched.Add(a.Sheet, a.Column, a.Row)
 	d.setLink(c, link)

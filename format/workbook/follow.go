@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,11 +62,16 @@ func cellsBySheet(details map[Address]Detail) map[string][]placedCell {
 		}
 		text := d.Text
 		if strings.HasPrefix(text, "=") {
-			text = NormalizeFormula(formula.Replace(text, pattern, func(string) string { return "sheet" }, func(_, _ string) string { return "#" }))
+			text = withoutRefs(text, pattern)
 		}
 		all[a.Sheet] = append(all[a.Sheet], placedCell{a.Column, a.Row, text})
 	}
 	return all
+}
+
+// withoutRefs returns the part of a formula that stays when rows, columns and sheets move.
+func withoutRefs(text string, pattern *regexp.Regexp) string {
+	return NormalizeFormula(formula.Replace(text, pattern, func(string) string { return "sheet" }, func(_, _ string) string { return "#" }))
 }
 
 // Header is the row with the names of a table's columns.
@@ -189,16 +195,19 @@ func (o Outline) followLines(s *sheetLines, before, after []placedCell) {
 		return
 	}
 
-	// Columns are compared as bags of cells, which the order of rows does not affect.
-	byColumn := func(c placedCell) (int, string) { return c.column, c.text }
-	columns := align(group(before, byColumn), group(after, byColumn))
+	columns := alignColumns(before, after)
 	o.record(s, ColumnState, columns)
-	o.followRows(s, columns, before, after)
+	o.record(s, RowState, alignRows(columns, before, after))
 }
 
-// followRows is like followLines, but records only rows. It ignores the cells of inserted and deleted
-// columns.
-func (o Outline) followRows(s *sheetLines, columns *alignment, before, after []placedCell) {
+// alignColumns compares columns as bags of cells, which the order of rows does not affect.
+func alignColumns(before, after []placedCell) *alignment {
+	byColumn := func(c placedCell) (int, string) { return c.column, c.text }
+	return align(group(before, byColumn), group(after, byColumn))
+}
+
+// alignRows pairs the rows of two versions of a sheet. It ignores the cells of inserted and deleted columns.
+func alignRows(columns *alignment, before, after []placedCell) *alignment {
 	before = slices.DeleteFunc(slices.Clone(before), func(c placedCell) bool {
 		return c.column <= len(columns.isPaired) && !columns.isPaired[c.column-1]
 	})
@@ -212,17 +221,16 @@ func (o Outline) followRows(s *sheetLines, columns *alignment, before, after []p
 		}
 	}
 	byRow := func(c placedCell) (int, string) { return c.row, strconv.Itoa(c.column) + " " + c.text }
-	o.record(s, RowState, align(group(before, byRow), group(kept, byRow)))
+	return align(group(before, byRow), group(kept, byRow))
 }
 
 // followTable records in o how the rows and columns of a sheet with a table have moved. Unlike followLines,
 // it detects the moves by comparing the table's old and new header.
 func (o Outline) followTable(s *sheetLines, was, now Header, before, after []placedCell) {
-	byColumn := func(c placedCell) (int, string) { return c.column, c.text }
-	columns := align(group(was.cells(), byColumn), group(now.cells(), byColumn))
+	columns := alignColumns(was.cells(), now.cells())
 	o.record(s, ColumnState, columns)
 	if was.Row != now.Row {
-		o.followRows(s, columns, before, after)
+		o.record(s, RowState, alignRows(columns, before, after))
 	}
 }
 

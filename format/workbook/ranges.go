@@ -61,6 +61,17 @@ func (d *Digester) spansOf(text, on string, row int) (spans []RowSpan) {
 	return spans
 }
 
+// HasRowsOf reports whether the tables have all rows that a result of [Digester.AnchorFormula] names.
+func (r *Ranges) HasRowsOf(text string) bool {
+	for _, rest := range strings.Split(text, "{row ")[1:] {
+		mark, _, _ := strings.Cut(rest, "}")
+		if !slices.ContainsFunc(r.Tables, func(t TableRows) bool { return slices.Contains(t.Marks, mark) }) {
+			return false
+		}
+	}
+	return true
+}
+
 // commonLines has the rows, or columns, that two versions of a sheet share: their numbers in each, ascending.
 type commonLines struct {
 	old, now []int

@@ -222,7 +222,10 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 		if !ok {
 			return false
 		}
+		old := d.book.content(c)
+		old.exists = true
 		*c = newCell(g.prefix, c.column, c.style())
+		c.invalidateResult(old) // a table's cell must keep a value
 		c.f = &cellFormula{open: []byte("<" + g.prefix + "f>"), text: resolved, area: formula.Cell(a.Column, a.Row)}
 	case sheets.BoolInput:
 		c.setRaw("b", boolText(strings.ToLower(text)))

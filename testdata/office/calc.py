@@ -139,6 +139,50 @@ class Calc:
         self.close()
         self.open(os.path.join(self.folder, "made.xlsx"))
 
+    def write(self, sheet, corner, rows):
+        """Types rows into a sheet, from a cell down. Spaces separate the rows, and bars their cells."""
+        sheets = self.book.Sheets
+        if not sheets.hasByName(sheet):
+            sheets.insertNewByName(sheet, sheets.Count)
+        at = sheets.getByName(sheet).getCellRangeByName(corner).CellAddress
+        for i, row in enumerate(rows.split()):
+            for j, text in enumerate(row.split("|")):
+                sheets.getCellByPosition(at.Column + j, at.Row + i, at.Sheet).Formula = text
+
+    def write_at(self, key, down, column, cells):
+        """Types cells some rows below the row of a key. {0} is their row's number, and {1} the one above."""
+        row = self.row_of(key) + down + 1
+        self.write(self.sheet.Name, f"{column}{row}", cells.format(row, row - 1))
+
+    def insert_above(self, key, cells):
+        self.sheet.Rows.insertByIndex(self.row_of(key), 1)
+        self.write_at(key, -1, "A", cells)
+
+    def write_range(self, sheet, cell, formula, first, last):
+        """Types a formula in which {0} and {1} are the numbers of the rows of two keys."""
+        self.write(sheet, cell, formula.format(self.row_of(first) + 1, self.row_of(last) + 1))
+
+    def insert_column(self, index):
+        self.sheet.Columns.insertByIndex(index, 1)
+
+    def sort(self, column):
+        """Sorts the rows between the first row and the totals."""
+        field = uno.createUnoStruct("com.sun.star.table.TableSortField")
+        field.Field, field.IsAscending = column, True
+        fields = uno.Any("[]com.sun.star.table.TableSortField", (field,))
+        self.sheet.getCellRangeByPosition(0, 1, 7, self.row_of("Total") - 1).sort(options(SortFields=fields))
+
+    def cells(self):
+        """Returns the input and the shown value of every cell."""
+        found = []
+        for sheet in self.book.Sheets:
+            area = sheet.getCellRangeByName("A1:H30")
+            for number, row in enumerate(zip(area.FormulaArray, area.DataArray), 1):
+                texts = [f"{typed}={value}" if typed.startswith("=") else typed for typed, value in zip(*row)]
+                if any(texts):
+                    found.append(f"{sheet.Name} {number}: " + "|".join(texts))
+        return found
+
     def look(self):
         """Returns what the workbook shows as it has been opened. Nothing is calculated on purpose."""
         first, totals = HEADER + 1, self.row_of("Total")

@@ -96,8 +96,12 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 	})
 	printRow()
 
+	inFiles := 0
+	if err == nil && req.At == "" && req.Table == "" {
+		inFiles, err = tables.Commands(a).PrintFormulaConflicts(r)
+	}
 	switch {
-	case err != nil:
+	case err != nil, count == 0 && inFiles > 0:
 	case count == 0:
 		a.UI.Note("no conflicts")
 	case req.At != "":

@@ -37,6 +37,18 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 	return report, err
 }
 
+// PrintFormulaConflicts lists the workbooks whose formulas did not merge, and returns their number.
+func (a Commands) PrintFormulaConflicts(r repo.API) (n int, err error) {
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		for _, c := range t.FormulaConflicts() {
+			a.UI.PrintWrapped("", ui.Bold, ui.Clean(c.Path+": "+c.String()))
+			n++
+		}
+		return nil
+	})
+	return n, err
+}
+
 // PrintInTheWay lists the files that keep aergo from writing working files of the same names.
 func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
 	for _, f := range files {

@@ -1,0 +1,295 @@
+package workbook
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"aergo/format/formula"
+)
+
+// Merge holds the saved versions from which a workbook has been merged.
+//
+// The merge of tables and details knows which rows are new, but not whether an author has extended a sum over
+// a new row, or left a formula out of it. Only the saved versions show that, so [Format.MergeFormulas] checks
+// each formula against them. A side has edited a formula if moving the base's rows as a spreadsheet would
+// does not reproduce it. The merged formula must read, among the rows of each such side, exactly the rows
+// that the side's own formula reads.
+//
+// If Ann and Ben each append a row, and both extend SUM(C2:C7) to it, the result is SUM(C2:C9). If only Ben
+// does, and Ann's row comes first, there is no such range, and the cell is a conflict.
+type Merge struct {
+	Base  []byte
+	Sides []Side              // oldest first
+	Keys  map[string][]string // the key columns of each table, by its sheet in the merged workbook
+	// Edited has the details that have been stored since the base, by their place in the merged workbook.
+	Edited []Address
+}
+
+// Side is the workbook that one side of a merge has saved.
+type Side struct {
+	Data      []byte
+	IsPatched bool // aergo has written the rows of an older side into it
+}
+
+// HasFormulas reports whether a cell of the workbook has a formula, or cannot be read.
+func (f Format) HasFormulas(file []byte) (found bool) {
+	b, err := f.OpenBytes(file)
+	for i := 0; err == nil && !found && i < len(b.Sheets()); i++ {
+		if finder, ok := b.(FormulaFinder); ok && !finder.MayHaveFormulas(i) {
+			continue
+		}
+		err = b.Sheets()[i].Each(func(_ int, cells []Cell) (bool, error) {
+			found = slices.ContainsFunc(cells, func(c Cell) bool { return c.IsFormula })
+			return !found, nil
+		})
+	}
+	return found || err != nil
+}
+
+// MergeResult is a merged workbook whose formulas have been checked.
+type MergeResult struct {
+	Data      []byte
+	Conflicts []Address // the formulas that do not agree with all sides, by their place in Data
+}
+
+// MergeFormulas corrects the formulas of a merged workbook that lie on the sheet of a table, or read one.
+func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
+	out := MergeResult{Data: merged}
+	g, err := f.newMerger(merged, m)
+	if err != nil {
+		return out, err
+	}
+	changes := Changes{}
+	for _, a := range g.formulaAddresses() {
+		text, ok := g.mergeCell(a)
+		if !ok {
+			out.Conflicts = append(out.Conflicts, a)
+		} else if !isSameFormula(text, g.merged.Details[a].Text) {
+			changes[a] = text
+		}
+	}
+	if len(changes) == 0 {
+		return out, nil
+	}
+
+	b, err := f.OpenBytes(merged)
+	if err != nil {
+		return out, err
+	}
+	out.Conflicts = append(out.Conflicts, b.SetDetails(nil, changes)...)
+	var data bytes.Buffer
+	err = b.Write(&data)
+	out.Data = data.Bytes()
+	return out, err
+}
+
+type merger struct {
+	base, merged *version
+	toMerged     pairing // from the base
+	sides        []mergeSide
+	keys         map[string][]string
+	edited       []Address
+	pattern      *regexp.Regexp
+	hasOtherRows bool // a table has rows that no side has saved, such as rows from SQL
+}
+
+type mergeSide struct {
+	*version
+	fromBase, toMerged pairing
+}
+
+func (f Format) newMerger(merged []byte, m Merge) (g *merger, err error) {
+	g = &merger{keys: m.Keys, edited: m.Edited, pattern: refPattern()}
+	if g.base, err = f.readVersion(m.Base); err != nil {
+		return nil, err
+	}
+	if g.merged, err = f.readVersion(merged); err != nil {
+		return nil, err
+	}
+	g.toMerged = pairVersions(g.base, g.merged, m.Keys)
+	for _, side := range m.Sides {
+		v, err := f.readVersion(side.Data)
+		if err != nil {
+			return nil, err
+		}
+		s := mergeSide{v, pairVersions(g.base, v, m.Keys), pairVersions(v, g.merged, m.Keys)}
+		if side.IsPatched {
+			g.forgetPatchedRows(s)
+		}
+		g.sides = append(g.sides, s)
+	}
+
+	for sheet := range m.Keys {
+		for _, c := range g.merged.cells[sheet] {
+			g.hasOtherRows = g.hasOtherRows || !g.isInSide(sheet, c.row)
+		}
+	}
+	return g, nil
+}
+
+// isInSide reports whether a side has a row of the merged workbook.
+func (g *merger) isInSide(sheet string, row int) bool {
+	return slices.ContainsFunc(g.sides, func(s mergeSide) bool {
+		at, _ := s.toMerged.back(Address{Sheet: sheet, Row: row})
+		return at.Row > 0
+	})
+}
+
+// forgetPatchedRows takes from s the say about the new rows of the older sides.
+func (g *merger) forgetPatchedRows(s mergeSide) {
+	for _, sheet := range s.toMerged {
+		l := &sheet.rows
+		for now, old := range l.from {
+			if inBase, _ := s.fromBase.back(Address{Sheet: sheet.old, Row: old}); inBase.Row == 0 && g.isInSide(sheet.name, now) {
+				delete(l.from, now)
+				l.isWhole = false
+			}
+		}
+		l.old, l.now = slices.Sorted(maps.Values(l.from)), slices.Sorted(maps.Keys(l.from))
+	}
+}
+
+// formulaAddresses returns the cells and names that have a formula about a table in a side or the result.
+func (g *merger) formulaAddresses() []Address {
+	all := Changes{}
+	add := func(a Address, text string, p pairing) {
+		if KindOfInput(text) != FormulaInput || a.Aspect != Content && (a.Aspect != NamedRange || !hasPortableGist(a)) {
+			return
+		}
+		for _, r := range append(refsOf(text), formula.Ref{}) {
+			if _, isTable := g.keys[cmp.Or(p.sheetName(r.Sheet), a.Sheet)]; isTable {
+				all[a] = text
+			}
+		}
+	}
+	for a, d := range g.merged.Details {
+		add(a, d.Text, nil)
+	}
+	for _, s := range g.sides {
+		for a, d := range s.Details {
+			if to, ok := s.toMerged.forward(a); ok {
+				add(to, d.Text, s.toMerged)
+			}
+		}
+	}
+	return all.Addresses()
+}
+
+// claim is one side's version of a merged cell.
+type claim struct {
+	cellPair          // from the side to the result
+	base     cellPair // from the base to the side; zero for a cell in a new row or column
+}
+
+// mergeCell returns the input that a cell or a name should have, or false if the sides conflict.
+func (g *merger) mergeCell(a Address) (text string, ok bool) {
+	var claims []claim
+	for _, s := range g.sides {
+		at, has := s.toMerged.back(a)
+		if !has {
+			continue
+		}
+		c := claim{cellPair: cellPair{s.version, s.toMerged, at, a}}
+		if old, had := s.fromBase.back(at); had {
+			c.base = cellPair{g.base, s.fromBase, old, at}
+		}
+		if _, isOnTable := g.keys[a.Sheet]; isOnTable || c.base.version != nil || c.text() != "" {
+			claims = append(claims, c)
+		}
+	}
+	has := g.merged.Details[a].Text
+	if len(claims) == 0 {
+		return has, true
+	}
+
+	// Of the two endings, take the one that explains more sides, or else the one that the merge has taken.
+	fewest := len(claims) + 1
+	for _, e := range []ending{deletedEnd, clearedEnd} {
+		edits := slices.DeleteFunc(slices.Clone(claims), func(c claim) bool {
+			return c.base.version != nil && isSameFormula(g.moved(c.base, e), c.text())
+		})
+		if found, fits := g.choose(has, claims, edits, e); len(edits) < fewest || len(edits) == fewest && fits && found == has {
+			text, ok, fewest = found, fits, len(edits)
+		}
+		if ok && text == has && fewest == 0 {
+			break
+		}
+	}
+	return text, ok
+}
+
+// choose returns an input that agrees with the edits among claims. has is the input that the merge has left.
+func (g *merger) choose(has string, claims, edits []claim, e ending) (text string, ok bool) {
+	// A rewrite is an edit that concerns more than the side's own new rows. It decides for all rows.
+	rewrites := slices.DeleteFunc(slices.Clone(edits), func(c claim) bool {
+		return c.base.version != nil && g.skeleton(c.base.text()) == g.skeleton(c.text()) && c.base.readsSame(c.text(), e)
+	})
+	if g.isDecidedElsewhere(has, claims, rewrites) {
+		return has, true
+	}
+	if len(rewrites) > 0 {
+		claims = edits
+	}
+
+	var candidates []string
+	if g.hasOtherRows {
+		candidates = append(candidates, has)
+	}
+	if len(edits) == 0 {
+		candidates = append(candidates, g.moved(cellPair{g.base, g.toMerged, claims[0].base.at, claims[0].to}, e))
+	}
+	models := slices.Concat(rewrites, edits, claims)
+	for _, c := range models {
+		candidates = append(candidates, g.moved(c.cellPair, e))
+	}
+	for _, text := range append(candidates, has) {
+		differs := func(c claim) bool { return g.skeleton(c.text()) != g.skeleton(text) }
+		readsOther := func(c claim) bool { return !c.readsSame(text, e) && !isSameFormula(g.moved(c.cellPair, e), text) }
+		isDeleted := len(rewrites) == 0 && strings.Contains(text, formula.Invalid) // a side has deleted the cell that it read
+		if (isDeleted || !differs(models[0])) && !slices.ContainsFunc(rewrites, differs) && !slices.ContainsFunc(claims, readsOther) {
+			return text, true
+		}
+	}
+	return has, false
+}
+
+// isDecidedElsewhere reports whether the stored form decides about a cell. It does if several sides have
+// rewritten it, which is a conflict of that form, and if it has a formula that no saved version has.
+func (g *merger) isDecidedElsewhere(has string, claims, rewrites []claim) bool {
+	_, isOnTable := g.keys[claims[0].to.Sheet]
+	if isOnTable && slices.ContainsFunc(rewrites, func(c claim) bool { return g.skeleton(c.text()) == "" }) {
+		return false // a form does not record that a table's cell has no formula
+	}
+	if len(rewrites) == 0 && slices.Contains(g.edited, claims[0].to) && !claims[0].readsSame(has, deletedEnd) {
+		return true // as after aergo put or revert
+	}
+	own := g.skeleton(has)
+	isSaved := func(c claim) bool { return own == g.skeleton(c.text()) || own == g.skeleton(c.base.text()) }
+	return len(rewrites) > 1 && !isOnTable || !slices.ContainsFunc(claims, isSaved)
+}
+
+// moved returns the input of a cell as the other version would have it.
+func (g *merger) moved(c cellPair, e ending) string {
+	if KindOfInput(c.text()) != FormulaInput {
+		return c.text()
+	}
+	text := formula.Rewrite(c.text(), func(r formula.Ref) string { return c.follow(r, e).String() })
+	return formula.Replace(text, g.pattern, c.sheetName, func(_, ref string) string { return ref })
+}
+
+// skeleton returns a formula without its references, and "" for any other input.
+func (g *merger) skeleton(text string) string {
+	if KindOfInput(text) != FormulaInput {
+		return ""
+	}
+	return withoutRefs(text, g.pattern)
+}
+
+// isSameFormula reports whether two inputs are the same formula, or both no formula.
+func isSameFormula(a, b string) bool {
+	return a == b || KindOfInput(a) != FormulaInput && KindOfInput(b) != FormulaInput || NormalizeFormula(a) == NormalizeFormula(b)
+}
