@@ -122,7 +122,7 @@ func (c *csvReader) readHeader() error {
 	} else {
 		err = c.orderCells(names)
 	}
-	if err != nil || !c.isLenient() {
+	if err != nil || !c.opt.Lenient {
 		return err
 	}
 	return c.addKnownUnnamed()
@@ -291,7 +291,7 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 			return false, err
 		}
 	}
-	if c.isLenient() {
+	if c.opt.Lenient {
 		return true, c.fitLeniently()
 	}
 	if len(s.cells) != c.width {

@@ -84,7 +84,7 @@ func (c *csvLineEncoder) header() []byte {
 	gaps := 0
 	for place, i := range order {
 		switch {
-		case place > 0 && (i < 0 || c.dialect.HidesUnnamed && !c.columns[i].Key && unnamedNumber(c.columns[i].Name) == gaps+1):
+		case place > 0 && (i < 0 || c.dialect.HidesUnnamed && !c.columns[i].Key && UnnamedNumber(c.columns[i].Name) == gaps+1):
 			text = c.appendSeparator(text, place)
 			gaps++
 		case place == 0 && nameless && c.dialect.Quotes != QuoteNeeded:

@@ -13,14 +13,15 @@ import (
 
 // With Options.Lenient, cells under an empty heading or beyond the last heading belong to the columns
 // "unnamed 1", "unnamed 2" and so on. The number counts only such positions, so it stays when named columns
-// come and go. A file has such a column if it has a value there, or if its table has the column.
+// come and go. A file has such a column if it has a value there, or if its table has the column. On a
+// sheet, whose columns aergo never moves, the number is that of the sheet's column.
 
 const unnamedPrefix = "unnamed "
 
 func unnamed(number int) string { return unnamedPrefix + strconv.Itoa(number) }
 
-// unnamedNumber returns the number in the name of a column without a heading, and 0 for other names.
-func unnamedNumber(name string) int {
+// UnnamedNumber returns the number in the name of a column without a heading, and 0 for other names.
+func UnnamedNumber(name string) int {
 	digits, ok := strings.CutPrefix(name, unnamedPrefix)
 	if !ok {
 		return 0
@@ -32,9 +33,7 @@ func unnamedNumber(name string) int {
 }
 
 // IsUnnamed reports whether a column's name is one that stands for a missing heading.
-func IsUnnamed(name string) bool { return unnamedNumber(name) > 0 }
-
-func (c *csvReader) isLenient() bool { return c.opt.Lenient && !c.scanner.isSheet }
+func IsUnnamed(name string) bool { return UnnamedNumber(name) > 0 }
 
 // isKnown reports whether the table already has a column.
 func (opt *Options) isKnown(name string) bool {
@@ -48,7 +47,7 @@ func (c *csvReader) addKnownUnnamed() error {
 	most := 0
 	for _, types := range []map[string]value.Type{c.opt.Types, c.opt.Found} {
 		for name := range types {
-			most = max(most, unnamedNumber(name))
+			most = max(most, UnnamedNumber(name))
 		}
 	}
 	if most == 0 {
@@ -60,7 +59,7 @@ func (c *csvReader) addKnownUnnamed() error {
 // fitLeniently gives every value of the current record a column, and every column a cell.
 func (c *csvReader) fitLeniently() error {
 	s := c.scanner
-	if bytes.HasPrefix(s.cells[0].data, []byte("<<<<<<< ")) {
+	if !s.isSheet && bytes.HasPrefix(s.cells[0].data, []byte("<<<<<<< ")) {
 		return &Error{Line: s.line, Err: NewError(ErrSyntax, "this line marks an unresolved conflict of git")}
 	}
 	hasValue := func(i int) bool { return i < len(s.cells) && !s.cells[i].isBlank() }
@@ -70,7 +69,7 @@ func (c *csvReader) fitLeniently() error {
 		}
 	}
 	for len(s.cells) < c.width {
-		s.cells = append(s.cells, cell{})
+		s.cells = append(s.cells, cell{isEmpty: s.isSheet})
 	}
 	return nil
 }
@@ -90,6 +89,9 @@ func (c *csvReader) addUnnamed(width int, isWanted func(position int, name strin
 			continue
 		}
 		name := indexName(c.headings)
+		if c.scanner.isSheet {
+			number = max(number, i)
+		}
 		for isTaken := i > 0; isTaken; isTaken = taken[name] {
 			number++
 			name = unnamed(number)
@@ -134,7 +136,7 @@ func (c *csvReader) widenRows() error {
 		line, rest := arena.TakeLine(old.rows.At(start))
 		row = arena.AppendLine(row[:0], line)
 		for _, wasThere := range isOld {
-			data, isNull := []byte(nil), c.hasNull && len(c.null) == 0
+			data, isNull := []byte(nil), c.blanks || c.hasNull && len(c.null) == 0
 			if wasThere {
 				data, isNull, rest = arena.TakeCell(rest)
 			}

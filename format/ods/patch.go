@@ -120,7 +120,7 @@ func (p *patch) checkCapacity() error {
 		return err
 	}
 	for column, name := range p.Renamed {
-		for row := p.Header + 1; row <= p.Last && (column > len(p.Names) || p.Names[column-1] == ""); row++ {
+		for row := p.Header + 1; row <= p.Last && p.IsNewColumn(column); row++ {
 			if !isBlank(peekCell(p.rows[row], column)) {
 				return workbook.ColumnBlockedError(name, column, row)
 			}

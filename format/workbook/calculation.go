@@ -45,6 +45,8 @@ func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options
 		return nil, nil
 	}
 	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]locatedCell{}, columns: map[int]*columnTrace{}}
+	_, right := e.span()
+	t.width = max(right, len(e.Names))
 	if err := t.traceRows(rows); err != nil {
 		return nil, err
 	}

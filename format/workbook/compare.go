@@ -2,6 +2,7 @@ package workbook
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"slices"
 	"strings"
@@ -50,13 +51,7 @@ func (u *updater) readSheet(chosen int) error {
 	}
 
 	u.Edits = newEdits(p)
-	find := func(name string) int {
-		if at := p.Column(name); at > 0 || name != format.IndexName || p.Names[0] != "" {
-			return at
-		}
-		return 1
-	}
-	if err := u.assignColumns(find); err != nil {
+	if err := u.assignColumns(p.Column); err != nil {
 		return err
 	}
 	if err := u.findTextDates(all[chosen], nil); err != nil {
@@ -70,7 +65,7 @@ func (u *updater) readSheet(chosen int) error {
 // except key columns.
 func (u *updater) assignColumns(find func(name string) int) (err error) {
 	for _, c := range u.columns {
-		at := find(c.Name)
+		at := cmp.Or(find(c.Name), u.unnamedPlace(c.Name))
 		u.positions = append(u.positions, at)
 		if at > 0 {
 			u.Columns[at] = c

@@ -35,13 +35,14 @@ type Edits struct {
 	Traits  Traits
 	Numbers map[int]bool
 
-	after []int // see formula.Move.After
+	newColumns map[int]bool
+	after      []int // see formula.Move.After
 }
 
 // newEdits returns empty edits for a table at p that has no rows.
 func newEdits(p *Location) *Edits {
 	return &Edits{
-		Location: p, Last: p.Header, Columns: map[int]format.Column{},
+		Location: p, Last: p.Header, Columns: map[int]format.Column{}, newColumns: map[int]bool{},
 		Cells: map[int]Values{}, Gone: map[int]bool{}, Renamed: map[int]string{}, TextDates: map[int]locale.Layout{},
 	}
 }
@@ -177,6 +178,11 @@ func (e *Edits) addColumnChanges(sheet Sheet, s format.Shape) error {
 		}
 	}
 	for _, name := range s.Add {
+		if at := e.unnamedPlace(name); at > 0 && places[name] == 0 {
+			e.Columns[at], places[name] = format.Column{Name: name}, at
+		}
+	}
+	for _, name := range s.Add {
 		at := places[name]
 		if _, leaves := e.Renamed[at]; at > 0 && !leaves {
 			continue // the column exists, but Read skipped it
@@ -211,9 +217,27 @@ func (e *Edits) dropColumn(sheet Sheet, column int) error {
 	return nil
 }
 
+// unnamedPlace returns the column in which the named column is read without a heading, or 0.
+func (e *Edits) unnamedPlace(name string) int {
+	column := format.UnnamedNumber(name)
+	if name == format.IndexName && len(e.Names) > 1 {
+		column = 1
+	}
+	if column < max(e.left, 1) || column > min(e.right, MaxColumns) || e.ColumnName(column) != "" {
+		return 0
+	}
+	return column
+}
+
+// IsNewColumn reports whether the table gets a column there, whose cells must be empty so far.
+func (e *Edits) IsNewColumn(column int) bool { return e.newColumns[column] }
+
 // addColumn appends a column to the table and returns its number.
 func (e *Edits) addColumn(c format.Column) (column int, err error) {
 	_, right := e.span()
+	if last := e.Columns[right].Name; e.Own != nil && right > len(e.Names) && format.IsUnnamed(last) && e.Renamed[right] == "" {
+		e.Renamed[right] = last // a native table would end at the missing heading
+	}
 	column = right + 1
 	if column < len(e.Names) && e.Names[column] != "" { // keep the gap before neighboring columns
 		column = len(e.Names) + 1
@@ -221,7 +245,7 @@ func (e *Edits) addColumn(c format.Column) (column int, err error) {
 	if column > MaxColumns {
 		return 0, ColumnBlockedError(c.Name, column-1, e.Header)
 	}
-	e.Columns[column], e.Renamed[column] = c, c.Name
+	e.Columns[column], e.Renamed[column], e.newColumns[column] = c, c.Name, true
 	return column, nil
 }
 

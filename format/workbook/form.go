@@ -218,6 +218,9 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		return nil, err
 	}
 	names := slices.SortedFunc(maps.Keys(g.Columns), func(a, b string) int { return g.Columns[a] - g.Columns[b] })
+	if len(names) > 1 && (names[0] == format.IndexName || format.IsUnnamed(names[0])) { // it may have no heading
+		names = names[1:]
+	}
 	p, err := locateHeader(b.Sheets(), chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
 	if err != nil || p.Header != g.Header {
 		return nil, errors.Join(err, ErrForm)

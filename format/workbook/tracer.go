@@ -16,6 +16,7 @@ type tracer struct {
 	*Edits
 	book    Book
 	sheets  []Sheet
+	width   int                   // the last column that belongs to the table or has a heading
 	names   map[string][]string   // nil until a formula uses a name
 	outside map[int][]locatedCell // non-table cells by sheet, top down; loaded on first reference
 	columns map[int]*columnTrace  // the columns that have formulas
@@ -95,8 +96,8 @@ func (t *tracer) addReference(c *columnTrace, r formula.Ref, sheet, row int) {
 	}
 	top, bottom := max(r.Top.N, 1), cmp.Or(r.Bottom.N, MaxRows)
 	at := strip{sheet, max(r.Left.N, 1), cmp.Or(r.Right.N, MaxColumns)}
-	isInside := sheet == t.Sheet && top > t.Header && bottom <= t.Last && at.right <= len(t.Names)
-	for column := at.left; sheet == t.Sheet && top <= t.Last && bottom > t.Header && column <= min(at.right, len(t.Names)); column++ {
+	isInside := sheet == t.Sheet && top > t.Header && bottom <= t.Last && at.right <= t.width
+	for column := at.left; sheet == t.Sheet && top <= t.Last && bottom > t.Header && column <= min(at.right, t.width); column++ {
 		switch {
 		case !t.isTableCell(column, t.Last):
 			isInside = false

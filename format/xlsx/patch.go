@@ -110,7 +110,7 @@ func (p *patch) lastUsed() int {
 // checkCapacity returns an error if a new column would overwrite existing cells.
 func (p *patch) checkCapacity() error {
 	for column, name := range p.Renamed {
-		if column <= len(p.Names) && p.Names[column-1] != "" {
+		if !p.IsNewColumn(column) {
 			continue
 		}
 		for _, r := range p.tableGrid.between(p.Header, p.Last) {
