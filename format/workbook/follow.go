@@ -277,7 +277,7 @@ func (o Outline) record(s *sheetLines, aspect Aspect, x *alignment) {
 
 // FollowSheet returns the name that a table's sheet has in a later version of its workbook. If no sheet has
 // the old name any more, it returns the name of the new sheet whose first rows are most like the old sheet's,
-// provided that most of their texts are the same.
+// provided that most of their texts are the same, or else of a new sheet in the old sheet's place.
 func (f Format) FollowSheet(file []byte, opt format.Options, later []byte) (string, error) {
 	var versions [2][]Heading
 	name := ""
@@ -311,5 +311,9 @@ func (f Format) FollowSheet(file []byte, opt format.Options, later []byte) (stri
 	}
 	o := PlainOutline(names[0])
 	o.followSheets(o.compile(), names[1], cells[0], cells[1])
-	return o.compile().nameOf(name), nil
+	m := o.compile()
+	if at := slices.Index(names[0], name); m.byID[name] == nil && at < len(names[1]) && !slices.Contains(names[0], m.idOf(names[1][at])) {
+		return names[1][at], nil
+	}
+	return m.nameOf(name), nil
 }

@@ -200,6 +200,9 @@ func (e *Edits) CheckNeedsConfirmation(repairs bool) error {
 	if lost := normalize.FindLostZeros(1, slices.Values(removed), e.Copy.hasRow, isNew); lost != nil {
 		return zerosError(lost)
 	}
+	if e.File.IsWorkbook() && e.File.Reading.once == nil && 2*e.File.Rows.Len() >= e.Copy.Rows.Len() {
+		return nil // the rows are rewritten, not lost
+	}
 	if gone, had := len(removed), e.Copy.Rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.File.Data) {
 		return fmt.Errorf("%w: %d of %d are missing", ErrMostRows, gone, had)
 	}
