@@ -166,7 +166,7 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 		must.Do(t, err)
 	}
 
-	// Ben's range grows to include the row that Ada adds concurrently, and Ada's new sheet does not undo
+	// As in a spreadsheet, Ben's range omits the row that Ada types below it. Ada's new sheet does not undo
 	// Ben's cells.
 	commit(ada, func(b *excelize.File) error {
 		_, err := b.NewSheet("Plan")
@@ -178,7 +178,7 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 	ada.pullWorkbook(ben)
 	ben.pullWorkbook(ada)
 	for _, c := range []*clone{ada, ben} {
-		c.wantCells("Sums", map[string]string{"B1": "=not a formula", "B2": "SUM(Sheet1!C3:C5)+Sheet1!C4", "B3": "7"})
+		c.wantCells("Sums", map[string]string{"B1": "=not a formula", "B2": "SUM(Sheet1!C3:C4)+Sheet1!C4", "B3": "7"})
 		c.wantCells("Plan", map[string]string{"A1": ""})
 	}
 

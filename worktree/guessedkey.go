@@ -24,7 +24,11 @@ func (t *Tree) findWithoutKey(ctx context.Context, w *fileState, e *edits, data 
 		return
 	}
 	found, err := e.FindWithoutKey(w.View, data)
-	if err == nil && len(found.File.Names) > len(found.Fresh)+len(found.Renamed) { // otherwise the header is missing
+	if err != nil {
+		return
+	}
+	isRewritten := e.Copy.IsWorkbook() && found.File.Rows.Len() >= e.Copy.Rows.Len()
+	if isRewritten || len(found.File.Names) > len(found.Fresh)+len(found.Renamed) { // otherwise the header is missing
 		e.keyless = found
 	}
 }

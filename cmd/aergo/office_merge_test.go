@@ -67,7 +67,7 @@ func TestOfficeMergesOtherSheets(t *testing.T) {
 	}
 	edit := func(calls ...[]any) calcEdit { return calcEdit{"edit", calls} }
 	extend := func(row string) calcEdit {
-		return edit([]any{"insert_above", "Total", row}, []any{"write_at", "Total", 0, "C", "=SUM(C2:C{1})"})
+		return calcEdit{"extend", [][]any{{"insert_above", "Total", row}, {"write_at", "Total", 0, "C", "=SUM(C2:C{1})"}}}
 	}
 	book := func(above, row string) calcEdit {
 		return edit([]any{"insert_above", above, row + "|=D{1}+C{0}"}, []any{"write_at", above, 0, "D", "=D{1}+C{0}"})
@@ -112,6 +112,10 @@ func checkMerge(t *testing.T, office *calc, file string, first, second calcEdit,
 	office.edit(t, path("ada"), append(first.calls, []any{"save", path("ada")})...)
 	office.edit(t, path("ben"), append(second.calls, []any{"save", path("ben")})...)
 	want := office.edit(t, path("ada"), second.calls...)
+	reversed := want
+	if first.name == "extend" { // two new rows in one place may come in either order
+		reversed = office.edit(t, path("ben"), first.calls...)
+	}
 	d.must("-C", "ada", "commit", "-a", "-m", first.name)
 	d.must("-C", "ben", "commit", "-a", "-m", second.name)
 	if out := d.must("-C", "ben", "pull") + d.err.String(); strings.Contains(out, "conflict") {
@@ -121,7 +125,7 @@ func checkMerge(t *testing.T, office *calc, file string, first, second calcEdit,
 	d.must("clone", "ada", "cy")
 
 	for _, clone := range []string{"ada", "ben", "cy"} {
-		if got := office.edit(t, path(clone)); got != want {
+		if got := office.edit(t, path(clone)); got != want && got != reversed {
 			t.Fatalf("%s has\n%s\nwant\n%s", clone, got, want)
 		}
 		if status := d.must("-C", clone, "status"); strings.Contains(status, file) {

@@ -45,6 +45,11 @@ func (e *Edits) FindWithoutKey(v View, data []byte) (*Edits, error) {
 		return nil, err
 	}
 	r := copied.Reading
+	if copied.IsWorkbook() {
+		if r.Sheet, err = copied.FollowSheet(data); err != nil {
+			return nil, err
+		}
+	}
 	if r.Known, err = keyless.TakeSnapshot(copied.Rows); err != nil {
 		return nil, err
 	}
