@@ -268,7 +268,10 @@ func (g *merger) isDecidedElsewhere(has string, claims, rewrites []claim) bool {
 		return true // as after aergo put or revert
 	}
 	own := g.skeleton(has)
-	isSaved := func(c claim) bool { return own == g.skeleton(c.text()) || own == g.skeleton(c.base.text()) }
+	isSaved := func(c claim) bool {
+		isUsual := isOnTable && c.inColumn[Address{Sheet: c.at.Sheet, Column: c.at.Column, Key: own}] // a row with a new key gets it
+		return isUsual || own == g.skeleton(c.text()) || own == g.skeleton(c.base.text())
+	}
 	return len(rewrites) > 1 && !isOnTable || !slices.ContainsFunc(claims, isSaved)
 }
 

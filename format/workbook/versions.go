@@ -13,6 +13,8 @@ import (
 type version struct {
 	Form
 	cells map[string][]placedCell
+	// inColumn has the formulas of each column, without their references, as the Key of its address.
+	inColumn map[Address]bool
 }
 
 func (f Format) readVersion(file []byte) (*version, error) {
@@ -21,7 +23,15 @@ func (f Format) readVersion(file []byte) (*version, error) {
 		return nil, err
 	}
 	form, err := b.Strip(nil)
-	return &version{form, cellsBySheet(form.Details)}, err
+	v := &version{form, cellsBySheet(form.Details), map[Address]bool{}}
+	for sheet, cells := range v.cells {
+		for _, c := range cells {
+			if KindOfInput(c.text) == FormulaInput {
+				v.inColumn[Address{Sheet: sheet, Column: c.column, Key: c.text}] = true
+			}
+		}
+	}
+	return v, err
 }
 
 // isFilledDown reports whether the formula at a is a copy of the formula above or below it.

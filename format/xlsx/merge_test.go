@@ -29,6 +29,7 @@ func TestMergeFormulasAgreesWithBothSides(t *testing.T) {
 		{"deleted input", "List delete-row 3", sum + "B3)", "List delete-row 3", "[Sums!B1]"},
 		{"two rewrites", sum + "B2:B3)", sum + "B3:B4)", sum + "B3:B4)", "B3:B4)\n[]"},
 		{"typed value", "List set C3 99", y, y + "List set C5 =B5*2", "b|2|99 c|3|=B4*2 y|5\n"},
+		{"own formula", x + "List set C5 =B5+1", "", x + "List set C5 =B5*2", "x|4|=B5+1"},
 		{"typed value and formula", "List set C3 99", "List set C3 =B3*3", "List set C3 =B3*3", "[List!C3]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
