@@ -181,7 +181,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		_, pushErr := s.push(ctx, &pulled, true)
 		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
 		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)
-		if pushErr != nil && !isCrossed && !isDenied {
+		if pushErr != nil && !isCrossed && !isDenied && !errors.Is(pushErr, plumbing.ErrBeyond) { // else the pull has the better hint
 			return pushErr
 		}
 		if isCrossed {

@@ -122,13 +122,17 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	}
 	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
 		err = gapError{cmp.Or(string(name), remote), err}
+		if f.depth == Unshallow { // skipping them is no way on
+			err = hint.With(err, hintArchive)
+		}
 	}
 	if errors.Is(err, store.ErrCorrupt) && f.depth != 0 && f.isOlderThanBoundary(ctx, other.Objects()) {
-		err = hint.With(fmt.Errorf("%s never had some of the missing commits%.0w", remote, plumbing.ErrRemotePartial),
-			"name a clone or a newer backup that has them: aergo fetch --unshallow PATH")
+		err = hint.With(fmt.Errorf("%s never had some of the missing commits%.0w", remote, plumbing.ErrRemotePartial), hintArchive)
 	}
 	return f.out, err
 }
+
+const hintArchive = "name a clone or a backup that has them: aergo fetch --unshallow PATH"
 
 // isOlderThanBoundary reports whether the remote lacks even the header of a block at which this clone's
 // history begins. Its missing objects are then no damage.
