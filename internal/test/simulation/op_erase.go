@@ -168,9 +168,11 @@ func (a *actor) replaceAndErase(key string, keepsCalls bool) bool {
 // confirmErasure has the hub's owner vouch for one of its erasures, which must not disturb a clone.
 func (a *actor) confirmErasure() bool {
 	tags := slices.Sorted(maps.Keys(a.hub.view.tags))
-	tags = slices.DeleteFunc(tags, func(name string) bool { return !strings.HasPrefix(name, erasure.Prefix) })
+	tags = slices.DeleteFunc(tags, func(name string) bool { return !isErasure(name) })
 	return len(tags) > 0 && a.actor(a.hub, 0).run("directory confirm "+pick(a.random, tags...)) && a.syncAsAdvised()
 }
+
+func isErasure(tag string) bool { return strings.HasPrefix(tag, erasure.Prefix) }
 
 // editEnrolled has two people enrol a member each by a call, and edit the new rows.
 func (a *actor) editEnrolled() bool {

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -165,7 +166,8 @@ func (s *savedEdits) runAdding(line string, then ...effect) bool {
 // conflicts in favor of the file. If values have also been erased, the file may still contain them, so add
 // then runs nothing and returns false.
 func (s *savedEdits) add() bool {
-	return !(s.wasRefused && s.hasErased) && s.runAdding("add "+stockFile)
+	hasErasure := slices.ContainsFunc(slices.Collect(maps.Keys(s.view.tags)), isErasure)
+	return !(s.wasRefused && hasErasure) && s.runAdding("add "+stockFile)
 }
 
 func (s *savedEdits) stageEdits() {
