@@ -262,13 +262,9 @@ func (w *world) checkSecretsGone(s *site) *violation {
 // identifies a commit even after it has been made again.
 func (a *actor) signingTimes(name string) (times []uint64) {
 	a.check(a.inspect(a.site, func(r *repo.Repo) error {
-		head, err := r.Resolve(a.ctx, name)
-		if err != nil {
-			return err
-		}
-		chain := r.Inside().Loaded().Chain
-		ids, err := walk.Ancestors(a.ctx, chain, []object.Hash{head.ID})
+		ids, err := a.ancestorsOf(r, name)
 		for _, id := range ids {
+			chain := r.Inside().Loaded().Chain
 			b, _ := chain.Block(a.ctx, id) // Ancestors has read it
 			body, err := chain.Body(a.ctx, b)
 			if err != nil { // before the boundary
@@ -288,10 +284,28 @@ func (a *actor) signingTimes(name string) (times []uint64) {
 // recommittedVersion returns the edits of a revision that has never been a head, because an erasure has made
 // it again together with later commits.
 func (a *actor) recommittedVersion(revision string) set {
-	times, all := a.signingTimes(revision), a.branch().committed
+	times, all, lacking := a.signingTimes(revision), a.branch().committed, a.hubMaster()
+	a.check(a.inspect(a.site, func(r *repo.Repo) error {
+		ids, err := a.ancestorsOf(r, revision)
+		for _, id := range ids { // the hub's edits came with blocks that were heads
+			lacking = lacking.minus(a.model.versions[id.String()])
+		}
+		return err
+	}))
 	return all.minus(setOf(branchEdits(a.model.list(all)).filter(func(e *edit) bool {
-		return a.model.signedAt[e.origin] != 0 && !slices.Contains(times, a.model.signedAt[e.origin])
+		if signed := a.model.signedAt[e.origin]; signed != 0 {
+			return !slices.Contains(times, signed)
+		}
+		return lacking.has(e)
 	})...))
+}
+
+func (a *actor) ancestorsOf(r *repo.Repo, revision string) ([]object.Hash, error) {
+	head, err := r.Resolve(a.ctx, revision)
+	if err != nil {
+		return nil, err
+	}
+	return walk.Ancestors(a.ctx, r.Inside().Loaded().Chain, []object.Hash{head.ID})
 }
 
 // dateCommits records when the edits were signed that the last command has committed and not pushed.
