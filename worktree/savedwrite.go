@@ -13,6 +13,7 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
+	"aergo/table"
 )
 
 // savedWrite is the part of updating a file that concerns its saved versions. The file first gets its tables'
@@ -266,6 +267,9 @@ func (t *Tree) patchTable(ctx context.Context, part *draftTable, s savedTable, d
 	if unknown := file.UnknownTo(shown.Schema); len(unknown) > 0 {
 		return nil, fmt.Errorf("its column %s is not in table %s", unknown[0], s.Table)
 	}
+	if err := t.wantHiddenColumns(ctx, w, shown, file); err != nil {
+		return nil, err
+	}
 	if file, err = w.withTableColumns(shown, file, &edits{}); err != nil {
 		return nil, err
 	}
@@ -283,6 +287,27 @@ func (t *Tree) patchTable(ctx context.Context, part *draftTable, s savedTable, d
 		}
 	}
 	return changes, t.storeRowKeys(w, part.file)
+}
+
+// wantHiddenColumns has withTableColumns add the columns that have values, and that a version lacks. In a
+// workbook, such a column may be one of formulas without results.
+func (t *Tree) wantHiddenColumns(ctx context.Context, w *fileState, shown *importer.Table, file importer.File) error {
+	has := file.Names.Reversed()
+	lacking := slices.DeleteFunc(slices.Clone(shown.Schema.Columns), func(c table.Column) bool {
+		return has[c.Name] != "" || w.Columns[c.Field()] == "" || slices.Contains(shown.Schema.Key, c.Name)
+	})
+	if len(lacking) == 0 || file.IsWorkbook() {
+		return nil
+	}
+	w.Columns = w.Columns.Clone()
+	return t.api.Rows(ctx, shown.Name, "", func(row repo.Row) error {
+		for _, c := range lacking {
+			if enc, ok := table.Lookup(row.Data, c.Name); ok && !format.IsEmpty(enc) {
+				delete(w.Columns, c.Field())
+			}
+		}
+		return nil
+	})
 }
 
 // replace makes data the draft's file.
