@@ -64,6 +64,11 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	if !s.hasHeader {
 		return true, s.scanPreamble(number, cells)
 	}
+	for i, c := range scanner.cells { // spaces alone make no column, so they must be no value once it exists
+		if (i >= len(s.c.headings) || i > 0 && s.c.headings[i] == "") && c.isBlank() {
+			scanner.cells[i] = cell{isEmpty: true}
+		}
+	}
 	for len(scanner.cells) < s.c.width {
 		scanner.cells = append(scanner.cells, cell{isEmpty: true})
 	}

@@ -119,3 +119,13 @@ func TestFormulasThatDifferFromTheTableAreNamedOnceAColumn(t *testing.T) {
 		t.Errorf("the notes are %q, want %q", got, want)
 	}
 }
+
+func TestReadIgnoresSpacesWithoutHeading(t *testing.T) {
+	all, opt := []workbook.Sheet{sheet("a", "id|n", "1|2| ", "2|3|ask")}, format.Options{Key: []string{"id"}, Lenient: true}
+	first, err := workbook.Read(all, opt)
+	must.Do(t, err)
+	opt.Found = map[string]value.Type{"unnamed 3": value.TypeText}
+	again, err := workbook.Read(all, opt)
+	must.Do(t, err)
+	must.Do(t, format.Changes(first, again, func(format.Change) error { return errors.New("the second reading differs") }))
+}
