@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/format"
@@ -24,7 +25,8 @@ type savedWrite struct {
 	name, table string
 	versions    []savedVersion
 	layouts     *importer.Layouts
-	wasCurrent  bool // before this write, the copy followed from the same versions
+	wasCurrent  bool         // before this write, the copy followed from the same versions
+	columns     change.Names // and had these columns
 }
 
 // beginSavedWrite reads a file's versions, and records what has become of those that the file had.
@@ -35,7 +37,7 @@ func (t *Tree) beginSavedWrite(ctx context.Context, name, tableName string, layo
 		return s, err
 	}
 	now := stateOf(versions, "", "")
-	s.wasCurrent = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy
+	s.wasCurrent, s.columns = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy, w.Columns
 	switch {
 	case w.Saved.Digest == now.Digest && w.Saved.Clock == now.Clock:
 	case s.hasContent():
@@ -115,7 +117,7 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 func (s *savedWrite) keepsCopy(ctx context.Context, w *fileState) bool {
 	isOwn := slices.ContainsFunc(s.versions, func(v savedVersion) bool { return v.id() == w.Saved.From })
 	switch {
-	case s.wasCurrent && s.isLarge(formatOf(s.name), int(w.Bytes)): // the cost follows the change
+	case s.wasCurrent && maps.Equal(s.columns, w.Columns) && s.isLarge(formatOf(s.name), int(w.Bytes)): // the cost follows the change
 		return true
 	case isWorkbook(s.name) && (w.Form.Shared == "" || isOwn && len(s.versions) > 1): // it may have what no other file has
 		return true

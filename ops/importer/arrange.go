@@ -13,6 +13,7 @@ import (
 	"aergo/format/spelling"
 	"aergo/ops/importer/change"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // Adoption records which aspects of a local file, such as its row order, follow the [Layout] that all clones
@@ -123,6 +124,11 @@ func (a *Arrangement) render(f File, d spelling.Document, s *spelling.Spelling, 
 	}
 	if req.KeepTitle {
 		a.After.Set(frame.Title, a.Before[frame.Title])
+	}
+	for field, own := range a.Before {
+		if req.KeepsSpelling && a.After[field] != nil && value.Equal(own, a.After[field]) { // such as 1.5 and 1.50
+			a.After[field] = own
+		}
 	}
 	to.Frame = a.After
 
