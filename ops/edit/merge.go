@@ -306,6 +306,14 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		return err
 	}
 
+	if misfits := tablesWithMisfits(res); len(misfits) > 0 {
+		if tables, err = findKeyChanges(ctx, l, m.plan, m.Mode, misfits...); err != nil {
+			return err
+		}
+		if len(tables) > 0 {
+			return m.mergeByBaseKeys(ctx, tables)
+		}
+	}
 	if err := m.checkRowsOfCalls(ctx, res); err != nil {
 		return err
 	}
@@ -319,7 +327,12 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	if lost != nil {
 		return m.mergeInSteps(ctx, lost)
 	}
+	return m.report(ctx, res)
+}
 
+// report records the merge block in the report.
+func (m *mergeJob) report(ctx context.Context, res *merge.Result) (err error) {
+	l, out := m.ledger, m.out
 	withWrites := WithWriter(l, m.writer)
 	if len(out.Overruled) > 0 { // the merge may have resolved some of these exclusions
 		out.Overruled, err = explain.Overruled(ctx, withWrites, res.Block, m.plan.Overruled)

@@ -83,8 +83,9 @@ func columnNames(s *table.Schema, fields []string) []string {
 }
 
 // findKeyChanges returns the tables whose rows must be merged under the key that they had at the merge base:
-// both sides have changed their rows, and at least one side has changed their key.
-func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode) ([]keyChange, error) {
+// both sides have changed their rows, and at least one side has changed their key. For the tables in misfits,
+// one side's rows are enough.
+func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode, misfits ...string) ([]keyChange, error) {
 	if !editions.Of(l.Edition).ComparesStates || len(p.Bases) == 0 {
 		return nil, nil
 	}
@@ -106,7 +107,7 @@ func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode o
 	slices.Sort(names)
 	var out []keyChange
 	for _, name := range names {
-		x, err := findKeyChange(ctx, name, base, ours, theirs, mode)
+		x, err := findKeyChange(ctx, name, [...]state.Tree{base, ours, theirs}, mode, slices.Contains(misfits, name))
 		if err != nil {
 			return nil, err
 		}
@@ -117,12 +118,24 @@ func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode o
 	return out, nil
 }
 
+// tablesWithMisfits returns the tables in which a merge has refused keys. It judges the transactions that
+// move rows by the target's key, so it refuses them all if the source's new key has another type.
+func tablesWithMisfits(res *merge.Result) (names []string) {
+	for _, x := range res.Excluded {
+		if _, name, _, err := rowkey.Split(x.Key); err == nil && x.Reason == object.ReasonBadKey && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // findKeyChange examines whether either side of a merge has changed the key of the named table. It returns
 // nil if an ordinary merge can handle the table.
-func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tree, mode object.Mode) (*keyChange, error) {
+func findKeyChange(ctx context.Context, name string, states [3]state.Tree, mode object.Mode, hasMisfits bool) (*keyChange, error) {
+	base, ours, theirs := states[0], states[1], states[2]
 	var schemas [3]*table.Schema
 	var keys [3][]string
-	for i, side := range []state.Tree{base, ours, theirs} {
+	for i, side := range states {
 		schema, err := readSchema(ctx, side, name)
 		if err != nil || schema == nil || len(schema.Key) == 0 {
 			return nil, err
@@ -139,7 +152,7 @@ func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tr
 		return nil, err
 	}
 	for _, sides := range [][2]state.Tree{{base, ours}, {base, theirs}, {ours, theirs}} {
-		if differ, err := rowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ {
+		if differ, err := rowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ && !hasMisfits {
 			return nil, err
 		}
 	}
