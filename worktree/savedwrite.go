@@ -117,8 +117,8 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 func (s *savedWrite) keepsCopy(ctx context.Context, w *fileState) bool {
 	isOwn := slices.ContainsFunc(s.versions, func(v savedVersion) bool { return v.id() == w.Saved.From })
 	switch {
-	case s.wasCurrent && maps.Equal(s.columns, w.Columns) && s.isLarge(formatOf(s.name), int(w.Bytes)): // the cost follows the change
-		return true
+	case s.wasCurrent && len(s.versions) == 1 && maps.Equal(s.columns, w.Columns) && s.isLarge(formatOf(s.name), int(w.Bytes)):
+		return true // so that the cost follows the change
 	case isWorkbook(s.name) && (w.Form.Shared == "" || isOwn && len(s.versions) > 1): // it may have what no other file has
 		return true
 	case len(s.versions) > 1:
