@@ -46,7 +46,9 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 	}
 
 	p.Done = branch.PendingResult{}
-	if base, ok := x.replaced[p.Base]; ok {
+	if base, ok := x.finished[p.Base]; ok {
+		p.Base = base.ID
+	} else if base, ok := x.replaced[p.Base]; ok {
 		p.Base = base.ID
 	}
 	if err := x.rewriteChunks(ctx, p.Closed); err != nil || p.Open.Count() == 0 {

@@ -42,6 +42,9 @@ type recommit struct {
 	on         ref.Branch                   // the branch that is being made again
 	replaced   map[object.Hash]branch.Block // the new block for each stale one
 	batches    map[object.Hash]branch.Batch // the new batch for each stale one
+	isUsed     map[object.Hash]bool         // the batches that are committed or postponed, and so are never signed again
+	postponed  map[object.Hash][]postponed  // the commits that the new block for each stale one still lacks
+	finished   map[object.Hash]branch.Block // the results of remakeHead that have them
 	leftOut    []branch.Batch               // stale batches of other clones that are not set aside yet
 	hasGaps    bool                         // some batch has been left out
 	isOnOrigin bool                         // some work has been put on newer commits of the origin
@@ -52,6 +55,7 @@ func newRecommit(ctx context.Context, c *plumbing.Change, erased *erasure.Set, r
 	x := &recommit{
 		change: c, redactions: redactions, from: from, shared: map[object.Hash]bool{}, stale: map[object.Hash]bool{},
 		authors: map[object.Hash]string{}, replaced: map[object.Hash]branch.Block{}, batches: map[object.Hash]branch.Batch{},
+		isUsed: map[object.Hash]bool{}, postponed: map[object.Hash][]postponed{}, finished: map[object.Hash]branch.Block{},
 	}
 	x.readBy(erased)
 
@@ -150,7 +154,7 @@ func (x *recommit) moveBranch(ctx context.Context, b ref.Branch) error {
 	if !x.stale[b.Head] {
 		return nil
 	}
-	head, err := x.remake(ctx, b.Head)
+	head, err := x.remakeHead(ctx, b.Head)
 	if err != nil {
 		return err
 	}
@@ -198,7 +202,7 @@ func (x *recommit) moveTag(ctx context.Context, t ref.Tag) error {
 	if !x.stale[t.Block] {
 		return nil
 	}
-	b, err := x.remake(ctx, t.Block)
+	b, err := x.remakeHead(ctx, t.Block)
 	if err != nil {
 		return err
 	}

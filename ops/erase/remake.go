@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"aergo/branch"
@@ -33,8 +34,10 @@ func (x *recommit) remake(ctx context.Context, id object.Hash) (branch.Block, er
 		return b, err
 	}
 
+	x.inheritPostponed(id, b.Parent)
 	if !b.Absorbed.IsZero() {
 		x.replaced[id], err = x.remakeMerge(ctx, head, b, body)
+		x.inheritPostponed(id, b.Absorbed)
 		return x.replaced[id], err
 	}
 	can, err := x.canRepeatDecision(ctx, head, body)
@@ -47,7 +50,7 @@ func (x *recommit) remake(ctx context.Context, id object.Hash) (branch.Block, er
 		return head, nil
 	}
 	for _, entry := range body.Entries {
-		if head, err = x.remakeEntry(ctx, head, body, entry); err != nil {
+		if head, err = x.remakeEntry(ctx, id, head, body, entry); err != nil {
 			return b, err
 		}
 	}
@@ -148,8 +151,10 @@ func (x *recommit) merge(ctx context.Context, head, source branch.Block, req edi
 	return x.ledger.Block(ctx, out.Block)
 }
 
-// remakeEntry repeats on head what a stale block did with one batch.
-func (x *recommit) remakeEntry(ctx context.Context, head branch.Block, body *object.Body, entry object.Entry) (branch.Block, error) {
+// remakeEntry repeats on head what the stale block id did with one batch.
+func (x *recommit) remakeEntry(
+	ctx context.Context, id object.Hash, head branch.Block, body *object.Body, entry object.Entry,
+) (branch.Block, error) {
 	old, err := x.ledger.Batch(ctx, entry.Batch)
 	if err != nil || old.ByMerge() || old.IsSystem() { // these follow from the other batches
 		return head, err
@@ -169,41 +174,30 @@ func (x *recommit) remakeEntry(ctx context.Context, head branch.Block, body *obj
 		}
 	}
 
-	made, err := x.commitAgain(ctx, head, batch, entry)
-	if err != nil || made.ID == head.ID || !x.isOnOrigin && !x.hasGaps {
-		return made, err
-	}
-	return made, x.review(ctx, old, made)
-}
-
-// commitAgain commits the transactions that an entry names, from their new batch.
-func (x *recommit) commitAgain(ctx context.Context, head branch.Block, batch branch.Batch, entry object.Entry) (branch.Block, error) {
+	p := postponed{old, batch, entry}
 	made, waiting, err := x.commit(ctx, head, batch, entry.Runs)
-	if err == nil && waiting <= len(entry.Excluded) {
-		return made, nil
+	if err != nil {
+		waiting = math.MaxInt
 	}
-	// A rule may refuse a row with the erasure's text, which the origin has since corrected.
-	if newer, ok := x.mergeOrigin(ctx, head); ok {
-		if retried, left, retryErr := x.commit(ctx, newer, batch, entry.Runs); retryErr == nil && (err != nil || left < waiting) {
-			made, waiting, err = retried, left, nil
-			x.isOnOrigin = true
-			x.notef("merged the origin's %s before the commit %q, which does not apply to the erased row", x.on.Name, batch.Message)
-		}
+	if waiting > len(entry.Excluded) && x.postpone(ctx, id, head, p, waiting) {
+		return head, nil
 	}
-	if waiting > len(entry.Excluded) {
-		x.notef("some changes of the commit %q no longer apply, and wait; see aergo conflicts", batch.Message)
+	if err != nil {
+		return head, err
 	}
-	return made, err
+	return made, x.accept(ctx, p, head, made, waiting)
 }
 
-// mergeOrigin merges the origin's head of the branch into head, and reports whether that was possible.
-func (x *recommit) mergeOrigin(ctx context.Context, head branch.Block) (branch.Block, bool) {
-	at := slices.IndexFunc(x.heads, func(b branch.Block) bool { return b.ID == x.from.Branches[x.on.Name] })
-	if at < 0 {
-		return head, false
+// accept checks the block that commits p again on head, and tells the user if more of it waits than before.
+func (x *recommit) accept(ctx context.Context, p postponed, head, made branch.Block, waiting int) error {
+	x.isUsed[p.batch.ID] = true
+	if waiting > len(p.entry.Excluded) {
+		x.notef("some changes of the commit %q no longer apply, and wait; see aergo conflicts", p.batch.Message)
 	}
-	merged, err := x.merge(ctx, head, x.heads[at], edit.MergeRequest{Message: "Merge the origin's " + string(x.on.Name)})
-	return merged, err == nil
+	if made.ID == head.ID || !x.isOnOrigin && !x.hasGaps && len(x.postponed) == 0 {
+		return nil
+	}
+	return x.review(ctx, p.old, made)
 }
 
 // remakeBatch returns the batch that takes the place of old. ok is false if another clone has to sign it.

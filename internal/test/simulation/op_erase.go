@@ -349,7 +349,7 @@ func (a *actor) takeMergedOrigin() {
 	for name, b := range a.repo.branches {
 		if theirs := a.hub.repo.branches[name]; theirs != nil && strings.Contains(a.last.notes, "merged the origin's "+name+" before") {
 			for _, e := range a.model.list(b.committed.minus(theirs.committed)) { // as if it had been pending during a pull
-				if !a.view.isOpen(e.cell) {
+				if e.table == members && !a.view.isOpen(e.cell) { // the other commits stay before that merge
 					e.seen = e.seen.union(theirs.committed)
 				}
 			}
