@@ -57,7 +57,8 @@ const advisedCommand = `aergo ([a-z-]+(?: (?:--?[a-zA-Z-]+|[A-Z]+\b|[\w~./:-]*[\
 func (a *actor) followHint(hint string) {
 	defer a.suspendCrash()()
 	command := regexp.MustCompile(advisedCommand)
-	ways := strings.Split(strings.NewReplacer("; then", ", then", ", or ", "; ").Replace(hint), "; ")
+	wording := strings.NewReplacer("; then", ", then", ", or ", "; ", "use reset --hard", "aergo reset --hard REV")
+	ways := strings.Split(wording.Replace(hint), "; ")
 	way := ways[max(0, slices.IndexFunc(ways, command.MatchString))]
 
 	a.hintDepth++

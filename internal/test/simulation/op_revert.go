@@ -144,6 +144,8 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	switch {
 	case target.row == "" && !a.view.exists(target.cell):
 		e.kind = removal
+	case target.kind == insertion && !a.view.exists(cell{table: target.table}): // it had created the table
+		e.kind, e.cell = removal, cell{table: target.table}
 	case target.kind == insertion, target.kind == reversal && target.row != "" && target.column == "":
 		e.kind, e.cell = removal, target.wholeRow()
 	case target.kind == remark: // the model checks neither a remark nor its reversal
