@@ -169,7 +169,11 @@ func (a *actor) replaceAndErase(key string, keepsCalls bool) bool {
 func (a *actor) confirmErasure() bool {
 	tags := slices.Sorted(maps.Keys(a.hub.view.tags))
 	tags = slices.DeleteFunc(tags, func(name string) bool { return !isErasure(name) })
-	return len(tags) > 0 && a.actor(a.hub, 0).run("directory confirm "+pick(a.random, tags...)) && a.syncAsAdvised()
+	if len(tags) == 0 {
+		return false
+	}
+	a.setVariable("tag", "hub tag | grep -o 'erased-[0-9a-f]*' | head -n 1", pick(a.random, tags...)) // a script has other names
+	return a.actor(a.hub, 0).run("directory confirm $tag") && a.syncAsAdvised()
 }
 
 func isErasure(tag string) bool { return strings.HasPrefix(tag, erasure.Prefix) }
