@@ -42,7 +42,8 @@ func lastCall(text []byte) int {
 		case previous == '!' && (r == '$' || unicode.IsLetter(r)):
 			last = at
 		}
-		isAfterName = unicode.IsLetter(r) || isAfterName && (unicode.IsDigit(r) || unicode.IsSpace(r) || unicode.IsMark(r) || r == '_' || r == '.')
+		continuesName := unicode.IsDigit(r) || unicode.IsSpace(r) || unicode.IsMark(r) || r == '_' || r == '.'
+		isAfterName = unicode.IsLetter(r) || isAfterName && continuesName
 		previous = r
 	}
 	return last

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"io"
 	"path"
+	"time"
 
 	"github.com/klauspost/compress/flate"
 
@@ -57,8 +58,8 @@ func copyFile(w *zip.Writer, f *zip.File, method uint16) error {
 		return err
 	}
 	defer from.Close()
-	const firstDay = 1<<5 | 1 // 1 January 1980: the time of saving would keep versions from sharing pieces
-	to, err := w.CreateHeader(&zip.FileHeader{Name: f.Name, Method: method, ModifiedDate: firstDay})
+	firstDay := time.Date(1980, time.January, 1, 0, 0, 0, 0, time.UTC) // the time of saving would change every piece
+	to, err := w.CreateHeader(&zip.FileHeader{Name: f.Name, Method: method, Modified: firstDay})
 	if err != nil {
 		return err
 	}

@@ -249,7 +249,8 @@ func checkRowSizes(rows *format.Table) error {
 			return err
 		}
 		if size := len(largevalue.AppendInputRow(nil, fields)); size > table.MaxRowBytes {
-			return fmt.Errorf("line %d: %w: its columns have %d bytes, and the limit is %d", rows.Line(i), table.ErrRowTooLarge, size, table.MaxRowBytes)
+			return fmt.Errorf("line %d: %w: its columns have %d bytes, and the limit is %d",
+				rows.Line(i), table.ErrRowTooLarge, size, table.MaxRowBytes)
 		}
 		return nil
 	})

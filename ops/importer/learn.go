@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 
@@ -157,11 +156,6 @@ type sharedSettings struct {
 	Sheet        string                   `json:"sheet,omitempty"`
 	HasHeaderRow bool                     `json:"header_row,omitempty"` // the header row is given, not detected by its names
 	Layouts      map[string]locale.Layout `json:"layouts,omitempty"`    // by field
-}
-
-func (r sharedSettings) equal(other sharedSettings) bool {
-	return r.Encoding == other.Encoding && r.Delimiter == other.Delimiter && r.Decimal == other.Decimal &&
-		r.Sheet == other.Sheet && r.HasHeaderRow == other.HasHeaderRow && maps.Equal(r.Layouts, other.Layouts)
 }
 
 func (f File) sharedSettings(schema *table.Schema) sharedSettings {

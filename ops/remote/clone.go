@@ -136,13 +136,14 @@ func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	ids := make([]string, len(names))
-	for i, name := range names {
-		if ids[i], err = schemas.TableID(name); err != nil {
+	var ids []string
+	for _, name := range names {
+		id, err := schemas.TableID(name)
+		if err != nil {
 			return nil, err
 		}
-	}
-	for _, id := range ids { // whoever asks for the layouts of files wants their exact bytes
+		ids = append(ids, id)
+		// Whoever asks for the layouts of files wants their exact bytes.
 		if slices.Contains(names, query.LayoutTable) && !query.IsHidden(id) && id != query.TrackedFilesTable {
 			ids = append(ids, saved.TableOf(id))
 		}
