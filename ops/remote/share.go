@@ -2,7 +2,10 @@ package remote
 
 import (
 	"context"
+	"errors"
+	"slices"
 
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -10,7 +13,8 @@ import (
 // A clone on the same file system hard-links the other repository's packs, which never change. No data is
 // transferred, so none can be checked in transit. Instead all checksums are compared, the signatures are
 // checked, and each object is hashed when it is first read. The remaining checks run before the clone serves
-// any data; see plumbing.UnexecutedBlocks.
+// any data; see plumbing.UnexecutedBlocks. A pack comes with all its objects, so nothing is linked if the
+// other repository stores values that it has not published.
 
 // linkPacks hard-links the remote's packs, if possible. It must run before anything is written.
 func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
@@ -23,13 +27,33 @@ func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
 	if err != nil {
 		return err
 	}
-	if from, ok := packs.(store.Sharer); ok {
+	if from, ok := packs.(store.Sharer); ok && cl.wantsAllValues(ctx, source) {
 		shared, err := from.Share()
 		if err == nil && shared != nil && to.Link(shared) == nil {
 			cl.shared = shared
 		} // otherwise the packs are copied, which detects any damage that matters
 	}
 	return ctx.Err()
+}
+
+// wantsAllValues reports whether the clone's history has every object of the source that can hold a value.
+// Uncommitted, stashed and amended changes leave others. In doubt it reports false.
+func (cl *cloneJob) wantsAllValues(ctx context.Context, source localSource) bool {
+	wanted := walk.HashSet{}
+	w := walk.Walker{From: source.repo.Store, Known: wanted.Has, Found: func(_ context.Context, _ object.Kind, h object.Hash) error {
+		wanted[h] = struct{}{}
+		return nil
+	}}
+	if w.BlocksNewestFirst(ctx, slices.Concat(headsOf(cl.refs.Branches), blocksOf(cl.refs.Tags), []object.Hash{cl.refs.Directory})...) != nil {
+		return false
+	}
+	return source.repo.Store.Each(ctx, func(o store.Info) error {
+		_, isWanted := wanted[o.Hash]
+		if !isWanted && (o.Kind == object.KindChunk || o.Kind == object.KindBlob || o.Kind == object.KindStateNode) {
+			return errors.ErrUnsupported
+		}
+		return nil
+	}) == nil
 }
 
 // adoptShared adds the linked packs to the store, and copies the remaining objects. If the linked packs are

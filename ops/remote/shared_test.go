@@ -72,6 +72,28 @@ func TestClonesInOneFileSystemSharePacks(t *testing.T) {
 	}
 }
 
+func TestCloneGetsNoUnpublishedValueWithSharedPacks(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	up := w.Init("up", "ada")
+	fill(t, up)
+	repotest.Apply(t, up, `{"op":"put","table":"t","key":"a","fields":{"text":"hunter2"}}`)
+	repotest.Commit(t, up, "pasted")
+	repotest.Apply(t, up, `{"op":"put","table":"t","key":"a","fields":{"text":"corrected"}}`)
+	_, err := up.Amend(t.Context(), repo.CommitRequest{Squashes: true}, false)
+	must.Do(t, err)
+
+	r, _ := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	objects, err := r.Inside().OpenStore()
+	must.Do(t, err)
+	must.Do(t, objects.Each(t.Context(), func(o store.Info) error {
+		data, err := objects.Get(t.Context(), o.Hash)
+		if strings.Contains(string(data), "hunter2") {
+			t.Errorf("the clone has the value in %+v", o)
+		}
+		return err
+	}))
+}
+
 // A clone does not hash the packs that it shares with its source. It must hash them before it hands out any
 // of their data.
 func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
@@ -79,7 +101,7 @@ func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
 	wrong := object.Sum([]byte("another"))
 	up := w.Init("up", "ada")
 	repotest.Forge(t, w.Paths["up"], func(to store.Writer) {
-		must.Do(t, to.Put(object.KindBlob, wrong, []byte("one")))
+		must.Do(t, to.Put(object.KindTree, wrong, []byte("one")))
 	})
 	fill(t, up)
 	r, _ := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
