@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/repo"
+	"aergo/repo/state/key"
 	"aergo/table"
 )
 
@@ -220,8 +222,8 @@ func (d *bookDraft) withoutRemains(original []byte) (data []byte, err error) {
 	return kind.DropCopies(data)
 }
 
-// RenewSaved prepares a commit on top of the revision parent. If a table has changed since its file was
-// added, it stores the file's version again, so that the commit does not publish the replaced values.
+// RenewSaved prepares a commit on top of the revision parent, so that it publishes no replaced values. It
+// stores a file's uncommitted form or version again if the file has changed since.
 func (t *Tree) RenewSaved(ctx context.Context, parent string) error {
 	if !slices.ContainsFunc(sortedPaths(t.record.Files), func(name string) bool { return t.record.Files[name].Saved.Clock > 0 }) {
 		return nil
@@ -231,16 +233,90 @@ func (t *Tree) RenewSaved(ctx context.Context, parent string) error {
 			return err
 		}
 		for _, name := range sortedPaths(t.record.Files) {
-			isOutdated, err := t.hasOutdatedVersion(ctx, name, parent)
-			if isOutdated {
-				_, err = t.storeSaved(ctx, name, &plan{isBehind: true})
-			}
+			err := t.renew(ctx, name, parent)
 			if err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
 				return fmt.Errorf("%s: %w", name, err)
 			}
 		}
 		return nil
 	})
+}
+
+func (t *Tree) renew(ctx context.Context, name, parent string) error {
+	isOutdated, err := t.renewForm(ctx, name, parent)
+	if err != nil {
+		return err
+	}
+	if !isOutdated {
+		if isOutdated, err = t.hasOutdatedVersion(ctx, name, parent); !isOutdated {
+			return err
+		}
+	}
+	_, err = t.storeSaved(ctx, name, &plan{isBehind: true})
+	return err
+}
+
+// renewForm stores the whole form of a file's copy if parent lacks both the stored form and some of its
+// comments or cells, since the form may have the texts that these replace. It reports whether it has.
+func (t *Tree) renewForm(ctx context.Context, name, parent string) (bool, error) {
+	w := t.record.Files[name]
+	if w.Saved.Clock == 0 || w.Form.Shared != t.sharedForm(name) || len(w.Form.Details) == 0 && t.amendmentsDigest(name) == "" {
+		return false, nil
+	}
+	var committed []byte
+	err := t.api.Rows(ctx, repo.TrackedFilesTable, parent, func(row repo.Row) error {
+		if bytes.Equal(row.Tuple, key.Append(nil, key.Text(name))) {
+			committed = slices.Clone(row.Data)
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+		return false, err
+	}
+	hasNewForm, hasNewParts := false, false
+	for field, enc := range table.Fields(t.trackingRows[name]) {
+		if old, _ := table.Lookup(committed, string(field)); !bytes.Equal(old, enc) {
+			hasNewForm = hasNewForm || string(field) == form.TemplateField || string(field) == form.WorkbookField
+			hasNewParts = hasNewParts || form.IsAmendment(string(field)) || form.IsDetail(string(field))
+		}
+	}
+	if !hasNewForm || !hasNewParts {
+		return false, nil
+	}
+
+	e, err := t.uneditedCopy(ctx, name)
+	if err != nil {
+		return false, err
+	}
+	p := &plan{StageResult: StageResult{Path: name}, state: w}
+	if err := t.planForm(ctx, p, e, Request{Form: Mine}); err != nil || len(p.transactions) == 0 {
+		return false, err
+	}
+	before, err := t.position(ctx)
+	if err != nil {
+		return false, err
+	}
+	if err := t.applyBesideRows(ctx, before, p.transactions[0]); err != nil {
+		return false, err
+	}
+	return true, t.recordStagedForm(ctx, p)
+}
+
+// uneditedCopy returns the edits that a file would have if it were equal to its copy.
+func (t *Tree) uneditedCopy(ctx context.Context, name string) (*edits, error) {
+	e, w := &edits{}, t.record.Files[name]
+	if err := t.readCopy(ctx, w, e); err != nil || !isWorkbook(name) {
+		return e, err
+	}
+	e.book = &bookEdits{loadContent: t.loadContent}
+	for _, other := range t.otherTables(name) {
+		sheet := sheetTable{other, t.record.Files[other], &edits{}}
+		if err := t.readCopy(ctx, sheet.state, sheet.edits); err != nil {
+			return nil, err
+		}
+		e.book.others = append(e.book.others, sheet)
+	}
+	return e, e.compareBooks(w, e.Copy)
 }
 
 // hasOutdatedVersion reports whether a file has a version that parent lacks, and that differs from its

@@ -32,7 +32,7 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 	if p == nil {
 		return mempool.SubmitResult{}, 0, fmt.Errorf("commit: %w: there are no uncommitted changes", plumbing.ErrNothing)
 	}
-	s, err := signPending(ctx, r, b, p, req)
+	s, count, err := signPending(ctx, r, b, p, req)
 	if err != nil {
 		return mempool.SubmitResult{}, 0, err
 	}
@@ -40,7 +40,7 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 	if err != nil {
 		return out, 0, err
 	}
-	return out, p.Count(), r.Update(ctx, "commit", func(c *plumbing.Change) error {
+	return out, count, r.Update(ctx, "commit", func(c *plumbing.Change) error {
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: contents})
 		return nil
 	})
@@ -50,22 +50,32 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 // of the same transactions, it returns that submission instead.
 func signPending(
 	ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.PendingBatch, req edit.CommitRequest,
-) (mempool.Submission, error) {
+) (_ mempool.Submission, transactions uint64, _ error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
 	}
 	head, err := l.Block(ctx, b.Head)
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
 	}
 	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
 	}
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
+	}
+	if req.Squashes {
+		// The branch may move between two attempts, but the base does not, so both sign the same chunks.
+		base, err := l.Block(ctx, p.Base)
+		if err != nil {
+			return mempool.Submission{}, 0, err
+		}
+		if p, err = edit.Squash(ctx, r, l, scratch, base, p); err != nil {
+			return mempool.Submission{}, 0, err
+		}
 	}
 	now := r.Now()
 	authored := now
@@ -76,18 +86,18 @@ func signPending(
 		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now, Offer: req.Offer,
 	}, object.Hash{}) // no branch, as merges may carry the batch elsewhere
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
 	}
 	open, err := mempool.Of(r).OpenOn(ctx, b.Name)
 	if err != nil {
-		return mempool.Submission{}, err
+		return mempool.Submission{}, 0, err
 	}
 	for _, a := range open {
 		if a.Batch.Author.Key == author.Identity.Key && slices.Equal(a.Batch.Chunks, batch.Chunks) {
-			return mempool.Submission{Branch: b.Name, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}, nil
+			return mempool.Submission{Branch: b.Name, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}, p.Count(), nil
 		}
 	}
 	s, err := loadSubmission(ctx, scratch, batch)
 	s.Branch = b.Name
-	return s, err
+	return s, p.Count(), err
 }

@@ -35,7 +35,7 @@ func Price(ctx context.Context, r *plumbing.Repository, req PriceRequest) (mempo
 	if p == nil {
 		return mempool.Price{}, fmt.Errorf("price: %w: there are no uncommitted changes", plumbing.ErrNothing)
 	}
-	s, err := signPending(ctx, r, b, p, req.Commit)
+	s, _, err := signPending(ctx, r, b, p, req.Commit)
 	if err != nil {
 		return mempool.Price{}, err
 	}

@@ -112,8 +112,8 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
 func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (_ CommitResult, err error) {
-	if req.Squashes {
-		if on.Pending, err = squashPending(ctx, c, on); err != nil {
+	if req.Squashes && !isOneImport(ctx, c.Repo, on) {
+		if on.Pending, err = Squash(ctx, c.Repo, c.Ledger, c.Writer, on.Head, on.Pending); err != nil {
 			return CommitResult{}, err
 		}
 	}

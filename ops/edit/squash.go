@@ -13,56 +13,135 @@ import (
 	"aergo/branch"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/squash"
+	"aergo/table/value"
 )
 
 // A squasher rewrites pending transactions without the values that they replace themselves; see package
 // squash. It holds in memory only the operations on rows that are written more than once.
 type squasher struct {
-	ledger *branch.Ledger
-	change *plumbing.Change
-	on     Current
+	ledger  *branch.Ledger
+	writer  store.Writer
+	head    branch.Block
+	pending *branch.PendingBatch
 
 	seed     maphash.Seed
-	repeated map[uint64]bool // the hashes of those rows' keys
+	repeated map[uint64]bool     // the hashes of those rows' keys
+	dropped  map[string][]string // by table, the fields that the transactions write and then drop
 }
 
-// squashPending returns on.Pending without its replaced values. If that would change its result, it keeps
-// them, and says so.
-func squashPending(ctx context.Context, c *plumbing.Change, on Current) (*branch.PendingBatch, error) {
-	if isOneImport(ctx, c.Repo, on) {
-		return on.Pending, nil
+// Squash returns the transactions p, which run on head, without their replaced values. If that would change
+// their result, it keeps these values, and says so. New chunks go to w.
+func Squash(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, head branch.Block, p *branch.PendingBatch,
+) (*branch.PendingBatch, error) {
+	s := squasher{ledger: WithWriter(l, w), writer: w, head: head, pending: p, seed: maphash.MakeSeed()}
+	found, err := s.survey(ctx)
+	if err != nil || len(s.repeated)+len(found.defined) == 0 && !found.hasUnusedNames {
+		return p, err
 	}
-	s := squasher{ledger: WithWriter(c.Ledger, c.Writer), change: c, on: on, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}}
-	hasUnusedNames, err := s.findRepeated(ctx)
-	if err != nil || len(s.repeated) == 0 && !hasUnusedNames {
-		return on.Pending, err
+	want, err := s.ledger.PendingState(ctx, p, head)
+	if err != nil {
+		return p, plumbing.Ignore(err, branch.ErrStale) // the commit explains it
+	}
+	isComplete, err := s.findDropped(ctx, want, found)
+	if err != nil {
+		return nil, err
 	}
 
+	next, err := s.squash(ctx, want, found.hasUnusedNames)
+	if next == nil && err == nil && len(s.dropped) > 0 {
+		isComplete, s.dropped = false, nil
+		next, err = s.squash(ctx, want, found.hasUnusedNames)
+	}
+	if next == nil && err == nil {
+		isComplete = false
+		next, err = s.rewrite(ctx, nil)
+	}
+	if !isComplete {
+		r.Opts.Note("the commit also holds values that you replaced before it, since its other changes need them")
+	}
+	return next, err
+}
+
+// squash returns the squashed transactions, or nil if they do not lead to the state want.
+func (s *squasher) squash(ctx context.Context, want state.Tree, hasUnusedNames bool) (*branch.PendingBatch, error) {
 	for _, at := range [...]squash.Place{squash.Natural, squash.Last, squash.First} {
 		writes, err := s.squashRows(ctx, at)
-		if err != nil || len(writes) == 0 && !hasUnusedNames {
-			return on.Pending, err
-		}
-		want, err := s.ledger.PendingState(ctx, on.Pending, on.Head)
-		if err != nil {
-			return on.Pending, plumbing.Ignore(err, branch.ErrStale) // the commit explains it
+		if err != nil || len(writes)+len(s.dropped) == 0 && !hasUnusedNames {
+			return s.pending, err
 		}
 		p, err := s.rewrite(ctx, writes)
 		if err != nil {
 			return nil, err
 		}
-		got, err := s.ledger.PendingState(ctx, p, on.Head)
-		if err == nil && got.Root() == want.Root() {
-			return p, nil
-		}
-		if err != nil && !errors.Is(err, branch.ErrStale) {
-			return nil, err
+		err = s.checkResult(ctx, p, want)
+		if !errors.Is(err, branch.ErrStale) {
+			return p, err
 		}
 	}
-	c.Repo.Opts.Note("the commit also holds values that you replaced before it, since its other changes need them")
-	return s.rewrite(ctx, nil)
+	return nil, nil
+}
+
+// checkResult fails with branch.ErrStale unless p leads to the state want. Rows may differ in their dropped
+// fields, and may lack a list whose only elements were left out.
+func (s *squasher) checkResult(ctx context.Context, p *branch.PendingBatch, want state.Tree) error {
+	got, err := s.ledger.PendingState(ctx, p, s.head)
+	if err != nil {
+		return err
+	}
+	emptyList := value.AppendList(nil)
+	return state.Diff(ctx, want, got, func(k, wanted, has []byte) error {
+		kind, name, _, err := rowkey.Split(k)
+		if err != nil || kind != rowkey.KindRow || wanted == nil || has == nil {
+			return branch.ErrStale
+		}
+		shown := func(row []byte) []value.Field {
+			return slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool {
+				return slices.Contains(s.dropped[name], f.Name) || bytes.Equal(f.Enc, emptyList)
+			})
+		}
+		if !slices.EqualFunc(shown(wanted), shown(has), func(a, b value.Field) bool { return a.Name == b.Name && bytes.Equal(a.Enc, b.Enc) }) {
+			return branch.ErrStale
+		}
+		return nil
+	})
+}
+
+// findDropped sets s.dropped from the schemas in the state want. It reports false if it has left out a table
+// whose key changes: its rows are written again, and a merge that keeps the column needs their values.
+func (s *squasher) findDropped(ctx context.Context, want state.Tree, found survey) (isComplete bool, _ error) {
+	s.dropped, isComplete = map[string][]string{}, true
+	for name, k := range found.defined {
+		var rows [2][]byte
+		for i, in := range []state.Tree{s.ledger.State(s.head), want} {
+			all, err := in.GetAll(ctx, [][]byte{k}, 1)
+			if err != nil {
+				return false, err
+			}
+			rows[i] = all[0]
+		}
+		after, err := table.ParseSchema(rows[1])
+		if err != nil || after.IsDropped { // a dropped table has lost its rows
+			continue
+		}
+		oldKey, _ := table.Lookup(rows[0], table.KeyField)
+		newKey, _ := table.Lookup(rows[1], table.KeyField)
+		for _, c := range after.Dropped {
+			switch {
+			case !found.names[c.Field()] || value.Contains(oldKey, value.AppendText(nil, c.Field())):
+			case oldKey == nil || bytes.Equal(oldKey, newKey):
+				s.dropped[name] = append(s.dropped[name], c.Field())
+			default:
+				isComplete = false
+			}
+		}
+	}
+	return isComplete, nil
 }
 
 // isOneImport reports whether a single command has imported all pending transactions. It writes each row
@@ -87,11 +166,11 @@ func isOneImport(ctx context.Context, r *plumbing.Repository, on Current) bool {
 const manyTransactions = 10_000
 
 // eachOperations is like eachPending, and also passes the operations of each transaction. They are valid
-// until fn returns.
+// until fn returns, and lack the dropped fields.
 func (s *squasher) eachOperations(ctx context.Context, fn func(uint64, *object.Transaction, *object.Chunk, []table.Op) error) error {
 	var last *object.Chunk
 	var decoder *table.Decoder
-	return eachPending(ctx, s.ledger, s.on.Pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
+	return eachPending(ctx, s.ledger, s.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
 		if in != last {
 			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
 		}
@@ -99,20 +178,38 @@ func (s *squasher) eachOperations(ctx context.Context, fn func(uint64, *object.T
 		if tx.Kind == object.TransactionOperations {
 			ops, _ = decoder.Decode(tx.Payload) // the commit refuses an undecodable transaction
 		}
+		for i, op := range ops {
+			if dropped := s.dropped[op.Table]; dropped != nil && op.Code != table.Define && len(tx.Extensions) == 0 {
+				ops[i].Fields = slices.DeleteFunc(op.Fields, func(a table.Arg) bool { return slices.Contains(dropped, a.Name) })
+			}
+		}
 		return fn(n, tx, in, ops)
 	})
 }
 
-func (s *squasher) findRepeated(ctx context.Context) (hasUnusedNames bool, err error) {
+// survey is what a first reading of the transactions finds.
+type survey struct {
+	defined        map[string][]byte // the keys of the changed schemas, by table
+	names          map[string]bool   // of all chunks, and so of all fields that are written
+	hasUnusedNames bool
+}
+
+// survey also sets s.repeated.
+func (s *squasher) survey(ctx context.Context) (found survey, err error) {
+	found.defined, found.names, s.repeated = map[string][]byte{}, map[string]bool{}, map[uint64]bool{}
 	var keys []uint64
 	err = s.eachOperations(ctx, func(_ uint64, tx *object.Transaction, in *object.Chunk, ops []table.Op) error {
 		if tx == &in.Transactions[0] {
-			hasUnusedNames = hasUnusedNames || slices.ContainsFunc(in.Names, func(name string) bool { return isUnused(in, name) })
-		}
-		for i := range ops {
-			if ops[i].Code != table.Define {
-				keys = append(keys, maphash.Bytes(s.seed, ops[i].Key))
+			for _, name := range in.Names {
+				found.names[name], found.hasUnusedNames = true, found.hasUnusedNames || isUnused(in, name)
 			}
+		}
+		for _, op := range ops {
+			if op.Code == table.Define {
+				found.defined[op.Table] = bytes.Clone(op.Key)
+				continue
+			}
+			keys = append(keys, maphash.Bytes(s.seed, op.Key))
 		}
 		return nil
 	})
@@ -122,7 +219,7 @@ func (s *squasher) findRepeated(ctx context.Context) (hasUnusedNames bool, err e
 			s.repeated[keys[i]] = true
 		}
 	}
-	return hasUnusedNames, err
+	return found, err
 }
 
 // opID names an operation by its transaction and its index there.
@@ -153,7 +250,7 @@ func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*s
 	for _, k := range slices.Sorted(maps.Keys(rows)) {
 		keys = append(keys, []byte(k))
 	}
-	before, err := s.ledger.State(s.on.Head).GetAll(ctx, keys, 1)
+	before, err := s.ledger.State(s.head).GetAll(ctx, keys, 1)
 	for i := range before {
 		if !squash.Row(before[i], rows[string(keys[i])], at) {
 			delete(rows, string(keys[i]))
@@ -166,7 +263,7 @@ func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*s
 // rewrite returns the pending transactions with some operations replaced. Each chunk keeps the places of its
 // names, to which calls refer.
 func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (*branch.PendingBatch, error) {
-	old := s.on.Pending
+	old := s.pending
 	p := &branch.PendingBatch{Base: old.Base, Open: object.NewChunkBuilder(), Calls: old.Calls, TimeMillis: old.TimeMillis}
 	var kept []object.Transaction
 	var builder *table.Builder
@@ -184,7 +281,7 @@ func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (
 		left := len(ops)
 		for i, op := range ops {
 			w := cmp.Or(writes[opID{n, i}], &squash.Write{Op: op})
-			if w.IsDropped {
+			if w.IsVoid() {
 				left--
 			} else if err := builder.Add(&w.Op); err != nil {
 				return err
@@ -214,7 +311,7 @@ func (s *squasher) addChunk(p *branch.PendingBatch, c *object.Chunk) error {
 			}
 		}
 		p.Open.Add(&c.Transactions[i])
-		if err := p.CloseChunk(s.change.Writer, i == len(c.Transactions)-1); err != nil {
+		if err := p.CloseChunk(s.writer, i == len(c.Transactions)-1); err != nil {
 			return err
 		}
 	}

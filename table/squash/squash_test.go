@@ -82,7 +82,7 @@ func TestRowKeepsResultAndOnlyFinalValues(t *testing.T) {
 
 		Row(first.encode(), writes, Place(round%3))
 		got := first
-		for _, w := range slices.DeleteFunc(writes, func(w *Write) bool { return w.IsDropped }) {
+		for _, w := range slices.DeleteFunc(writes, (*Write).IsVoid) {
 			isReplaced := func(a table.Arg) bool { return !value.Absent(a.Value) && !bytes.Equal(a.Value, want[a.Name]) }
 			if fmt.Sprint(w.Op) != fmt.Sprint(got.withPreconditions(w.Op)) || slices.ContainsFunc(w.Fields, isReplaced) {
 				t.Fatalf("round %d: %+v runs on %q, on the way to %q", round, w.Op, got, want)
