@@ -94,6 +94,14 @@ func (p *plan) recordDisputes(e *edits, found change.Cells) error {
 	return nil
 }
 
+// wasReported reports whether Reported has the values of c. A row gets a new hidden key in each attempt.
+func (w *fileState) wasReported(c change.Cell) bool {
+	return slices.ContainsFunc(w.Reported, func(r change.Cell) bool {
+		r.Key = c.Key
+		return r == c
+	})
+}
+
 // setShows records that the copy matches the table at the position at.
 func (w *fileState) setShows(at position) {
 	w.Shows = at
@@ -106,7 +114,7 @@ func (w *fileState) dropProvisional() {
 
 // clearDisputes records that the table has all of the file's edits.
 func (w *fileState) clearDisputes() {
-	w.Disputed, w.Provisional = nil, nil
+	w.Disputed, w.Provisional, w.Reported = nil, nil, nil
 	w.Withheld, w.Deleted = "", ""
 }
 

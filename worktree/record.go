@@ -51,6 +51,8 @@ type fileState struct {
 	// Provisional are the cells of Disputed that aergo add found in changes of the table which the copy does
 	// not have yet. The next write finds them again, unless the changes have been undone.
 	Provisional change.Cells `json:"provisional,omitempty"`
+	// Reported are the disputes of an aergo add that was taken back.
+	Reported change.Cells `json:"reported,omitempty"`
 	// Withheld names the stored list of the table's changes that the file lacks because they are disputed.
 	Withheld string   `json:"withheld,omitempty"`
 	Shows    position `json:"shows"` // the position at which the table matched the copy

@@ -51,7 +51,7 @@ func (j *journal) ChangeSchema(ctx context.Context, req repo.SchemaChange) (repo
 }
 
 // atomically calls stage, and takes back its operations if it fails. They stay if anybody else has changed
-// the repository meanwhile, and after a conflict, which the record must remember having reported.
+// the repository meanwhile.
 func (t *Tree) atomically(ctx context.Context, stage func() error) error {
 	before, err := t.position(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func (t *Tree) atomically(ctx context.Context, stage func() error) error {
 	t.api, t.keepsContents = j, true
 	failure := stage()
 	t.api, t.keepsContents = j.API, false
-	if failure == nil || j.operations == 0 || errors.Is(failure, ErrDisputed) {
+	if failure == nil || j.operations == 0 {
 		return failure
 	}
 
@@ -75,6 +75,11 @@ func (t *Tree) atomically(ctx context.Context, stage func() error) error {
 	}
 	if _, err := t.api.UndoMany(ctx, repo.UndoRequest{To: before.Operation}); err != nil {
 		return failure // the command lists the steps that it has completed
+	}
+	for name, w := range old.Files {
+		if now := t.record.Files[name]; now != nil && errors.Is(failure, ErrDisputed) {
+			w.Reported = now.Disputed
+		}
 	}
 	clear(t.record.Files)
 	clear(t.editsCache)

@@ -417,7 +417,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	}
 	// If the user names a file, the file's values win its conflicts with the table, but only after the user
 	// has been shown the table's values.
-	unreported := !w.Disputed.Covers(m.Disputed)
+	unreported := !w.Disputed.Covers(slices.DeleteFunc(slices.Clone(m.Disputed), w.wasReported))
 	if err := p.recordDisputes(e, m.Disputed); err != nil {
 		return err
 	}

@@ -23,7 +23,8 @@ type UndoRequest struct {
 }
 
 // selectUndone returns the log entries that an undo takes back, newest first. They always form the end of the
-// log and hold whole commands, so an undo returns to a state that the user has seen.
+// log and hold whole commands, so an undo returns to a state that the user has seen. Only the running command
+// may take back some of its own steps.
 func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var entries []oplog.Entry
 	commands := map[uint64]bool{} // keyed by the number of each command's first entry
@@ -37,7 +38,11 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 		}
 		entries = append(entries, e)
 		commands[e.Start()] = true
-		start = min(start, e.Start())
+		if req.Count == 0 && e.Start() == r.firstOperation.Load() {
+			start = min(start, e.N)
+		} else {
+			start = min(start, e.Start())
+		}
 	}
 
 	found := uint64(len(commands))
@@ -82,7 +87,7 @@ var stagingCommands = []string{"commit", "restore", "stash", "sync"}
 func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
 	start := entries[len(entries)-1].N
 	n := len(entries)
-	for n > 0 && entries[n-1].Start() == start && slices.Contains([]string{"add", "schema"}, entries[n-1].Verb) {
+	for n > 0 && entries[n-1].Start() == start && slices.Contains([]string{"add", "schema", undoOp}, entries[n-1].Verb) {
 		n--
 	}
 	if n > 0 && entries[n-1].Start() == start && slices.Contains(stagingCommands, entries[n-1].Command) {

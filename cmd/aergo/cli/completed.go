@@ -33,6 +33,9 @@ func WithCompleted(ctx context.Context, r repo.API, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 	entries, _ := r.CommandOperations(ctx) // the command's own error matters more
+	if i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Verb == "undo" && e.First != 0 }); i >= 0 {
+		entries = entries[:i] // the command has taken its steps back
+	}
 	if len(entries) == 0 {
 		return err
 	}
