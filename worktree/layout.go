@@ -298,6 +298,9 @@ func (t *Tree) arrange(
 
 	a, err := l.Arrange(ctx, e.Copy, req)
 	w.Layout.Adoption = a.Adoption
+	if err == nil && req.IsNewForm && !req.KeepsSpelling && a.Adoption == (importer.Adoption{Order: true, Spelling: true, Frame: true}) {
+		a.Data = t.rebuiltOr(ctx, name, *w, l, e, a)
+	}
 	if err != nil || bytes.Equal(a.Data, e.Copy.Data) {
 		return a.Data, false, err
 	}
@@ -324,6 +327,20 @@ func (t *Tree) arrange(
 		}
 	}
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
+}
+
+// rebuiltOr returns the file as a new clone writes it, or a.Data if that has other columns or values than the
+// copy. Arranging moves only the columns that have a name, and a new form may add or remove empty ones.
+func (t *Tree) rebuiltOr(ctx context.Context, name string, w fileState, l *importer.Layout, e *edits, a importer.Arrangement) []byte {
+	arranged := a.Data
+	var err error
+	if a.Data, err = t.rebuild(ctx, name, w.Table, l); err != nil {
+		return arranged
+	}
+	if _, err := w.readArranged(e, a); err != nil {
+		return arranged
+	}
+	return a.Data
 }
 
 // readArranged reads a version of the file's stored copy to which a new layout has been applied, and records
