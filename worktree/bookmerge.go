@@ -23,41 +23,68 @@ import (
 )
 
 // mergeState records the check of a merged workbook against the saved version of each side (see
-// [workbook.Merge]). Every clone checks for itself, until somebody adds the workbook again.
+// [workbook.Merge]). Every clone checks for itself, until somebody adds the workbook again. The version that
+// they save then lists the conflicts that they have not resolved.
 type mergeState struct {
-	Versions string   `json:"versions,omitempty"` // as savedState.Digest
-	Copy     string   `json:"copy,omitempty"`     // the copy that has been checked
-	Cells    []string `json:"cells,omitempty"`    // the formulas in conflict
-	Files    []string `json:"files,omitempty"`    // the sides' versions, which were written because of them
+	Versions string           `json:"versions,omitempty"` // as savedState.Digest
+	Copy     string           `json:"copy,omitempty"`     // the copy that has been checked
+	Formulas workbook.Changes `json:"formulas,omitempty"` // the formulas in conflict, as that copy has them
+	Commit   string           `json:"commit,omitempty"`   // a commit that has the sides' versions
+	Files    []string         `json:"files,omitempty"`    // these versions, as written beside the workbook
 }
 
 // FormulaConflict lists the formulas of a workbook that do not agree with all sides of a merge.
 type FormulaConflict struct {
-	Path  string
-	Cells []string
-	Files []string // the workbook as each side saved it
+	Path     string
+	Formulas workbook.Changes // as the workbook has them
+	Files    []string         // the workbook as each side saved it
 }
 
 // String describes the conflict, and how to resolve it.
 func (c FormulaConflict) String() string {
 	const maxCells = 10
-	cells := strings.Join(c.Cells[:min(len(c.Cells), maxCells)], ", ")
-	if len(c.Cells) > maxCells {
-		cells += fmt.Sprintf(" and %d more", len(c.Cells)-maxCells)
+	var cells []string
+	for _, a := range c.Formulas.Addresses()[:min(len(c.Formulas), maxCells)] {
+		cells = append(cells, a.String())
 	}
-	return fmt.Sprintf("conflict in the formulas of %s; compare with %s, correct and commit the workbook, and delete these copies",
-		cells, strings.Join(c.Files, " and "))
+	text := "conflict in the formulas of " + strings.Join(cells, ", ")
+	if len(c.Formulas) > maxCells {
+		text += fmt.Sprintf(" and %d more", len(c.Formulas)-maxCells)
+	}
+	if len(c.Files) == 0 {
+		return text + "; correct and commit the workbook"
+	}
+	return fmt.Sprintf("%s; compare with %s; then correct the workbook or delete these copies, and run aergo commit -a",
+		text, strings.Join(c.Files, " and "))
 }
 
-// FormulaConflicts returns the conflicts whose copies the user has not deleted yet, sorted by path.
+// FormulaConflicts returns the unresolved conflicts, sorted by path.
 func (t *Tree) FormulaConflicts() (all []FormulaConflict) {
 	for _, name := range sortedPaths(t.record.Files) {
-		m := t.record.Files[name].Merge
-		if files := slices.DeleteFunc(slices.Clone(m.Files), t.isMissing); len(files) > 0 {
-			all = append(all, FormulaConflict{name, m.Cells, files})
+		if m := t.record.Files[name].Merge; len(m.Formulas) > 0 {
+			all = append(all, FormulaConflict{name, m.Formulas, slices.DeleteFunc(slices.Clone(m.Files), t.isMissing)})
 		}
 	}
 	return all
+}
+
+// acceptsFormulas reports whether the user has deleted the copies of a conflict, and so takes the formulas
+// that the workbook has.
+func (t *Tree) acceptsFormulas(w *fileState) bool {
+	return len(w.Merge.Files) > 0 && !slices.ContainsFunc(w.Merge.Files, func(name string) bool { return !t.isMissing(name) })
+}
+
+// openFormulas returns the formulas in conflict that data, the user's version of a workbook, has unchanged.
+func (t *Tree) openFormulas(name string, data []byte) ([]workbook.Address, error) {
+	w := t.record.Files[name]
+	if len(w.Merge.Formulas) == 0 || t.acceptsFormulas(w) {
+		return nil, nil
+	}
+	kind, _ := formats.Workbook(formatOf(name)) // only a workbook has formulas
+	now, err := kind.Inputs(data, w.Merge.Formulas.Addresses())
+	return slices.DeleteFunc(now.Addresses(), func(a workbook.Address) bool {
+		return workbook.NormalizeFormula(now[a]) != workbook.NormalizeFormula(w.Merge.Formulas[a])
+	}), err
 }
 
 // checkMerge corrects the formulas of an unedited workbook that has several saved versions. If it cannot, it
@@ -67,32 +94,56 @@ func (s *savedWrite) checkMerge(ctx context.Context, out *WriteResult) error {
 	if w == nil || !isWorkbook(s.name) || w.Merge.Versions == versions && w.Merge.Copy == w.Copy {
 		return nil
 	}
-	if w.Merge.Versions != versions {
-		w.Merge = mergeState{}
-	}
-	if len(s.versions) < 2 || w.Form.Shared == "" || w.Saved.IsDue || slices.ContainsFunc(s.versions, savedVersion.isEmpty) {
+	if w.Form.Shared == "" || w.Saved.IsDue {
 		return nil
 	}
-	old, err := s.uneditedFile()
-	if old == nil {
+	next, sides, err := s.carriedConflicts(ctx)
+	if err != nil {
 		return err
 	}
-
-	conflicts, err := s.mergeFormulas(ctx, w, old)
-	switch {
-	case errors.Is(err, errNoBase) && w.Merge.Versions == "":
-		out.Notes = append(out.Notes, "check its formulas: "+errNoBase.Error())
-	case errors.Is(err, errNoBase):
-	case err != nil:
-		return err
-	case len(conflicts) > 0 && w.Merge.Cells == nil:
-		if err := s.keepSides(ctx, w, conflicts); err != nil {
+	if len(s.versions) > 1 && !slices.ContainsFunc(s.versions, savedVersion.isEmpty) {
+		old, err := s.uneditedFile()
+		if old == nil {
 			return err
 		}
-		out.Notes = append(out.Notes, FormulaConflict{s.name, w.Merge.Cells, w.Merge.Files}.String())
+		conflicts, err := s.mergeFormulas(ctx, w, old)
+		switch {
+		case errors.Is(err, errNoBase) && w.Merge.Versions != versions:
+			out.Notes, out.IsUrgent = append(out.Notes, "check its formulas: "+errNoBase.Error()), true
+		case errors.Is(err, errNoBase):
+		case err != nil:
+			return err
+		case len(conflicts) > 0:
+			status, err := s.api.Status(ctx)
+			if err != nil {
+				return err
+			}
+			next.Conflicts, next.Merged, sides = append(next.Conflicts, conflicts...), status.Head.String(), s.versions
+		}
 	}
-	w.Merge.Versions, w.Merge.Copy = versions, w.Copy
+
+	before := w.Merge
+	if err := s.recordConflicts(ctx, w, next, sides); err != nil {
+		return err
+	}
+	if len(w.Merge.Formulas) > 0 && !slices.Equal(before.Formulas.Addresses(), w.Merge.Formulas.Addresses()) {
+		out.Notes, out.IsUrgent = append(out.Notes, FormulaConflict{s.name, w.Merge.Formulas, w.Merge.Files}.String()), true
+	}
 	return nil
+}
+
+// carriedConflicts returns the view of the newest version that lists conflicts, and the sides of that merge.
+func (s *savedWrite) carriedConflicts(ctx context.Context) (view savedView, sides []savedVersion, err error) {
+	for _, v := range s.versions {
+		if v.isEmpty() {
+			continue
+		}
+		if view, err = s.readView(ctx, v); err != nil || len(view.Conflicts) > 0 {
+			sides, _ = s.savedVersions(ctx, s.name, s.table, view.Merged) // a shallow clone lacks them
+			return view, slices.DeleteFunc(sides, savedVersion.isEmpty), err
+		}
+	}
+	return view, nil, nil
 }
 
 // mergeFormulas writes the workbook old with the formulas of its sides, and returns those in conflict.
@@ -128,7 +179,7 @@ func (s *savedWrite) mergeFormulas(ctx context.Context, w *fileState, old []byte
 	return done.Conflicts, s.putDraft(d, docversion.Read(old), docversion.Read(d.data()))
 }
 
-// readMerge reads the sides, oldest first. It leaves out their base if they have no formulas.
+// readMerge reads the sides, oldest first. It leaves out their base if there is nothing to check.
 func (s *savedWrite) readMerge(ctx context.Context, kind workbook.Format, w *fileState) (m workbook.Merge, err error) {
 	m.Keys = map[string][]string{}
 	for _, v := range slices.Backward(s.versions) {
@@ -139,11 +190,15 @@ func (s *savedWrite) readMerge(ctx context.Context, kind workbook.Format, w *fil
 		earlier, _ := s.savedVersions(ctx, s.name, s.table, v.revision()) // findBase reports the error
 		m.Sides = append(m.Sides, workbook.Side{Data: data, IsPatched: slices.ContainsFunc(earlier, s.isSide)})
 	}
-	if !slices.ContainsFunc(m.Sides, func(side workbook.Side) bool { return kind.HasFormulas(side.Data) }) {
+	hasFormulas := slices.ContainsFunc(m.Sides, func(side workbook.Side) bool { return kind.HasFormulas(side.Data) })
+	if !hasFormulas && s.isLarge(formatOf(s.name), int(w.Bytes)) {
 		return m, nil
 	}
 
 	base, rev, err := s.findBase(ctx)
+	if err != nil && !hasFormulas {
+		return m, ctx.Err()
+	}
 	if err != nil {
 		return m, cmp.Or(ctx.Err(), errNoBase)
 	}
@@ -204,27 +259,45 @@ func (s *savedWrite) detailsEditedSince(ctx context.Context, w *fileState, rev s
 	return all, err
 }
 
-// keepSides writes each side's version as a conflicted copy, which status lists and add refuses.
-func (s *savedWrite) keepSides(ctx context.Context, w *fileState, conflicts []workbook.Address) error {
-	var m mergeState
-	for _, a := range conflicts {
-		m.Cells = append(m.Cells, a.String())
+// recordConflicts replaces w.Merge by the conflicts that view lists. It writes each side's version as a
+// conflicted copy, which status lists and add refuses, and removes the unchanged copies of earlier conflicts.
+func (s *savedWrite) recordConflicts(ctx context.Context, w *fileState, view savedView, sides []savedVersion) error {
+	m := mergeState{Versions: stateOf(s.versions, "", "").Digest, Copy: w.Copy, Commit: view.Merged}
+	if len(view.Conflicts) > 0 {
+		data, err := s.loadContent(w.Copy)
+		if err != nil {
+			return err
+		}
+		kind, _ := formats.Workbook(formatOf(s.name)) // checkMerge has checked that it is a workbook
+		if m.Formulas, err = kind.Inputs(data, view.Conflicts); err != nil {
+			return err
+		}
 	}
-	for _, v := range s.versions {
+	for _, v := range sides {
 		data, err := s.readSaved(ctx, s.name, v)
 		if err != nil {
 			return err
 		}
-		suffix := path.Ext(s.name)
-		name := fmt.Sprintf("%s (conflict %.6s)%s", strings.TrimSuffix(s.name, suffix), contentName(data), suffix)
+		name := s.sideName(data)
 		m.Files = append(m.Files, name)
-		if !s.isMissing(name) {
+		if !s.isMissing(name) || slices.Contains(w.Merge.Files, name) {
 			continue
 		}
 		if err := s.writeFile(name, data); err != nil {
 			return err
 		}
 	}
+
+	for _, name := range w.Merge.Files {
+		if data, err := s.read(name); err == nil && name == s.sideName(data) && !slices.Contains(m.Files, name) {
+			_ = s.root.Remove(name) // status lists a copy that stays
+		}
+	}
 	w.Merge = m
 	return nil
+}
+
+func (s *savedWrite) sideName(data []byte) string {
+	suffix := path.Ext(s.name)
+	return fmt.Sprintf("%s (conflict %.6s)%s", strings.TrimSuffix(s.name, suffix), contentName(data), suffix)
 }

@@ -264,7 +264,7 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	case e.hasNewForm:
 		out.Notes = append(out.Notes, keepsOwnForm)
 		return nil
-	case e.hasEdits(w):
+	case e.hasEdits(w) || e.hasOldForm:
 		out.Notes = append(out.Notes, waitsForEdits)
 		return nil
 	}

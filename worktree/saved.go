@@ -37,6 +37,10 @@ type savedView struct {
 	Form    string           `json:"form"` // see formDigest
 	Outline workbook.Outline `json:"outline,omitempty"`
 	Tables  []savedTable     `json:"tables"` // the main table first
+	// Conflicts are the formulas that the author has left in conflict, and Merged is the commit that has the
+	// versions of the sides. See mergeState.
+	Conflicts []workbook.Address `json:"conflicts,omitempty"`
+	Merged    string             `json:"merged,omitempty"`
 }
 
 type savedTable struct {

@@ -18,8 +18,7 @@ import (
 // hasNewBytes reports whether staging shares the bytes of the file. It does not if they would take back
 // others' changes that the user has not seen, or has asked for.
 func (p *plan) hasNewBytes(e *edits, req Request) bool {
-	isStale := len(e.unseen)+len(e.dropped)+len(e.frame.unseen) > 0 || e.hasOldForm
-	if req.Form == Theirs || p.FormDropped || isStale && req.Form != Mine {
+	if req.Form == Theirs || p.FormDropped || e.isStale() && req.Form != Mine {
 		return false
 	}
 	return e.hasNewLayout(p.Path) || p.state.Saved.IsDue || len(p.transactions) > 0 || req.Reading != nil
@@ -28,7 +27,7 @@ func (p *plan) hasNewBytes(e *edits, req Request) bool {
 // stageSaved stores the files of plans whose bytes are due, once their rows and forms are staged.
 func (t *Tree) stageSaved(ctx context.Context, plans []plan) error {
 	for i := range plans {
-		if w := t.record.Files[pathOf(plans[i].Path)]; w != nil && (plans[i].sharesBytes || plans[i].Tied) {
+		if w := t.record.Files[pathOf(plans[i].Path)]; w != nil && (plans[i].sharesBytes || plans[i].Tied || t.acceptsFormulas(w)) {
 			w.Saved.IsDue = true
 		}
 	}
@@ -86,6 +85,12 @@ func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, erro
 		view, data, err := t.currentVersion(ctx, name, p)
 		if err != nil {
 			return false, err
+		}
+		if view.Conflicts, err = t.openFormulas(name, data); err != nil {
+			return false, err
+		}
+		if len(view.Conflicts) > 0 {
+			view.Merged = w.Merge.Commit
 		}
 		put, err := t.savedPut(ctx, name, clock, view, data)
 		if err != nil {

@@ -93,6 +93,7 @@ type StageResult struct {
 	Order          bool                    `json:"order,omitempty"`        // the file's new row order is shared
 	FormDropped    bool                    `json:"-"`                      // the file loses a change of its form
 	Counters       table.Tallies           `json:"-"`                      // the outcome of the edits of counters
+	IsUrgent       bool                    `json:"-"`                      // as in WriteResult
 	Dropped        int                     `json:"-"`                      // the number of disputed edits that the file loses
 }
 
@@ -392,7 +393,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	case e.readErr != nil:
 		return &ReadError{p.Path, p.Table, e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
-		len(e.Lacking)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
+		len(e.Lacking)+len(e.WasCalled)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.clearDisputes()
 		err := errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 		p.sharesBytes = p.hasNewBytes(e, req)
@@ -438,6 +439,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return err
 	}
 
+	p.IsUrgent = (e.isStale() || len(e.WasCalled) > 0) && req.Form == "" && !req.Drops
 	p.nextState, p.after, p.sharesBytes = *w, at.Operation, p.hasNewBytes(e, req)
 	p.nextState.Saved.IsDue = p.sharesBytes && hasTrackingRow(p.Path) // for the intent
 	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""

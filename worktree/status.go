@@ -95,9 +95,10 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		if err != nil {
 			return nil, err
 		}
-		s := e.summary(name, t.record.Files[name])
+		w := t.record.Files[name]
+		s := e.summary(name, w)
 		isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
-		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || t.record.Files[name].Saved.IsDue)
+		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || w.Saved.IsDue || t.acceptsFormulas(w))
 		if isChanged || s.Respelled {
 			out = append(out, s)
 		}

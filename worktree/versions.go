@@ -220,6 +220,12 @@ func scoreUnseen(written change.List, saved map[string]*format.Change, counters 
 	return score
 }
 
+// isStale reports whether some of the file's differences from its copy count as an outdated save, and not as
+// edits. That is a guess, so the user must be told.
+func (e *edits) isStale() bool {
+	return len(e.unseen)+len(e.dropped)+len(e.frame.unseen) > 0 || e.hasOldForm
+}
+
 // overwritten returns the changes to cells and rows that aergo had written into a file, and that were lost
 // when an editor saved an older version over the file.
 func (e *edits) overwritten() change.Cells { return editedCells(e.File.Within(e.unseen).Inverse()) }
@@ -309,6 +315,11 @@ func (e *edits) noteOnVersion() (notes []string) {
 	}
 	if c := e.returned; c.Field != "" {
 		notes = append(notes, fmt.Sprintf("%s %s changes back from %q to %q", c.Key, c.Field, c.Table, c.File))
+	}
+	for _, field := range sortedPaths(e.WasCalled) {
+		now := change.NamesIn(e.Table.Schema)[field]
+		notes = append(notes, fmt.Sprintf("column %s keeps its newer name %s; to rename it back, run aergo schema %s --rename %[2]s=%[1]s",
+			e.WasCalled[field], now, e.Table.Name))
 	}
 	for _, name := range slices.Sorted(maps.Values(e.dropped)) {
 		notes = append(notes, fmt.Sprintf("ignored column %s, which was dropped from the table; to restore it, add it again and run aergo add --as-is", name))

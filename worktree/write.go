@@ -29,6 +29,7 @@ type WriteResult struct {
 	Dropped     *DroppedError // columns that the file keeps because they have edits
 	Left        error         // the reason why the file was not updated
 	Notes       []string      // notes for the user
+	IsUrgent    bool          // the notes tell of a conflict or of values that are put back, so --quiet must show them
 	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
 	patch rowPatch // lets applyLayout skip the unchanged rows
@@ -336,6 +337,7 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), m.Disputed, append(e.noteOnVersion(), notes...)
+	out.IsUrgent = len(e.unseen)+len(e.dropped)+len(e.WasCalled) > 0
 	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
 		out.patch = rowPatch{w.Copy, tableChanges}
 	}

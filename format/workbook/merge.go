@@ -50,13 +50,30 @@ func (f Format) HasFormulas(file []byte) (found bool) {
 	return found || err != nil
 }
 
+// Inputs returns the texts of some cells, names and objects of a workbook, with only the ranges of an object.
+func (f Format) Inputs(file []byte, at []Address) (Changes, error) {
+	v, err := f.readVersion(file)
+	if err != nil {
+		return nil, err
+	}
+	for name, a := range v.objects {
+		v.Details[a] = v.Details[name]
+	}
+	texts := Changes{}
+	for _, a := range at {
+		texts[a] = v.Details[a].Text
+	}
+	return texts, nil
+}
+
 // MergeResult is a merged workbook whose formulas have been checked.
 type MergeResult struct {
 	Data      []byte
-	Conflicts []Address // the formulas that do not agree with all sides, by their place in Data
+	Conflicts []Address // the formulas, charts and rules that do not agree with all sides, by their place in Data
 }
 
-// MergeFormulas corrects the formulas of a merged workbook that lie on the sheet of a table, or read one.
+// MergeFormulas corrects the formulas, charts and rules of a merged workbook that lie on the sheet of a table,
+// or read one, and the types of the tables' cells.
 func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	out := MergeResult{Data: merged}
 	g, err := f.newMerger(merged, m)
@@ -65,13 +82,22 @@ func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	}
 	changes := Changes{}
 	for _, a := range g.formulaAddresses() {
-		text, ok := g.mergeCell(a)
+		var text string
+		var ok, isChanged bool
+		if a.Aspect.IsObject() {
+			text, ok = g.mergeObject(a)
+			a, isChanged = g.merged.objects[a], text != ""
+		} else {
+			text, ok = g.mergeCell(a)
+			isChanged = !isSameFormula(text, g.merged.Details[a].Text)
+		}
 		if !ok {
 			out.Conflicts = append(out.Conflicts, a)
-		} else if !isSameFormula(text, g.merged.Details[a].Text) {
+		} else if isChanged {
 			changes[a] = text
 		}
 	}
+	g.restoreTypes(changes)
 	if len(changes) == 0 {
 		return out, nil
 	}
@@ -153,11 +179,14 @@ func (g *merger) forgetPatchedRows(s mergeSide) {
 	}
 }
 
-// formulaAddresses returns the cells and names that have a formula about a table in a side or the result.
+// formulaAddresses returns the cells, names and objects that have a formula about a table in a side or the result.
 func (g *merger) formulaAddresses() []Address {
 	all := Changes{}
 	add := func(a Address, text string, p pairing) {
-		if KindOfInput(text) != FormulaInput || a.Aspect != Content && (a.Aspect != NamedRange || !hasPortableGist(a)) {
+		if KindOfInput(text) != FormulaInput || a.Aspect == NamedRange && !hasPortableGist(a) {
+			return
+		}
+		if _, isObject := g.merged.objects[a]; !isObject && a.Aspect != Content && a.Aspect != NamedRange {
 			return
 		}
 		for _, r := range append(refsOf(text), formula.Ref{}) {

@@ -15,6 +15,9 @@ type version struct {
 	cells map[string][]placedCell
 	// inColumn has the formulas of each column, without their references, as the Key of its address.
 	inColumn map[Address]bool
+	// objects has the addresses of charts and rules, by their names in Details. The Gist of such a name is the
+	// object's text. See nameObjects.
+	objects map[Address]Address
 }
 
 func (f Format) readVersion(file []byte) (*version, error) {
@@ -23,7 +26,11 @@ func (f Format) readVersion(file []byte) (*version, error) {
 		return nil, err
 	}
 	form, err := b.Strip(nil)
-	v := &version{form, cellsBySheet(form.Details), map[Address]bool{}}
+	if err != nil {
+		return nil, err
+	}
+	v := &version{Form: form, cells: cellsBySheet(form.Details), inColumn: map[Address]bool{}}
+	v.nameObjects()
 	for sheet, cells := range v.cells {
 		for _, c := range cells {
 			if KindOfInput(c.text) == FormulaInput {
@@ -31,7 +38,7 @@ func (f Format) readVersion(file []byte) (*version, error) {
 			}
 		}
 	}
-	return v, err
+	return v, nil
 }
 
 // isFilledDown reports whether the formula at a is a copy of the formula above or below it.
@@ -98,7 +105,7 @@ func (p pairing) forward(a Address) (Address, bool) {
 		return a, a.Sheet == ""
 	}
 	a.Sheet, a.Row, a.Column = s.name, s.rows.to[a.Row], s.columns.to[a.Column]
-	return a, a.Aspect == NamedRange || a.Row > 0 && a.Column > 0
+	return a, a.Key != "" || a.Row > 0 && a.Column > 0
 }
 
 // back is the reverse of forward.
@@ -106,7 +113,7 @@ func (p pairing) back(a Address) (Address, bool) {
 	for _, s := range p {
 		if s.name == a.Sheet {
 			a.Sheet, a.Row, a.Column = s.old, s.rows.from[a.Row], s.columns.from[a.Column]
-			return a, a.Aspect == NamedRange || a.Row > 0 && a.Column > 0
+			return a, a.Key != "" || a.Row > 0 && a.Column > 0
 		}
 	}
 	return a, a.Sheet == ""

@@ -101,6 +101,9 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	}
 	a.printStatus(st, out)
 	a.printNetworkStatus(st, netStatus)
+	for _, c := range files.Formulas {
+		a.UI.Advise(ui.Red, "Conflict in the formulas of "+ui.Clean(c.Path), "run aergo conflicts")
+	}
 	tables.New(a.App).PrintFiles(files.Edited)
 	tables.New(a.App).PrintBehind(files.Behind, string(st.Branch))
 	tables.New(a.App).PrintInTheWay(files.InTheWay)

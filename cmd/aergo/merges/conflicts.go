@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,6 +12,8 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/state/key"
+	"aergo/table/value"
 )
 
 // Conflicts returns the command aergo conflicts.
@@ -60,7 +63,11 @@ func checkConflictsArgs(c *cobra.Command, args []string) error {
 
 func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCellsRequest) error {
 	if a.UI.JSON {
-		return r.OpenCells(ctx, req, func(c repo.OpenCell) error { return a.UI.PrintJSON(shape.OfOpenCell(c)) })
+		if err := r.OpenCells(ctx, req, func(c repo.OpenCell) error { return a.UI.PrintJSON(shape.OfOpenCell(c)) }); err != nil {
+			return err
+		}
+		_, err := a.listFormulaConflicts(r, req)
+		return err
 	}
 
 	count, example := 0, ""
@@ -97,8 +104,8 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 	printRow()
 
 	inFiles := 0
-	if err == nil && req.At == "" && req.Table == "" {
-		inFiles, err = tables.Commands(a).PrintFormulaConflicts(r)
+	if err == nil {
+		inFiles, err = a.listFormulaConflicts(r, req)
 	}
 	switch {
 	case err != nil, count == 0 && inFiles > 0:
@@ -113,4 +120,30 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 		a.UI.Note("%s; run aergo resolve, or %s", cli.Count(count, "conflict", ""), example)
 	}
 	return err
+}
+
+// FormulaConflictJSON is a formula of a workbook that did not merge, as a cell of the file's row.
+type FormulaConflictJSON struct {
+	shape.OpenCell
+	Files []string `json:"files,omitempty"` // the workbook as each side saved it
+}
+
+// listFormulaConflicts prints the workbooks whose formulas did not merge, and returns their number.
+func (a Commands) listFormulaConflicts(r repo.API, req repo.OpenCellsRequest) (int, error) {
+	if req.At != "" || req.Table != "" && req.Table != repo.TrackedFilesTable {
+		return 0, nil
+	}
+	all, err := tables.Commands(a).FormulaConflicts(r)
+	for _, c := range all {
+		if !a.UI.JSON {
+			a.UI.PrintWrapped("", ui.Bold, ui.Clean(c.Path+": "+c.String()))
+			continue
+		}
+		for _, at := range c.Formulas.Addresses() {
+			cell := repo.OpenCell{Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(c.Path)}, Field: at.String(), Summary: c.String()}
+			cell.Ours = repo.Version{Known: true, Exists: true, Value: value.AppendText(nil, c.Formulas[at])}
+			err = cmp.Or(err, a.UI.PrintJSON(FormulaConflictJSON{shape.OfOpenCell(cell), c.Files}))
+		}
+	}
+	return len(all), err
 }

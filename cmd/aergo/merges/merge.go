@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -148,7 +149,11 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 		req.Into = name
 	}
 	a.SetGCPercent(cli.LavishGCPercent)
-	m, err := r.Merge(ctx, req)
+	var m repo.MergeResult
+	err := tables.Commands(a).MergeStrictly(ctx, r, req.Strict && !req.DryRun, func() (err error) {
+		m, err = r.Merge(ctx, req)
+		return err
+	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}

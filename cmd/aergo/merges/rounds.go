@@ -206,9 +206,7 @@ func (s *syncer) noteNoRemote(ctx context.Context, r repo.API) {
 // Staged implements worktree.SyncListener.
 func (s *syncer) Staged(file *worktree.StageResult) error {
 	if file.Transactions == 0 {
-		for _, note := range file.Notes { // for example, that rows are restored to the file
-			s.UI.Note("%s: %s", ui.Clean(file.Path), note)
-		}
+		tables.New(s.App).PrintNotes(ui.Clean(file.Path)+": ", file.Notes, file.IsUrgent)
 		return nil
 	}
 

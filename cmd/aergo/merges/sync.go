@@ -13,6 +13,7 @@ import (
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
+	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/governance"
 	"aergo/ops/remote"
@@ -183,7 +184,11 @@ defaults to the name of the current branch.`,
 
 func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.PullRequest) error {
 	a.SetGCPercent(cli.LavishGCPercent)
-	p, err := r.Pull(ctx, req)
+	var p repo.PullResult
+	err := tables.Commands(a).MergeStrictly(ctx, r, req.Strict, func() (err error) {
+		p, err = r.Pull(ctx, req)
+		return err
+	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
 	}

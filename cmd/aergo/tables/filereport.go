@@ -1,9 +1,12 @@
 package tables
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
+	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/worktree"
@@ -17,6 +20,7 @@ type FileReport struct {
 	// InTheWay lists files that aergo neither reads nor updates, although they have the path of a tracked
 	// working file, because aergo has not written them.
 	InTheWay []worktree.UnwrittenFile
+	Formulas []worktree.FormulaConflict
 }
 
 // ReportFiles reads the working files. After an error the report has the parts that were found before it.
@@ -26,7 +30,7 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 			return err
 		}
 		report.Edited = worktree.WithoutRepeatedFiles(report.Edited)
-		report.Damaged = t.DamagedFiles()
+		report.Damaged, report.Formulas = t.DamagedFiles(), t.FormulaConflicts()
 		if report.Behind, err = t.StaleFiles(ctx); err != nil {
 			return err
 		}
@@ -37,16 +41,74 @@ func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileRepor
 	return report, err
 }
 
-// PrintFormulaConflicts lists the workbooks whose formulas did not merge, and returns their number.
-func (a Commands) PrintFormulaConflicts(r repo.API) (n int, err error) {
+// PrintNotes prints the notes about a file. Urgent notes become warnings if --quiet would hide them.
+func (a Commands) PrintNotes(prefix string, notes []string, isUrgent bool) {
+	show := a.UI.Note
+	if isUrgent && a.UI.Quiet {
+		show = a.UI.Warn
+	}
+	for _, n := range notes {
+		show("%s%s", prefix, n)
+	}
+}
+
+// FormulaConflicts returns the workbooks whose formulas did not merge.
+func (a Commands) FormulaConflicts(r repo.API) (all []worktree.FormulaConflict, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
-		for _, c := range t.FormulaConflicts() {
-			a.UI.PrintWrapped("", ui.Bold, ui.Clean(c.Path+": "+c.String()))
-			n++
-		}
+		all = t.FormulaConflicts()
 		return nil
 	})
-	return n, err
+	return all, err
+}
+
+// MergeStrictly calls merge. If isStrict is set and the formulas of a workbook then conflict, it takes the
+// merge back and fails with repo.ErrConflict. Only writing the files reveals such a conflict.
+func (a Commands) MergeStrictly(ctx context.Context, r repo.API, isStrict bool, merge func() error) error {
+	if !isStrict {
+		return merge()
+	}
+	var before uint64
+	for entry, err := range r.Operations(ctx) {
+		if err != nil {
+			return err
+		}
+		before = entry.N
+		break
+	}
+	if err := merge(); err != nil {
+		return err
+	}
+
+	var found *worktree.FormulaConflict
+	err := a.withFiles(r, func(t *worktree.Tree) error {
+		known := t.FormulaConflicts()
+		t.Prunes = true
+		done, err := t.WriteAndMark(ctx)
+		for _, c := range t.FormulaConflicts() {
+			if !slices.ContainsFunc(known, func(old worktree.FormulaConflict) bool { return old.String() == c.String() }) {
+				found = &c
+			}
+		}
+		for i := 0; found == nil && i < len(done); i++ {
+			if done[i].Left == nil { // WriteFiles reports the others
+				a.noteWritten(&done[i])
+			}
+		}
+		return err
+	})
+	if err != nil || found == nil {
+		return nil // WriteFiles reports the error
+	}
+	if _, err := r.UndoMany(ctx, repo.UndoRequest{To: before}); err != nil {
+		return err
+	}
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		t.Own, t.Prunes = true, true
+		_, err := t.WriteAndMark(ctx)
+		return err
+	})
+	return cmp.Or(err, cli.WithHint("to get both workbooks and resolve it, run aergo "+a.CommandName+" without --strict",
+		fmt.Errorf("%w in the formulas of %s, at %s", repo.ErrConflict, ui.Clean(found.Path), found.Formulas.Addresses()[0])))
 }
 
 // PrintInTheWay lists the files that keep aergo from writing working files of the same names.

@@ -170,9 +170,7 @@ func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 		}
 		taken, err := t.Stage(ctx, names, worktree.Request{Unasked: true})
 		for i := range taken {
-			for _, n := range taken[i].Notes {
-				a.UI.Note("%s: %s", ui.Clean(taken[i].Path), n)
-			}
+			a.PrintNotes(ui.Clean(taken[i].Path)+": ", taken[i].Notes, taken[i].IsUrgent)
 			a.noteColumns(&taken[i])
 			for line := range strings.Lines(cli.CounterLines(taken[i].Counters)) {
 				a.UI.Note("%s", strings.TrimSpace(line))
@@ -285,9 +283,7 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 	case f.Rearranged:
 		a.UI.Note("updated the row order and spelling in %s", f.Path)
 	}
-	for _, n := range f.Notes {
-		a.UI.Note("%s: %s", f.Path, n)
-	}
+	a.PrintNotes(f.Path+": ", f.Notes, f.IsUrgent)
 	if f.Dropped != nil {
 		a.UI.Note("%s: %v; %s", f.Path, f.Dropped, dropAdvice(f.Dropped))
 	}

@@ -19,9 +19,7 @@ func (a Commands) printStageResult(done *worktree.StageResult) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}
-	for _, n := range done.Notes {
-		a.UI.Note("%s", n)
-	}
+	a.PrintNotes("", done.Notes, done.IsUrgent)
 	a.noteColumns(done)
 	what := rowsChanged(done.Added, done.Changed, done.Removed) + describeFileChanges(done.RenamedFrom, done.Order, done.Form)
 	if done.Made {
