@@ -72,7 +72,7 @@ type MergeResult struct {
 	Conflicts []Address // the formulas, charts and rules that do not agree with all sides, by their place in Data
 }
 
-// MergeFormulas corrects the formulas, charts and rules of a merged workbook that lie on the sheet of a table,
+// MergeFormulas corrects the formulas, charts and rules of a merged workbook that lie on a table's sheet,
 // or read one, and the types of the tables' cells.
 func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	out := MergeResult{Data: merged}
@@ -179,7 +179,7 @@ func (g *merger) forgetPatchedRows(s mergeSide) {
 	}
 }
 
-// formulaAddresses returns the cells, names and objects that have a formula about a table in a side or the result.
+// formulaAddresses returns the cells, names and objects that concern a table in a side or the result.
 func (g *merger) formulaAddresses() []Address {
 	all := Changes{}
 	add := func(a Address, text string, p pairing) {

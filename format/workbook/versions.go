@@ -15,7 +15,7 @@ type version struct {
 	cells map[string][]placedCell
 	// inColumn has the formulas of each column, without their references, as the Key of its address.
 	inColumn map[Address]bool
-	// objects has the addresses of charts and rules, by their names in Details. The Gist of such a name is the
+	// objects has the addresses of charts and rules, by their names in Details. Such a name's Gist is the
 	// object's text. See nameObjects.
 	objects map[Address]Address
 }

@@ -8,9 +8,9 @@
 //
 // An element that is appended to a list and then removed goes too. Increments stay, and so do the writes that
 // they build on: each is an event such as a sale, which a merge admits or excludes by itself, and which still
-// counts if a later deletion loses a conflict. So do the numbers in a transaction of several operations, which
-// may balance each other. Rules and calls can still depend on a replaced value, so the caller must check that
-// the batch has the same result as before.
+// counts if a later deletion loses a conflict. So do the numbers in a transaction of several operations,
+// which may balance each other. Rules and calls can still depend on a replaced value, so the caller must
+// check that the batch has the same result as before.
 package squash
 
 import (
