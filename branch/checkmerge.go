@@ -56,7 +56,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		p.reconciliation = found
 		all = slices.Concat(found.Spans, all[others:])
 	}
-	if horizon != found.HorizonMillis {
+	if horizon != found.HorizonMillis && !l.IsVouchedFor(ctx, p.Block) { // an erasure changes what a merge reads
 		return nil, fmt.Errorf("%w: its horizon is %d, but the merge rules read back to %d", FaultExtensionForm, horizon, found.HorizonMillis)
 	}
 	return all, nil

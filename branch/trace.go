@@ -3,8 +3,10 @@ package branch
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/execution"
@@ -23,6 +25,10 @@ type TxTrace struct {
 	// IsOfContract is set for a contract call, and for a transaction that is marked as the revert of a call.
 	IsOfContract bool
 }
+
+// ErrErased is returned for a merge that an erasure lists, and that cannot be executed again without the
+// erased values.
+var ErrErased = problem.New("branch.erased", "it was made with values that have been erased, so its changes cannot be followed")
 
 // Trace executes the transactions of b again, serially, and calls fn for each transaction that changes rows,
 // emits events or returns a result. fn may retain its argument.
@@ -57,6 +63,9 @@ func (l *Ledger) Replay(ctx context.Context, b Block, run func(*Overlay, *Span) 
 	}
 	base := state.New(l.Objects, p.next().parentState())
 	spans, resolving, err := l.prepareMerge(ctx, p, base, l.Objects, spans)
+	if errors.Is(err, ErrInvalid) && l.IsVouchedFor(ctx, b) {
+		return fmt.Errorf("commit %s: %w", b.ID.Short(), ErrErased)
+	}
 	if err != nil {
 		return err
 	}

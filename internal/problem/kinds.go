@@ -175,6 +175,7 @@ func declinedKinds() []Kind {
 		{ID: "repo.unchanged", Exit: ExitNo, Code: "unchanged", Hint: "to treat this as success, run the command without --if-changed"},
 		{ID: "repo.erased-since", Exit: ExitNo, Code: "erased", Hint: "run aergo pull to apply the erasure here, then push again"},
 		{ID: "repo.not-erased-there", Exit: ExitNo, Code: "erased", Hint: "run aergo fetch in the other repository, then try again"},
+		{ID: "branch.erased", Exit: ExitNo, Code: "erased", Hint: "aergo show COMMIT lists its rows; to take them back, edit them and commit"},
 		{ID: "repo.erasure", Exit: ExitNo, Code: "erased", Hint: "aergo tag lists the erasures; erased values cannot be restored"},
 		{ID: "repo.erase-pending", Exit: ExitNo, Code: "pending", Hint: "commit or discard the changes first, with aergo commit, aergo restore or aergo stash drop"},
 		{ID: "repo.published", Exit: ExitNo, Code: "published", Hint: "to reverse the change in a new commit, run aergo revert COMMIT"},

@@ -128,8 +128,8 @@ func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
 	err = d.ledger.Replay(ctx, b, func(overlay *branch.Overlay, span *branch.Span) error {
 		return d.trySpan(ctx, d.ledger.RuntimeOf(edition), trial{overlay: overlay, span: span, isCovered: isCovered})
 	})
-	if errors.Is(err, branch.ErrInvalid) && !errors.Is(err, ErrOther) { // it no longer executes, after an earlier erasure
-		return nil
+	if errors.Is(err, branch.ErrErased) || errors.Is(err, branch.ErrInvalid) && !errors.Is(err, ErrOther) {
+		return nil // it no longer executes, after an earlier erasure
 	}
 	return ignoreLacking(err)
 }

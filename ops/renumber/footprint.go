@@ -67,7 +67,7 @@ func (j *job) trace(s *stretch) (all []*footprint, err error) {
 
 	err = j.Ledger.Trace(j.ctx, s.block, add)
 	isErased := j.Ledger.IsVouchedFor(j.ctx, s.block) || j.Ledger.IsVouchedFor(j.ctx, s.parent)
-	if !isErased || err != nil && !errors.Is(err, branch.ErrInvalid) {
+	if !isErased || err != nil && !errors.Is(err, branch.ErrInvalid) && !errors.Is(err, branch.ErrErased) {
 		return all, err
 	}
 	// A trace silently omits a call that is refused without the erased value.
