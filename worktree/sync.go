@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
@@ -192,9 +193,9 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	}
 
 	pulled, err := s.pull(ctx, false)
-	// The remote's calls keep their keys, so ours must run there. And only the remote can extend a local
+	// The remote's calls keep their keys and results, so ours must run there. And only the remote can extend a local
 	// erasure to its newer commits.
-	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, erase.ErrErased) {
+	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, edit.ErrRevives) || errors.Is(err, erase.ErrErased) {
 		_, pushErr := s.push(ctx, &pulled, true)
 		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
 		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/subtle"
 	"encoding/binary"
+	"iter"
 	"maps"
 	"slices"
 
@@ -134,6 +135,14 @@ func (s *Set) IsText(text string) bool { return s != nil && s.texts[text] }
 func (s *Set) Erases(v Value) bool {
 	v.Empty = false
 	return s != nil && s.values[v]
+}
+
+// Values returns the erased values, in no particular order.
+func (s *Set) Values() iter.Seq[Value] {
+	if s == nil {
+		return func(func(Value) bool) {}
+	}
+	return maps.Keys(s.values)
 }
 
 // Sum returns a fingerprint of the set that does not depend on the order of its erasures. It differs while a

@@ -11,7 +11,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/approval"
-	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/exchange"
@@ -233,9 +232,9 @@ func (m *mergeJob) run(ctx context.Context) (err error) {
 	case can:
 		return m.forward(ctx)
 	case (m.IsFromOrigin || m.IsFromPeer) && m.isCatchingUp():
-		return m.followIfRenumbered(ctx, m.mergeOrFollow(ctx))
+		return m.followIfRefused(ctx, m.mergeOrFollow(ctx))
 	}
-	return m.followIfRenumbered(ctx, m.makeBlocks(ctx))
+	return m.followIfRefused(ctx, m.makeBlocks(ctx))
 }
 
 // forward records the source as the target's new head.
@@ -317,7 +316,7 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	if err := m.checkRowsOfCalls(ctx, res); err != nil {
 		return err
 	}
-	if err := m.checkChoices(ctx, res); err != nil {
+	if err := m.checkErased(ctx, res); err != nil {
 		return err
 	}
 	lost, err := m.findLostEdit(ctx, res)
@@ -355,20 +354,6 @@ func (m *mergeJob) report(ctx context.Context, res *merge.Result) (err error) {
 	}
 	out.Block, out.Height = res.Block.ID, res.Block.Height
 	return nil
-}
-
-// checkChoices refuses a merge whose choices nobody could verify. If a call still has an erased value,
-// running it again can recreate a state that the store replaces. The choices then build on the replacement,
-// which a validator never reads.
-func (m *mergeJob) checkChoices(ctx context.Context, res *merge.Result) error {
-	if m.ledger.Erased.Now() == nil || res.Forced+res.Resolved == 0 {
-		return nil
-	}
-	if err := WithWriter(m.ledger, m.writer).Validate(ctx, res.Block); !errors.Is(err, branch.FaultStateRoot) {
-		return ctx.Err()
-	}
-	return hint.With(fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", ErrConflict),
-		"merge without --ours and --theirs, and then choose with aergo resolve")
 }
 
 // canFastForward reports whether the merge can simply move the target to the source's head. allows is the

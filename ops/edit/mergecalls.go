@@ -21,10 +21,10 @@ func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) erro
 	return err
 }
 
-// followIfRenumbered returns the result of a merge, unless that is a pull which checkRowsOfCalls has refused
-// although the remote has already merged the target. The target then takes the remote's head, and its keys.
-func (m *mergeJob) followIfRenumbered(ctx context.Context, result error) error {
-	if !errors.Is(result, renumber.ErrOtherRow) || !m.IsSameBranch || m.IsPushed {
+// followIfRefused returns the result of a merge, unless that is a pull which checkRowsOfCalls or checkErased
+// has refused although the remote has already merged the target. The target then takes the remote's head.
+func (m *mergeJob) followIfRefused(ctx context.Context, result error) error {
+	if !errors.Is(result, renumber.ErrOtherRow) && !errors.Is(result, ErrRevives) || !m.IsSameBranch || m.IsPushed {
 		return result
 	}
 	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {
