@@ -53,6 +53,7 @@ type Reader interface {
 	Show(ctx context.Context, rev string) (Block, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error
 	Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error)
+	BlameTable(ctx context.Context, tableName, at string, fn func(RowBlame) error) error
 	Schedule(ctx context.Context, rev string) (Schedule, error)
 	Query(ctx context.Context, req QueryRequest, fn func(QueryRow) error) error
 	Operations(ctx context.Context) iter.Seq2[oplog.Entry, error]

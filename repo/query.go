@@ -31,8 +31,12 @@ type (
 	FieldDifference = query.FieldDifference
 	// DifferenceKind says whether a row was added, removed or changed.
 	DifferenceKind = query.DifferenceKind
-	// FieldBlame is a field of a row with the block and batch that have set its value.
+	// FieldBlame is a field of a row with the commit that has set its value.
 	FieldBlame = query.FieldBlame
+	// RowBlame is a row with the commit that last changed it.
+	RowBlame = query.RowBlame
+	// Commit is an entry of a history; see [Block.Commits].
+	Commit = query.Commit
 	// Row is a row of a table.
 	Row = query.Row
 	// Table is the name of a table with the number of its rows.
@@ -120,7 +124,12 @@ func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Dif
 	})
 }
 
-// Blame finds, for every field of a row, the block and the batch that set the value it has at a revision.
+// BlameTable calls fn for every row of a table at a revision, with the commit that last changed it.
+func (r *Repo) BlameTable(ctx context.Context, tableName, at string, fn func(RowBlame) error) error {
+	return query.BlameTable(ctx, r.in, tableName, at, fn)
+}
+
+// Blame finds, for every field of a row, the commit that set the value it has at a revision.
 func (r *Repo) Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error) {
 	return query.Blame(ctx, r.in, tableName, key, at)
 }

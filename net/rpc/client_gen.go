@@ -55,6 +55,11 @@ func (c *Client) Blame(ctx context.Context, tableName string, key string, at str
 	return out, err
 }
 
+// BlameTable implements repo.API.
+func (c *Client) BlameTable(ctx context.Context, tableName string, at string, fn func(repo.RowBlame) error) error {
+	return c.do(ctx, request{verb: "BlameTable", items: itemsFor(fn), args: []any{tableName, at}})
+}
+
 // Branches implements repo.API.
 func (c *Client) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
 	err = c.do(ctx, request{verb: "Branches", out: []any{&all, &current}})

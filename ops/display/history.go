@@ -13,7 +13,8 @@ import (
 
 // RowEdit is the change that one commit made to a row.
 type RowEdit struct {
-	Block   object.Hash
+	Block   object.Hash // as in query.FieldBlame
+	Commit  object.Hash
 	Author  string
 	Time    time.Time
 	Message string
@@ -30,20 +31,19 @@ func (r *Revision) RowHistory(ctx context.Context, tableName, key, column string
 		return nil, false, err
 	}
 
-	type origin struct{ block, batch object.Hash }
-	positions := map[origin]int{} // a merge may bring several authors' edits of a row
+	positions := map[object.Hash]int{} // by commit
 	err = query.History(ctx, r.reader.Repository(), tableName, key, r.rev, func(c query.Change) error {
 		if column != "" && c.Field != column || isBlank(c.Before) && isBlank(c.Value) {
 			return nil
 		}
-		at, ok := positions[origin{c.Block, c.Batch}]
+		at, ok := positions[c.Commit]
 		if !ok && len(edits) == limit {
 			more = true
 			return errEnough
 		}
 		if !ok {
-			at, positions[origin{c.Block, c.Batch}] = len(edits), len(edits)
-			edits = append(edits, RowEdit{Block: c.Block, Author: c.Author.Name, Time: c.Time, Message: c.Note})
+			at, positions[c.Commit] = len(edits), len(edits)
+			edits = append(edits, RowEdit{Block: c.Block, Commit: c.Commit, Author: c.Author.Name, Time: c.Time, Message: c.Note})
 		}
 		edits[at].Fields = append(edits[at].Fields, query.FieldDifference{Name: c.Field, Old: slices.Clone(c.Before), New: slices.Clone(c.Value)})
 		return nil

@@ -112,6 +112,15 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return nil, err
 	}
+	if !plumbing.IsHashPrefix(name) { // HEAD is the commit that the log shows there, not all that its push has brought
+		shown, err := query.FindCommit(ctx, r, b)
+		if err != nil {
+			return nil, err
+		}
+		if shown.Absorbed.IsZero() {
+			b = shown
+		}
+	}
 	out, err := selectApplied(ctx, l, b)
 	if err == nil && len(out) == 0 {
 		err = hint.With(fmt.Errorf("commit %s: %w: it applied no changes", b.ID.Short(), plumbing.ErrNothing),

@@ -11,6 +11,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -331,7 +332,7 @@ func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Spa
 	var orders []object.Hash
 	for part := range slices.Chunk(items, object.MaxOrderItems) {
 		id, err := branch.PutOrder(w, &object.Order{
-			Lineage: t.ledger.Directory.Lineage, Kind: object.OrderPick, Branch: t.branch.ID, Message: "Submissions", TimeMillis: now,
+			Lineage: t.ledger.Directory.Lineage, Kind: object.OrderPick, Branch: t.branch.ID, Message: query.SubmissionsMessage, TimeMillis: now,
 			Mark: object.Mark{Block: t.head.ID, Height: t.head.Height}, Items: part,
 		}, signer)
 		if err != nil {

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// Distance counts the blocks by which the checked out branch differs from a remote-tracking branch of the
+// Distance counts the commits by which the checked out branch differs from a remote-tracking branch of the
 // same name.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
-	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have; 0 if they bring it nothing
-	Behind uint64 `json:"behind"`         // blocks that the local branch does not have, likewise
+	Ahead  uint64 `json:"ahead"`          // commits that the remote does not have; 0 if they bring it nothing
+	Behind uint64 `json:"behind"`         // commits that the local branch does not have, likewise
 	Left   bool   `json:"left,omitempty"` // pushed to this folder by a user who could not merge them
 }
 
-// DistanceBlocks is the maximum number of blocks that Distances counts in each direction.
+// DistanceBlocks is the maximum number of commits that Distances counts in each direction.
 const DistanceBlocks = 100
 
 // Distances compares the checked out branch with each remote-tracking branch of the same name, and returns a
@@ -60,24 +60,24 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 	return out, nil
 }
 
-// countBlocksBetween counts the blocks of rev that are not reachable from without, up to DistanceBlocks.
-func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, rev string) (n uint64, err error) {
-	err = SearchLog(ctx, r, LogRequest{Rev: rev, Without: without, Limit: DistanceBlocks}, func(Block) error {
-		n++
-		return nil
-	})
-	return n, err
+// countCommitsBetween counts the commits that the history of head has and that of without lacks.
+func countCommitsBetween(ctx context.Context, r *plumbing.Repository, without, head object.Hash) (n uint64, err error) {
+	blocks, err := CommitsBetween(ctx, r, without.String(), head.String())
+	for _, b := range blocks {
+		n += uint64(len(b.Commits()))
+	}
+	return min(n, DistanceBlocks), err
 }
 
-// count sets the numbers of blocks between two heads.
+// count sets the numbers of commits between two heads.
 //
 // While a conflict is open, each side has merges that only show its own value. Neither a push nor a pull
 // sends these, so they do not count, unless nothing else would tell that the two sides are apart.
 func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (err error) {
-	if d.Ahead, err = countBlocksBetween(ctx, r, theirs.String(), ours.String()); err != nil {
+	if d.Ahead, err = countCommitsBetween(ctx, r, theirs, ours); err != nil {
 		return err
 	}
-	if d.Behind, err = countBlocksBetween(ctx, r, ours.String(), theirs.String()); err != nil {
+	if d.Behind, err = countCommitsBetween(ctx, r, ours, theirs); err != nil {
 		return err
 	}
 	if err := d.dropEmptyMerges(ctx, r.Loaded(), ours, theirs); !plumbing.IsLacking(err) {
@@ -112,7 +112,7 @@ func (d *Distance) dropEmptyMerges(ctx context.Context, l *branch.Ledger, ourID,
 	return nil
 }
 
-// countNews returns n, the number of blocks that head has and other lacks, or 0 if head is a merge and they
+// countNews returns n, the number of commits that head has and other lacks, or 0 if head is a merge and they
 // bring other no transaction.
 func countNews(ctx context.Context, l *branch.Ledger, head, other branch.Block, n uint64) (uint64, error) {
 	if n == 0 || n == DistanceBlocks || head.Absorbed.IsZero() {

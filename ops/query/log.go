@@ -1,8 +1,6 @@
 package query
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,6 +8,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/erasure"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -17,7 +16,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// LogRequest selects blocks of a chain. Its zero value selects all blocks of the checked out branch.
+// LogRequest selects blocks. Its zero value selects the whole chain of the checked out branch.
 type LogRequest struct {
 	Rev     string    // the newest block
 	Without string    // excludes the blocks that are reachable from this revision
@@ -27,46 +26,212 @@ type LogRequest struct {
 	Author  string    // only blocks with an author whose name contains this text, ignoring case
 	Since   time.Time // only blocks of this time or later
 	Until   time.Time // only blocks of this time or earlier
+
+	// Merged selects the blocks that merges have brought too. A merge then matches a filter only by its own
+	// author, and by rows that differ from both parents.
+	Merged bool `json:",omitempty"`
+	// AllRefs starts at every branch, tag and remote branch too.
+	AllRefs bool `json:",omitempty"`
 }
 
 // errStopWalk ends a walk early. It is not a failure.
 var errStopWalk = errors.New("enough")
 
+// Log calls fn for the blocks of a chain from rev back to the root, at most limit of them if limit is
+// positive. Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a
+// block whose parent is not stored.
+func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn func(Block) error) error {
+	return SearchLog(ctx, r, LogRequest{Rev: rev, Limit: limit}, fn)
+}
+
 // SearchLog calls fn for the blocks that match a request, newest first.
 func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
-	changed, err := changeFilter(ctx, r, req)
+	s, err := newLogSearch(ctx, r, req)
 	if err != nil {
 		return err
 	}
-	known, err := ancestorFilter(ctx, r, req.Without)
-	if err != nil {
-		return err
-	}
-	wanted := func(b branch.Block) (bool, error) {
-		if exchange.TimeOf(b.TimeMillis).Before(req.Since) {
-			return false, errStopWalk // no block is older than its parent
+	listed := 0
+	for a := s.next(); a != nil && !exchange.TimeOf(a.TimeMillis).Before(req.Since); a = s.next() {
+		b, matches, err := s.visit(ctx, a)
+		if err != nil {
+			return err
 		}
-		if is, err := known(b.ID); err != nil || is {
-			return false, cmp.Or(err, errStopWalk)
-		}
-		return changed(b)
-	}
-	n := 0
-	err = filteredLog(ctx, r, req.Rev, 0, wanted, func(b Block) error {
-		at := b.Authored()
-		if at.Before(req.Since) || !req.Until.IsZero() && at.After(req.Until) || !b.hasAuthor(req.Author) {
-			return nil
+		if !matches {
+			continue
 		}
 		if err := fn(b); err != nil {
 			return err
 		}
-		n++
-		if n == req.Limit {
+		listed++
+		if listed == req.Limit {
+			break
+		}
+	}
+	return nil
+}
+
+// CommitsBetween returns the newest blocks that a history shows for head and not for without, which may be
+// empty. It returns at most DistanceBlocks.
+func CommitsBetween(ctx context.Context, r *plumbing.Repository, without, head string) (commits []Block, err error) {
+	err = SearchLog(ctx, r, LogRequest{Rev: head, Without: without, Merged: true}, func(b Block) error {
+		if b.StandsFor.IsZero() {
+			commits = append(commits, b)
+		}
+		if len(commits) == DistanceBlocks {
 			return errStopWalk
 		}
 		return nil
 	})
-	return plumbing.Ignore(err, errStopWalk)
+	return commits, plumbing.Ignore(err, errStopWalk)
+}
+
+// logSearch is the state of SearchLog.
+type logSearch struct {
+	LogRequest
+	frontier
+	repo    *plumbing.Repository
+	head    object.Hash
+	without object.Hash // zero for none
+	scope   *scope      // nil for all tables
+}
+
+func newLogSearch(ctx context.Context, r *plumbing.Repository, req LogRequest) (*logSearch, error) {
+	s := &logSearch{LogRequest: req, repo: r}
+	if req.Table != "" {
+		filter, err := scopeOf(ctx, r, req)
+		if err != nil {
+			return nil, err
+		}
+		s.scope = &filter
+	}
+	if req.Without != "" {
+		without, err := r.Resolve(ctx, req.Without)
+		if err != nil {
+			return nil, err
+		}
+		s.without = without.ID
+	}
+
+	head, err := r.Resolve(ctx, req.Rev)
+	if err != nil {
+		return nil, err
+	}
+	s.head, s.chain = head.ID, r.Loaded().Chain
+	s.addHead(head)
+	if req.AllRefs {
+		return s, s.addRefs(ctx)
+	}
+	return s, nil
+}
+
+func (s *logSearch) addRefs(ctx context.Context) error {
+	refs := s.repo.Refs
+	branches, branchesErr := refs.Branches(ctx)
+	tags, tagsErr := refs.Tags(ctx)
+	tracked, trackedErr := refs.AllRemoteBranches(ctx)
+	if err := errors.Join(branchesErr, tagsErr, trackedErr); err != nil {
+		return err
+	}
+
+	var heads []object.Hash
+	for _, b := range branches {
+		heads = append(heads, b.Head)
+	}
+	for _, t := range tags {
+		if !strings.HasPrefix(string(t.Name), erasure.Prefix) { // such a tag names a block of the Directory
+			heads = append(heads, t.Block)
+		}
+	}
+	for _, b := range tracked {
+		heads = append(heads, b.Head)
+	}
+	for _, id := range heads {
+		b, err := s.chain.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		s.addHead(b)
+	}
+	return nil
+}
+
+// visit queues the parents of a, and describes it if it matches the request.
+func (s *logSearch) visit(ctx context.Context, a *ancestor) (b Block, matches bool, err error) {
+	if ends, err := s.endsAt(ctx, a); err != nil || ends {
+		return b, false, err
+	}
+	final := new(true)
+	if !a.isFinal {
+		if final, err = finalityOf(ctx, s.repo, a.Block); err != nil {
+			return b, false, err
+		}
+		a.isFinal = final != nil && *final
+	}
+
+	matches = true
+	for _, id := range [...]object.Hash{a.Parent, a.Absorbed} {
+		if id.IsZero() || id != a.Parent && !s.Merged {
+			continue
+		}
+		parent, err := s.addParent(ctx, a, id)
+		if err != nil {
+			return b, false, err
+		}
+		if matches && s.scope != nil {
+			if matches, err = s.differsFrom(ctx, a, parent); err != nil {
+				return b, false, err
+			}
+		}
+	}
+	if !matches || s.scope != nil && a.Parent.IsZero() {
+		return b, false, nil
+	}
+
+	b, err = describeBlock(ctx, s.repo, a.Block)
+	if a.ID != s.head && plumbing.IsLacking(err) {
+		return b, false, nil // as in a filtered clone
+	}
+	b.Final = final
+	at := b.Authored()
+	return b, !at.Before(s.Since) && (s.Until.IsZero() || !at.After(s.Until)) && s.hasAuthor(b), err
+}
+
+// endsAt reports whether a and its history are left out, by the request or by a shallow clone.
+func (s *logSearch) endsAt(ctx context.Context, a *ancestor) (bool, error) {
+	if a.ID != s.head {
+		if is, err := isCutOff(ctx, s.repo, a.ID); err != nil || is {
+			return is, err
+		}
+	}
+	if s.without.IsZero() {
+		return false, nil
+	}
+	return s.repo.IsAncestor(ctx, a.ID, s.without)
+}
+
+// differsFrom reports whether the requested table or row differs between a and one of its parents. A merge
+// stands for the commits that a shallow clone lacks, so it then differs from its second parent.
+func (s *logSearch) differsFrom(ctx context.Context, a *ancestor, parent branch.Block) (bool, error) {
+	if parent.ID == a.Absorbed {
+		if is, err := isCutOff(ctx, s.repo, parent.ID); err != nil || is {
+			return is, err
+		}
+	}
+	l := s.repo.Loaded()
+	differs, err := s.scope.differs(ctx, l.State(parent), l.State(a.Block))
+	return differs || err != nil, ignoreLacking(err)
+}
+
+// hasAuthor reports whether the name of one of b's authors contains the requested text, ignoring case.
+func (s *logSearch) hasAuthor(b Block) bool {
+	has := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(s.Author)) }
+	switch {
+	case s.Author == "":
+		return true
+	case len(b.Batches) == 0 || s.Merged && len(b.Parents) > 1:
+		return slices.ContainsFunc(b.Commits(), func(c Commit) bool { return has(c.Author) })
+	}
+	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
 }
 
 // Authored returns the time of the block's batch, as stated by its author, if the block has exactly one batch
@@ -78,108 +243,27 @@ func (b Block) Authored() time.Time {
 	return b.Time
 }
 
-// hasAuthor reports whether the name of a batch's author contains text, ignoring case. For a block without
-// batches it checks the producer's name. An empty text matches every block.
-func (b Block) hasAuthor(text string) bool {
-	has := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(text)) }
-	if text == "" || has(b.Producer.Name) && len(b.Batches) == 0 {
-		return true
-	}
-	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
-}
-
-// ancestorFilter returns a function that reports whether a block is reachable from rev. If rev is empty, no
-// block is.
-func ancestorFilter(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
-	if rev == "" {
-		return func(object.Hash) (bool, error) { return false, nil }, nil
-	}
-	head, err := r.Resolve(ctx, rev)
-	if err != nil {
-		return nil, err
-	}
-	return func(id object.Hash) (bool, error) { return r.IsAncestor(ctx, id, head.ID) }, nil
-}
-
-// changeFilter returns a function that reports whether a block has changed the table or row of a request.
-func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (func(branch.Block) (bool, error), error) {
-	if req.Table == "" {
-		return func(branch.Block) (bool, error) { return true, nil }, nil
-	}
+// scopeOf returns the scope of a request: one row if req.Key is set, and otherwise the table's rows and its
+// schema.
+func scopeOf(ctx context.Context, r *plumbing.Repository, req LogRequest) (scope, error) {
 	if err := CheckCanRead(ctx, r, req.Table, ""); err != nil {
-		return nil, err
+		return scope{}, err
 	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	spans, err := spansOf(ctx, r, req)
-	if err != nil {
-		return nil, err
-	}
-	var row *state.Tracker
-	if req.Key != "" {
-		row = state.NewTracker(spans[0].From)
-	}
-	return func(after branch.Block) (bool, error) {
-		if after.Parent.IsZero() {
-			return false, nil
-		}
-		before, err := l.Block(ctx, after.Parent)
-		if plumbing.IsLacking(err) {
-			return true, nil // the parent is beyond a shallow clone's boundary, so assume a change
-		}
-		if err != nil {
-			return false, err
-		}
-		if row != nil {
-			return rowDiffers(ctx, row, l.State(before), l.State(after))
-		}
-		for _, span := range spans {
-			err := state.DiffWithin(ctx, l.State(before), l.State(after), span, func(_, _, _ []byte) error { return errStopWalk })
-			if errors.Is(err, errStopWalk) {
-				return true, nil
-			}
-			if err != nil {
-				return false, err
-			}
-		}
-		return false, nil
-	}, nil
-}
-
-// rowDiffers reports whether a row differs between two states.
-func rowDiffers(ctx context.Context, row *state.Tracker, before, after state.Tree) (bool, error) {
-	now, isThere, _, err := row.Get(ctx, after)
-	if err != nil {
-		return false, err
-	}
-	then, wasThere, same, err := row.Get(ctx, before)
-	return !same && (isThere != wasThere || !bytes.Equal(now, then)), err
-}
-
-// spansOf returns the spans of state keys that req selects: one row if req.Key is set, and otherwise the
-// table's rows and its schema.
-func spansOf(ctx context.Context, r *plumbing.Repository, req LogRequest) ([]state.Span, error) {
 	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(req.Rev))
 	if err != nil {
-		return nil, err
+		return scope{}, err
 	}
-	req.Table, err = s.TableID(ctx, req.Table)
+	id, err := s.TableID(ctx, req.Table)
 	if err != nil {
-		return nil, err
+		return scope{}, err
 	}
-	if req.Key == "" {
-		rows := rowkey.TablePrefix(req.Table)
-		columns, err := rowkey.Schema(req.Table)
-		if err != nil {
-			return nil, err
-		}
-		return []state.Span{{From: rows, To: rowkey.PrefixEnd(rows)}, {From: columns, To: append(slices.Clip(columns), 0)}}, nil
+	if req.Key != "" {
+		k, _, err := ParseKeyAt(ctx, r, s, id, req.Key)
+		return rowScope(k), err
 	}
-	k, _, err := ParseKeyAt(ctx, r, s, req.Table, req.Key)
-	if err != nil {
-		return nil, err
-	}
-	return []state.Span{{From: k, To: append(slices.Clip(k), 0)}}, nil
+
+	out := tableScope(id)
+	columns, err := rowkey.Schema(id)
+	out.spans = append(out.spans, state.Span{From: columns, To: append(slices.Clip(columns), 0)})
+	return out, err
 }

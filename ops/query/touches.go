@@ -1,10 +1,10 @@
 package query
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/accesslist"
@@ -67,25 +67,46 @@ func EachDeclared(
 	return nil
 }
 
-// fieldWrite records that a batch writes a field of a row. An empty field means the whole row.
+// fieldWrite records that a transaction writes a field of a row. An empty field means the whole row.
 type fieldWrite struct {
 	batch branch.Batch
+	index uint64
 	field string
+}
+
+// writesField reports whether w writes the field, or any part of the row if field is empty.
+func (w fieldWrite) writesField(field string) bool {
+	return w.field == field || w.field == "" || field == ""
 }
 
 // errUnknownAccess means that a block must be executed to learn which rows its transactions change.
 var errUnknownAccess = errors.New("a transaction may change any row")
 
-// fieldWrites returns the writes of b's transactions to a row, in block order. It uses their declared
-// accesses and access lists, and executes the block only if these are not precise enough.
-func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (writes []fieldWrite, err error) {
-	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a execution.Access) error {
+// fieldWrites returns the writes of b's transactions to some rows of one table, by state key and in block
+// order. It uses their declared accesses and access lists, and executes the block only if these are not
+// precise enough.
+func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, rows []string) (map[string][]fieldWrite, error) {
+	var writes map[string][]fieldWrite
+	reset := func() {
+		writes = make(map[string][]fieldWrite, len(rows))
+		for _, k := range rows {
+			writes[k] = nil
+		}
+	}
+	add := func(key []byte, w fieldWrite) {
+		if earlier, isWanted := writes[string(key)]; isWanted {
+			writes[string(key)] = append(earlier, w)
+		}
+	}
+
+	reset()
+	err := EachDeclared(ctx, l, b, body, func(batch branch.Batch, index uint64, a execution.Access) error {
 		switch {
-		case a.Part == execution.PartAll && bytes.HasPrefix(row, a.Key):
+		case a.Part == execution.PartAll && strings.HasPrefix(rows[0], string(a.Key)):
 			return errUnknownAccess
-		case a.Mode == execution.Read || !bytes.Equal(a.Key, row):
+		case a.Mode == execution.Read:
 		case a.Part == execution.PartField || a.Part == execution.PartRow && a.Mode == execution.Write:
-			writes = append(writes, fieldWrite{batch, a.Field})
+			add(a.Key, fieldWrite{batch, index, a.Field})
 		}
 		return nil
 	})
@@ -93,17 +114,14 @@ func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *ob
 		return writes, err
 	}
 
-	writes = nil
+	reset()
 	err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 		for _, e := range t.Effects {
-			if !bytes.Equal(e.Key, row) {
-				continue
-			}
 			if e.Kind != execution.EffectFields {
-				writes = append(writes, fieldWrite{batch: t.Batch})
+				add(e.Key, fieldWrite{t.Batch, t.Index, ""})
 			}
 			for _, f := range e.Fields {
-				writes = append(writes, fieldWrite{t.Batch, f.Name})
+				add(e.Key, fieldWrite{t.Batch, t.Index, f.Name})
 			}
 		}
 		return nil

@@ -19,6 +19,7 @@ type History struct {
 // HistoryCommit is the change that a commit made to a row.
 type HistoryCommit struct {
 	Block   object.Hash  `json:"block"`
+	Commit  object.Hash  `json:"commit"`
 	Author  string       `json:"author"`
 	Time    time.Time    `json:"time"`
 	Message string       `json:"message"`
@@ -50,7 +51,7 @@ func (d *Session) History(ctx context.Context, tableName, rowID, column string) 
 	h := History{Name: g.label(tuple, row), Commits: []HistoryCommit{}, More: more}
 	h.Title = g.title(h.Name, row)
 	for _, e := range edits {
-		commit := HistoryCommit{Block: e.Block, Author: e.Author, Time: e.Time, Message: e.Message}
+		commit := HistoryCommit{Block: e.Block, Commit: e.Commit, Author: e.Author, Time: e.Time, Message: e.Message}
 		for _, f := range e.Fields {
 			c := &Column{Name: f.Name} // fallback for a column that has since been dropped
 			at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.Name == f.Name })

@@ -153,8 +153,30 @@ type FieldBlame struct {
 	Author  string          `json:"author"`
 	Batch   object.Hash     `json:"batch"`
 	Message string          `json:"message"`
+	Commit  object.Hash     `json:"commit,omitzero"` // the author's commit, which Block has made or merged
 
 	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that the host keeps for the author
+	IsCutOff     bool `json:"cut_off,omitempty"`        // older than the history of a shallow clone
+}
+
+// RowBlame is a row with the commit that last changed it.
+type RowBlame struct {
+	Key     json.RawMessage `json:"key"`
+	Commit  object.Hash     `json:"commit,omitzero"`
+	Time    time.Time       `json:"time"`
+	Author  string          `json:"author"`
+	Message string          `json:"message"`
+
+	SignedByHost bool `json:"signed_by_host,omitempty"`
+	IsCutOff     bool `json:"cut_off,omitempty"`
+}
+
+// OfRowBlame returns the JSON form of the last change of a row.
+func OfRowBlame(b repo.RowBlame) RowBlame {
+	return RowBlame{
+		Key: Key(b.Key), Commit: b.Commit, Time: b.Time, Author: b.Author.Name, Message: b.Note,
+		SignedByHost: b.SignedByHost, IsCutOff: b.IsCutOff,
+	}
 }
 
 // OfFieldBlame returns the JSON form of the origin of a field's value.
@@ -162,7 +184,7 @@ func OfFieldBlame(b repo.FieldBlame) FieldBlame {
 	return FieldBlame{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height,
 		Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
-		SignedByHost: b.SignedByHost,
+		Commit: b.Commit, SignedByHost: b.SignedByHost, IsCutOff: b.IsCutOff,
 	}
 }
 

@@ -2,9 +2,12 @@ package gateway
 
 import (
 	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
-	"aergo/ops/display"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway/commitgraph"
@@ -51,7 +54,7 @@ func (v *visit) homeItem(name string) homeItem {
 	if err == nil {
 		item.Branches, item.Tags = len(sub.listedBranches()), len(sub.tags)
 		var b repo.Block
-		if b, err = sub.repo.Show(v.ctx, sub.homeRevision()); err == nil {
+		if b, err = (Visit{&sub}).Commit(sub.homeRevision()); err == nil {
 			item.Time, item.Message = b.Time, messageOf(b)
 		}
 	}
@@ -69,27 +72,29 @@ func (v *visit) homeRevision() string {
 	return v.home
 }
 
-// messageOf returns the message to show for a commit.
+// messageOf returns the message to show for a block: that of each of its commits, a paragraph each.
 func messageOf(b repo.Block) string {
-	_, isDefault := display.MergeSource(b)
-	switch {
-	case isDefault || b.Upgrade > 0:
-		_, message := display.Summarize(b, false)
-		return message
-	case len(b.Orders) > 0 && b.Orders[0].Message != "":
-		return b.Orders[0].Message
-	case len(b.Batches) > 0:
-		return b.Batches[0].Message
-	case len(b.Parents) == 0:
-		return "Create the repository"
+	var messages []string
+	for _, c := range b.Commits() {
+		messages = append(messages, c.Message)
 	}
-	return "Empty commit"
+	if len(b.Batches)+len(b.Orders) == 0 && messages[0] == "" {
+		return "Empty commit"
+	}
+	return strings.Join(messages, "\n\n")
 }
 
-// authorOf returns the author of a commit, as aergo log does.
-func authorOf(b repo.Block) string {
-	author, _ := display.Summarize(b, false)
-	return author
+// authorOf returns the author of a block's newest commit.
+func authorOf(b repo.Block) string { return b.Commits()[0].Author }
+
+// Commit describes the commit that the history shows for a revision. That is another block if the revision is
+// a merge in place of a fast-forward.
+func (v Visit) Commit(rev string) (repo.Block, error) {
+	b, err := v.v.repo.Show(v.v.ctx, rev)
+	if err != nil || b.StandsFor.IsZero() {
+		return b, err
+	}
+	return v.v.repo.Show(v.v.ctx, b.StandsFor.String())
 }
 
 // allBranchesHistory returns the starting point for a graph of all branches, with the home branch first.
@@ -118,6 +123,9 @@ func (v *visit) allBranchesHistory() commitgraph.History {
 // labelledGraph lays out a page of a commit graph, and labels its commits with their branches and tags.
 func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
 	labels := v.blockLabels()
+	if v.query["merges"] != "all" {
+		v.forwardLabels(labels)
+	}
 	show := func(id object.Hash) (repo.Block, bool, error) {
 		b, err := v.repo.Show(v.ctx, id.String())
 		if isMissingFromClone(err) {
@@ -125,14 +133,9 @@ func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitg
 		}
 		return b, err == nil, err
 	}
-	// Hide a merge that adds nothing of interest (see display.IsRoutineMerge), and draw only its lines in the
-	// graph. Show it anyway if a branch or tag points to it, or if this clone lacks its second parent.
+	// Draw only the lines of a routine merge, unless a branch or tag points to it.
 	folds := func(b repo.Block) bool {
-		if v.query["merges"] == "all" || len(labels[b.ID]) > 0 || !display.IsRoutineMerge(b) {
-			return false
-		}
-		_, found, _ := show(b.Parents[1])
-		return found
+		return v.query["merges"] != "all" && len(labels[b.ID]) == 0 && b.IsRoutineMerge() && !b.LacksMerged
 	}
 
 	steps, below, ok, err = commitgraph.Draw(h, limit, show, folds)
@@ -140,6 +143,20 @@ func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitg
 		steps[i].Labels = labels[steps[i].Block.ID]
 	}
 	return steps, below, ok, err
+}
+
+// forwardLabels moves labels to the commits that the history shows in place of their blocks.
+func (v *visit) forwardLabels(labels map[object.Hash][]commitgraph.Label) {
+	for _, id := range slices.SortedFunc(maps.Keys(labels), object.Hash.Compare) {
+		b, err := v.repo.Resolve(v.ctx, id.String())
+		if err != nil {
+			continue // drawing the graph reports it
+		}
+		if shown, err := query.FindCommit(v.ctx, v.repo.Inside(), b); err == nil && shown.ID != id {
+			labels[shown.ID] = append(labels[id], labels[shown.ID]...)
+			delete(labels, id)
+		}
+	}
 }
 
 type historyView struct {

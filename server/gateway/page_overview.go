@@ -130,8 +130,9 @@ func (v *visit) readReadme(m *overviewView) error {
 
 // readCommits reads the latest commits that changed something.
 func (v *visit) readCommits(m *overviewView) error {
-	err := v.repo.Log(v.ctx, v.shown.ID.String(), recentSearched, func(b repo.Block) error {
-		if v.changesState(b) {
+	recent := repo.LogRequest{Rev: v.shown.ID.String(), Limit: recentSearched, Merged: true}
+	err := v.repo.SearchLog(v.ctx, recent, func(b repo.Block) error {
+		if (!b.IsRoutineMerge() || b.LacksMerged) && v.changesState(b) {
 			m.Commits = append(m.Commits, b)
 		}
 		if len(m.Commits) == recentCommits {
@@ -158,7 +159,7 @@ func (v *visit) readBranches(m *overviewView) error {
 	m.MoreBranches = len(branches) - len(listed)
 
 	for _, b := range listed {
-		head, err := v.repo.Show(v.ctx, b.Head.String())
+		head, err := Visit{v}.Commit(b.Head.String())
 		if err != nil {
 			return err
 		}

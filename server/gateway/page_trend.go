@@ -60,10 +60,7 @@ func (v *visit) answerOverHistory(m *queryView, at string) error {
 			return errFull
 		}
 
-		sample, err := v.sampleQuery(ctx, m, b.ID)
-		if err == nil {
-			err = t.add(b, sample)
-		}
+		err := v.addPoint(ctx, m, t, b)
 		switch {
 		case err == nil || isFirst:
 			return err
@@ -82,6 +79,20 @@ func (v *visit) answerOverHistory(m *queryView, at string) error {
 
 	m.Trend, m.Chart = t, t.finish()
 	return nil
+}
+
+// addPoint adds the result of the page's query at b to t, under the commit that the history shows for b.
+func (v *visit) addPoint(ctx context.Context, m *queryView, t *trend, b repo.Block) error {
+	sample, err := v.sampleQuery(ctx, m, b.ID)
+	if err != nil {
+		return err
+	}
+	if !b.StandsFor.IsZero() {
+		if b, err = v.repo.Show(ctx, b.StandsFor.String()); err != nil {
+			return err
+		}
+	}
+	return t.add(b, sample)
 }
 
 // sampleQuery runs the page's query at a commit, and returns the beginning of the result. It copies the

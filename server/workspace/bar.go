@@ -157,16 +157,12 @@ func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
 
 // commitsBetween returns the newest commits that are reachable from head but not from base, which may be
 // zero.
-func commitsBetween(v gateway.Visit, base, head object.Hash) (commits []repo.Block, err error) {
-	req := repo.LogRequest{Rev: head.String(), Limit: query.DistanceBlocks}
+func commitsBetween(v gateway.Visit, base, head object.Hash) ([]repo.Block, error) {
+	without := ""
 	if !base.IsZero() {
-		req.Without = base.String()
+		without = base.String()
 	}
-	err = v.Repository().SearchLog(v.Context(), req, func(b repo.Block) error {
-		commits = append(commits, b)
-		return nil
-	})
-	return commits, err
+	return query.CommitsBetween(v.Context(), v.Repository().Inside(), without, head.String())
 }
 
 // Unsynced returns the commits that the next sync pushes, newest first.

@@ -52,7 +52,9 @@ func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error)
 			m.More++
 			return
 		}
-		item.Head = findCommit(v, head.String())
+		if commit, err := v.Commit(head.String()); err == nil { // a shallow clone may lack it
+			item.Head = &commit
+		}
 		item.IsMerged, _ = v.Repository().Inside().IsAncestor(v.Context(), head, shown.Head) // on an error, a merge will report the cause
 		m.Branches = append(m.Branches, item)
 	}

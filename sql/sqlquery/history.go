@@ -176,11 +176,11 @@ func (s *Session) historyTables() []*historyTable {
 			arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diffRows,
 		},
 		{
-			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"),
+			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any, commit_hash"),
 			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.historyRows,
 		},
 		{
-			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"),
+			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message, commit_hash"),
 			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.blameRows,
 		},
 		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branchRows},
@@ -287,7 +287,7 @@ func (s *Session) historyRows(arguments []string, yield func(...any) error) erro
 	rev := s.revision(arguments[2])
 	name, _ := s.findTableArgument(arguments[0], rev)
 	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
-		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value)
+		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value, c.Commit.String())
 	})
 }
 
@@ -296,7 +296,11 @@ func (s *Session) blameRows(arguments []string, yield func(...any) error) error 
 	name, _ := s.findTableArgument(arguments[0], rev)
 	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
 	for _, f := range fields {
-		if err := yield(f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note); err != nil {
+		cells := []any{f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note}
+		if !f.IsCutOff {
+			cells = append(cells, f.Commit.String())
+		}
+		if err := yield(cells...); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/diagram"
-	"aergo/repo/object"
 	"aergo/repo/shape"
 )
 
@@ -17,17 +16,8 @@ func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error 
 	var t *ui.Table
 	var lanes diagram.Lanes
 	var last share.Boundary
-	isFinal := map[object.Hash]bool{} // the parents of a final commit are final too
 	err := o.each(ctx, r, func(b repo.Block) error {
 		last.Pass(b)
-		if final := isFinal[b.ID]; final {
-			b.Final = &final
-		}
-		if b.Final != nil && *b.Final {
-			for _, p := range b.Parents {
-				isFinal[p] = true
-			}
-		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfBlock(b))
 		}
@@ -45,7 +35,9 @@ func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error 
 		for _, line := range before {
 			t.Row(line)
 		}
-		t.StyledRow(slices.Insert(a.logRow(b, o), 0, ui.Styled(own))...)
+		for _, c := range b.Commits() {
+			t.StyledRow(slices.Insert(a.logRow(b, c, o), 0, ui.Styled(own))...)
+		}
 		for _, line := range after {
 			t.Row(line)
 		}

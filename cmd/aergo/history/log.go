@@ -22,15 +22,16 @@ import (
 type logOptions struct {
 	search repo.LogRequest
 	graph  bool
-	all    bool // start at every branch and tag
 	// excluded restricts the log to the blocks in which a transaction was excluded, and lists these
 	// exclusions.
 	excluded             bool
 	patch, stat, oneline bool
 	reverse, noMerges    bool
+	firstParent          bool
 	decorate             bool
 
-	labels map[object.Hash][]label // nil unless commits are decorated
+	skipsForwards bool                    // leave out the merges that stand for another commit
+	labels        map[object.Hash][]label // nil unless commits are decorated
 }
 
 // Log returns the command aergo log.
@@ -44,9 +45,10 @@ func (a Commands) Log() *cobra.Command {
 that B has and A lacks. With a table or a row, list only the commits that
 changed it. See aergo help revisions for the ways to name a commit.
 
-Like git log --first-parent, it lists a merge instead of the commits that it
-brought in. --graph, --no-merges and --all list those commits too. On a
-terminal, -v adds each commit's height and number of changes.
+A push or a pull may make a merge where git would fast-forward. Such a merge is
+listed only with --first-parent or --graph. --json lists the branch's own chain
+as --first-parent does, unless you add --no-merges, --graph or --all. On a
+terminal, -v adds each commit's number and how many changes it has.
 
 In a network, branches hold only final commits. Commits that the delegates have
 accepted but that are not yet final are on network/BRANCH.`,
@@ -68,6 +70,8 @@ accepted but that are not yet final are on network/BRANCH.`,
 			if o.search.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
+			o.search.Merged = !o.firstParent && !o.excluded && (!a.UI.JSON || o.graph || o.noMerges || o.search.AllRefs)
+			o.skipsForwards = o.search.Merged && !o.graph && !a.UI.JSON
 			if !c.Flags().Changed("decorate") {
 				o.decorate = a.UI.IsTerminal
 			}
@@ -85,8 +89,9 @@ accepted but that are not yet final are on network/BRANCH.`,
 	f.BoolVar(&o.graph, "graph", false, "draw the graph of branches and merges")
 	f.BoolVar(&o.excluded, "excluded", false, "list only commits that excluded changes, with those changes")
 	f.BoolVar(&o.reverse, "reverse", false, "list the selected commits oldest first")
-	f.BoolVar(&o.noMerges, "no-merges", false, "list the merged commits instead of the merges")
-	f.BoolVar(&o.all, "all", false, "list the commits of all branches and tags")
+	f.BoolVar(&o.noMerges, "no-merges", false, "list no merges")
+	f.BoolVar(&o.firstParent, "first-parent", false, "list merges instead of the commits that they brought")
+	f.BoolVar(&o.search.AllRefs, "all", false, "list the commits of all branches and tags")
 	f.BoolVar(&o.decorate, "decorate", false, "name the branches and tags at each commit (default: on a terminal)")
 	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat")
 	for _, other := range []string{"oneline", "reverse", "no-merges", "all"} {
@@ -94,6 +99,7 @@ accepted but that are not yet final are on network/BRANCH.`,
 	}
 	c.MarkFlagsMutuallyExclusive("graph", "reverse")
 	c.MarkFlagsMutuallyExclusive("graph", "no-merges")
+	c.MarkFlagsMutuallyExclusive("graph", "first-parent")
 	return c
 }
 
@@ -170,13 +176,15 @@ func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error 
 		case t == nil:
 			t = a.UI.Table(a.logColumns(b)...)
 		}
-		t.StyledRow(a.logRow(b, o)...)
+		for _, c := range b.Commits() {
+			t.StyledRow(a.logRow(b, c, o)...)
+		}
 		return a.UI.Failed()
 	})
 	if t != nil {
 		t.Close()
 	}
-	if err == nil && !o.reverse && !o.showsMerged() && o.search == (repo.LogRequest{Rev: o.search.Rev, Limit: o.search.Limit}) {
+	if err == nil && !o.reverse && !o.noMerges && !o.hasFilters() && o.search.Without == "" {
 		share.New(a.App).NoteBoundary(seen, o.search.Limit)
 	}
 	return err
@@ -194,6 +202,9 @@ func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) erro
 		}
 		if err := a.UI.Failed(); err != nil || len(b.Parents) == 0 {
 			return err
+		}
+		if len(b.Parents) > 1 && o.skipsForwards && !b.LacksMerged { // as in git, its commits show these rows
+			return nil
 		}
 		before, after := b.Parents[0].String(), b.ID.String()
 		if o.stat {

@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/branch/erasure"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // label is the name of a branch or a tag, as a log shows it beside a commit.
@@ -18,11 +17,6 @@ type label struct {
 	text  string
 	style ui.Style
 }
-
-// namesDataCommit reports whether a label points to a commit of table data. It is false for a tag that
-// records the erasure of values, since such a tag points to a block of the Directory (the record of
-// identities and permissions).
-func (l label) namesDataCommit() bool { return !strings.HasPrefix(l.text, "tag: "+erasure.Prefix) }
 
 // loadLabels returns the branches, tags and remote branches by the commits that they point to, in git's
 // colours.
@@ -89,20 +83,21 @@ func (a Commands) logColumns(b repo.Block) []ui.Column {
 	return columns
 }
 
-func (a Commands) logRow(b repo.Block, o logOptions) []ui.Styled {
-	paint := a.UI.Paint
-	author, message := o.summarize(b)
-	text := paint(ui.Plain, message)
-	if labels := o.labels[b.ID]; len(labels) > 0 {
+func (a Commands) logRow(b repo.Block, c repo.Commit, o logOptions) []ui.Styled {
+	paint, author := a.UI.Paint, c.Author
+	text := paint(ui.Plain, subjectOf(b, c))
+	if labels := o.takeLabels(b); len(labels) > 0 {
 		text += " " + a.formatLabels(labels) // labels come last, since a narrow terminal truncates the line
 	}
 
-	id, date := paint(ui.Yellow, b.ID.Short()), paint(ui.Faint, cli.FormatTime(b.Authored()))
+	id, date := paint(ui.Yellow, c.ID.Short()), paint(ui.Faint, cli.FormatTime(c.Time))
 	row := []ui.Styled{id, date, paint(ui.Cyan, author), text}
 	if !a.isCompact() {
 		var changes uint64
 		for _, x := range b.Batches {
-			changes += x.Transactions
+			if c.ID == b.ID || c.ID == x.ID {
+				changes += x.Transactions
+			}
 		}
 		row = []ui.Styled{id, ui.Styled(cli.Number(b.Height)), date, paint(ui.Cyan, author), ui.Styled(cli.Number(changes)), text}
 	}
@@ -116,17 +111,25 @@ func (a Commands) logRow(b repo.Block, o logOptions) []ui.Styled {
 	return slices.Insert(row, 2, paint(ui.Red, "not yet"))
 }
 
-// printOneline prints a commit as git log --oneline does, after its part of a graph.
-func (a Commands) printOneline(graph string, b repo.Block, o logOptions) {
-	line := ui.Styled(graph) + a.UI.Paint(ui.Yellow, b.ID.Short()) + " "
-	if labels := o.labels[b.ID]; len(labels) > 0 {
-		line += a.formatLabels(labels) + " "
-	}
-	_, message := o.summarize(b)
-	a.UI.PrintCut(line + a.UI.Paint(ui.Plain, message))
+// takeLabels returns the labels of a block once, for the first of its commits.
+func (o logOptions) takeLabels(b repo.Block) []label {
+	labels := o.labels[b.ID]
+	delete(o.labels, b.ID)
+	return labels
 }
 
-// printHeadline prints a commit above its details. If apart is set, an empty line comes first.
+// printOneline prints a block's commits as git log --oneline does, after its part of a graph.
+func (a Commands) printOneline(graph string, b repo.Block, o logOptions) {
+	for _, c := range b.Commits() {
+		line := ui.Styled(graph) + a.UI.Paint(ui.Yellow, c.ID.Short()) + " "
+		if labels := o.takeLabels(b); len(labels) > 0 {
+			line += a.formatLabels(labels) + " "
+		}
+		a.UI.PrintCut(line + a.UI.Paint(ui.Plain, subjectOf(b, c)))
+	}
+}
+
+// printHeadline prints a block's commits above its details. If apart is set, an empty line comes first.
 func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 	if o.oneline {
 		a.printOneline("", b, o)
@@ -136,24 +139,30 @@ func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 		a.UI.Printf("\n")
 	}
 
-	author, message := o.summarize(b)
-	date := cli.FormatTime(b.Authored())
-	if !a.isCompact() {
-		a.UI.Printf("%s  #%s, %s, %s: %s\n", a.UI.Strong(b.ID.Short()), cli.Number(b.Height), date, ui.Clean(author), ui.Clean(message))
-		return
-	}
 	paint := a.UI.Paint
-	a.UI.PrintCut(paint(ui.Yellow, b.ID.Short()) + "  " + paint(ui.Faint, date) + "  " + paint(ui.Cyan, author) + " " +
-		a.formatLabels(o.labels[b.ID]))
-	a.UI.PrintWrapped("", ui.Bold, message)
+	for _, c := range b.Commits() {
+		id, date, subject := c.ID.Short(), cli.FormatTime(c.Time), subjectOf(b, c)
+		if !a.isCompact() {
+			a.UI.Printf("%s  #%s, %s, %s: %s\n", a.UI.Strong(id), cli.Number(b.Height), date, ui.Clean(c.Author), ui.Clean(subject))
+			continue
+		}
+		a.UI.PrintCut(paint(ui.Yellow, id) + "  " + paint(ui.Faint, date) + "  " + paint(ui.Cyan, c.Author) + " " +
+			a.formatLabels(o.takeLabels(b)))
+		a.UI.PrintWrapped("", ui.Bold, subject)
+	}
 }
 
-// summarize returns the author and the message of a commit. If the commit has excluded changes, their number
-// is appended to the message.
-func (o *logOptions) summarize(b repo.Block) (author, message string) {
-	author, message = display.Summarize(b, o.showsMerged())
-	if len(b.Excluded) > 0 {
-		message += " (" + cli.Count(len(b.Excluded), "change", "") + " not applied)"
+// subjectOf returns the first line of the message of one of b's commits, and the number of its changes that b
+// has not applied.
+func subjectOf(b repo.Block, c repo.Commit) string {
+	excluded := 0
+	for _, x := range b.Excluded {
+		if c.ID == b.ID || c.ID == x.Transaction.Batch {
+			excluded++
+		}
 	}
-	return author, message
+	if excluded == 0 {
+		return words.FirstLine(c.Message)
+	}
+	return words.FirstLine(c.Message) + " (" + cli.Count(excluded, "change", "") + " not applied)"
 }

@@ -37,6 +37,11 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) 
 	if err != nil {
 		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
 	}
+	if !a.UI.JSON && !b.StandsFor.IsZero() && (rev == "" || !strings.HasPrefix(b.ID.String(), rev)) {
+		if b, err = r.Show(ctx, b.StandsFor.String()); err != nil {
+			return err
+		}
+	}
 	return a.Paged(ctx, func() error {
 		if a.UI.JSON {
 			err = a.UI.PrintJSON(shape.OfBlockDetails(b))

@@ -10,42 +10,73 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table/keytext"
 )
 
 // Blame returns the command aergo blame.
 func (a Commands) Blame() *cobra.Command {
 	var at string
 	c := &cobra.Command{
-		Use:               "blame TABLE KEY",
-		Short:             "Show who last changed each field of a row",
-		Example:           "  aergo blame accounts ada",
-		Args:              cli.ExpectArgs(2, 2),
+		Use:   "blame TABLE [KEY]",
+		Short: "Show who last changed each row, or each field of a row",
+		Example: `  aergo blame accounts
+  aergo blame accounts ada`,
+		Args:              cli.ExpectArgs(1, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
-		RunE:              func(c *cobra.Command, args []string) error { return a.blame(c.Context(), args[0], args[1], at) },
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			if len(args) == 1 {
+				return cli.SuggestName(ctx, r, args[0], cli.TableNames, a.blameTable(ctx, r, args[0], at))
+			}
+			return a.blameRow(ctx, r, args[0], args[1], at)
+		}),
 	}
-	a.RevisionFlag(c, &at, "read the row at `REV` (default: HEAD)")
+	a.RevisionFlag(c, &at, "read the table at `REV` (default: HEAD)")
 	return c
 }
 
-func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		list, err := r.Blame(ctx, tableName, key, at)
-		if errors.Is(err, repo.ErrNoRow) {
-			return cli.WithHint("aergo log "+ui.Clean(tableName)+" -p shows the rows that have changed", err)
-		}
-		if err != nil {
-			return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
-		}
-		t := a.UI.Table(ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"}, ui.Column{Title: "COMMIT"},
-			ui.Column{Title: "TIME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
-		for _, b := range list {
-			author := b.Author.Name
-			if b.SignedByHost {
-				author += " (signed by the host)"
-			}
-			t.Item(shape.OfFieldBlame(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
-		}
-		t.Close()
-		return nil
+func (a Commands) blameRow(ctx context.Context, r repo.API, tableName, key, at string) error {
+	fields, err := r.Blame(ctx, tableName, key, at)
+	if errors.Is(err, repo.ErrNoRow) {
+		return cli.WithHint("aergo log "+ui.Clean(tableName)+" -p shows the rows that have changed", err)
+	}
+	if err != nil {
+		return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
+	}
+	t := a.newBlameTable("FIELD", "VALUE")
+	for _, b := range fields {
+		t.Item(shape.OfFieldBlame(b), append([]string{b.Field, cli.Plain(b.Value)}, formatBlame(b)...)...)
+	}
+	t.Close()
+	return nil
+}
+
+func (a Commands) blameTable(ctx context.Context, r repo.API, tableName, at string) error {
+	return a.Paged(ctx, func() error {
+		t := a.newBlameTable("KEY")
+		defer t.Close()
+		return r.BlameTable(ctx, tableName, at, func(b repo.RowBlame) error {
+			t.Item(shape.OfRowBlame(b), append([]string{keytext.Format(b.Key)}, formatBlame(b.FieldBlame)...)...)
+			return a.UI.Failed()
+		})
 	})
+}
+
+// newBlameTable returns a table with the given columns, and then those of formatBlame.
+func (a Commands) newBlameTable(titles ...string) *ui.Table {
+	var columns []ui.Column
+	for _, title := range append(titles, "COMMIT", "TIME", "AUTHOR", "MESSAGE") {
+		columns = append(columns, ui.Column{Title: title})
+	}
+	return a.UI.Table(columns...)
+}
+
+func formatBlame(b repo.FieldBlame) []string {
+	if b.IsCutOff {
+		return []string{"", "", "", "older than this clone's history; see aergo fetch --unshallow"}
+	}
+	author := b.Author.Name
+	if b.SignedByHost {
+		author += " (signed by the host)"
+	}
+	return []string{b.Commit.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note)}
 }

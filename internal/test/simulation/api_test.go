@@ -15,7 +15,7 @@ import (
 
 // readOnlyMethods are the methods of the API that change nothing. Every other method needs an operation.
 var readOnlyMethods = []string{
-	"Blame", "Branches", "Checkpoint", "Close", "CommandOperations", "Conflicts", "Contract", "Contracts", "Diff", "Directory",
+	"Blame", "BlameTable", "Branches", "Checkpoint", "Close", "CommandOperations", "Conflicts", "Contract", "Contracts", "Diff", "Directory",
 	"Distances", "DoubledKeys", "Events", "Evidence", "Excluded", "Fsck", "Get", "InTheWay", "ListFiles", "Log", "MergeLogic",
 	"Network", "OpenCells", "Operations", "ParseKey", "Prove", "ProveCall",
 	"MakeProof", "SignProof", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",

@@ -63,9 +63,9 @@ export class History {
     }
   }
 
-  #entry({ block, author, time, message, cells }, withColumns) {
+  #entry({ commit, author, time, message, cells }, withColumns) {
     const link = make("a", message.split("\n")[0] || "No message");
-    link.href = this.#parts.api.page("block", { rev: block });
+    link.href = this.#parts.api.page("block", { rev: commit });
     const changes = cells.map((cell) => make("p", withColumns ? make("i", cell.column) : "", ...valueChange(cell)));
     const facts = make("p", make("b", author), " ", dates.format(new Date(time)));
     facts.className = "note";

@@ -1,0 +1,325 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// FieldBlame is a field of a row, with the commit that set its value.
+type FieldBlame struct {
+	Field  string
+	Value  []byte
+	Block  object.Hash // the block of the branch's chain that made or merged the commit
+	Height uint64
+	Time   time.Time
+	Author object.Identity
+	Batch  object.Hash
+	Note   string      // the batch's message
+	Commit object.Hash `json:",omitzero"` // as in [Commit.ID]
+
+	SignedByHost bool `json:",omitzero"` // the host signed with a key that it holds for the author
+	// IsCutOff is set if the value is older than the history of a shallow clone. Block is then the boundary,
+	// and there is no commit.
+	IsCutOff bool `json:",omitzero"`
+}
+
+// RowBlame is a row, with the commit that last changed it. Field and Value are empty.
+type RowBlame struct {
+	Key []rowkey.Component
+	FieldBlame
+}
+
+// Blame finds, for every field of a row, the commit that set its value as of revision at.
+func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]FieldBlame, error) {
+	head, err := r.Resolve(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	row, err := Get(ctx, r, tableName, key, head.ID.String())
+	if errors.Is(err, ErrNoRow) {
+		return nil, explainDeletion(ctx, r, tableName, key, at, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	id, schema, err := findTableAt(ctx, r, head, tableName)
+	if err != nil {
+		return nil, err
+	}
+	k, err := rowkey.Row(id, row.Key...)
+	if err != nil {
+		return nil, err
+	}
+
+	out, cells := make([]FieldBlame, len(row.Fields)), suspects{}
+	for i, f := range row.Fields {
+		out[i] = FieldBlame{Field: f.Name, Value: f.Enc}
+		if c, ok := schema.Column(f.Name); ok {
+			f.Name = c.Field() // the column's ID survives a rename
+		}
+		cells[string(k)] = append(cells[string(k)], suspect{f.Name, &out[i]})
+	}
+	return out, newTracer(r, head, rowScope(k)).blame(ctx, head, cells)
+}
+
+// BlameTable calls fn for every row of a table at a revision, in the order of keys.
+func BlameTable(ctx context.Context, r *plumbing.Repository, tableName, at string, fn func(RowBlame) error) error {
+	head, err := r.Resolve(ctx, at)
+	if err != nil {
+		return err
+	}
+	id, _, err := findTableAt(ctx, r, head, tableName)
+	if err != nil {
+		return err
+	}
+
+	var rows []*RowBlame
+	cells := suspects{}
+	err = Rows(ctx, r, tableName, head.ID.String(), func(row Row) (err error) {
+		blamed := &RowBlame{}
+		rows, cells[string(rowkey.RowFromEncoded(id, row.Tuple))] = append(rows, blamed), []suspect{{"", &blamed.FieldBlame}}
+		blamed.Key, err = rowkey.Decode(slices.Clone(row.Tuple))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := newTracer(r, head, tableScope(id)).blame(ctx, head, cells); err != nil {
+		return err
+	}
+	for _, row := range rows {
+		if err := fn(*row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findTableAt returns the ID and the schema of a table in the state of b.
+func findTableAt(ctx context.Context, r *plumbing.Repository, b branch.Block, name string) (string, *table.Schema, error) {
+	schemas, err := SchemasAt(ctx, r, b.ID.String())
+	if err != nil {
+		return "", nil, err
+	}
+	id, err := schemas.TableID(name)
+	if err != nil {
+		return "", nil, err
+	}
+	schema, err := schemas.Of(id)
+	return id, schema, err
+}
+
+// explainDeletion extends the error for a missing row with the author and commit of its deletion, if the row
+// was deleted.
+func explainDeletion(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
+	err := History(ctx, r, tableName, key, at, func(c Change) error {
+		missing = fmt.Errorf("%w: %s deleted it in commit %s", missing, c.Author.Name, c.Commit.Short())
+		return errStopWalk
+	})
+	return cmp.Or(plumbing.Ignore(err, errStopWalk), missing)
+}
+
+// A suspect is a cell whose commit is still to be found. An empty field stands for the whole row.
+type suspect struct {
+	field  string
+	result *FieldBlame
+}
+
+// suspects holds cells by the state keys of their rows.
+type suspects map[string][]suspect
+
+// join returns the cells of s and of other. It reuses the larger of the two.
+func (s suspects) join(other suspects) suspects {
+	if len(s) < len(other) {
+		s, other = other, s
+	}
+	for k, cells := range other {
+		s[k] = append(s[k], cells...)
+	}
+	return s
+}
+
+// A tracer follows the cells of a scope back through the history of one block.
+type tracer struct {
+	frontier
+	repo   *plumbing.Repository
+	ledger *branch.Ledger
+	scope  scope
+}
+
+func newTracer(r *plumbing.Repository, head branch.Block, s scope) *tracer {
+	t := &tracer{repo: r, ledger: r.Loaded(), scope: s}
+	t.chain = t.ledger.Chain
+	t.addHead(head)
+	return t
+}
+
+// addParents queues the parents of a, and returns those that it can be compared with: none at the root or at
+// a shallow clone's boundary, and of a merge the second only if its commits are here.
+func (t *tracer) addParents(ctx context.Context, a *ancestor) (parents []branch.Block, err error) {
+	if is, err := isCutOff(ctx, t.repo, a.ID); err != nil || is || a.Parent.IsZero() {
+		return nil, err
+	}
+	first, err := t.addParent(ctx, a, a.Parent)
+	if err != nil || a.Absorbed.IsZero() {
+		return []branch.Block{first}, err
+	}
+	if is, err := isCutOff(ctx, t.repo, a.Absorbed); err != nil || is {
+		return []branch.Block{first}, err
+	}
+	second, err := t.addParent(ctx, a, a.Absorbed)
+	return []branch.Block{first, second}, err
+}
+
+// blame fills in the results of the cells of head.
+//
+// As in git, each block hands a cell on to the first of its parents that has the same value, and is blamed
+// for the cells that are left. Only a diff is read for each step, so the cost follows the changes.
+func (t *tracer) blame(ctx context.Context, head branch.Block, all suspects) error {
+	waiting := map[object.Hash]suspects{head.ID: all}
+	for len(waiting) > 0 {
+		a := t.next()
+		cells := waiting[a.ID]
+		delete(waiting, a.ID)
+		parents, err := t.addParents(ctx, a)
+		if err != nil {
+			return err
+		}
+		if len(cells) == 0 {
+			continue
+		}
+		if len(parents) == 2 && parents[1].Header.State == a.Header.State {
+			is, err := isForward(ctx, t.repo, a.Block, a.Absorbed, a.Parent)
+			if ignoreLacking(err) != nil {
+				return err
+			}
+			if is {
+				parents = parents[1:]
+			}
+		}
+
+		for _, p := range parents {
+			changed, err := t.takeChanged(ctx, p, a.Block, cells)
+			if err != nil {
+				return err
+			}
+			if len(cells) > 0 {
+				waiting[p.ID] = cells.join(waiting[p.ID])
+			}
+			cells = changed
+		}
+		if err := t.attribute(ctx, a, cells); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// takeChanged removes from cells those whose values differ between two blocks, and returns them.
+func (t *tracer) takeChanged(ctx context.Context, before, after branch.Block, cells suspects) (changed suspects, err error) {
+	if len(cells) == 0 {
+		return nil, nil
+	}
+	changed = suspects{}
+	err = t.scope.diff(ctx, t.ledger.State(before), t.ledger.State(after), func(key, old, new []byte) error {
+		k := string(key)
+		cells[k] = slices.DeleteFunc(cells[k], func(s suspect) bool {
+			was, existed := table.Lookup(old, s.field)
+			now, exists := table.Lookup(new, s.field)
+			if s.field != "" && old != nil && existed == exists && (!exists || isShownAlike(was, now)) {
+				return false
+			}
+			changed[k] = append(changed[k], s)
+			return true
+		})
+		if len(cells[k]) == 0 {
+			delete(cells, k)
+		}
+		return nil
+	})
+	return changed, err
+}
+
+// isShownAlike reports whether two encoded values look the same, as they do if a column has become text.
+func isShownAlike(a, b []byte) bool {
+	return (value.KindOf(a) == value.KindNull) == (value.KindOf(b) == value.KindNull) && normalize.SamePlain(a, b)
+}
+
+// attribute blames each of the cells on the last batch in a that writes it.
+func (t *tracer) attribute(ctx context.Context, a *ancestor, cells suspects) error {
+	if len(cells) == 0 {
+		return nil
+	}
+	isBoundary, err := isCutOff(ctx, t.repo, a.ID)
+	if err != nil {
+		return err
+	}
+	writesTo := func(string) []fieldWrite { return nil }
+	if !isBoundary {
+		if writesTo, err = t.findWrites(ctx, a.Block, cells); err != nil {
+			return err
+		}
+	}
+
+	commits := map[object.Hash]object.Hash{} // by batch
+	for k, row := range cells {
+		for _, s := range row {
+			out := s.result
+			out.Block, out.Height, out.Time, out.IsCutOff = a.via.ID, a.via.Height, exchange.TimeOf(a.TimeMillis), isBoundary
+			if !isBoundary {
+				out.Commit = a.ID
+			}
+			w, found := lastWrite(writesTo(k), s.field)
+			if !found {
+				continue
+			}
+			if _, isKnown := commits[w.batch.ID]; !isKnown {
+				if commits[w.batch.ID], err = CommitOf(ctx, t.repo, a.Block, w.batch); err != nil {
+					return err
+				}
+			}
+			out.Commit, out.Batch, out.Author, out.Note = commits[w.batch.ID], w.batch.ID, w.batch.Author, w.batch.Message
+			out.Time, out.SignedByHost = exchange.TimeOf(w.batch.TimeMillis), t.ledger.Directory.IsKept(w.batch.Author.Key)
+		}
+	}
+	return nil
+}
+
+// findWrites returns a function that lists the writes of b to one of the rows of cells.
+func (t *tracer) findWrites(ctx context.Context, b branch.Block, cells suspects) (func(row string) []fieldWrite, error) {
+	body, err := t.ledger.Body(ctx, b)
+	if err != nil || len(body.Entries) == 0 {
+		return func(string) []fieldWrite { return nil }, err
+	}
+	first := body.Entries[0].Batch
+	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch != first }) {
+		batch, err := t.ledger.Batch(ctx, first)
+		whole := []fieldWrite{{batch: batch}}
+		return func(string) []fieldWrite { return whole }, err
+	}
+	writes, err := fieldWrites(ctx, t.ledger, b, body, slices.Collect(maps.Keys(cells)))
+	return func(row string) []fieldWrite { return writes[row] }, err
+}
+
+func lastWrite(writes []fieldWrite, field string) (fieldWrite, bool) {
+	for _, w := range slices.Backward(writes) {
+		if w.writesField(field) {
+			return w, true
+		}
+	}
+	return fieldWrite{}, false
+}

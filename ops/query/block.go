@@ -1,0 +1,184 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/finality"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+)
+
+// Batch describes a batch, and the part of it that one block holds.
+type Batch struct {
+	ID           object.Hash
+	Author       object.Identity
+	Message      string
+	Time         time.Time
+	Transactions uint64 // transactions that the block has decided
+	Total        uint64 // transactions in the batch
+	Excluded     uint64 // transactions that the block has excluded
+	IsAutomatic  bool   `json:",omitzero"` // a merge or the network has made it
+}
+
+// Block describes a block.
+type Block struct {
+	ID       object.Hash
+	Height   uint64
+	Time     time.Time
+	Parents  []object.Hash // the parent, and the merged head if there is one
+	Producer object.Identity
+	State    object.Hash
+	Orders   []Order
+	Batches  []Batch
+	Applied  uint64
+	Steps    uint64 // steps used by its contract calls; set only by Show
+	Excluded []exchange.Exclusion
+	Final    *bool // whether the network has made the block final; nil in a repository that its owner runs alone
+	// Upgrade is the new edition if the block is the empty block that upgrades its branch, and otherwise 0.
+	Upgrade uint64
+	// StandsFor is the commit that a history shows in place of this block, or zero. See [FindCommit].
+	StandsFor object.Hash `json:",omitzero"`
+	// LacksMerged is set for a merge whose second parent lies before the boundary of a shallow clone.
+	LacksMerged bool `json:",omitzero"`
+}
+
+// Order describes an order: a signed instruction by which a writer of a branch brings in other people's
+// transactions.
+type Order struct {
+	ID      object.Hash
+	Kind    object.OrderKind
+	Signer  object.Identity
+	Source  object.Hash
+	Mode    object.Mode
+	Message string
+	Time    time.Time
+}
+
+// Show describes the block that a revision names.
+func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error) {
+	b, err := r.Resolve(ctx, rev)
+	if err != nil {
+		return Block{}, err
+	}
+	described, err := describeBlock(ctx, r, b)
+	if err != nil {
+		return Block{}, err
+	}
+	if described.Final, err = finalityOf(ctx, r, b); err != nil {
+		return Block{}, err
+	}
+	described.Steps, err = countSteps(ctx, r.Loaded(), b)
+	return described, err
+}
+
+func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
+	out, err := describeBody(ctx, r, b)
+	if err != nil || b.Absorbed.IsZero() {
+		return out, err
+	}
+	if out.LacksMerged, err = isCutOff(ctx, r, b.Absorbed); err != nil {
+		return Block{}, err
+	}
+	shown, err := FindCommit(ctx, r, b)
+	if shown.ID != b.ID {
+		out.StandsFor = shown.ID
+	}
+	return out, err
+}
+
+// describeBody is like describeBlock, but sets no field that depends on a merge's parents.
+func describeBody(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Block{}, err
+	}
+	out := Block{ID: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Producer: b.Producer, State: b.Header.State}
+	for _, p := range [...]object.Hash{b.Parent, b.Absorbed} {
+		if !p.IsZero() {
+			out.Parents = append(out.Parents, p)
+		}
+	}
+	body, err := l.Body(ctx, b)
+	if plumbing.IsLacking(err) {
+		return Block{}, r.BeyondError(b)
+	}
+	if err != nil {
+		return Block{}, err
+	}
+	if len(body.Orders)+len(body.Entries) == 0 && len(out.Parents) == 1 {
+		out.Upgrade = upgradedEdition(ctx, l, b)
+	}
+	for _, id := range body.Orders {
+		o, err := l.Order(ctx, id)
+		if err != nil {
+			return Block{}, err
+		}
+		out.Orders = append(out.Orders, Order{
+			ID: id, Kind: o.Kind, Signer: o.Signer, Source: o.Source, Mode: o.Mode, Message: o.Message, Time: exchange.TimeOf(o.TimeMillis),
+		})
+	}
+	positions := map[object.Hash]int{}
+	for i := range body.Entries {
+		if err := describeEntry(ctx, l, &out, &body.Entries[i], positions); err != nil {
+			return Block{}, err
+		}
+	}
+	return out, nil
+}
+
+func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.Entry, positions map[object.Hash]int) error {
+	at, known := positions[e.Batch]
+	if !known {
+		batch, err := l.Batch(ctx, e.Batch)
+		if err != nil {
+			return err
+		}
+		at = len(out.Batches)
+		positions[e.Batch] = at
+		out.Batches = append(out.Batches, Batch{
+			ID: e.Batch, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
+			IsAutomatic: batch.ByMerge() || batch.IsSystem(),
+		})
+	}
+	for _, run := range e.Runs {
+		out.Batches[at].Transactions += run.Count
+		if run.Verdict.Applied() {
+			out.Applied += run.Count
+		}
+	}
+	out.Batches[at].Excluded += uint64(len(e.Excluded))
+	for _, x := range e.Excluded {
+		out.Excluded = append(out.Excluded, exchange.ExclusionOf(e.Batch, x))
+	}
+	return nil
+}
+
+// upgradedEdition returns the edition of b if it differs from the parent's edition and needs an explicit
+// upgrade. Otherwise it returns 0.
+func upgradedEdition(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
+	edition, err := branch.EditionOf(b)
+	if err != nil || !editions.Of(edition).NeedsUpgrade {
+		return 0
+	}
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return 0
+	}
+	if before, err := branch.EditionOf(parent); err != nil || before == edition {
+		return 0
+	}
+	return edition
+}
+
+// finalityOf returns the value of [Block.Final] for b.
+func finalityOf(ctx context.Context, r *plumbing.Repository, b branch.Block) (*bool, error) {
+	ancestry, err := finality.NewAncestry(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return ancestry.IsFinal(ctx, b)
+}

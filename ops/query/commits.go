@@ -1,0 +1,190 @@
+package query
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/words"
+)
+
+// People read a history of commits, while a branch is a chain of blocks. The two differ in three ways:
+//
+//   - The commits that a merge has brought are not on the chain, but behind its second parent.
+//   - A repository seals its own chain, so it makes a merge even where git would fast-forward: for a push, or
+//     for a pull from a colleague. Such a merge is a forward. A history skips it.
+//   - A block may hold the commits of several people, which are then named by the hashes of their batches.
+
+// SubmissionsMessage is the message of the order by which a block admits submitted batches.
+const SubmissionsMessage = "Submissions"
+
+// Commit is an entry of a history.
+type Commit struct {
+	ID      object.Hash // the block, or the batch if the block holds other commits too
+	Batch   object.Hash // zero for a commit that its block's order describes
+	Author  string
+	Message string
+	Time    time.Time
+}
+
+// Commits returns the entries that a history has for b, newest first. There is at least one.
+func (b Block) Commits() []Commit {
+	own := Commit{ID: b.ID, Author: b.Producer.Name, Time: b.Time}
+	var authored []Commit
+	for _, x := range slices.Backward(b.Batches) {
+		if !x.IsAutomatic {
+			authored = append(authored, Commit{ID: x.ID, Batch: x.ID, Author: x.Author.Name, Message: x.Message, Time: x.Time})
+		}
+	}
+	if len(b.Orders) > 0 {
+		own.Author, own.Message = b.Orders[0].Signer.Name, b.Orders[0].Message
+	}
+
+	isMerge := len(b.Parents) > 1
+	isOnlyCarrier := !isMerge && (own.Message == "" || own.Message == SubmissionsMessage) || b.LacksMerged && b.IsRoutineMerge()
+	switch {
+	case len(b.Parents) == 0:
+		own.Message = "Create the repository"
+	case b.Upgrade > 0:
+		own.Message = "Upgrade to edition " + words.Number(int64(b.Upgrade))
+	case isOnlyCarrier && len(authored) > 0:
+		if len(authored) == 1 {
+			authored[0].ID = b.ID
+		}
+		return authored
+	case b.LacksMerged:
+		return slices.Insert(authored, 0, own)
+	case len(b.Orders) == 0 && len(b.Batches) > 0:
+		own.Author, own.Message = b.Batches[0].Author.Name, b.Batches[0].Message
+	}
+	return []Commit{own}
+}
+
+// IsRoutineMerge reports whether b only joins two copies of a branch, as sync does, and leaves no conflict.
+func (b Block) IsRoutineMerge() bool {
+	if len(b.Parents) < 2 || len(b.Orders) == 0 || len(b.Excluded) > 0 {
+		return false
+	}
+	rest, isDefault := strings.CutPrefix(b.Orders[0].Message, "Merge ")
+	from, into, _ := strings.Cut(rest, " into ")
+	isSameName := from == into || strings.HasSuffix(from, "/"+into) || strings.HasSuffix(from, ":"+into)
+	return isDefault && into != "" && (isSameName || plumbing.IsPrintedHash(from))
+}
+
+// FindCommit returns the block that a history shows in place of b. That is b itself, unless b is a forward: a
+// routine merge that has the state of one parent, whose history has all commits of the other.
+func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (branch.Block, error) {
+	if b.Absorbed.IsZero() {
+		return b, nil
+	}
+	for _, ids := range [...][2]object.Hash{{b.Absorbed, b.Parent}, {b.Parent, b.Absorbed}} {
+		parent, err := r.Loaded().Block(ctx, ids[0])
+		if err != nil {
+			return b, err
+		}
+		if parent.Header.State != b.Header.State {
+			continue
+		}
+		is, err := isForward(ctx, r, b, ids[0], ids[1])
+		if err != nil {
+			return b, ignoreLacking(err)
+		}
+		if is {
+			return FindCommit(ctx, r, parent)
+		}
+	}
+	return b, nil
+}
+
+// isForward reports whether the merge b is a forward to one of its parents, whose state it has.
+func isForward(ctx context.Context, r *plumbing.Repository, b branch.Block, to, other object.Hash) (bool, error) {
+	if isMissing, err := isCutOff(ctx, r, to); err != nil || isMissing {
+		return false, err
+	}
+	if described, err := describeBody(ctx, r, b); err != nil || !described.IsRoutineMerge() {
+		return false, err
+	}
+	if has, err := r.IsAncestor(ctx, other, to); err != nil || has {
+		return has, err
+	}
+
+	block, err := r.Loaded().Block(ctx, other)
+	if err != nil {
+		return false, err
+	}
+	shown, err := FindCommit(ctx, r, block)
+	if err != nil || shown.ID == other {
+		return false, err
+	}
+	return r.IsAncestor(ctx, shown.ID, to)
+}
+
+// isCutOff reports whether a block lies at or before the boundary of a shallow clone.
+func isCutOff(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool, error) {
+	cuts := r.Boundary()
+	if cuts == nil || cuts[id] {
+		return cuts != nil, nil
+	}
+	b, err := r.Loaded().Block(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	for _, part := range [...]object.Hash{b.Header.State, b.Header.Entries} { // a merge needs only one of them
+		if has, err := r.Loaded().Objects.Has(ctx, part); err != nil || !has {
+			return !has, err
+		}
+	}
+	return false, nil
+}
+
+// CommitOf returns the hash by which the history of head lists a batch. That is the batch's own hash if the
+// history does not have it.
+func CommitOf(ctx context.Context, r *plumbing.Repository, head branch.Block, batch branch.Batch) (object.Hash, error) {
+	found, l, notBefore := batch.ID, r.Loaded(), uint64(0)
+	if seen, err := l.Block(ctx, batch.Mark.Block); err == nil { // its author's head; a pick may come without it
+		notBefore = seen.TimeMillis
+	}
+	for b := head; b.Height > 0 && b.TimeMillis > notBefore; {
+		body, err := l.Body(ctx, b)
+		if err != nil {
+			return found, ignoreLacking(err)
+		}
+
+		next := b.Parent
+		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch == batch.ID }) {
+			described, err := describeBlock(ctx, r, b)
+			if err != nil {
+				return found, ignoreLacking(err)
+			}
+			commits := described.Commits()
+			if i := slices.IndexFunc(commits, func(c Commit) bool { return c.Batch == batch.ID }); i >= 0 {
+				return commits[i].ID, nil
+			}
+			isDecision := func(o Order) bool { return o.Kind == object.OrderReplay || o.Kind == object.OrderDrop }
+			switch {
+			case batch.ByMerge() || batch.IsSystem():
+				return b.ID, nil
+			case !b.Absorbed.IsZero():
+				next = b.Absorbed
+			case !slices.ContainsFunc(described.Orders, isDecision): // a cherry-pick
+				return b.ID, nil
+			}
+			found = b.ID
+		}
+		if b, err = l.Block(ctx, next); err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+func ignoreLacking(err error) error {
+	if plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,112 @@
+package query
+
+import (
+	"bytes"
+
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// Difference is a row that differs between two states.
+type Difference struct {
+	Table  string
+	Key    []rowkey.Component
+	Schema bool // the table's schema differs, not a row
+	Kind   DifferenceKind
+	Fields []FieldDifference // sorted by name
+}
+
+// FieldDifference has the old and the new value of a field.
+type FieldDifference struct {
+	Name     string
+	Old, New []byte // encoded; nil if the field does not exist
+}
+
+// DifferenceKind says whether a row was added, removed or changed.
+type DifferenceKind string
+
+// The kinds of difference.
+const (
+	Added   DifferenceKind = "added"
+	Removed DifferenceKind = "removed"
+	Changed DifferenceKind = "changed"
+)
+
+// DifferenceOf describes the row with state key k, given its old and new encoding. The result's Kind is empty
+// if the schema shows both versions alike.
+func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
+	kind, name, tuple, err := rowkey.Split(k)
+	if err != nil {
+		return Difference{}, err
+	}
+	d := Difference{Table: name, Schema: kind == rowkey.KindSchema, Kind: Changed}
+	if d.Schema {
+		old, new = table.ShowSchemaRow(old), table.ShowSchemaRow(new)
+	} else {
+		if d.Key, err = rowkey.Decode(tuple); err != nil {
+			return Difference{}, err
+		}
+		sc, err := schemas.Of(name)
+		if err != nil {
+			return Difference{}, err
+		}
+		old, new = sc.Show(old), sc.Show(new)
+		if old != nil && new != nil && bytes.Equal(old, new) {
+			return Difference{}, nil
+		}
+	}
+	switch {
+	case old == nil:
+		d.Kind = Added
+	case new == nil:
+		d.Kind = Removed
+	}
+	d.Fields = rowDifferences(old, new)
+	return d, nil
+}
+
+// rowDifferences is FieldDifferences for encoded rows. It allocates nothing for the fields that are equal.
+func rowDifferences(old, new []byte) (out []FieldDifference) {
+	a, b := rowcodec.CursorOf(old), rowcodec.CursorOf(new)
+	hasA, hasB := a.Next(), b.Next()
+	for hasA || hasB {
+		switch {
+		case hasA && hasB && bytes.Equal(a.Entry, b.Entry):
+			hasA, hasB = a.Next(), b.Next()
+		case !hasB || hasA && bytes.Compare(a.Name, b.Name) < 0:
+			out = append(out, FieldDifference{Name: string(a.Name), Old: a.Value})
+			hasA = a.Next()
+		case !hasA || !bytes.Equal(a.Name, b.Name):
+			out = append(out, FieldDifference{Name: string(b.Name), New: b.Value})
+			hasB = b.Next()
+		default:
+			out = append(out, FieldDifference{Name: string(a.Name), Old: a.Value, New: b.Value})
+			hasA, hasB = a.Next(), b.Next()
+		}
+	}
+	return out
+}
+
+// FieldDifferences returns the fields that differ between two lists. Both are sorted by name, and so is the
+// result.
+func FieldDifferences(old, new []value.Field) []FieldDifference {
+	var out []FieldDifference
+	for len(old) > 0 || len(new) > 0 {
+		switch {
+		case len(new) == 0 || len(old) > 0 && old[0].Name < new[0].Name:
+			out = append(out, FieldDifference{Name: old[0].Name, Old: old[0].Enc})
+			old = old[1:]
+		case len(old) == 0 || new[0].Name < old[0].Name:
+			out = append(out, FieldDifference{Name: new[0].Name, New: new[0].Enc})
+			new = new[1:]
+		default:
+			if !bytes.Equal(old[0].Enc, new[0].Enc) {
+				out = append(out, FieldDifference{Name: old[0].Name, Old: old[0].Enc, New: new[0].Enc})
+			}
+			old, new = old[1:], new[1:]
+		}
+	}
+	return out
+}
