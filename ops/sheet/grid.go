@@ -33,6 +33,7 @@ type grid struct {
 	columns    []*Column
 	keyColumns int // number of key columns among columns
 	keyless    bool
+	fileOrder  fileOrder // set by newWindowBuilder
 }
 
 func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {

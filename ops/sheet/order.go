@@ -60,6 +60,9 @@ func (o *rowOrder) appendRow(rank, tuple []byte) span {
 func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
 	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Version, v)
+	if v.Sort == "" && g.fileOrder != nil { // one new row changes the ranks of others, so no update will do
+		name += root.String()
+	}
 	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root && o.covers(n) {
 		return o, nil
 	}
@@ -97,7 +100,7 @@ type sorter struct {
 	*rowOrder
 	grid       *grid
 	filter     *rowFilter
-	sortColumn int // column index; -1 sorts by key
+	sortColumn int // column index; -1 sorts as the file does, or by key
 	descending bool
 
 	// The remaining fields are reusable buffers.
@@ -151,7 +154,7 @@ func (s *sorter) selectRows(in *segment) []int {
 // is valid until the next call.
 func (s *sorter) rankAt(in *segment, row int) []byte {
 	if s.sortColumn < 0 {
-		return nil
+		return s.grid.fileOrder[string(in.keys.At(row))]
 	}
 	rank, isText := appendRankStart(s.rankBuffer[:0], s.grid.columns[s.sortColumn].declared.Type, in.values[s.sortColumn].At(row))
 	if isText { // reuse the folded text from the segment
@@ -234,7 +237,7 @@ func (s *sorter) scan(ctx context.Context, limit int) error {
 
 // keepFirst sorts the rows, and drops all but the first n from rows and data.
 func (s *sorter) keepFirst(n int) {
-	if s.sortColumn >= 0 {
+	if s.sortColumn >= 0 || s.grid.fileOrder != nil {
 		s.items = slices.Grow(s.items[:0], 2*len(s.rows))
 		s.sortByRank(s.items[:2*len(s.rows)], s.descending)
 	}

@@ -124,7 +124,7 @@ func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (f
 	if err != nil {
 		return nil, nil, err
 	}
-	if v.isAll() {
+	if s.showsAllByKey(v) {
 		tree, prefix := s.tree()
 		from, err := tree.KeyAfter(ctx, prefix, uint64(first))
 		if err != nil {

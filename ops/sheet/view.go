@@ -10,7 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// View selects the rows that a sheet shows, and their order. The zero value shows all rows in key order.
+// View selects the rows that a sheet shows, and their order. The zero value shows all rows, in the order of
+// the table's working file if that is shared, and otherwise by key.
 type View struct {
 	Sort       string // the column to sort by; empty cells come last
 	Descending bool
@@ -29,8 +30,10 @@ type Filter struct {
 // maxFilters limits the number of filters in a view.
 const maxFilters = 20
 
-// isAll reports whether the view has all rows, in the order of their keys.
-func (v View) isAll() bool { return v.Sort == "" && len(v.Filters) == 0 && v.Search == "" }
+// showsAllByKey reports whether a view has all rows, in the order of their keys.
+func (g *grid) showsAllByKey(v View) bool {
+	return g.fileOrder == nil && v.Sort == "" && len(v.Filters) == 0 && v.Search == ""
+}
 
 // rowFilter selects the rows that match a sheet's search words and value filters. It is not safe for
 // concurrent use.

@@ -144,6 +144,9 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 	if err != nil {
 		return nil, err
 	}
+	if err := g.loadFileOrder(ctx); err != nil {
+		return nil, err
+	}
 	p := &windowBuilder{grid: g, mine: map[string]*Change{}, others: map[string][]authoredChange{}}
 	if p.open, err = g.openRows(ctx); err != nil {
 		return nil, err
@@ -206,7 +209,7 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 	default:
 		return nil, 0, userErrorf("use pending or conflicts", "unknown value %.40q for only", req.Only)
 	}
-	if req.isAll() {
+	if b.showsAllByKey(req.View) {
 		return b.selectByKey(ctx, req)
 	}
 

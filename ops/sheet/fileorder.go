@@ -1,0 +1,102 @@
+package sheet
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/ops/importer"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+)
+
+// maxFileOrderRows is the size of the largest table that a sheet shows in the order of its working file. That
+// order is computed from all keys, again after each commit.
+const maxFileOrderRows = 100_000
+
+// fileOrder holds the rank of each row in a table's working file, by its encoded key. It is nil if the file
+// has the order of the keys.
+type fileOrder map[string][]byte
+
+// loadFileOrder sets g.fileOrder.
+func (g *grid) loadFileOrder(ctx context.Context) error {
+	cache := g.session.cache
+	name := fmt.Sprintf("%s file order %s", g.cacheName(), g.session.head.Header.State)
+	if known, ok := cache.results.get(name).(fileOrder); ok {
+		g.fileOrder = known
+		return nil
+	}
+	order, err := g.readFileOrder(ctx)
+	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	const rowBytes = 80
+	g.fileOrder = order
+	if order != nil {
+		cache.results.put(cacheEntry{name, order, rowBytes * len(order)}, cacheBytes)
+	}
+	return nil
+}
+
+func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
+	count, err := g.Count(ctx, nil, nil)
+	if err != nil || count > maxFileOrderRows {
+		return nil, err
+	}
+	file := &layoutReader{Reader: g.session.reader, grid: g}
+	layouts, err := importer.ReadLayouts(ctx, file)
+	if err != nil || file.path == "" {
+		return nil, err
+	}
+
+	var tuples [][]byte
+	c := g.Rows(ctx)
+	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
+		tuples = append(tuples, bytes.Clone(c.Tuple()))
+	}
+	if err := c.Err(); err != nil {
+		return nil, err
+	}
+	indexes, err := layouts.Of(file.table, file.path).Order(ctx, tuples, true)
+	if err != nil || slices.IsSorted(indexes) {
+		return nil, err
+	}
+	order := make(fileOrder, len(indexes))
+	for position, i := range indexes {
+		order[string(tuples[i])] = binary.BigEndian.AppendUint32(nil, uint32(position))
+	}
+	return order, nil
+}
+
+// layoutReader reads the layout of a grid's first working file, at the head of the session's branch.
+type layoutReader struct {
+	*query.Reader
+	grid        *grid
+	table, path string // of that file; set by Rows
+}
+
+// Rows calls fn for the rows of the layout.
+func (r *layoutReader) Rows(ctx context.Context, name, _ string, fn func(query.Row) error) error {
+	layouts, err := r.Table(ctx, name, r.grid.session.head.ID.String())
+	if err != nil {
+		return err
+	}
+	prefix := rowkey.Append(nil, rowkey.Text(r.grid.ID()))
+	c := layouts.Rows(ctx)
+	for ok := c.Seek(prefix, nil); ok && bytes.HasPrefix(c.Tuple(), prefix); ok = c.Next() {
+		if key, err := rowkey.Decode(c.Tuple()); err == nil && len(key) > 1 && r.path == "" {
+			r.table, r.path = key[0].String(), key[1].String()
+		}
+		if err := fn(query.Row{Tuple: c.Tuple(), Data: c.Data()}); err != nil {
+			return err
+		}
+	}
+	return c.Err()
+}
