@@ -315,7 +315,12 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 		return nil
 	}
 
-	if p.plan, err = o.planMerge(ctx, target.Head, source.Head); err != nil {
+	p.plan, err = o.planMerge(ctx, target.Head, source.Head)
+	if o.remote != "" && errors.Is(err, plumbing.ErrBeyond) { // approvals count only if their signers are no authors
+		p.plan, p.Waits = nil, "this shallow clone lacks its commits; to count its approvals, run aergo fetch --unshallow"
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	p.target, p.Base = target, mergeBase(p.plan)
