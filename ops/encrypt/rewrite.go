@@ -35,7 +35,7 @@ const (
 func staysPlain(name string) bool {
 	switch name {
 	case crypt.KeyFile, crypt.KeyFileCopy, "lock", "intake", copiesLock, "daemon.sock", "store", "maker",
-		plumbing.VolumesFolder, plumbing.RestoredFile, derivedFolder, spoolFolder, cacheFolder:
+		plumbing.VolumesFolder, plumbing.RestoredFile, plumbing.GitIgnoreFile, derivedFolder, spoolFolder, cacheFolder:
 		return true
 	}
 	return path.Dir(name) == "." && path.Ext(name) == ".shared"

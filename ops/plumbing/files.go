@@ -36,6 +36,9 @@ const (
 	// RestoredFile exists from the time that a node is restored from a backup until a daemon starts the node.
 	// It is never encrypted, since a restore needs no key.
 	RestoredFile = NetworkFolder + "/restored"
+	// GitIgnoreFile keeps git from listing the folder, which may lie among the files of a git repository.
+	// It is never encrypted or backed up, and may be missing.
+	GitIgnoreFile = ".gitignore"
 	// OperationsFile is the operation log.
 	OperationsFile = "oplog"
 	// OperationsNote is the name of the file that records which operation in the log is the newest.

@@ -83,7 +83,9 @@ const (
 )
 
 // isAllowedBeforeInit reports whether a file may exist in a folder that does not hold a repository yet.
-func isAllowedBeforeInit(name string) bool { return name == lockFile || name == SpoolFolder }
+func isAllowedBeforeInit(name string) bool {
+	return name == lockFile || name == SpoolFolder || name == plumbing.GitIgnoreFile
+}
 
 // isKeyFile reports whether name is a key file, which an encrypted clone writes before it marks its folder as
 // unfinished.

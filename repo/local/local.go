@@ -175,8 +175,18 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 				return err
 			}
 		}
-		return fn(path, opts)
+		if err := fn(path, opts); err != nil {
+			return err
+		}
+		HideFromGit(path)
+		return nil
 	})
+}
+
+// HideFromGit makes git ignore the new .aergo folder at path. The repository works without that, so a failure
+// is ignored.
+func HideFromGit(path string) {
+	_ = os.WriteFile(filepath.Join(path, plumbing.GitIgnoreFile), []byte("*\n"), 0o666)
 }
 
 // absPath resolves a path against u.Folder, unless it is absolute.

@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/backup"
 	"aergo/repo"
+	"aergo/repo/local"
 	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/server/hostbackup"
@@ -151,6 +152,7 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 	if err := backup.RestoreInto(ctx, from, path); err != nil {
 		return err
 	}
+	local.HideFromGit(path)
 	return a.UI.Result(RestoredJSON{path, from.Manifest.Made},
 		"Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
 }
