@@ -50,6 +50,10 @@ func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions 
 	var out PendingSummary
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+			transactions, err := restoreBlanks(ctx, l, head, transactions)
+			if err != nil {
+				return err
+			}
 			return AddTransactions(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
 		})
 	})

@@ -92,10 +92,16 @@ func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error
 // batch.
 func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (CommitResult, error) {
 	var out CommitResult
+	cancels := false
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
 		on, err := ReadCurrent(ctx, c)
 		if err != nil {
 			return err
+		}
+		cancels = CancelsOut(ctx, c.Ledger, on, req)
+		if cancels {
+			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: on.Branch.Name, From: on.Pool})
+			return nil
 		}
 		if on.Pending == nil {
 			if !req.AllowEmpty {
@@ -106,6 +112,9 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 		out, err = Seal(ctx, c, on, req)
 		return err
 	})
+	if cancels {
+		err = cmp.Or(err, fmt.Errorf("commit: %w: the uncommitted changes cancel each other out", plumbing.ErrNothing))
+	}
 	return out, err
 }
 

@@ -2,10 +2,13 @@ package edit
 
 import (
 	"context"
+	"errors"
+	"slices"
 
 	"aergo/branch"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // eachPending calls fn for each pending transaction, with its number and its chunk.
@@ -58,3 +61,35 @@ func FilterPending(
 		return err
 	})
 }
+
+// CancelsOut reports whether a commit has nothing to record, because the pending transactions restore all
+// values that they replace. Calls and additions are events, which count even then.
+func CancelsOut(ctx context.Context, l *branch.Ledger, on Current, req CommitRequest) bool {
+	p, before := on.Pending, l.State(on.Head).Root()
+	if !req.Squashes || req.AllowEmpty || p == nil || p.Count() < 2 || p.Done.Count == p.Count() && p.Done.State != before {
+		return false
+	}
+
+	var last *object.Chunk
+	var decoder *table.Decoder
+	err := eachPending(ctx, l, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) error {
+		if tx.Kind != object.TransactionOperations {
+			return errEvent
+		}
+		if in != last {
+			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
+		}
+		ops, err := decoder.Decode(tx.Payload)
+		if slices.ContainsFunc(ops, func(op table.Op) bool { return op.Code == table.Incr }) {
+			return errEvent
+		}
+		return err
+	})
+	if err != nil { // the commit reports any failure
+		return false
+	}
+	after, err := l.PendingState(ctx, p, on.Head)
+	return err == nil && after.Root() == before
+}
+
+var errEvent = errors.New("a call or an addition is pending")
