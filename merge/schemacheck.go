@@ -119,7 +119,7 @@ func (m *orderBuilder) checkTablesRestored(ctx context.Context, result state.Tre
 			return newConflictError([]SchemaConflict{{
 				SchemaField: SchemaField{name, table.DroppedField},
 				Problem:     "it cannot be restored: " + string(x.Found),
-				Advice:      "merge without --ours and --theirs, then run aergo resolve",
+				Advice:      "merge without --keep-local and --take-other, then run aergo resolve",
 			}})
 		}
 	}

@@ -69,7 +69,7 @@ func newConflictError(conflicts []SchemaConflict) error {
 }
 
 // chooseSide is advice that works for every [SchemaConflict] whose fields Ours and Theirs are set.
-const chooseSide = "merge or pull with --ours or --theirs, which resolves all conflicts of the merge in favour of that side"
+const chooseSide = "merge or pull with --keep-local or --take-other, which resolves all conflicts of the merge in favour of that side"
 
 // QuoteArgument quotes an argument of a suggested command, if a shell needs that.
 func QuoteArgument(s string) string {

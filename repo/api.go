@@ -76,14 +76,17 @@ type Rewriter interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
 	CommandOperations(ctx context.Context) ([]oplog.Entry, error)
 	Restore(ctx context.Context, req RestoreRequest) (RestoreResult, error)
+	RestoreFrom(ctx context.Context, source string, tables []string, key string) (PendingSummary, error)
 	RevertUnchanged(ctx context.Context, name, message string) (RevertResult, error)
 	Reset(ctx context.Context, req ResetRequest) (ResetResult, error)
 	Amend(ctx context.Context, req CommitRequest, force bool) (CommitResult, error)
+	CommitTables(ctx context.Context, req TableCommitRequest) (CommitResult, error)
 	Stashes(ctx context.Context) ([]Stash, error)
 	StashPending(ctx context.Context) (Stash, error)
 	PopStash(ctx context.Context, n uint64) (Stash, error)
 	DropStash(ctx context.Context, n uint64) (Stash, error)
 	RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error)
+	ReplaceBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error)
 }
 
 // Brancher makes, deletes and checks out branches and tags.
@@ -154,9 +157,11 @@ type Syncer interface {
 	AddRemote(ctx context.Context, name ref.Name, url string) error
 	RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, error)
 	Fetch(ctx context.Context, remote string, branch ref.Name) (FetchResult, error)
+	PruneRemote(ctx context.Context, remote string) ([]ref.RemoteBranch, error)
 	Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error)
 	Pull(ctx context.Context, req PullRequest) (PullResult, error)
 	Push(ctx context.Context, req PushRequest) (PushResult, error)
+	PushTags(ctx context.Context, remote string, only ref.Name) (TagPushResult, error)
 	EditRemoteBranch(ctx context.Context, remote string, req BranchEdit) (ref.Branch, error)
 	PreviewPush(ctx context.Context, req PushRequest) (PushResult, error)
 }

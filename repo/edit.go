@@ -27,6 +27,8 @@ type (
 	UnknownColumnsError = importer.UnknownColumnsError
 	// MergeRequest has the settings of a merge.
 	MergeRequest = edit.MergeRequest
+	// Forwarding says whether a merge must, or must not, fast-forward.
+	Forwarding = edit.Forwarding
 	// Checkout is the result of a checkout.
 	Checkout = refedit.Checkout
 	// CallResult is the result of a call.

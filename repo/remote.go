@@ -37,6 +37,8 @@ type (
 	PushRequest = remote.PushRequest
 	// PushResult is the result of a push.
 	PushResult = remote.PushResult
+	// TagPushResult is the result of PushTags.
+	TagPushResult = remote.TagPushResult
 	// RemoteInfo describes a remote of the configuration.
 	RemoteInfo = remote.Info
 	// RemoteDirectory is the Directory of another repository.
@@ -103,6 +105,16 @@ func LineageAt(ctx context.Context, opts Options, addresses ...string) (object.H
 // Push asks a remote to merge the checked-out head into one of the remote's branches.
 func (r *Repo) Push(ctx context.Context, req PushRequest) (PushResult, error) {
 	return remote.Push(ctx, r.in, req)
+}
+
+// PushTags sends one tag, or all new tags if only is empty, and no commit.
+func (r *Repo) PushTags(ctx context.Context, remoteName string, only ref.Name) (TagPushResult, error) {
+	return remote.PushTags(ctx, r.in, remoteName, only)
+}
+
+// PruneRemote forgets the branches that a remote no longer has, and returns them.
+func (r *Repo) PruneRemote(ctx context.Context, remoteName string) ([]ref.RemoteBranch, error) {
+	return remote.Prune(ctx, r.in, remoteName)
 }
 
 // Receive fetches a head from another repository, and merges it into a branch, creating that if necessary.

@@ -13,6 +13,8 @@ type (
 	RestoreRequest = rewrite.RestoreRequest
 	// RestoreResult describes the outcome of Restore.
 	RestoreResult = rewrite.RestoreResult
+	// TableCommitRequest asks for a commit of the uncommitted changes to some tables.
+	TableCommitRequest = rewrite.TableCommitRequest
 	// RevertResult describes the outcome of RevertUnchanged.
 	RevertResult = rewrite.RevertResult
 	// SkippedTx is a transaction that a revert has left alone.

@@ -87,7 +87,7 @@ func (j Checker) checkMerge(
 		return fmt.Errorf("%w: branch %s accepts only approved merges", chain.FaultUnapproved, rule.Branch)
 	}
 	if b.MergeMode == object.ModeOurs || b.MergeMode == object.ModeTheirs {
-		return hint.With(fmt.Errorf("%w: branch %s does not accept merges with --ours or --theirs", chain.FaultUnapproved, rule.Branch),
+		return hint.With(fmt.Errorf("%w: branch %s does not accept merges with --keep-local or --take-other", chain.FaultUnapproved, rule.Branch),
 			"merge the protected branch into yours, resolve the conflicts there, and run aergo propose")
 	}
 	order, err := j.Order(ctx, body.Orders[0])

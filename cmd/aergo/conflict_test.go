@@ -43,7 +43,7 @@ func TestMergeNamesCellsOnATerminal(t *testing.T) {
 		t.Fatalf("printed\n%s", out)
 	}
 	for i, want := range []string{
-		"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "to resolve: aergo resolve t row00 n --ours, --theirs or n=VALUE",
+		"local 3 ada 2026-01-02", "other 2 ada 2026-01-02", "to resolve: aergo resolve t row00 n --keep-local, --take-other or n=VALUE",
 	} {
 		if got := strings.Join(strings.Fields(lines[2+i]), " "); !strings.HasPrefix(got, want) {
 			t.Errorf("line %d is %q, want %q", 2+i, got, want)

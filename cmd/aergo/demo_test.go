@@ -249,7 +249,7 @@ func TestDemoShowsTheDesign(t *testing.T) {
 		t.Fatalf("exit code %d, with %s and\n%s", exit, errs, out)
 	}
 	for _, want := range []string{
-		`aergo add -q stock.csv`, `check \(left >= 0\) does not hold`, `Tagged \w+ as v1`, `ours +13 +ben.*\n +theirs +14 +ann`,
+		`aergo add -q stock.csv`, `check \(left >= 0\) does not hold`, `Tagged \w+ as v1`, `local +13 +ben.*\n +other +14 +ann`,
 		`\+ left: 85\n.*\n +\+ price: 14\n`, `tree +\d\d+ groups`, `Verified \d+ commits`, `(?m)\A(.{0,80}\n)+\z`,
 	} {
 		if !regexp.MustCompile(want).MatchString(out) {

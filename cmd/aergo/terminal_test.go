@@ -38,7 +38,7 @@ func TestOutputFitsATerminal(t *testing.T) {
 		"log":                   `COMMIT +DATE +AUTHOR +MESSAGE\n[0-9a-f]{8}  2026-01-02 03:04  ada `,
 		"log --graph --oneline": `\* [0-9a-f]{8} \(HEAD -> master\) Merge side into master`,
 		"log -p":                `price  12 → 14`,
-		"conflicts":             `stock/pen \(Blue pen\) price\n(?s:.*)\(Blue pen\) about\n  ours .*\n.*説明 ours\n  theirs .*\n.*説明 theirs\n`,
+		"conflicts":             `stock/pen \(Blue pen\) price\n(?s:.*)\(Blue pen\) about\n  local .*\n.*説明 ours\n  other .*\n.*説明 theirs\n`,
 	} {
 		out := d.must(strings.Fields(command)...)
 		plain := ansi.Strip(out)

@@ -94,15 +94,15 @@ func TestResolveWalksThroughTheConflicts(t *testing.T) {
 	// The keys apply the waiting transaction, keep the row deleted (which also resolves its cell), choose the
 	// last value for x with the arrow keys, type a new value for y, and skip z.
 	const up = "\x1b[A"
-	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "to"+up+up+"\re19\x7f8\rs", "resolve")
+	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "tk"+up+up+"\re19\x7f8\rs", "resolve")
 	if code != 0 {
 		t.Fatalf("exit code %d:\n%s", code, output)
 	}
 	wantShown(t, output, "Conflict 1 of 6", "put a/1 n=5; put a/2 n=5", "Resolved t/gone on master", "Discarded:", "t/y n: 3", "t/y n: 2",
 		"1 change has unresolved conflicts; run aergo conflicts")
-	last := strings.Fields(before[strings.LastIndex(before[:strings.Index(before, "t/y n")], "theirs"):])[1]
+	last := strings.Fields(before[strings.LastIndex(before[:strings.Index(before, "t/y n")], "other"):])[1]
 	d.wantValues(map[string]string{"a 1": "5", "a 2": "5", "t x": last, "t y": "18", "t z": "3"})
-	if left := d.must("conflicts"); !strings.HasPrefix(left, "t/z n\n") || strings.Count(left, "ours") != 1 {
+	if left := d.must("conflicts"); !strings.HasPrefix(left, "t/z n\n") || strings.Count(left, "local") != 1 {
 		t.Errorf("left open:\n%s", left)
 	}
 	d.must("verify")
@@ -117,7 +117,7 @@ func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 	t.Parallel()
 	d := newRunnerWithConflicts(t)
 	// The terminal reports no size. Keeping the row leaves its cell in conflict, which is the next question.
-	output, code := d.onTerminal(pty.Winsize{}, "q: quit", "ote7\r\x03", "resolve")
+	output, code := d.onTerminal(pty.Winsize{}, "q: quit", "kte7\r\x03", "resolve")
 	if code != 130 {
 		t.Errorf("exit code %d:\n%s", code, output)
 	}
@@ -154,7 +154,7 @@ func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
 	}
 
 	// Keeping the edited row leaves its cell to the next question. The two new rows are both kept.
-	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "otb", "resolve")
+	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "ktb", "resolve")
 	if code != 0 {
 		t.Fatalf("exit code %d:\n%s", code, output)
 	}

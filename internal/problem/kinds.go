@@ -162,14 +162,15 @@ func declinedKinds() []Kind {
 		{ID: "charter.denied", Exit: ExitNo, Code: "no-seat", Hint: "run the command on that delegate's node, or use aergo submit, which works on any node"},
 		{ID: "replica.no-seat", Exit: ExitNo, Code: "no-seat", Hint: "work in a clone and push to a delegate; aergo network status lists their addresses"},
 		{ID: "directory.name-taken", Exit: ExitNo, Code: "exists", Hint: "remove the existing name first: aergo directory name NAME --remove"},
-		{ID: "edit.key-changed", Exit: ExitNo, Code: "conflict", Hint: "merge with --ours or --theirs; or restore the old key on that side with aergo schema TABLE --key COLUMN, commit, merge, and change the key again"},
-		{ID: "merge.schema-conflict", Exit: ExitNo, Code: "conflict", Hint: "run aergo merge REV --ours to keep this branch's schema"},
+		{ID: "edit.key-changed", Exit: ExitNo, Code: "conflict", Hint: "merge with --keep-local or --take-other; or restore the old key on that side with aergo schema TABLE --key COLUMN, commit, merge, and change the key again"},
+		{ID: "merge.schema-conflict", Exit: ExitNo, Code: "conflict", Hint: "run aergo merge REV --keep-local to keep this branch's schema"},
+		{ID: "edit.diverged", Exit: ExitNo, Code: "conflict", Hint: "nothing was merged; to make a merge commit, run aergo merge or aergo pull without --ff-only"},
 		{ID: "plumbing.logic-lost", Exit: ExitNo, Code: "conflict", Hint: "aergo branch lists the branches with their merge logic"},
 		{ID: "remote.waits", Exit: ExitNo, Code: "waits", Hint: "ask the remote's owner to merge it; aergo status in that folder shows the command"},
 		{ID: "sharing.unfit", Exit: ExitNo, Code: "unfit", Hint: "aergo help share explains which repositories can be shared"},
 		{ID: "resolve.changed", Exit: ExitNo, Code: "changed", Hint: "aergo conflicts shows its present values"},
 		{ID: "renumber.other-row", Exit: ExitNo, Code: "conflict", Hint: "nothing was changed; pick the call that creates the row by its ID, which aergo show COMMIT lists, and make the later changes again with the new key"},
-		{ID: "repo.conflict", Exit: ExitNo, Code: "conflict", Hint: "merge without --strict and resolve the conflicts afterwards, or choose a side with --ours or --theirs"},
+		{ID: "repo.conflict", Exit: ExitNo, Code: "conflict", Hint: "merge without --strict and resolve the conflicts afterwards, or choose a side with --keep-local or --take-other"},
 		{ID: "repo.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo status shows the current branch and its uncommitted changes"},
 		{ID: "merge.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo log shows the commits that the branch already has"},
 		{ID: "repo.unchanged", Exit: ExitNo, Code: "unchanged", Hint: "to treat this as success, run the command without --if-changed"},
@@ -346,7 +347,7 @@ func integrityKinds() []Kind {
 func contractKinds() []Kind {
 	const test = "correct the source, and check it with aergo contract test FILE"
 	return []Kind{
-		{ID: "contract.resolver", Exit: ExitRejected, Code: "merge-logic", Hint: "nothing was merged; aergo branch shows the merge logic: correct the rows that it rejects, or merge without it by --ours or --theirs"},
+		{ID: "contract.resolver", Exit: ExitRejected, Code: "merge-logic", Hint: "nothing was merged; aergo branch shows the merge logic: correct the rows that it rejects, or merge without it by --keep-local or --take-other"},
 		{ID: "sql.program", Exit: ExitRejected, Code: "rules", Hint: test},
 		{ID: "branch.no-logic", Exit: ExitRejected, Code: "no-merge-logic", Hint: "create a branch with merge logic: aergo branch NAME --merge-logic=NAME"},
 		{ID: "repo.no-contract", Exit: ExitNotFound, Code: "no-contract", Hint: "aergo contract list shows the contracts; to add one, run aergo contract set NAME FILE and aergo commit"},

@@ -120,6 +120,12 @@ func (c *Client) Commit(ctx context.Context, req repo.CommitRequest) (out repo.C
 	return out, err
 }
 
+// CommitTables implements repo.API.
+func (c *Client) CommitTables(ctx context.Context, req repo.TableCommitRequest) (out repo.CommitResult, err error) {
+	err = c.do(ctx, request{verb: "CommitTables", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
 // Conflicts implements repo.API.
 func (c *Client) Conflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return c.do(ctx, request{verb: "Conflicts", items: itemsFor(fn), args: []any{rev}})
@@ -400,9 +406,21 @@ func (c *Client) Prune(ctx context.Context, req repo.PruneRequest) (out repo.Pru
 	return out, err
 }
 
+// PruneRemote implements repo.API.
+func (c *Client) PruneRemote(ctx context.Context, remote string) (out []ref.RemoteBranch, err error) {
+	err = c.do(ctx, request{verb: "PruneRemote", args: []any{remote}, out: []any{&out}})
+	return out, err
+}
+
 // Pull implements repo.API.
 func (c *Client) Pull(ctx context.Context, req repo.PullRequest) (out repo.PullResult, err error) {
 	err = c.do(ctx, request{verb: "Pull", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
+// PushTags implements repo.API.
+func (c *Client) PushTags(ctx context.Context, remote string, only ref.Name) (out repo.TagPushResult, err error) {
+	err = c.do(ctx, request{verb: "PushTags", args: []any{remote, only}, out: []any{&out}})
 	return out, err
 }
 
@@ -469,6 +487,12 @@ func (c *Client) RepairVolumes(ctx context.Context, location string) (objects ui
 	return objects, err
 }
 
+// ReplaceBranch implements repo.API.
+func (c *Client) ReplaceBranch(ctx context.Context, old ref.Name, name ref.Name) (out ref.Branch, err error) {
+	err = c.do(ctx, request{verb: "ReplaceBranch", args: []any{old, name}, out: []any{&out}})
+	return out, err
+}
+
 // Replay implements repo.API.
 func (c *Client) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.ReplayResult, err error) {
 	err = c.do(ctx, request{verb: "Replay", args: []any{req}, out: []any{&out}})
@@ -496,6 +520,12 @@ func (c *Client) Resolve(ctx context.Context, rev string) (out branch.Block, err
 // Restore implements repo.API.
 func (c *Client) Restore(ctx context.Context, req repo.RestoreRequest) (out repo.RestoreResult, err error) {
 	err = c.do(ctx, request{verb: "Restore", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
+// RestoreFrom implements repo.API.
+func (c *Client) RestoreFrom(ctx context.Context, source string, tables []string, key string) (out repo.PendingSummary, err error) {
+	err = c.do(ctx, request{verb: "RestoreFrom", args: []any{source, tables, key}, out: []any{&out}})
 	return out, err
 }
 

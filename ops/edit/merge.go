@@ -26,6 +26,16 @@ import (
 // ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
 var ErrConflict = problem.New("repo.conflict", "conflicting changes")
 
+// ErrDiverged means that a merge may only fast-forward, but both sides have commits of their own.
+var ErrDiverged = problem.New("edit.diverged", "both sides have new commits")
+
+// Forwarding says what a merge does about a target that is merely behind the source. The zero value
+// fast-forwards it.
+type Forwarding struct {
+	Never bool `json:",omitempty"` // make a merge commit anyway
+	Only  bool `json:",omitempty"` // fail with ErrDiverged for any other target
+}
+
 // MergeRequest holds the options of a merge.
 type MergeRequest struct {
 	Source  string   // revision to merge
@@ -36,6 +46,8 @@ type MergeRequest struct {
 	Strict  bool // fail with ErrConflict if a transaction that the merge brings stays unresolved
 	// List asks for the incoming transactions, in MergeResult.Incoming.
 	List bool `json:",omitempty"`
+	// Forward restricts fast-forwarding.
+	Forward Forwarding `json:",omitzero"`
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
 	// IsSameBranch is set if the source is the target's counterpart in another repository, whose open
@@ -163,6 +175,10 @@ func MergeBlock(
 		return out, err
 	}
 
+	isEitherHead := func(b branch.Block) bool { return b.ID == target.Head || b.ID == source.ID }
+	if req.Forward.Only && !slices.ContainsFunc(m.plan.Bases, isEitherHead) {
+		return out, fmt.Errorf("cannot fast-forward %s: %w", target.Name, ErrDiverged)
+	}
 	if err := m.run(ctx); err != nil {
 		return out, err
 	}
@@ -229,7 +245,7 @@ func (m *mergeJob) run(ctx context.Context) (err error) {
 	switch can, err := m.canFastForward(ctx, m.plan.MayForward); {
 	case err != nil:
 		return err
-	case can:
+	case can && !m.Forward.Never:
 		return m.forward(ctx)
 	case (m.IsFromOrigin || m.IsFromPeer) && m.isCatchingUp():
 		return m.followIfRefused(ctx, m.mergeOrFollow(ctx))

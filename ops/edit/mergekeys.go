@@ -166,7 +166,7 @@ func findKeyChange(ctx context.Context, name string, states [3]state.Tree, mode 
 		return nil, hint.With(
 			fmt.Errorf("table %s: %w on both sides, to %s and to %s",
 				out.name(), ErrKeyChanged, strings.Join(out.ours.Key, ", "), strings.Join(out.theirs.Key, ", ")),
-			"merge with --ours or --theirs; or switch to their key first: "+out.command(out.ours, keys[2])+", commit, and merge again",
+			"merge with --keep-local or --take-other; or switch to their key first: "+out.command(out.ours, keys[2])+", commit, and merge again",
 		)
 	}
 	return out, nil
@@ -415,7 +415,7 @@ func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 		}
 	}
 	return hint.With(fmt.Errorf("table %s: %w on one side, and these rows conflict: %s", t.name(), ErrKeyChanged, rows),
-		"merge with --ours or --theirs; or, to resolve each conflict separately: "+t.adviseOldKey(k.plan))
+		"merge with --keep-local or --take-other; or, to resolve each conflict separately: "+t.adviseOldKey(k.plan))
 }
 
 // seal signs the pending batch p, and makes a block of it on top of head. The batch is marked as made by a

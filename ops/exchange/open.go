@@ -41,7 +41,7 @@ func (c *OpenCell) IsBetweenRows() bool {
 func (c *OpenCell) Fingerprint() string {
 	claims := append([]Claim{{Version: c.Ours}}, c.Others...)
 	for i := range claims {
-		claims[i].By = nil
+		claims[i] = claims[i].Content()
 	}
 	data, _ := json.Marshal(claims) // claims consist of strings, numbers and bytes
 	return object.Sum(append(data, c.Field...)).String()
@@ -55,6 +55,16 @@ type Claim struct {
 	// all.
 	Waits      bool
 	Operations []Operation
+	// Applied lists the first few other rows that the same commit has changed, and whose changes the branch
+	// has applied. HasMoreApplied is set if the list may be incomplete.
+	Applied        []RowKey `json:",omitempty"`
+	HasMoreApplied bool     `json:",omitempty"`
+}
+
+// Content returns the claim without its origin, so that equal alternatives compare equal.
+func (c Claim) Content() Claim {
+	c.By, c.Applied, c.HasMoreApplied = nil, nil, false
+	return c
 }
 
 // Writer is the author of a cell's present value.

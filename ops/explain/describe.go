@@ -29,6 +29,7 @@ type describer struct {
 	forms   exchange.FormDescriber // may be nil
 	read    *OperationReader
 	batches map[object.Hash]branch.Batch
+	applied map[object.Hash]appliedRows // by batch
 	// searches holds the history searches for the authors of values that no conflict record attributes, keyed
 	// by the block where each search starts.
 	searches map[object.Hash]*writerSearch
@@ -46,7 +47,7 @@ func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *descr
 	return &describer{
 		ledger: l, at: at, names: fieldNamer{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
 		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
-		blockLookups: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
+		applied: map[object.Hash]appliedRows{}, blockLookups: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
 	}
 }
 
@@ -67,6 +68,12 @@ func DescribeSince(
 	out := make([]exchange.OpenCell, len(cells))
 	for i, o := range cells {
 		if err := d.describeCell(ctx, o, &out[i]); err != nil {
+			return nil, err
+		}
+		if earlier.ID != at.ID {
+			continue
+		}
+		if err := d.addApplied(ctx, &out[i]); err != nil {
 			return nil, err
 		}
 	}

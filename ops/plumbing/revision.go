@@ -14,6 +14,7 @@ import (
 	"aergo/internal/dates"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/merge"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -51,12 +52,16 @@ func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 //	master@2026-01-31          the newest block made up to that time, or to the end of that day
 //	2026-01-31                 the same for HEAD
 //	master@{2}, @{2}           the head before the last 2 operations that moved the branch
+//	master...side              the newest block that both have; a missing side is HEAD
 //
 // Each form may be followed by ~n to go back n parents, or by ^ to go back to the parent.
 func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return branch.Block{}, err
+	}
+	if a, b, found := strings.Cut(rev, "..."); found {
+		return r.resolveCommon(ctx, l, a, b)
 	}
 	base, back, err := SplitAncestor(rev)
 	if err != nil {
@@ -76,6 +81,26 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 			"go back fewer commits; aergo log lists them")
 	}
 	return b, err
+}
+
+// resolveCommon returns the merge base of two revisions, or the newest if they have several.
+func (r *Repository) resolveCommon(ctx context.Context, l *branch.Ledger, a, b string) (branch.Block, error) {
+	first, err := r.Resolve(ctx, a)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	second, err := r.Resolve(ctx, b)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	bases, err := merge.Base(ctx, l.Chain, first, second)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	if len(bases) == 0 {
+		return branch.Block{}, fmt.Errorf("%q: %w: the two have no commit in common", a+"..."+b, ErrNoRevision)
+	}
+	return slices.MaxFunc(bases, func(x, y branch.Block) int { return cmp.Compare(x.TimeMillis, y.TimeMillis) }), nil
 }
 
 // SplitAncestor splits the suffixes ~n and ^ off a revision. They add up: master~2~1 and master~2^ both yield

@@ -58,6 +58,9 @@ func (c *Change) rewinds(ctx context.Context, chain branch.Chain) ([]rewind, err
 		if e.Old.Head.IsZero() || e.Old.Head == e.New.Head {
 			continue
 		}
+		if e.New.ID != e.Old.ID { // another branch takes the name, so the old one is deleted
+			e.New = ref.Branch{}
+		}
 		if !e.New.Head.IsZero() {
 			head, err := chain.Block(ctx, e.New.Head)
 			if err != nil {

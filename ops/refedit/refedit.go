@@ -68,9 +68,16 @@ func PrepareBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, a
 		return ref.Branch{}, err
 	}
 
+	b := NewBranch(r, name, start)
+	b.Parent = parent
+	return b, nil
+}
+
+// NewBranch is like PrepareBranch, but checks nothing.
+func NewBranch(r *plumbing.Repository, name ref.Name, start object.Hash) ref.Branch {
 	nonce := r.Now()
 	id := object.BranchID(r.Config().Directory, start, string(name), nonce)
-	return ref.Branch{Name: name, ID: id, Root: start, Head: start, Nonce: nonce, Parent: parent}, nil
+	return ref.Branch{Name: name, ID: id, Root: start, Head: start, Nonce: nonce}
 }
 
 // checkNameFree fails if name is invalid or is used by a branch or tag.

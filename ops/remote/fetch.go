@@ -49,6 +49,7 @@ type PullRequest struct {
 	Mode    object.Mode
 	Strict  bool
 	Message string
+	Forward edit.Forwarding `json:",omitzero"`
 	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a
 	// pull fails.
 	ExtendsErasures bool `json:",omitempty"`
@@ -316,6 +317,15 @@ func checkLineage(ctx context.Context, r *plumbing.Repository, home exchange.Hom
 
 // remoteRefs returns the branches and tags of a remote, after checking their names and the lineage.
 func remoteRefs(ctx context.Context, r *plumbing.Repository, other exchange.Remote) (exchange.RemoteRefs, error) {
+	if _, isFolder := other.(localRemote); isFolder { // once it has listed its refs, it counts as cloned
+		home, err := other.Home(ctx)
+		if err != nil {
+			return exchange.RemoteRefs{}, fmt.Errorf("remote: %w", err)
+		}
+		if err := checkLineage(ctx, r, home); err != nil {
+			return exchange.RemoteRefs{}, err
+		}
+	}
 	refs, err := other.Refs(ctx)
 	if err != nil {
 		return exchange.RemoteRefs{}, fmt.Errorf("remote: %w", err)
@@ -356,6 +366,34 @@ func track(ctx context.Context, c *plumbing.Change, remote ref.Name, b ref.Branc
 		c.SetRemote(old, next)
 	}
 	return old.Head, nil
+}
+
+// Prune removes the remote-tracking branches whose branches a remote no longer has, and returns them.
+func Prune(ctx context.Context, r *plumbing.Repository, remote string) (gone []ref.RemoteBranch, _ error) {
+	other, name, err := dial(ctx, r, remote)
+	if err != nil {
+		return nil, err
+	}
+	defer other.Close()
+	if name == "" { // a path has no such branches
+		return nil, nil
+	}
+	refs, err := remoteRefs(ctx, r, other)
+	if err != nil {
+		return nil, err
+	}
+
+	err = r.Update(ctx, "fetch", func(c *plumbing.Change) (err error) {
+		gone, err = r.Refs.RemoteBranches(ctx, name)
+		gone = slices.DeleteFunc(gone, func(b ref.RemoteBranch) bool {
+			return slices.ContainsFunc(refs.Branches, func(there ref.Branch) bool { return there.Name == b.Name })
+		})
+		for _, b := range gone {
+			c.SetRemote(b, ref.RemoteBranch{})
+		}
+		return err
+	})
+	return gone, err
 }
 
 // localNames returns a function that looks up the block of a local tag or branch.
@@ -408,7 +446,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		from := cmp.Or(string(out.Fetched.Remote), req.Remote)
 		req.Message = fmt.Sprintf("Merge %s:%s into %s", from, req.Branch, target.Name)
 	}
-	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsSameBranch: true}
+	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward, IsSameBranch: true}
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) error {
 		l, _, err := c.Begin(ctx)
 		if err != nil {

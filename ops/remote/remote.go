@@ -218,7 +218,12 @@ func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
 }
 
 // Offer returns the branches and tags of r for another repository, and records the branches as published.
-func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs, err error) {
+func Offer(ctx context.Context, r *plumbing.Repository) (exchange.RemoteRefs, error) {
+	return offer(ctx, r, nil)
+}
+
+// offer is like Offer, but leaves out the branches that only does not name, unless that is empty.
+func offer(ctx context.Context, r *plumbing.Repository, only []ref.Name) (out exchange.RemoteRefs, err error) {
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err
 	}
@@ -235,6 +240,7 @@ func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs
 		if err != nil {
 			return nil, err
 		}
+		out.Branches = slices.DeleteFunc(out.Branches, func(b ref.Branch) bool { return len(only) > 0 && !slices.Contains(only, b.Name) })
 		out.Tags, err = r.Refs.Tags(ctx)
 		return out.Branches, err
 	})

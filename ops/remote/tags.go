@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -67,6 +68,56 @@ func listUnsentTags(ctx context.Context, r *plumbing.Repository, remote ref.Name
 	tags, err := r.Refs.Tags(ctx)
 	had := readRemoteTags(r)[r.Config().Remotes[remote]]
 	return slices.DeleteFunc(tags, func(t ref.Tag) bool { return had[t.Object] }), err
+}
+
+// TagPushResult is the result of PushTags.
+type TagPushResult struct {
+	Remote    ref.Name  // empty if the repository was given by a path that is not a remote
+	Tags      []ref.Tag // the tags that the remote has taken
+	Conflicts []exchange.TagConflict
+	Unsent    []ref.Tag // the tags whose commits the remote lacks
+}
+
+// PushTags sends one tag, or all new tags if only is empty, and no commit. Erasures travel with Push.
+func PushTags(ctx context.Context, r *plumbing.Repository, remote string, only ref.Name) (out TagPushResult, _ error) {
+	other, name, err := dial(ctx, r, remote)
+	if err != nil {
+		return out, err
+	}
+	defer other.Close()
+	out.Remote = name
+	refs, err := remoteRefs(ctx, r, other)
+	if err != nil {
+		return out, err
+	}
+	tags, err := listUnsentTags(ctx, r, name)
+	if only != "" { // even if the remote has deleted it
+		tags, err = r.Refs.Tags(ctx)
+	}
+	theirs := indexTags(refs.Tags)
+	tags = slices.DeleteFunc(tags, func(t ref.Tag) bool {
+		return isErasure(t) || only != "" && t.Name != only || theirs[t.Name].Block == t.Block
+	})
+	if err != nil || len(tags) == 0 {
+		return out, err
+	}
+
+	// Tags travel with a merge, so ask for one that has nothing to do.
+	b, err := (&cloneJob{peer: &peer{refs: refs}}).chooseBranch()
+	if err != nil {
+		return out, err
+	}
+	answer, err := other.Merge(ctx, localSource{repo: r}, exchange.RemoteMerge{Branch: b.Name, Head: b.Head, Tags: tags})
+	if err != nil {
+		return out, fmt.Errorf("remote: %w", advisePusher(err))
+	}
+	RememberTags(r, r.Config().Remotes[name], answer.Tags)
+	out.Tags, out.Conflicts = answer.Tags, answer.Refused
+	out.Unsent = slices.DeleteFunc(tags, func(t ref.Tag) bool {
+		isRefused := slices.ContainsFunc(out.Conflicts, func(c exchange.TagConflict) bool { return c.Name == t.Name })
+		return isRefused || slices.Contains(out.Tags, t)
+	})
+	return out, nil
 }
 
 // rememberTags follows a successful fetch, and records the local tags that the remote has.

@@ -143,7 +143,7 @@ func (s *rowResolver) keepBoth(ctx context.Context) error {
 	if rivals, err := s.readRivals(ctx, cell.Row); err != nil || len(rivals) < 2 {
 		return cmp.Or(err, hint.With(
 			fmt.Errorf("%s: %w: the conflict is not between two new rows", s.rowLabel(), edit.ErrRefused),
-			"resolve it with --ours or --theirs instead of --both",
+			"resolve it with --keep-local or --take-other instead of --both",
 		))
 	}
 	rows, err := s.rowsWithRivals(ctx)

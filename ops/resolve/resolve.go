@@ -66,8 +66,8 @@ func (req *Request) check() error {
 			fmt.Errorf("resolve: %w: --both works only for whole rows, and --new-key only with --both", ErrSeveral),
 			"for example: aergo resolve TABLE KEY --both --new-key KEY; aergo resolve --help lists the choices")
 	case count > 1 || count == 0 && !req.Both:
-		return hint.With(fmt.Errorf("resolve: %w: give exactly one of --ours, --theirs, --of NAME or FIELD=VALUE", ErrSeveral),
-			"for example: aergo resolve TABLE KEY --ours; aergo resolve --help lists the choices")
+		return hint.With(fmt.Errorf("resolve: %w: give exactly one of --keep-local, --take-other, --of NAME or FIELD=VALUE", ErrSeveral),
+			"for example: aergo resolve TABLE KEY --keep-local; aergo resolve --help lists the choices")
 	}
 	return nil
 }
@@ -353,7 +353,7 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	if len(out) > 1 && s.namesWriter(named.Ours.By) && !o.IsHidden {
 		return nil, hint.With(
 			fmt.Errorf("%s: %w: %s wrote both the current value and a conflicting one", s.rowLabel(), ErrSeveral, s.Of),
-			"use --ours, --theirs, or --of with a transaction ID from aergo conflicts",
+			"use --keep-local, --take-other, or --of with a transaction ID from aergo conflicts",
 		)
 	}
 	return out, nil

@@ -153,7 +153,7 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	case part == table.DroppedPart && column.Dropped && slices.Contains(schema.Key(), id):
 		return hint.With(
 			fmt.Errorf("%s: %w: column %s has become part of the key", rowName(tableID, nil), edit.ErrRefused, id),
-			"a key column cannot be dropped: resolve this conflict with the side that keeps it (--ours or --theirs); to drop it "+
+			"a key column cannot be dropped: resolve this conflict with the side that keeps it (--keep-local or --take-other); to drop it "+
 				"later, run aergo schema TABLE --key OTHER --drop COLUMN",
 		)
 	}

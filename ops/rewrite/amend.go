@@ -96,40 +96,43 @@ func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) 
 		if err != nil {
 			return err
 		}
-		old, err := readCommit(ctx, c.Ledger, on.Head)
-		if err != nil {
-			return err
-		}
-		if on.Head, err = c.Ledger.Block(ctx, on.Head.Parent); err != nil {
-			return err
-		}
-
-		req.Message = cmp.Or(req.Message, old.message)
-		if req.Author == "" && req.As == "" {
-			req.Author = old.batches[0].Author.Name
-		}
-		keep := old.picked
-		if !keep {
-			if keep, err = c.IsCommitShared(ctx, on.Branch, old.batches[0]); err != nil {
-				return err
-			}
-		}
-		if keep {
-			out, err = amendKeepingBatches(ctx, c, on, old, req)
-			return err
-		}
-
-		if on.Pending, err = concatPending(c.Writer, pendingFromBatch(c.Repo, old.batches[0]), on.Pending); err != nil {
-			return err
-		}
-		on.Pending.Base = on.Head.ID
-		if req.Date.IsZero() {
-			req.Date = time.UnixMilli(int64(old.batches[0].TimeMillis))
-		}
-		out, err = edit.Seal(ctx, c, on, req)
+		out, err = amend(ctx, c, on, req)
 		return err
 	})
 	return out, err
+}
+
+func amend(ctx context.Context, c *plumbing.Change, on edit.Current, req edit.CommitRequest) (edit.CommitResult, error) {
+	old, err := readCommit(ctx, c.Ledger, on.Head)
+	if err != nil {
+		return edit.CommitResult{}, err
+	}
+	if on.Head, err = c.Ledger.Block(ctx, on.Head.Parent); err != nil {
+		return edit.CommitResult{}, err
+	}
+
+	req.Message = cmp.Or(req.Message, old.message)
+	if req.Author == "" && req.As == "" {
+		req.Author = old.batches[0].Author.Name
+	}
+	keep := old.picked
+	if !keep {
+		if keep, err = c.IsCommitShared(ctx, on.Branch, old.batches[0]); err != nil {
+			return edit.CommitResult{}, err
+		}
+	}
+	if keep {
+		return amendKeepingBatches(ctx, c, on, old, req)
+	}
+
+	if on.Pending, err = concatPending(c.Writer, pendingFromBatch(c.Repo, old.batches[0]), on.Pending); err != nil {
+		return edit.CommitResult{}, err
+	}
+	on.Pending.Base = on.Head.ID
+	if req.Date.IsZero() {
+		req.Date = time.UnixMilli(int64(old.batches[0].TimeMillis))
+	}
+	return edit.Seal(ctx, c, on, req)
 }
 
 // amendKeepingBatches makes a block on on.Head that cherry-picks the batches of the old commit, and a new

@@ -15,6 +15,16 @@ import (
 // from its name, so this creates a new branch with the head and the pending transactions of the old branch.
 // Merge logic is tied to a branch's ID, so renaming a branch with merge logic fails with ErrShared.
 func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
+	return v.rename(ctx, old, name, false)
+}
+
+// ReplaceBranch is like RenameBranch, but discards a branch that already has the new name, unless that is
+// checked out. Renaming a branch to its own name does nothing.
+func (v Service) ReplaceBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
+	return v.rename(ctx, old, name, true)
+}
+
+func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) (ref.Branch, error) {
 	var out ref.Branch
 	r := v.repo
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) error {
@@ -29,35 +39,32 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 		if err != nil {
 			return err
 		}
-		if logic, err := contracts.MergeLogicOf(ctx, r, old); err != nil || logic != nil {
-			if err == nil {
-				err = hint.With(fmt.Errorf("branch %s: %w: its merge logic %s is tied to the branch's name", old, ErrShared, logic.Name),
-					fmt.Sprintf("create another branch with that logic: aergo branch %s %s --merge-logic=%s", name, old, logic.Name))
-			}
+		if replaces && old == name {
+			out = was
+			return nil
+		}
+		if err := checkRenamable(ctx, r, old, name); err != nil {
 			return err
 		}
-		inbox, err := r.Inbox(old).Load()
+
+		replaced, err := r.Refs.Branch(ctx, name)
+		switch {
+		case err != nil || !replaces:
+			replaced = ref.Branch{}
+			out, err = refedit.PrepareBranch(ctx, r, name, was.Head.String())
+		case h.Branch == name:
+			err = fmt.Errorf("branch %s: %w", name, refedit.ErrCurrent)
+		default:
+			out, err = refedit.NewBranch(r, name, was.Head), checkRenamable(ctx, r, name, old)
+		}
 		if err != nil {
-			return err
-		}
-		if n := len(inbox.Open); n > 0 {
-			return hint.With(fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n),
-				"wait until aergo daemon has committed them, and try again")
-		}
-		if out, err = refedit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
 			return err
 		}
 		out.Parent = was.Parent
-		contents, err := r.LoadPending(ctx, was)
-		if err != nil {
+		if err := movePool(ctx, c, was, replaced, name); err != nil {
 			return err
 		}
-		if plumbing.PendingIn(contents) != nil {
-			if err := c.MovePending(old, contents, name); err != nil {
-				return err
-			}
-		}
-		c.SetBranch(ref.Branch{}, out)
+		c.SetBranch(replaced, out)
 		c.SetBranch(was, ref.Branch{})
 		if h.Branch == old {
 			c.SetHead(h, ref.Head{Branch: name})
@@ -65,4 +72,44 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 		return nil
 	})
 	return out, err
+}
+
+// checkRenamable fails if the branch old has merge logic or waiting submissions, which are tied to its name.
+func checkRenamable(ctx context.Context, r *plumbing.Repository, old, name ref.Name) error {
+	logic, err := contracts.MergeLogicOf(ctx, r, old)
+	if err != nil {
+		return err
+	}
+	if logic != nil {
+		return hint.With(fmt.Errorf("branch %s: %w: its merge logic %s is tied to the branch's name", old, ErrShared, logic.Name),
+			fmt.Sprintf("create another branch with that logic: aergo branch %s %s --merge-logic=%s", name, old, logic.Name))
+	}
+	inbox, err := r.Inbox(old).Load()
+	if err != nil {
+		return err
+	}
+	if n := len(inbox.Open); n > 0 {
+		return hint.With(fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n),
+			"wait until aergo daemon has committed them, and try again")
+	}
+	return nil
+}
+
+// movePool moves the pending transactions of was to the branch name, and drops those of replaced, the branch
+// that had this name, if any.
+func movePool(ctx context.Context, c *plumbing.Change, was, replaced ref.Branch, name ref.Name) error {
+	contents, err := c.Repo.LoadPending(ctx, was)
+	if err != nil {
+		return err
+	}
+	if plumbing.PendingIn(contents) != nil {
+		return c.MovePending(was.Name, contents, name)
+	}
+	if replaced.Name == "" {
+		return nil
+	}
+	if contents, err = c.Repo.LoadPending(ctx, replaced); contents.Pending != nil {
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: contents})
+	}
+	return err
 }

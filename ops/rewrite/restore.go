@@ -93,11 +93,7 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 		return nil, err
 	}
 	if req.Key == "" {
-		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // the table's layout rows
-		results, versions := derived.Prefix(req.Table), saved.TableOf(req.Table)
-		return func(op *table.Op) bool {
-			return op.Table == req.Table || op.Table == versions || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
-		}, nil
+		return tableFilter(req.Table), nil
 	}
 	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
 	if err != nil {
@@ -108,6 +104,20 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 		return nil, err
 	}
 	return func(op *table.Op) bool { return op.Table == req.Table && string(op.Key) == string(k) }, nil
+}
+
+// tableFilter returns a function that reports whether an operation is on a table, or on the hidden rows that
+// belong to it alone.
+func tableFilter(id string) func(*table.Op) bool {
+	layout, results, versions := layoutPrefix(id), derived.Prefix(id), saved.TableOf(id)
+	return func(op *table.Op) bool {
+		return op.Table == id || op.Table == versions || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
+	}
+}
+
+// layoutPrefix returns the start of the keys of the rows that hold the layout of a table's working files.
+func layoutPrefix(id string) []byte {
+	return rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(id)))
 }
 
 // dropMatching returns p without the transactions whose operations satisfy matches.

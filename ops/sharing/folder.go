@@ -4,14 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
 
 	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
+	"aergo/repo/durable"
 	"aergo/repo/editions"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -27,11 +32,14 @@ type Destination struct {
 	Remote  ref.Name         // the name of the new remote
 	Files   billy.Filesystem // an empty folder, or one left by an interrupted Move
 	Lock    lock.Lock        // the lock of Files; nil if it has its own, or has no other user
+	// Branches, if not empty, are the only branches to copy. The first is checked out there.
+	Branches []ref.Name
 }
 
 // CheckMove returns the error with which Move would refuse r, as far as it does not depend on the
-// destination.
-func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+// destination's files.
+func CheckMove(ctx context.Context, r *plumbing.Repository, to Destination) error {
+	name := to.Remote
 	if err := name.CheckPart(); err != nil {
 		return err
 	}
@@ -45,7 +53,7 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	case len(c.Volumes) > 0: // volumes identify a repository by its Directory, which Move replaces
 		return hint.With(fmt.Errorf("%w: its files are stored in volumes", ErrUnfit),
 			"share it in place by running aergo share . here, or share a clone of it")
-	case c.Remotes[name] != "":
+	case c.Remotes[name] != "" && c.Remotes[name] != to.Address:
 		err := fmt.Errorf("remote %s: %w: it points to %s", name, remote.ErrRemoteExists, c.Remotes[name])
 		return hint.With(err, "aergo share lists who has access to it; to share through another folder too, add --remote NAME")
 	}
@@ -80,7 +88,7 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 // of the copy. If it is interrupted, r is unchanged, and repeating the call resumes the move. It needs the
 // owner's key.
 func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
-	if err := CheckMove(ctx, r, to.Remote); err != nil {
+	if err := CheckMove(ctx, r, to); err != nil {
 		return err
 	}
 
@@ -88,7 +96,10 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
 	shared, err := plumbing.Open(to.Files, opts)
 	if errors.Is(err, plumbing.ErrNoRepository) {
-		shared, _, err = remote.Duplicate(ctx, to.Files, opts, r)
+		if len(to.Branches) > 0 {
+			to.Branches = append(slices.Clip(to.Branches), plumbing.ProposalsBranch) // see deleteProposals
+		}
+		shared, _, err = remote.Duplicate(ctx, to.Files, opts, r, to.Branches...)
 	}
 	if err != nil {
 		return err
@@ -180,4 +191,47 @@ func InPlace(ctx context.Context, r *plumbing.Repository) error {
 		}
 		return err
 	})
+}
+
+// RemoveUnused removes the refs and the configuration of a repository that has not been used since its owner
+// created it, so that Move can take its folder. It does nothing, and returns false, for any other repository
+// and for one that somebody other than owner owns.
+func RemoveUnused(ctx context.Context, r *plumbing.Repository, owner directory.Key) (bool, error) {
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	if is, err := isUnused(ctx, r, owner); err != nil || !is {
+		return false, err
+	}
+	for _, name := range []string{plumbing.OperationsNote, plumbing.OperationsFile, plumbing.ConfigFile, plumbing.RefsFolder} {
+		if err := util.RemoveAll(r.FS, name); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+func isUnused(ctx context.Context, r *plumbing.Repository, owner directory.Key) (bool, error) {
+	c := r.Config()
+	if c.DirectoryHead() != c.Directory || len(c.Remotes)+len(c.Volumes) > 0 || r.Cipher() != nil {
+		return false, nil
+	}
+	for _, folder := range []string{plumbing.PublishedFolder, plumbing.PoolsFolder, plumbing.DraftsFolder, plumbing.InboxesFolder} {
+		if names, err := durable.Names(r.FS, folder); len(names) > 0 || plumbing.Ignore(err, fs.ErrNotExist) != nil {
+			return false, err
+		}
+	}
+	for entry, err := range r.Log.List(ctx) {
+		if err != nil || entry.Verb != "branch" { // init -b renames the first branch
+			return false, err
+		}
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil || l.Directory.Owner.Key != owner || l.Directory.Upstream != nil || l.Directory.Settings != nil {
+		return false, err
+	}
+	head, err := r.Resolve(ctx, "HEAD")
+	return head.Height == 0, err
 }

@@ -185,9 +185,9 @@ func Rule(r object.Reason) string {
 	case object.ReasonLimit:
 		return "the row would exceed the size limit"
 	case object.ReasonOurs:
-		return "it conflicted, and the merge kept our value (--ours)"
+		return "it conflicted, and the merge kept the target's value"
 	case object.ReasonSuperseded:
-		return "it conflicted, and the merge applied its values as a new change (--theirs)"
+		return "it conflicted, and the merge applied its values as a new change"
 	case object.ReasonInherited:
 		return "it was already excluded on the source branch"
 	case object.ReasonMalformed:

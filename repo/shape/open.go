@@ -24,6 +24,8 @@ type OpenCell struct {
 type Claim struct {
 	Side
 	Operations []Operation `json:"operations,omitempty"`
+	// Applied lists the first few other rows of the same commit, whose changes the branch has applied.
+	Applied []RowKey `json:"applied,omitempty"`
 }
 
 // OfOpenCells returns the JSON form of cells with conflicts.
@@ -42,6 +44,9 @@ func OfClaims(list []repo.Claim, field string) []Claim {
 	out := make([]Claim, len(list))
 	for i, c := range list {
 		out[i].Side = ofSide(c.Version, field)
+		for _, row := range c.Applied {
+			out[i].Applied = append(out[i].Applied, RowKey{Table: row.Table, Key: Key(row.Key)})
+		}
 		if c.Waits {
 			out[i].Is, out[i].Operations = "transaction", OfOperations(c.Operations)
 		}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -51,6 +52,13 @@ func (a *App) InRepository(fn func(ctx context.Context, r repo.API, args []strin
 func (a *App) RevisionFlag(c *cobra.Command, at *string, usage string) {
 	c.Flags().StringVar(at, "at", "", usage)
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(RevisionNames))
+}
+
+// HideFlags leaves options out of a command's help.
+func HideFlags(c *cobra.Command, names ...string) {
+	for _, name := range names {
+		c.Flags().Lookup(name).Hidden = true
+	}
 }
 
 // AtUsage describes the option --at of a command that reads rows.
@@ -114,9 +122,13 @@ func FlagError(c *cobra.Command, err error) error {
 	return Usagef(hint, "%v", err)
 }
 
-// unknownOption extracts the option, with its dashes, from cobra's "unknown flag" error. It returns "" for
-// any other error.
+// unknownOption extracts the option, with its dashes, from cobra's "unknown flag" error, or from the error
+// for an invalid value. It returns "" for any other error.
 func unknownOption(err error) string {
+	if invalid := new(pflag.InvalidValueError); errors.As(err, &invalid) {
+		name := invalid.GetFlag().Name
+		return "--"[:min(len(name), 2)] + name
+	}
 	if _, name, found := strings.Cut(err.Error(), "unknown flag: "); found {
 		return name
 	}
@@ -157,7 +169,11 @@ func CheckFlags(c *cobra.Command) error {
 
 func flagNames(c *cobra.Command) []string {
 	var names []string
-	visit := func(f *pflag.Flag) { names = append(names, f.Name) }
+	visit := func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	}
 	c.Flags().VisitAll(visit)
 	c.InheritedFlags().VisitAll(visit)
 	return names

@@ -20,7 +20,7 @@ merge, network admit, network approve, network change, network init, network joi
 network reject, network replace, people add, people invite, people join, people key, people leave, people mail,
 people restore, people revoke, people sign-out, proposals approve, proposals close, proposals comment, proposals merge,
 proposals reopen, proposals request-changes, propose, pull, push, put, quote, relay, remote add, remote rm, reset,
-resolve, restore, revert, share add, share remove, split, stash, stash drop, stash pop, store add, store check,
+resolve, restore, revert, share add, share remove, split, stash, stash drop, stash pop, stash push, store add, store check,
 store extend, store remove, store repair, store values, switch, sync, undo, upgrade, verify`
 
 // onlyReports reports whether a command, with these arguments and options, prints only messages about the
@@ -30,7 +30,7 @@ func onlyReports(c *cobra.Command, args []string) bool {
 
 	switch name := commandName(c); name {
 	case "branch", "tag", "share":
-		return len(args) > 0 || has("delete", "delete-anyway")
+		return len(args) > 0 && !has("list", "merged", "no-merged", "contains") || has("delete", "delete-anyway")
 	case "export", "checkpoint", "prove":
 		return has("output") && c.Flag("output").Value.String() != "-"
 	case "diff":

@@ -126,6 +126,9 @@ func NewRoot(a *cli.App) *cobra.Command {
 	flags.BoolVarP(&a.UI.Verbose, "verbose", "v", a.UI.Verbose, "print more detail")
 	flags.DurationVar(&a.Wait, "wait", -1, "wait at most `DURATION` for a locked repository")
 	flags.Lookup("wait").DefValue = "0s" // help omits this default
+	flags.BoolFunc("no-pager", "", func(string) error { a.UI.Pager = ""; return nil })
+	flags.BoolFunc("no-color", "", func(string) error { a.UI.Color = false; return nil })
+	flags.Lookup("no-pager").Hidden, flags.Lookup("no-color").Hidden = true, true // as git has them
 	root.AddGroup(commandGroups()...)
 	addCommands(root, a)
 	root.AddCommand(append(topicsFor(skipFolderFlags(a.Args)), manual()...)...)
@@ -252,6 +255,7 @@ func addCommands(root *cobra.Command, a *cli.App) {
 		}
 		c := m.make()
 		c.GroupID = m.group
+		acceptHabits(c)
 		cli.GuardRepeatedFlags(c)
 		root.AddCommand(c)
 		for _, each := range append(c.Commands(), c) {

@@ -38,6 +38,7 @@ const (
   master@{1 week ago} the same, with a relative time
   2026-01-31          the same for HEAD, unless a branch or tag has this name
   master~3, master^   3 commits earlier, 1 commit earlier
+  master...side       the newest commit that both have
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
 A new branch or tag cannot be named like the first 6 or more digits of a
@@ -47,7 +48,7 @@ ambiguous, except that a command takes 4 or 5 digits as the name, with a
 warning. A year, such as 2026, always means the branch or tag of that name.
 
 aergo log A..B lists the commits that B has and A lacks. aergo diff A..B
-compares A with B.`
+compares A with B, and aergo diff A...B shows only the changes of B.`
 
 	aboutObjectStores = `A repository can be stored in an object store, without a daemon, database or
 lock service. The store must speak the Amazon S3 protocol and support

@@ -50,7 +50,7 @@ func Tour() []Scene {
 		{`A merge replays the changes: the sales add up, and only the price conflicts.`, []Command{
 			ben("pull", "-q"),
 			ben("conflicts", "-q"),
-			ben("resolve", "-q", "stock", "pen", "price", "--theirs"),
+			ben("resolve", "-q", "stock", "pen", "price", "--take-other"),
 			ben("push", "-q"),
 			ann("diff", "v1", "master"),
 		}},

@@ -14,10 +14,17 @@ import (
 	"aergo/repo/shape"
 )
 
+// branchOptions are the options of aergo branch.
+type branchOptions struct {
+	block, logic, remove, removeAnyway    string
+	rename, replace, copies, showsCurrent bool
+	remotes, all                          bool
+	filter                                nameFilter
+}
+
 // Branch returns the command aergo branch.
 func (a Commands) Branch() *cobra.Command {
-	var block, logic, remove, removeAnyway string
-	var rename, remotes, all bool
+	var o branchOptions
 	c := &cobra.Command{
 		Use:   "branch [NAME [REV]]",
 		Short: "List, create, rename or delete branches",
@@ -31,43 +38,71 @@ sum, union, min or max. The logic cannot be changed later, and everyone who
 verifies a merge runs it.`,
 		Example: "  aergo branch\n  aergo branch feature\n  aergo branch old 1f3a9c2e\n  aergo branch stock --merge-logic=sum\n  aergo branch -d feature\n  aergo branch -m feature prices",
 		Args:    cli.ExpectArgs(0, 2),
-		RunE: func(c *cobra.Command, args []string) error {
-			switch {
-			case (remotes || all) && (len(args) > 0 || rename || block != "" || logic != "" || remove != "" || removeAnyway != ""):
-				return cli.Usagef("usage: aergo branch -a", "branch: -a and -r take no other arguments")
-			case rename:
-				if len(args) == 0 || block != "" || logic != "" || remove != "" || removeAnyway != "" {
-					return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: -m takes one or two names, and no other option")
-				}
-				return a.renameBranch(c.Context(), args)
-			case len(args) == 2 && block != "":
-				return cli.Usagef("usage: aergo branch NAME [REV]", "branch: %q and --block both name a commit", args[1])
-			case remove != "" || removeAnyway != "":
-				if len(args) > 0 || block != "" || remove != "" && removeAnyway != "" {
-					return cli.Usagef("usage: aergo branch -d NAME", "branch: delete one branch at a time")
-				}
-				return a.deleteBranch(c.Context(), remove+removeAnyway, removeAnyway != "")
-			case len(args) > 0:
-				return a.createBranch(c.Context(), args[0], cmp.Or(block, cli.Arg(args, 1)), logic)
-			case block != "" || logic != "":
-				return cli.Usagef("usage: aergo branch NAME --block=HASH", "branch: the name is missing")
-			}
-			return a.listBranches(c.Context(), !remotes || all, remotes || all)
-		},
+		RunE:    func(c *cobra.Command, args []string) error { return a.branch(c.Context(), args, o) },
 	}
 	f := c.Flags()
-	f.StringVar(&block, "block", "", "start at the revision `HASH`")
-	f.StringVar(&logic, "merge-logic", "", "resolve conflicts with the contract or built-in logic `NAME`")
-	f.StringVarP(&remove, "delete", "d", "", "delete the branch `NAME` if it is merged")
-	f.StringVarP(&removeAnyway, "delete-anyway", "D", "", "delete the branch `NAME` even if it is not merged")
-	f.BoolVarP(&rename, "move", "m", false, "rename a branch: -m [OLD] NEW")
-	f.BoolVarP(&all, "all", "a", false, "also list the branches of remotes")
-	f.BoolVarP(&remotes, "remotes", "r", false, "list only the branches of remotes")
+	f.StringVar(&o.block, "block", "", "start at the revision `HASH`")
+	f.StringVar(&o.logic, "merge-logic", "", "resolve conflicts with the contract or built-in logic `NAME`")
+	f.StringVarP(&o.remove, "delete", "d", "", "delete the branch `NAME` if it is merged")
+	f.StringVarP(&o.removeAnyway, "delete-anyway", "D", "", "delete the branch `NAME` even if it is not merged")
+	f.BoolVarP(&o.rename, "move", "m", false, "rename a branch: -m [OLD] NEW")
+	f.BoolVarP(&o.all, "all", "a", false, "also list the branches of remotes")
+	f.BoolVarP(&o.remotes, "remotes", "r", false, "list only the branches of remotes")
+	f.BoolVarP(&o.replace, "move-anyway", "M", false, "")
+	f.BoolVarP(&o.copies, "copy", "c", false, "")
+	f.BoolVar(&o.showsCurrent, "show-current", false, "")
+	cli.HideFlags(c, "move-anyway", "copy", "show-current")
+	o.filter.add(c)
 	for _, flag := range []string{"delete", "delete-anyway"} {
 		_ = c.RegisterFlagCompletionFunc(flag, a.Complete(cli.BranchNames))
 	}
 	_ = c.RegisterFlagCompletionFunc("block", a.Complete(cli.RevisionNames))
 	return c
+}
+
+func (a Commands) branch(ctx context.Context, args []string, o branchOptions) error {
+	switch listing := (branchOptions{remotes: o.remotes, all: o.all, filter: o.filter}); {
+	case o.showsCurrent:
+		if len(args) > 0 || o != (branchOptions{showsCurrent: true}) {
+			return cli.Usagef("usage: aergo branch --show-current", "branch: --show-current takes no other arguments")
+		}
+		return a.showCurrentBranch(ctx)
+	case o == listing && (len(args) == 0 || o.filter.isSet()):
+		return a.listBranches(ctx, o, args)
+	case listing != branchOptions{}:
+		return cli.Usagef("usage: aergo branch -a", "branch: -a, -r and --list take no other arguments")
+	case o.rename || o.replace:
+		if len(args) == 0 || o != (branchOptions{rename: o.rename, replace: o.replace}) {
+			return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: -m takes one or two names, and no other option")
+		}
+		return a.renameBranch(ctx, args, o.replace)
+	case o.copies:
+		if len(args) == 0 || o != (branchOptions{copies: true}) {
+			return cli.Usagef("usage: aergo branch -c [OLD] NEW", "branch: -c takes one or two names, and no other option")
+		}
+		return a.createBranch(ctx, args[len(args)-1], cli.Arg(args[:len(args)-1], 0), "")
+	case len(args) == 2 && o.block != "":
+		return cli.Usagef("usage: aergo branch NAME [REV]", "branch: %q and --block both name a commit", args[1])
+	case o.remove != "" || o.removeAnyway != "":
+		if len(args) > 0 || o.block != "" || o.remove != "" && o.removeAnyway != "" {
+			return cli.Usagef("usage: aergo branch -d NAME", "branch: delete one branch at a time")
+		}
+		return a.deleteBranch(ctx, o.remove+o.removeAnyway, o.removeAnyway != "")
+	case len(args) == 0:
+		return cli.Usagef("usage: aergo branch NAME --block=HASH", "branch: the name is missing")
+	}
+	return a.createBranch(ctx, args[0], cmp.Or(o.block, cli.Arg(args, 1)), o.logic)
+}
+
+// showCurrentBranch prints the name of the current branch, and nothing if a tag is checked out.
+func (a Commands) showCurrentBranch(ctx context.Context) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
+		st, err := r.Status(ctx)
+		if err != nil || st.Branch == "" {
+			return err
+		}
+		return a.UI.Result(shape.Name{Name: string(st.Branch), Block: st.Head, Current: true}, "%s\n", st.Branch)
+	})
 }
 
 func (a Commands) createBranch(ctx context.Context, name, at, logic string) error {
@@ -101,7 +136,7 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 }
 
 // renameBranch renames a branch. args is either OLD NEW, or only NEW for the current branch.
-func (a Commands) renameBranch(ctx context.Context, args []string) error {
+func (a Commands) renameBranch(ctx context.Context, args []string, replaces bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		names := make([]ref.Name, len(args))
 		for i, arg := range args {
@@ -114,7 +149,11 @@ func (a Commands) renameBranch(ctx context.Context, args []string) error {
 		if len(names) == 2 {
 			old = names[0]
 		}
-		b, err := r.RenameBranch(ctx, old, name)
+		rename := r.RenameBranch
+		if replaces {
+			rename = r.ReplaceBranch
+		}
+		b, err := rename(ctx, old, name)
 		if err != nil {
 			return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
 		}
@@ -138,16 +177,16 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 	})
 }
 
-func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
+func (a Commands) listBranches(ctx context.Context, o branchOptions, args []string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		var list []shape.Name
-		if own {
+		if !o.remotes || o.all {
 			var err error
 			if list, err = ownBranches(ctx, r); err != nil {
 				return err
 			}
 		}
-		if remotes {
+		if o.remotes || o.all {
 			all, err := r.Remotes(ctx)
 			if err != nil {
 				return err
@@ -158,8 +197,9 @@ func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
 				}
 			}
 		}
+		list, err := o.filter.apply(ctx, r, list, args)
 		a.printNames(list)
-		return nil
+		return err
 	})
 }
 

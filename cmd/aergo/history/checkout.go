@@ -3,11 +3,11 @@ package history
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/suggest"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -28,6 +28,7 @@ type CheckoutJSON struct {
 // Checkout returns the command aergo checkout.
 func (a Commands) Checkout() *cobra.Command {
 	var create string
+	var tracks bool
 	c := &cobra.Command{
 		Use:   "checkout BRANCH|TAG | -b NEW [REV]",
 		Short: "Switch to a branch, or look at a tag",
@@ -41,12 +42,22 @@ branch. If only one remote has a branch of that name, it is created from there.`
 		Aliases:           []string{"co"},
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
+			if at := c.ArgsLenAtDash(); c.Name() == "checkout" && create == "" && (at == 0 || at == 1) && len(args) > at {
+				return a.checkoutFiles(c.Context(), args[:at], args[at:])
+			}
 			if len(args) > 1 {
-				return cli.Usagef(suggest.OldFile, "%s: too many arguments, starting with %q", c.CommandPath(), args[1])
+				return cli.Usagef("to get an earlier version of a file, run aergo restore FILE --source REV",
+					"%s: too many arguments, starting with %q", c.CommandPath(), args[1])
 			}
 
 			target := cli.Arg(args, 0)
 			switch {
+			case tracks:
+				_, name, _ := strings.Cut(target, "/")
+				if name == "" || create != "" && create != name {
+					return cli.Usagef("for example: aergo checkout --track origin/feature", "checkout: a branch tracks the remote branch of its own name")
+				}
+				return a.checkoutNew(c.Context(), name, target)
 			case create != "":
 				return a.checkoutNew(c.Context(), create, target)
 			case target == "":
@@ -56,7 +67,15 @@ branch. If only one remote has a branch of that name, it is created from there.`
 		},
 	}
 	c.Flags().StringVarP(&create, "branch", "b", "", "create the branch `NEW` and switch to it")
+	c.Flags().BoolVarP(&tracks, "track", "t", false, "")
+	cli.HideFlags(c, "track")
 	return c
+}
+
+// checkoutFiles is git's checkout [REV] -- FILE..., the older name of restore.
+func (a Commands) checkoutFiles(ctx context.Context, rev, files []string) error {
+	a.CommandName = "restore" // which says how the working files are written
+	return a.WithRepository(ctx, func(r repo.API) error { return a.restoreAsTyped(ctx, r, files, cli.Arg(rev, 0)) })
 }
 
 // Switch returns aergo switch, which is checkout under git's newer name.
@@ -65,10 +84,11 @@ func (a Commands) Switch() *cobra.Command {
 	c.Use, c.Aliases = "switch BRANCH|TAG | -c NEW [REV]", nil
 	c.Short, c.Long = "Switch to a branch, like checkout", ""
 	c.Example = "  aergo switch master\n  aergo switch -c feature"
-	create := c.Flags().Lookup("branch")
+	create, track := c.Flags().Lookup("branch"), c.Flags().Lookup("track")
 	c.ResetFlags()
 	create.Name, create.Shorthand = "create", "c"
 	c.Flags().AddFlag(create)
+	c.Flags().AddFlag(track)
 	return c
 }
 

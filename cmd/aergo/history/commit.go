@@ -12,11 +12,13 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 const aboutCommit = `Sign all uncommitted changes and record them as a commit on the current branch.
 With -a, your edits to working files are included. Without -m, an editor asks
-for the message.
+for the message. If you name files or tables, only their changes and edits are
+committed, and the rest stays uncommitted.
 
 If nothing has changed, commit exits with 1. In scripts, --skip-empty makes it
 exit with 0 instead.
@@ -29,65 +31,59 @@ sends a message to another ledger.
 Undoing commit -a removes the commit, and leaves the edits from files
 uncommitted.`
 
+// commitOptions are the options of aergo commit.
+type commitOptions struct {
+	repo.TableCommitRequest
+	date, messageFile                         string
+	all, skipEmpty, showsPrice, keepsReplaced bool
+}
+
 // Commit returns the command aergo commit.
 func (a Commands) Commit() *cobra.Command {
-	var req repo.CommitRequest
-	var date string
-	var all, amend, force, skipEmpty, showsPrice bool
-	var keepsReplaced bool
+	var o commitOptions
 	c := &cobra.Command{
-		Use:   "commit [-m MESSAGE]",
+		Use:   "commit [TABLE|FILE...] [-m MESSAGE]",
 		Short: "Sign and record your changes",
 		Long:  aboutCommit,
 		Example: `  aergo commit -m "Import the accounts of March"
+  aergo commit prices.csv -m "Raise the prices"
   aergo commit --amend`,
-		Args: cli.ExpectArgs(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := cli.CheckOffer(req.Offer); err != nil {
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if err := cli.CheckOffer(o.Offer); err != nil {
 				return err
 			}
-			if showsPrice {
-				return a.WithRepository(c.Context(), func(r repo.API) error { return a.PrintPrice(c.Context(), r, repo.PriceRequest{Commit: req}) })
+			if len(args) > 0 && (o.all || o.showsPrice || o.AllowEmpty) {
+				return cli.Usagef("usage: "+c.UseLine(), "commit: -a, --allow-empty and --price take no file or table")
 			}
-			if !c.Flags().Changed("message") && !amend {
-				if !a.CanAskMessage() {
-					return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is missing")
-				}
-				var err error
-				if req.Message, err = a.AskMessage(c.Context()); err != nil {
-					return err
-				}
+			if o.showsPrice {
+				return a.WithRepository(c.Context(), func(r repo.API) error {
+					return a.PrintPrice(c.Context(), r, repo.PriceRequest{Commit: o.CommitRequest})
+				})
 			}
-			if c.Flags().Changed("message") && strings.TrimSpace(req.Message) == "" && a.CanAskMessage() {
-				return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
-			}
-			req.Squashes = !keepsReplaced
-			var err error
-			if req.Date, err = a.ParseTime(date); err != nil {
+			if o.Message, err = a.commitMessage(c, o); err != nil {
 				return err
 			}
-			return a.commit(c.Context(), all, skipEmpty, func(ctx context.Context, r repo.API) (repo.CommitResult, error) {
-				if err := tables.New(a.App).RenewSaved(ctx, r, amend); err != nil {
-					return repo.CommitResult{}, err
-				}
-				if amend {
-					return r.Amend(ctx, req, force)
-				}
-				return r.Commit(ctx, req)
-			})
+			if o.Date, err = a.ParseTime(o.date); err != nil {
+				return err
+			}
+			o.Squashes = !o.keepsReplaced
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.commit(c.Context(), r, args, o) })
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
-	f.BoolVarP(&all, "all", "a", false, "include your edits to working files (see aergo add)")
-	f.BoolVar(&amend, "amend", false, "replace the last commit, adding your uncommitted changes")
-	f.BoolVar(&force, "force", false, "with --amend, replace a published commit")
-	f.BoolVar(&req.AllowEmpty, "allow-empty", false, "commit even without changes; the commit then has no message")
-	f.BoolVar(&skipEmpty, "skip-empty", false, "exit with 0 and make no commit if nothing has changed")
-	f.BoolVar(&keepsReplaced, "keep-replaced", false, "also record the values that you replaced before this commit")
-	f.StringVar(&req.As, "as", "", "sign as `NAME`, an identity whose key you have")
-	f.StringVar(&date, "date", "", "use `TIME` as the author date (default: now)")
-	cli.AddOfferFlags(c, &req.Offer, &showsPrice)
+	f.StringVarP(&o.Message, "message", "m", "", "use `MESSAGE` as the commit message")
+	f.BoolVarP(&o.all, "all", "a", false, "include your edits to working files (see aergo add)")
+	f.BoolVar(&o.Amends, "amend", false, "replace the last commit, adding your uncommitted changes")
+	f.BoolVar(&o.Force, "force", false, "with --amend, replace a published commit")
+	f.BoolVar(&o.AllowEmpty, "allow-empty", false, "commit even without changes; the commit then has no message")
+	f.BoolVar(&o.skipEmpty, "skip-empty", false, "exit with 0 and make no commit if nothing has changed")
+	f.BoolVar(&o.keepsReplaced, "keep-replaced", false, "also record the values that you replaced before this commit")
+	f.StringVar(&o.As, "as", "", "sign as `NAME`, an identity whose key you have")
+	f.StringVar(&o.date, "date", "", "use `TIME` as the author date (default: now)")
+	f.StringVarP(&o.messageFile, "file", "F", "", "")
+	cli.HideFlags(c, "file")
+	c.MarkFlagsMutuallyExclusive("message", "file")
+	cli.AddOfferFlags(c, &o.Offer, &o.showsPrice)
 	c.MarkFlagsMutuallyExclusive("price", "all")
 	c.MarkFlagsMutuallyExclusive("price", "amend")
 	c.MarkFlagsMutuallyExclusive("skip-empty", "allow-empty")
@@ -95,33 +91,66 @@ func (a Commands) Commit() *cobra.Command {
 	return c
 }
 
-func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(context.Context, repo.API) (repo.CommitResult, error)) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		if all {
-			if err := tables.New(a.App).StageAll(ctx, r); err != nil {
-				return err
-			}
-		}
-		done, err := seal(ctx, r)
-		if errors.Is(err, repo.ErrNothing) {
-			return a.nothingToCommit(ctx, r, all, skipEmpty, err)
-		}
-		if err != nil {
+// commitMessage returns the message from the options, or asks for it.
+func (a Commands) commitMessage(c *cobra.Command, o commitOptions) (string, error) {
+	const hint = "run aergo commit -m MESSAGE"
+	switch isGiven := c.Flags().Changed("message"); {
+	case c.Flags().Changed("file"):
+		data, err := a.ReadInput(o.messageFile, object.MaxMessageBytes)
+		return strings.TrimSuffix(string(data), "\n"), err
+	case isGiven && strings.TrimSpace(o.Message) == "" && a.CanAskMessage():
+		return "", cli.Usagef(hint, "commit: the message is empty, so nothing was committed")
+	case isGiven || o.Amends:
+		return o.Message, nil
+	case !a.CanAskMessage():
+		return "", cli.Usagef(hint, "commit: the message is missing")
+	}
+	return a.AskMessage(c.Context())
+}
+
+func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commitOptions) (err error) {
+	files := tables.New(a.App)
+	if o.Tables, err = files.TablesNamed(ctx, r, args); err != nil {
+		return err
+	}
+	hasEdits := o.all || len(o.Tables) > 0
+	if hasEdits {
+		if err := files.StageAll(ctx, r, o.Tables...); err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(cli.CommittedShape(done))
-		}
-		left := ""
-		if n := len(done.Excluded); n > 0 {
-			left = ", " + cli.Number(n) + " in conflict; run aergo conflicts"
-			merges.New(a.App).WarnIfMuted(uint64(n))
-		}
-		a.UI.Printf("Committed %s to %s as %s, commit #%s%s\n",
-			cli.Changes(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
-		cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
-		return nil
-	})
+	}
+	if err := files.RenewSaved(ctx, r, o.Amends); err != nil {
+		return err
+	}
+
+	var done repo.CommitResult
+	switch {
+	case len(o.Tables) > 0:
+		done, err = r.CommitTables(ctx, o.TableCommitRequest)
+	case o.Amends:
+		done, err = r.Amend(ctx, o.CommitRequest, o.Force)
+	default:
+		done, err = r.Commit(ctx, o.CommitRequest)
+	}
+	if errors.Is(err, repo.ErrNothing) {
+		return a.nothingToCommit(ctx, r, hasEdits, o.skipEmpty, err)
+	}
+	if err != nil {
+		return err
+	}
+
+	if a.UI.JSON {
+		return a.UI.PrintJSON(cli.CommittedShape(done))
+	}
+	left := ""
+	if n := len(done.Excluded); n > 0 {
+		left = ", " + cli.Number(n) + " in conflict; run aergo conflicts"
+		merges.New(a.App).WarnIfMuted(uint64(n))
+	}
+	a.UI.Printf("Committed %s to %s as %s, commit #%s%s\n",
+		cli.Changes(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
+	cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
+	return nil
 }
 
 // nothingToCommit returns the result of a commit that found no changes and failed with err. If working files

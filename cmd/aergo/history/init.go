@@ -15,14 +15,22 @@ import (
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/local"
+	"aergo/repo/ref"
 	"aergo/repo/store/backend"
 	"aergo/worktree"
 )
 
+// initOptions are the options of aergo init.
+type initOptions struct {
+	store, branch string
+	bare          bool
+}
+
 // Init returns the command aergo init.
 func (a Commands) Init() *cobra.Command {
-	var store, settings string
-	var bare, printOnly bool
+	var o initOptions
+	var settings string
+	var printOnly bool
 	c := &cobra.Command{
 		Use:   "init [DIR]",
 		Short: "Create an empty repository",
@@ -32,9 +40,8 @@ master. You own it. Existing files in the folder are not touched.
 Your identity is AERGO_IDENTITY, the name in the file AERGO_HOME/identity, or
 your user name. If it has no key yet, init creates one in AERGO_HOME/keys.
 
-With --bare, aergo never writes working files there. Clone the repository, and
-push to it from the clones. To publish a repository that already exists, use
-aergo share instead: only clones of one repository can push to each other.
+With --bare, aergo never writes working files there. Clone the repository and
+push from the clones, or push to it first from a repository of your own.
 
 With --settings, the ledger is founded from a file of TOML that names its
 contracts, tokens, governor, limits, volumes, and the settings of its network.
@@ -66,21 +73,26 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 			case printOnly:
 				return a.UI.Result(cli.FoundingFileJSON{Hash: file.Hash(), Text: file.Text}, "%s", file.Text)
 			}
-			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store, bare, file)
+			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), o, file)
 		},
 	}
-	c.Flags().StringVar(&store, "store", "", "store the repository at `ADDRESS`, such as s3://BUCKET/PATH")
-	c.Flags().BoolVar(&bare, "bare", false, "create a repository to clone from and push to, without working files")
+	c.Flags().StringVar(&o.store, "store", "", "store the repository at `ADDRESS`, such as s3://BUCKET/PATH")
+	c.Flags().BoolVar(&o.bare, "bare", false, "create a repository to clone from and push to, without working files")
 	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data; see aergo help encryption")
 	c.Flags().StringVar(&settings, "settings", "", "found the ledger from `FILE`, or from a preset")
 	c.Flags().BoolVar(&printOnly, "print", false, "only print the file or preset that --settings names")
-	c.MarkFlagsMutuallyExclusive("settings", "store")
+	c.Flags().StringVarP(&o.branch, "initial-branch", "b", "", "call the first branch `NAME` (default: master)")
+	c.MarkFlagsMutuallyExclusive("settings", "store", "initial-branch")
 	return c
 }
 
-// init creates a repository for dir: in dir itself, or in the object store at the address store. file is the
-// founding file, or nil.
-func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *admin.FoundingFile) error {
+// init creates a repository for dir: in dir itself, or in the object store at the address o.store. file is
+// the founding file, or nil.
+func (a Commands) init(ctx context.Context, dir string, o initOptions, file *admin.FoundingFile) error {
+	store, bare := o.store, o.bare
+	if err := ref.Name(cmp.Or(o.branch, "master")).Check(); err != nil {
+		return err
+	}
 	user, done, err := a.User()
 	if err != nil {
 		return err
@@ -108,6 +120,9 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *
 
 	if a.Encrypt && !made {
 		err = checkEncrypted(ctx, r)
+	}
+	if o.branch != "" {
+		_, err = r.ReplaceBranch(ctx, "", ref.Name(o.branch))
 	}
 	if err == nil && bare {
 		err = a.makeBare(r, dir)

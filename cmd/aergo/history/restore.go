@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,7 +23,8 @@ type RestoredJSON struct {
 
 // Restore returns the command aergo restore.
 func (a Commands) Restore() *cobra.Command {
-	return &cobra.Command{
+	var source string
+	c := &cobra.Command{
 		Use:   "restore [TABLE|FILE [KEY]]",
 		Short: "Discard uncommitted changes",
 		Long: `Discard uncommitted changes: all of them, those to a table, or those to one row.
@@ -31,19 +33,89 @@ Without a key, your edits to working files are discarded too, and missing files
 are written again. With a key, your edits to that row stay in its working file
 for a later commit.
 
+With --source, the table or row gets the values that it has at that revision.
+These are uncommitted changes until you commit them.
+
 aergo undo brings the changes back, except for edits to cells that others have
 changed too.`,
-		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
-		Args:              cli.ExpectArgs(0, 2),
+		Example:           "  aergo restore\n  aergo restore accounts.csv\n  aergo restore accounts ada\n  aergo restore accounts.csv --source v1",
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			req := repo.RestoreRequest{Table: cli.Arg(args, 0), Key: cli.Arg(args, 1)}
-			if req.Table == "." { // "." means all tables, as in git
-				req.Table = ""
-			}
-			return a.restore(ctx, r, req)
+			return a.restoreAsTyped(ctx, r, args, source)
 		}),
 	}
+	c.Flags().StringVarP(&source, "source", "s", "", "take the values from `REV` instead of the last commit")
+	_ = c.RegisterFlagCompletionFunc("source", a.Complete(cli.RevisionNames))
+	return c
+}
+
+// restoreAsTyped restores a table and perhaps a key or, as in git, several working files.
+func (a Commands) restoreAsTyped(ctx context.Context, r repo.API, args []string, source string) error {
+	key := ""
+	for i := 1; i < len(args); i++ {
+		name, err := tables.New(a.App).TableOf(ctx, r, args[i])
+		switch {
+		case err != nil:
+			return err
+		case name != args[i]:
+		case len(args) == 2:
+			args, key = args[:1], name
+		default:
+			return cli.Usagef("usage: aergo restore [TABLE|FILE [KEY]]", "restore: too many arguments, or %q is no working file", name)
+		}
+	}
+	if source != "" {
+		return a.restoreFrom(ctx, r, source, args, key)
+	}
+	if len(args) == 0 || args[0] == "." { // "." means all tables, as in git
+		args = []string{""}
+	}
+
+	var nothing error
+	restored := 0
+	for _, name := range args {
+		switch err := a.restore(ctx, r, repo.RestoreRequest{Table: name, Key: key}); {
+		case errors.Is(err, repo.ErrNothing):
+			nothing = err
+		case err != nil:
+			return err
+		default:
+			restored++
+		}
+	}
+	if restored == 0 {
+		return nothing
+	}
+	return nil
+}
+
+func (a Commands) restoreFrom(ctx context.Context, r repo.API, source string, args []string, key string) error {
+	if len(args) == 0 {
+		return cli.Usagef("for all working files, run aergo restore . --source REV", "restore: --source needs a table or a file")
+	}
+	if _, err := r.Resolve(ctx, source); err != nil {
+		return cli.SuggestName(ctx, r, source, cli.RevisionNames, err)
+	}
+	files := tables.New(a.App)
+	names, err := files.TablesNamed(ctx, r, args)
+	if err != nil {
+		return err
+	}
+	if key != "" && len(names) > 1 {
+		return cli.Usagef("name the row's table: aergo restore TABLE KEY --source REV", "restore: %s has several tables", args[0])
+	}
+	for i := 0; key == "" && i < len(names); i++ { // so that the edits are replaced too, and undo brings them back
+		if _, err := files.StageToDrop(ctx, r, names[i]); err != nil {
+			return err
+		}
+	}
+
+	done, err := r.RestoreFrom(ctx, source, names, key)
+	if err != nil {
+		return err
+	}
+	return a.UI.Result(RestoredJSON{Branch: string(done.Branch), Pending: done.Pending},
+		"Restored %s from %s (%s)\n", ui.Clean(strings.Join(names, ", ")), ui.Clean(source), cli.UncommittedTotal(done.Pending))
 }
 
 func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreRequest) error {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -18,21 +19,26 @@ import (
 // Show returns the command aergo show.
 func (a Commands) Show() *cobra.Command {
 	var patch bool
+	var view tables.DiffView
 	c := &cobra.Command{
 		Use:               "show [REV]",
-		Short:             "Show a commit, its authors and its conflicts",
-		Example:           "  aergo show\n  aergo show master~1 -p",
+		Short:             "Show a commit, its authors, its conflicts and its changes",
+		Example:           "  aergo show\n  aergo show master~1 --stat",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			return a.show(ctx, r, cli.Arg(args, 0), patch)
+			if a.UI.JSON && !patch && view == (tables.DiffView{}) { // programs expect one line
+				view.None = true
+			}
+			return a.show(ctx, r, cli.Arg(args, 0), view)
 		}),
 	}
-	c.Flags().BoolVarP(&patch, "patch", "p", false, "also show the rows that it changed")
+	c.Flags().BoolVarP(&patch, "patch", "p", false, "with --json, also print the rows that it changed")
+	view.AddFlags(c)
 	return c
 }
 
-func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) error {
+func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.DiffView) error {
 	b, err := r.Show(ctx, rev)
 	if err != nil {
 		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
@@ -48,11 +54,18 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) 
 		} else {
 			a.printBlock(b)
 		}
-		if err != nil || !patch || len(b.Parents) == 0 {
+		if err != nil || view.None || len(b.Parents) == 0 {
 			return err
 		}
-		show := tables.New(a.App).DiffPrinter(ctx, r, b.ID.String())
-		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, show))
+		if !a.UI.JSON {
+			a.UI.Printf("\n")
+		}
+		_, err = tables.New(a.App).PrintChanges(ctx, r, tables.Comparison{From: b.Parents[0].String(), To: b.ID.String()}, view)
+		if errors.Is(err, repo.ErrBeyond) && !a.UI.JSON {
+			a.UI.Note("this shallow clone lacks the commit before it; to see the changes, run aergo fetch --unshallow")
+			return nil
+		}
+		return err
 	})
 }
 

@@ -52,6 +52,9 @@ branch is current. Stashes are never pushed.`,
 			return r.StashPending(ctx)
 		})
 	}
+	c.AddCommand(&cobra.Command{
+		Use: "push", Aliases: []string{"save"}, Short: c.Short, Hidden: true, Args: cli.ExpectArgs(0, 0), RunE: c.RunE,
+	})
 	return c
 }
 
@@ -82,7 +85,7 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.API, cont
 		Args:  cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			n := uint64(0)
-			if len(args) == 1 {
+			if len(args) == 1 && args[0] != "stash@{0}" { // git's name for the newest
 				var err error
 				if n, err = strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(args[0], "stash@{"), "}"), 10, 32); err != nil || n == 0 {
 					return cli.Usagef("aergo stash list shows the numbers", "%q is not the number of a stash", args[0])

@@ -26,13 +26,23 @@ import (
 
 // Status returns the command aergo status.
 func (a Commands) Status() *cobra.Command {
-	return &cobra.Command{
+	var short, withBranch bool
+	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show the branch, uncommitted changes and conflicts",
 		Aliases: []string{"st"},
 		Args:    cli.ExpectArgs(0, 0),
-		RunE:    a.InRepository(a.status),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, _ []string) error {
+			if short && !a.UI.JSON {
+				return a.shortStatus(ctx, r, withBranch)
+			}
+			return a.status(ctx, r)
+		}),
 	}
+	c.Flags().BoolVar(&short, "short", false, "print one line for each changed file or table, as git does")
+	c.Flags().BoolVarP(&withBranch, "branch", "b", false, "")
+	cli.HideFlags(c, "branch")
+	return c
 }
 
 // StatusJSON is the state of a repository and of the working files beside it.
@@ -60,7 +70,7 @@ type StatusJSON struct {
 // statusTransactions is the maximum number of pending transactions for which status counts the changed rows.
 const statusTransactions = 10_000
 
-func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
+func (a Commands) status(ctx context.Context, r repo.API) error {
 	st, err := r.Status(ctx)
 	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // through a daemon, only the error is returned
 		return a.printMissing(st)

@@ -15,6 +15,7 @@ import (
 // Tag returns the command aergo tag.
 func (a Commands) Tag() *cobra.Command {
 	var block, message, remove string
+	var filter nameFilter
 	c := &cobra.Command{
 		Use:     "tag [NAME [REV]]",
 		Short:   "List, create or delete tags",
@@ -23,6 +24,10 @@ func (a Commands) Tag() *cobra.Command {
 		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
+			case filter.isSet():
+				if remove+block+message != "" {
+					return cli.Usagef("usage: aergo tag --list [PATTERN]", "tag: a list takes no other option")
+				}
 			case remove != "":
 				if len(args) > 0 || block != "" || message != "" {
 					return cli.Usagef("usage: aergo tag -d NAME", "tag: delete one tag at a time")
@@ -35,13 +40,14 @@ func (a Commands) Tag() *cobra.Command {
 			case block != "" || message != "":
 				return cli.Usagef("usage: aergo tag NAME --block=HASH", "tag: the name is missing")
 			}
-			return a.listTags(c.Context())
+			return a.listTags(c.Context(), filter, args)
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&block, "block", "", "tag the revision `HASH`")
 	f.StringVarP(&message, "message", "m", "", "describe the tag with `MESSAGE`")
 	f.StringVarP(&remove, "delete", "d", "", "delete the tag `NAME`")
+	filter.add(c)
 	_ = c.RegisterFlagCompletionFunc("delete", a.Complete(cli.TagNames))
 	_ = c.RegisterFlagCompletionFunc("block", a.Complete(cli.RevisionNames))
 	return c
@@ -76,7 +82,7 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 	})
 }
 
-func (a Commands) listTags(ctx context.Context) error {
+func (a Commands) listTags(ctx context.Context, filter nameFilter, args []string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		all, err := r.Tags(ctx)
 		if err != nil {
@@ -90,7 +96,8 @@ func (a Commands) listTags(ctx context.Context) error {
 		for _, t := range all {
 			list = append(list, shape.Name{Name: string(t.Name), Block: t.Block, Current: t.Name == st.Tag})
 		}
+		list, err = filter.apply(ctx, r, list, args)
 		a.printNames(list)
-		return nil
+		return err
 	})
 }

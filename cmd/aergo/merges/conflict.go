@@ -87,7 +87,7 @@ func printCells(s *ui.Streams, cells []repo.Cell) {
 		for _, side := range []struct {
 			name string
 			repo.Version
-		}{{"base", c.Base}, {"ours", c.Ours}, {"theirs", c.Theirs}} {
+		}{{"base", c.Base}, {localSide, c.Ours}, {otherSide, c.Theirs}} {
 			author, at, tx := writerCells(side.By)
 			t.Row("    "+side.name, versionText(side.Version, c.Field), author, at, tx)
 		}

@@ -55,7 +55,7 @@ func TestCellsInWords(t *testing.T) {
 	got := out.String()
 	if !strings.HasSuffix(got, "\n  and 2 more conflicts\n") ||
 		strings.Count(got, `t/a\n  the row was deleted on this branch`) != shownMax ||
-		!strings.Contains(got, "    base    (value not in this clone)  bob  2026-01-02 03:04\n") {
+		!strings.Contains(got, "    base   (value not in this clone)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}
 	text := describeConflict(repo.Conflict{Cells: cells})

@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/shape"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -23,20 +24,20 @@ func (a Commands) Conflicts() *cobra.Command {
 		Use:   "conflicts [TABLE]",
 		Short: "List unresolved conflicts, with values and authors",
 		Long: `List the unresolved conflicts. A cell conflicts if both sides of a merge changed
-it in different ways. The branch keeps showing its own value (ours), and records
-the other value (theirs). A conflict blocks no other work.
+it in different ways. The branch keeps showing its own value (local), and
+records the other. A conflict blocks no other work.
 
-  aergo resolve                         go through the conflicts on a terminal
-  aergo resolve TABLE KEY --ours        keep our value
-  aergo resolve TABLE KEY --theirs      take their value; of several, --of NAME
-  aergo resolve TABLE KEY FIELD=VALUE   set a new value; any edit does the same
-  aergo excluded                        list the conflicts by transaction
-  aergo excluded drop TX                discard a transaction
-  aergo excluded replay TX              apply it; --set FIELD=VALUE alters it
+  aergo resolve                          go through the conflicts on a terminal
+  aergo resolve TABLE KEY --keep-local   keep the value that the branch shows
+  aergo resolve TABLE KEY --take-other   take the other; of several, --of NAME
+  aergo resolve TABLE KEY FIELD=VALUE    set a new value; any edit does the same
+  aergo excluded                         list the conflicts by transaction
+  aergo excluded drop TX                 discard a transaction
+  aergo excluded replay TX               apply it; --set FIELD=VALUE alters it
 
-Resolutions are commits, and are pushed and pulled with the branch. merge
---strict refuses a merge that would conflict, --ours and --theirs resolve all
-its conflicts at once, and --dry-run only reports them.`,
+Resolutions are commits, and are pushed and pulled with the branch. In merge,
+pull and push, --strict refuses to conflict, and --keep-local and --take-other
+resolve all conflicts at once.`,
 		Example:           "  aergo conflicts\n  aergo conflicts stock --at sale\n  aergo conflicts --json",
 		Args:              checkConflictsArgs,
 		ValidArgsFunction: a.Complete(cli.TableNames),
@@ -56,7 +57,7 @@ func checkConflictsArgs(c *cobra.Command, args []string) error {
 	case len(args) > 1 && args[0] == "cat":
 		return cli.Usagef("aergo conflicts TABLE lists the conflicts in a table", "%s has no subcommand cat", c.CommandPath())
 	case len(args) > 1 && args[0] == "resolve":
-		return cli.Usagef("to resolve a row, run aergo resolve TABLE KEY --ours or --theirs", "%s has no subcommand resolve", c.CommandPath())
+		return cli.Usagef("to resolve a row, run aergo resolve TABLE KEY --keep-local or --take-other", "%s has no subcommand resolve", c.CommandPath())
 	}
 	return cli.ExpectArgs(0, 1)(c, args)
 }
@@ -70,7 +71,7 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 		return err
 	}
 
-	count, example := 0, ""
+	count, example, named := 0, "", map[object.Hash]bool{}
 	order := tables.NewColumnOrder(r, req.At)
 	revoked := revokedSet{api: r, at: req.At}
 	var row []repo.OpenCell // the cells of one row, which arrive in the order of their names
@@ -90,7 +91,8 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 			}
 			count++
 			a.UI.PrintWrapped("", ui.Bold, cellTitle(c))
-			printSides(a.UI, c, "ours", "theirs")
+			printSides(a.UI, c, localSide, otherSide)
+			printApplied(a.UI, c, named)
 		}
 		row = row[:0]
 	}

@@ -83,27 +83,26 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 
 // mergeFlags are the options of every command that merges.
 type mergeFlags struct {
-	ours, theirs, strict bool
-	message              string
+	sides   sideFlags
+	strict  bool
+	message string
+	forward repo.Forwarding
 }
 
-func (m *mergeFlags) add(c *cobra.Command) {
+// add adds the options. other names the side that is not local.
+func (m *mergeFlags) add(c *cobra.Command, other string) {
 	f := c.Flags()
 	f.StringVarP(&m.message, "message", "m", "", "use `MESSAGE` as the commit message")
 	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if the merge would conflict")
-	f.BoolVar(&m.ours, "ours", false, "resolve all conflicts in favour of the target branch")
-	f.BoolVar(&m.theirs, "theirs", false, "resolve all conflicts in favour of the incoming changes")
-	c.MarkFlagsMutuallyExclusive("ours", "theirs", "strict")
+	m.sides.add(c, "in every conflict, keep the value of your current branch", "in every conflict, take the value of "+other, "strict")
 }
 
-func (m *mergeFlags) mode() object.Mode {
-	switch {
-	case m.ours:
-		return object.ModeOurs
-	case m.theirs:
-		return object.ModeTheirs
-	}
-	return object.ModeExclude
+// addForward adds git's options about fast-forwarding.
+func (m *mergeFlags) addForward(c *cobra.Command) {
+	c.Flags().BoolVar(&m.forward.Never, "no-ff", false, "")
+	c.Flags().BoolVar(&m.forward.Only, "ff-only", false, "")
+	cli.HideFlags(c, "no-ff", "ff-only")
+	c.MarkFlagsMutuallyExclusive("no-ff", "ff-only")
 }
 
 // Merge returns the command aergo merge.
@@ -128,11 +127,12 @@ with the outcome of each. Add --dry-run to see that before you merge.`,
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			req.Source, req.Mode, req.Strict, req.Message = args[0], flags.mode(), flags.strict, flags.message
-			return a.merge(ctx, r, req, into)
+			req.Source, req.Strict, req.Message, req.Forward = args[0], flags.strict, flags.message, flags.forward
+			return a.merge(ctx, r, req, into, flags.sides)
 		}),
 	}
-	flags.add(c)
+	flags.add(c, "REV")
+	flags.addForward(c)
 	c.Flags().StringVar(&into, "into", "", "merge into `BRANCH` instead of the current branch")
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	c.Flags().BoolVar(&req.List, "list", false, "list the incoming changes in order, with their outcomes")
@@ -140,13 +140,30 @@ with the outcome of each. Add --dry-run to see that before you merge.`,
 	return c
 }
 
-func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, into string) error {
+// modeInto returns the choice of sides for a merge into a named branch, which need not be the current one.
+func modeInto(ctx context.Context, r repo.API, req repo.MergeRequest, s sideFlags) (object.Mode, error) {
+	_, current, err := r.Branches(ctx)
+	switch {
+	case err != nil || req.Into == current || !s.local && !s.other:
+		return s.mode(), err
+	case req.Source == string(current) || req.Source == "HEAD":
+		return s.sourceMode(), nil
+	}
+	return 0, cli.Usagef("run aergo checkout "+string(req.Into)+", and merge without --into",
+		"merge: neither side is your current branch, so none is local")
+}
+
+func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, into string, sides sideFlags) error {
+	req.Mode = sides.mode()
 	if into != "" {
 		name, err := ref.ParseName(into)
 		if err != nil {
 			return err
 		}
 		req.Into = name
+		if req.Mode, err = modeInto(ctx, r, req, sides); err != nil {
+			return err
+		}
 	}
 	a.SetGCPercent(cli.LavishGCPercent)
 	var m repo.MergeResult
@@ -156,6 +173,9 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
+	}
+	if err == nil && hasChosen(m) {
+		defer a.noteKept(sides, "the values of "+string(m.Target), "the values of "+ui.Clean(req.Source))
 	}
 	about := mergeReport{source: req.Source, action: mergeWords(), refused: err != nil, into: into}
 	if !a.UI.JSON {

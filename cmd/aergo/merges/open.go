@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/shape"
 
 	rowkey "aergo/repo/state/key"
@@ -45,7 +46,7 @@ func claimText(c repo.Claim, field string) string {
 }
 
 // resolveCommand returns the aergo resolve command line for a cell. The argument how is the option that
-// chooses the outcome, such as --theirs.
+// chooses the outcome, such as --take-other.
 func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
 	words := []string{tableName}
 	if len(key) > 0 {
@@ -67,10 +68,7 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 }
 
 // sameClaim reports whether two alternatives of a conflict are equal apart from their writers.
-func sameClaim(a, b repo.Claim) bool {
-	a.By, b.By = nil, nil
-	return reflect.DeepEqual(a, b)
-}
+func sameClaim(a, b repo.Claim) bool { return reflect.DeepEqual(a.Content(), b.Content()) }
 
 // resolveChoices returns the command that resolves a cell, followed by its alternative options.
 func resolveChoices(c repo.OpenCell) string {
@@ -89,14 +87,14 @@ func resolveChoices(c repo.OpenCell) string {
 			others, authors = append(others, x), append(authors, x.By.Author.Name)
 		}
 	}
-	theirs := "--theirs"
+	theirs := "--take-other"
 	if len(others) > 1 {
 		theirs = "--of NAME"
 		if len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
 			theirs = "--of TX"
 		}
 	}
-	text := resolveCommand(c.Table, c.Key, c.Field, "--ours")
+	text := resolveCommand(c.Table, c.Key, c.Field, "--keep-local")
 	if c.IsBetweenRows() {
 		return text + ", " + theirs + " or --both"
 	}
@@ -109,12 +107,12 @@ func resolveChoices(c repo.OpenCell) string {
 // printOpenCells prints the cells that a merge leaves in conflict: each value with its writer, and the
 // command that resolves it.
 func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
-	shown, listed, before := "ours", "theirs", ""
+	shown, listed, before := localSide, otherSide, ""
 	switch {
 	case about.merged && !about.followed:
-		shown, listed = "theirs", "ours" // the report has the remote's view
+		shown, listed = otherSide, localSide // the report has the remote's view
 	case about.action == pushWords() && !about.followed:
-		shown, listed = "remote", "yours"
+		shown, listed = otherSide, localSide
 		before = strings.TrimSuffix("aergo pull "+about.source, " origin") + ", then "
 	case about.into != "":
 		before = "aergo checkout " + about.into + ", then "
@@ -125,10 +123,12 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 		heading = "Would conflict in "
 	}
 
+	named := map[object.Hash]bool{}
 	for _, c := range m.Cells {
 		a.UI.PrintWrapped(a.UI.Paint(ui.Red, heading), ui.Bold, cellTitle(c)+":")
 		printSides(a.UI, c, shown, listed)
 		if !isExpected {
+			printApplied(a.UI, c, named)
 			a.UI.PrintWrapped("  ", ui.Faint, "to resolve: "+before+resolveChoices(c))
 		}
 	}
@@ -172,6 +172,26 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 	}
 	if more := len(c.Others) - shownMax; more > 0 {
 		s.Printf("  and %s more\n", cli.Number(more))
+	}
+}
+
+// printApplied names the other rows that the commits in a conflict have changed on the branch. It skips the
+// commits in named, and adds the others.
+func printApplied(s *ui.Streams, c repo.OpenCell, named map[object.Hash]bool) {
+	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+		if len(x.Applied) == 0 || named[x.By.Transaction.Batch] {
+			continue
+		}
+		named[x.By.Transaction.Batch] = true
+		var rows []string
+		for _, row := range x.Applied {
+			rows = append(rows, truncate(RowOf(row.Table, row.Key)))
+		}
+		text := strings.Join(rows, ", ")
+		if x.HasMoreApplied {
+			text += " and more"
+		}
+		s.PrintWrapped("  ", ui.Plain, "the rest of "+x.By.Author.Name+"'s commit was applied: "+text)
 	}
 }
 
@@ -260,7 +280,7 @@ func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 		title = "Would be reverted"
 	}
 	givenUp := m.GivenUp
-	if about.action == mergeWords() || about.action == pushWords() { // --ours or --theirs may decide any number of cells
+	if about.action == mergeWords() || about.action == pushWords() { // --keep-local or --take-other may decide any number of cells
 		givenUp = givenUp[:min(len(givenUp), givenUpMax)]
 	}
 	if m.DryRun {

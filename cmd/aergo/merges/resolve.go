@@ -40,14 +40,14 @@ type MovedRowJSON struct {
 // Resolve returns the command aergo resolve.
 func (a Commands) Resolve() *cobra.Command {
 	var req repo.ResolveRequest
-	var sides mergeFlags
+	var sides sideFlags
 	c := &cobra.Command{
-		Use:   "resolve TABLE KEY [FIELD] --ours | --theirs | --of NAME | --both | FIELD=VALUE...",
+		Use:   "resolve TABLE KEY [FIELD] --keep-local | --take-other | --of NAME | --both | FIELD=VALUE...",
 		Short: "Resolve conflicts",
 		Long: `Resolve the conflict in a cell, or without FIELD all conflicts in a row. Keep
-the branch's value (--ours), take the other value (--theirs), take one author's
-value (--of), or set a new value. Without arguments, on a terminal, resolve asks
-about each conflict in turn.
+the value that your branch shows (--keep-local), take the other (--take-other)
+or one author's (--of), or set a new value. Without arguments, on a terminal,
+resolve asks about each conflict in turn.
 
 The resolution is committed at once, and aergo undo reverses it. Discarded
 values are printed with their authors. A transaction that was waiting for the
@@ -55,38 +55,40 @@ cell is applied whole if you choose it, and discarded otherwise.
 
 If two people added different rows with the same key, you choose between whole
 rows. --both keeps both: the newer row gets a free key or --new-key, and
-references to it are updated. Add --ours, --theirs or --of to say which row
-keeps its key.
+references to it are updated. Add --keep-local, --take-other or --of to say
+which row keeps its key.
 
 With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		Example: `  aergo resolve
-  aergo resolve stock pen price --theirs
+  aergo resolve stock pen price --take-other
   aergo resolve stock pen --of ann
   aergo resolve stock pen price=18
   aergo resolve customers 7 --both
-  aergo resolve stock --schema price --ours`,
+  aergo resolve stock --schema price --keep-local`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Side = sides.mode()
-			if len(args) == 0 && !slices.ContainsFunc([]string{"ours", "theirs", "of", "both", "new-key", "schema"}, c.Flags().Changed) {
+			if len(args) == 0 && !sides.isSet() && !slices.ContainsFunc([]string{"of", "both", "new-key", "schema"}, c.Flags().Changed) {
 				return a.walkConflicts(c.Context(), req.Message)
 			}
 			set, err := parseResolveArgs(c, args, &req)
 			if err != nil {
 				return err
 			}
-			return a.resolve(c.Context(), req, set)
+			if err := a.resolve(c.Context(), req, set); err != nil {
+				return err
+			}
+			a.noteKept(sides, "the value that your branch showed, like --keep-local", "the other value, like --take-other")
+			return nil
 		},
 	}
 	f := c.Flags()
-	f.BoolVar(&sides.ours, "ours", false, "keep this branch's value")
-	f.BoolVar(&sides.theirs, "theirs", false, "take the other value")
 	f.StringVar(&req.Of, "of", "", "take the value of the author or transaction `NAME`")
 	f.BoolVar(&req.Both, "both", false, "keep both of two new rows, and give one a new key")
 	f.StringVar(&req.NewKey, "new-key", "", "with --both, give the moved row this `KEY`")
 	f.BoolVar(&req.Schema, "schema", false, "resolve a conflict in the table's columns or rules")
 	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
-	c.MarkFlagsMutuallyExclusive("ours", "theirs", "of")
+	sides.add(c, "keep the value that your branch shows", "take the other value", "of")
 	return c
 }
 
@@ -120,7 +122,7 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	case !req.Both && c.Flags().Changed("new-key"), c.Flags().Changed("new-key") && req.NewKey == "":
 		return nil, usage("--new-key takes a key, and goes with --both")
 	case !req.Both && isChosen == (len(set) > 0):
-		return nil, usage("give exactly one of --ours, --theirs, --of NAME, --both or FIELD=VALUE")
+		return nil, usage("give exactly one of --keep-local, --take-other, --of NAME, --both or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
 		return nil, usage("FIELD=VALUE names a different field than FIELD")
 	}

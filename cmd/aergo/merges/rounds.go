@@ -177,6 +177,9 @@ func (s *syncer) runRound(ctx context.Context) error {
 		if s.problems, err = round.Run(ctx); err != nil {
 			return err
 		}
+		if last := len(s.problems) - 1; last >= 0 && mayBeEmpty(s.problems[last]) {
+			s.pushToEmpty(ctx, repo.PushRequest{Remote: round.Remote, Branch: round.Branch})
+		}
 		if s.UI.ErrIsTerminal && len(s.args) == 0 {
 			s.noteNoRemote(ctx, r)
 		}
@@ -191,6 +194,19 @@ func (s *syncer) runRound(ctx context.Context) error {
 		}
 		return err
 	})
+}
+
+// pushToEmpty makes the first push to an empty remote, if that is the cause of the round's last problem.
+func (s *syncer) pushToEmpty(ctx context.Context, req repo.PushRequest) {
+	last := len(s.problems) - 1
+	pushed, err := share.New(s.App).PushToEmpty(ctx, req, s.problems[last])
+	if err == nil {
+		err = s.Pushed(pushed)
+	}
+	s.problems[last] = err
+	if err == nil {
+		s.problems = s.problems[:last]
+	}
 }
 
 // noteNoRemote says once that the repository has no remote, so that users do not wrongly believe that their

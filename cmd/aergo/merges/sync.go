@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,6 +29,7 @@ type FetchedJSON struct {
 	Tags      []shape.Name         `json:"tags"`
 	Conflicts []share.ConflictJSON `json:"conflicts"`
 	Transfer  cli.TransferJSON     `json:"transfer"`
+	Pruned    []shape.Name         `json:"pruned,omitempty"` // the branches that --prune has forgotten
 	// Repaired lists locally damaged objects that were replaced with the remote's copies.
 	Repaired []string `json:"repaired,omitempty"`
 }
@@ -55,7 +55,7 @@ func fetchedShape(f repo.FetchResult) FetchedJSON {
 // Fetch returns the command aergo fetch.
 func (a Commands) Fetch() *cobra.Command {
 	var depth uint64
-	var all bool
+	var all, everyRemote, withTags, prunes bool
 	c := &cobra.Command{
 		Use:   "fetch [REPOSITORY[:BRANCH]]",
 		Short: "Download a remote's commits without merging them",
@@ -66,7 +66,7 @@ unless you name another.
 In a shallow clone, --depth and --unshallow also download older commits. If a
 remote has pruned commits that you never fetched, --depth skips them.`,
 		Example:           "  aergo fetch\n  aergo fetch ada:feature && aergo diff master ada/feature\n  aergo fetch --unshallow",
-		Args:              cli.ExpectArgs(0, 1),
+		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
@@ -74,54 +74,95 @@ remote has pruned commits that you never fetched, --depth skips them.`,
 			if deeper && branch != "" {
 				return cli.Usagef("leave out :"+string(branch), "fetch: --depth and --unshallow apply to all branches of a remote")
 			}
-			return a.fetch(c.Context(), func(ctx context.Context, r repo.API) (repo.FetchResult, error) {
-				switch {
-				case all:
-					return r.Deepen(ctx, repo.DeepenRequest{Remote: remote, Depth: repo.Unshallow})
-				case deeper:
-					return r.Deepen(ctx, repo.DeepenRequest{Remote: remote, Depth: depth})
+			if everyRemote && len(args) > 0 {
+				return cli.Usagef("leave out --all or the remote", "fetch: --all takes no arguments")
+			}
+			if withTags { // any branch may have a tag
+				branch = ""
+			}
+			req := repo.DeepenRequest{Remote: remote, Depth: depth}
+			if all {
+				req.Depth = repo.Unshallow
+			}
+			return a.WithRepository(c.Context(), func(r repo.API) error {
+				remotes := []string{remote}
+				if everyRemote {
+					remotes = share.RemoteNames(c.Context(), r)
 				}
-				return r.Fetch(ctx, remote, branch)
+				for _, req.Remote = range remotes {
+					if err := a.fetch(c.Context(), r, fetchOptions{req, branch, deeper, prunes}); err != nil {
+						return err
+					}
+				}
+				return nil
 			})
 		},
 	}
 	c.Flags().Uint64Var(&depth, "depth", 0, "fetch the last `N` commits of each branch in full")
 	c.Flags().BoolVar(&all, "unshallow", false, "fetch the whole history")
+	c.Flags().BoolVarP(&prunes, "prune", "p", false, "forget the branches that the remote has deleted")
+	c.Flags().BoolVar(&everyRemote, "all", false, "")
+	c.Flags().BoolVarP(&withTags, "tags", "t", false, "")
+	cli.HideFlags(c, "all", "tags")
 	c.MarkFlagsMutuallyExclusive("depth", "unshallow")
 	return c
 }
 
-func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.API) (repo.FetchResult, error)) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		f, err := fetch(ctx, r)
-		if err != nil {
-			return hintOrigin("", err)
+// fetchOptions describe the fetch from one remote.
+type fetchOptions struct {
+	repo.DeepenRequest
+	branch          ref.Name // empty for all
+	deepens, prunes bool
+}
+
+func (a Commands) fetch(ctx context.Context, r repo.API, o fetchOptions) (err error) {
+	var f repo.FetchResult
+	if o.deepens {
+		f, err = r.Deepen(ctx, o.DeepenRequest)
+	} else {
+		f, err = r.Fetch(ctx, o.Remote, o.branch)
+	}
+	if err != nil {
+		return hintOrigin("", err)
+	}
+	var gone []ref.RemoteBranch
+	if o.prunes && o.branch == "" { // as in git, only among the branches that were asked for
+		if gone, err = r.PruneRemote(ctx, o.Remote); err != nil {
+			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(fetchedShape(f))
+	}
+
+	if a.UI.JSON {
+		out := fetchedShape(f)
+		for _, b := range gone {
+			out.Pruned = append(out.Pruned, shape.Name{Name: string(b.Name), Block: b.Head, Deleted: true})
 		}
-		a.noteRepaired(f)
-		a.noteConflicts(f.Conflicts)
-		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
-		for _, b := range f.Branches {
-			name := string(b.Name)
-			if f.Remote != "" {
-				name = string(f.Remote) + "/" + name
-			}
-			switch {
-			case b.Before.IsZero():
-				t.Row(name, b.Head.Short(), "new")
-			case b.Before != b.Head:
-				t.Row(name, b.Head.Short(), "was "+b.Before.Short())
-			}
+		return a.UI.PrintJSON(out)
+	}
+	a.noteRepaired(f)
+	a.noteConflicts(f.Conflicts)
+	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
+	for _, b := range f.Branches {
+		name := string(b.Name)
+		if f.Remote != "" {
+			name = string(f.Remote) + "/" + name
 		}
-		for _, tag := range f.Tags {
-			t.Row(string(tag.Name), tag.Block.Short(), "new tag")
+		switch {
+		case b.Before.IsZero():
+			t.Row(name, b.Head.Short(), "new")
+		case b.Before != b.Head:
+			t.Row(name, b.Head.Short(), "was "+b.Before.Short())
 		}
-		t.Close()
-		a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "commit", ""), cli.Count(f.Transfer.Objects, "object", ""))
-		return nil
-	})
+	}
+	for _, b := range gone {
+		t.Row(string(b.Remote+"/"+b.Name), b.Head.Short(), "deleted")
+	}
+	for _, tag := range f.Tags {
+		t.Row(string(tag.Name), tag.Block.Short(), "new tag")
+	}
+	t.Close()
+	a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "commit", ""), cli.Count(f.Transfer.Objects, "object", ""))
+	return nil
 }
 
 // noteRepaired prints a note for each local damage that the fetch repaired.
@@ -174,15 +215,17 @@ defaults to the name of the current branch.`,
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
-			return a.pull(ctx, r, args,
-				repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+			return a.pull(ctx, r, args, flags.sides, repo.PullRequest{
+				Remote: remote, Branch: branch, Mode: flags.sides.mode(), Strict: flags.strict, Message: flags.message, Forward: flags.forward,
+			})
 		}),
 	}
-	flags.add(c)
+	flags.add(c, "the remote")
+	flags.addForward(c)
 	return c
 }
 
-func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.PullRequest) error {
+func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sideFlags, req repo.PullRequest) error {
 	a.SetGCPercent(cli.LavishGCPercent)
 	var p repo.PullResult
 	err := tables.Commands(a).MergeStrictly(ctx, r, req.Strict, func() (err error) {
@@ -191,6 +234,9 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
+	}
+	if err == nil && hasChosen(p.Merged) {
+		defer a.noteKept(sides, "your values, like --keep-local", "the remote's values, like --take-other")
 	}
 	if p.IsApart {
 		defer a.UI.Warn("%s has all your changes, but has other rows; run aergo sync %[1]s", formatTarget(args))
@@ -244,7 +290,7 @@ type PushedJSON struct {
 func (a Commands) Push() *cobra.Command {
 	var flags mergeFlags
 	var edits branchEditFlags
-	var dryRun bool
+	var o pushOptions
 	c := &cobra.Command{
 		Use:   "push [REPOSITORY[:BRANCH]]",
 		Short: "Send your commits to a remote, which merges them",
@@ -255,7 +301,10 @@ defaults to the name of the current branch.
 
 With a space instead of the colon, as in git, aergo push origin master sends
 your branch master, whichever branch is checked out. If you have no branch of
-that name, it sends the current one.
+that name, it sends the current one. Tags travel with their commits.
+
+The first push to an empty folder, or to a new repository of your own, makes
+that a shared folder.
 
 In a shared folder, you sign the merge yourself if you may write to every
 branch. Otherwise the push waits there for someone who may, and the command
@@ -280,44 +329,35 @@ use --delete-anyway on a branch that is not their own.`,
 		if edit != nil {
 			return a.editRemoteBranch(ctx, r, remote, *edit)
 		}
-		req := repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message}
-		if len(args) == 2 {
-			req.From, err = a.chooseBranchToPush(ctx, r, branch)
-			if err != nil {
-				return err
-			}
-		}
-		return a.push(ctx, r, args, dryRun, req)
+		o.args, o.sides = args, flags.sides
+		return a.pushAsTyped(ctx, r, o,
+			repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.sides.sourceMode(), Strict: flags.strict, Message: flags.message})
 	})
-	flags.add(c)
+	flags.add(c, "the remote")
 	edits.add(c)
-	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
-	c.Flags().BoolP("set-upstream", "u", false, "ignored; accepted for compatibility with git")
-	_ = c.Flags().MarkHidden("set-upstream")
+	c.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
+	c.Flags().BoolVar(&o.all, "all", false, "")
+	c.Flags().BoolVar(&o.tags, "tags", false, "")
+	cli.HideFlags(c, "all", "tags")
+	c.MarkFlagsMutuallyExclusive("tags", "all")
+	c.MarkFlagsMutuallyExclusive("tags", "dry-run")
 	return c
 }
 
-// chooseBranchToPush returns the branch that "push REPOSITORY BRANCH" sends: as in git the local branch of
-// that name, or else the current branch.
-func (a Commands) chooseBranchToPush(ctx context.Context, r repo.API, named ref.Name) (ref.Name, error) {
-	all, current, err := r.Branches(ctx)
-	if err != nil || slices.ContainsFunc(all, func(b ref.Branch) bool { return b.Name == named }) {
-		return named, err
-	}
-	if current != "" {
-		a.UI.Warn("you have no branch %s, so this sends your current branch, %s", ui.Clean(string(named)), current)
-	}
-	return current, nil
-}
-
-func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bool, req repo.PushRequest) error {
-	push := r.Push
+func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.PushRequest) error {
+	push, args, dryRun := r.Push, o.args, o.dryRun
 	if dryRun {
 		push = r.PreviewPush
 	}
 	done := a.UI.Waiting("waiting for " + formatTarget(args)) // merging, or the delegates' vote, takes time
 	p, err := push(ctx, req)
 	done()
+	if mayBeEmpty(err) && !dryRun {
+		p, err = share.New(a.App).PushToEmpty(ctx, req, err)
+	}
+	if err == nil && hasChosen(p.Merged) {
+		defer a.noteKept(o.sides, "the remote's values and discarded yours, like --take-other", "your values, like --keep-local")
+	}
 	if errors.Is(err, context.Canceled) && !dryRun {
 		return cli.WithHint("the remote may have merged your commits; check with aergo fetch, or push again, which is safe", err)
 	}
@@ -343,10 +383,7 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, pushWaitingError(p, formatTarget(args))))
 	}
 	for _, c := range p.Conflicts {
-		if !c.Ours.IsZero() { // the remote has reported it
-			c.Ours, c.Theirs = c.Theirs, c.Ours
-		}
-		a.UI.Note("%s", describeTagConflict(c))
+		a.UI.Note("%s", describePushedTag(c))
 	}
 	if p.Left != "" {
 		return pushWaitingError(p, formatTarget(args))

@@ -37,7 +37,7 @@ type conflictWalk struct {
 // walkConflicts implements aergo resolve without arguments.
 func (a Commands) walkConflicts(ctx context.Context, message string) error {
 	if _, _, ok := a.UI.Terminal(); !ok || a.UI.JSON || a.Env.Getenv("TERM") == "dumb" {
-		return cli.Usagef("aergo conflicts lists the conflicts; aergo resolve TABLE KEY --ours or --theirs resolves a row",
+		return cli.Usagef("aergo conflicts lists the conflicts; aergo resolve TABLE KEY --keep-local or --take-other resolves a row",
 			"aergo resolve: name a table and a key, or run it on a terminal to be asked about each conflict")
 	}
 	return a.WithRepository(ctx, func(r repo.API) error {
@@ -178,7 +178,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 
 	ours := cell
 	ours.Side = object.ModeOurs
-	options := []prompt.Option{w.claimOption("o", "ours", c, repo.Claim{Version: c.Ours}, ours)}
+	options := []prompt.Option{w.claimOption("k", localSide, c, repo.Claim{Version: c.Ours}, ours)}
 	var others []repo.Claim
 	for _, x := range c.Others {
 		if len(others) < shownMax && !slices.ContainsFunc(others, func(o repo.Claim) bool { return sameClaim(o, x) }) {
@@ -195,7 +195,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		if len(others) > 1 {
 			key = strconv.Itoa(i + 1)
 		}
-		options = append(options, w.claimOption(key, "theirs", c, x, theirs))
+		options = append(options, w.claimOption(key, otherSide, c, x, theirs))
 	}
 
 	if c.IsBetweenRows() {

@@ -78,7 +78,7 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 	}
 	switch {
 	case sides && decide != "":
-		a.UI.Note("%s takes its value; --ours keeps yours", decide)
+		a.UI.Note("%s takes its value; --keep-local keeps the branch's", decide)
 	case open && sides && len(s.Operations) > 0 && s.Operations[0].Call != nil:
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
 		a.UI.Note("aergo excluded replay %s retries it; if its function has changed, run aergo call %s; aergo excluded drop %s discards it", s.Transaction, ui.Clean(again), s.Transaction)

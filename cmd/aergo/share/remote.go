@@ -1,7 +1,9 @@
 package share
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -101,7 +103,11 @@ func (a Commands) Remote() *cobra.Command {
 		ValidArgsFunction: a.Complete(RemoteNames),
 		RunE:              func(c *cobra.Command, args []string) error { return a.removeRemote(c.Context(), args[0]) },
 	}
-	c := cli.NewGroup("remote", "List, add or remove remotes", "List, add or remove remotes. Without a subcommand, list them.", list, add, rm)
+	getURL := &cobra.Command{
+		Use: "get-url NAME", Short: "Print the address of a remote", Hidden: true,
+		Args: cli.ExpectArgs(1, 1), RunE: a.InRepository(a.printAddress),
+	}
+	c := cli.NewGroup("remote", "List, add or remove remotes", "List, add or remove remotes. Without a subcommand, list them.", list, add, rm, getURL)
 	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote rm ada"
 	c.RunE = list.RunE
 	return c
@@ -128,6 +134,16 @@ func (a Commands) listRemotes(ctx context.Context, r repo.API, _ []string) error
 	}
 	t.Close()
 	return nil
+}
+
+func (a Commands) printAddress(ctx context.Context, r repo.API, args []string) error {
+	all, err := r.Remotes(ctx)
+	for _, x := range all {
+		if string(x.Name) == args[0] {
+			return a.UI.Result(remoteShape(x), "%s\n", ui.Clean(x.URL))
+		}
+	}
+	return cmp.Or(err, fmt.Errorf("remote %q: %w", args[0], repo.ErrNoRemote))
 }
 
 func remoteShape(x repo.RemoteInfo) RemoteJSON {

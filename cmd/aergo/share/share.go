@@ -165,7 +165,7 @@ func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Destination) erro
 
 // move moves the repository to a shared folder or an object store.
 func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Destination, group int) error {
-	if err := sharing.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
+	if err := sharing.CheckMove(ctx, r.Inside(), to); err != nil {
 		return err
 	}
 	before, err := r.Directory(ctx)

@@ -55,10 +55,7 @@ func OfOption(command, option string) string {
 
 // Hints that more than one [Habit] uses.
 const (
-	// OldFile is the hint for git checkout REV -- FILE.
-	OldFile = "aergo export TABLE --at REV -o FILE writes an earlier version, and aergo add --as-is FILE adds it"
-
-	decide   = "aergo resolve TABLE KEY --ours or --theirs resolves a row; aergo conflicts lists the conflicts"
+	decide   = "aergo resolve TABLE KEY --keep-local or --take-other resolves a row; aergo conflicts lists the conflicts"
 	noRebase = "a merge replays changes, so no rebase is needed: "
 	partly   = "aergo diff shows the changes; aergo restore TABLE KEY leaves a row out before you commit"
 	protect  = "aergo proposals rule BRANCH --approvals 1 protects a branch"

@@ -14,12 +14,14 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/worktree"
 )
 
 type diffOptions struct {
 	args     []string
 	table    string
-	stat     bool
+	view     DiffView
+	cached   bool
 	exitCode bool
 }
 
@@ -27,12 +29,13 @@ type diffOptions struct {
 func (a Commands) Diff() *cobra.Command {
 	var o diffOptions
 	c := &cobra.Command{
-		Use:   "diff [REV [REV]|REV..REV] [TABLE]",
+		Use:   "diff [REV [REV]|REV..REV|REV...REV] [TABLE]",
 		Short: "Show changes, cell by cell",
 		Long: `Show changed cells. Without a revision, show your uncommitted changes and your
 edits to working files. With one revision, compare it with the current data;
-with two, compare them with each other. The time depends on the number of
-differences, not on the size of the tables.`,
+with two, compare them with each other. A...B shows what B has changed since it
+parted from A. The time depends on the number of differences, not on the size of
+the tables.`,
 		Example: `  aergo diff
   aergo diff master feature accounts
   aergo diff v1 v2 --stat`,
@@ -45,7 +48,8 @@ differences, not on the size of the tables.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&o.table, "table", "t", "", "show only the rows of `TABLE`")
-	f.BoolVar(&o.stat, "stat", false, "count the rows that differ, by table")
+	o.view.AddFlags(c)
+	f.BoolVar(&o.cached, "cached", false, "leave out the edits to working files that you have not added")
 	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs; with -q, print nothing")
 	return c
 }
@@ -57,20 +61,7 @@ func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 	}
 	differ := false
 	err = a.Paged(ctx, func() error {
-		if o.stat {
-			differ, err = a.DiffStat(ctx, r, from, to, o.table)
-			return err
-		}
-		show := a.DiffPrinter(ctx, r, to)
-		err := r.Diff(ctx, from, to, o.table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
-			differ = true
-			return show(d)
-		}))
-		if err != nil || from+to != "" {
-			return err
-		}
-		edited, err := a.diffFiles(ctx, r, o.table)
-		differ = differ || edited
+		differ, err = a.PrintChanges(ctx, r, Comparison{From: from, To: to, Table: o.table, WithEdits: to == "" && !o.cached}, o.view)
 		return err
 	})
 	if err == nil && differ && o.exitCode {
@@ -84,7 +75,9 @@ func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 func (o *diffOptions) parseArgs(ctx context.Context, r repo.API) (from, to string, err error) {
 	revs := o.args
 	if len(revs) > 0 {
-		if from, to, found := strings.Cut(revs[0], ".."); found { // A..B as in log
+		if _, to, found := strings.Cut(revs[0], "..."); found { // the whole text names the merge base
+			revs = append([]string{revs[0], cmp.Or(to, "HEAD")}, revs[1:]...)
+		} else if from, to, found := strings.Cut(revs[0], ".."); found { // A..B as in log
 			revs = append([]string{cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD")}, revs[1:]...)
 		}
 	}
@@ -183,11 +176,23 @@ func formatCounts(added, changed, removed uint64, formatCount func(uint64) strin
 	return strings.Join(parts, ", ")
 }
 
-// DiffStat prints the result of CountChanges as a table, and reports whether anything differs.
-func (a Commands) DiffStat(ctx context.Context, r repo.API, from, to, tableName string) (differ bool, err error) {
+// DiffStat prints the result of CountChanges as a table, and reports whether anything differs. It adds the
+// counts of the edited files.
+func (a Commands) DiffStat(
+	ctx context.Context, r repo.API, from, to, tableName string, edited ...worktree.FileStatus,
+) (differ bool, err error) {
 	counts, err := CountChanges(ctx, r, from, to, tableName)
 	if err != nil {
 		return false, err
+	}
+	for i := range edited {
+		e := &edited[i]
+		at, found := slices.BinarySearchFunc(counts, e.Table, func(c shape.DiffStat, name string) int { return cmp.Compare(c.Table, name) })
+		if !found {
+			counts = slices.Insert(counts, at, shape.DiffStat{Table: e.Table})
+		}
+		c := &counts[at]
+		c.Added, c.Changed, c.Removed = c.Added+e.Added, c.Changed+e.Changed, c.Removed+e.Removed
 	}
 	right := func(title string, style ui.Style) ui.Column {
 		return ui.Column{Title: title, Right: true, Style: style}

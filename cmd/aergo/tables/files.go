@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -24,7 +25,7 @@ import (
 func (a Commands) Add() *cobra.Command {
 	var req worktree.Request
 	var reading worktree.ReadSettings
-	var untrack bool
+	var untrack, all, tracked bool
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
 		Short: "Track a CSV file or workbook, or add its edits",
@@ -50,8 +51,14 @@ deleted.`,
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
   aergo add prices.xlsx --sheet 2026 --last-row 40`,
-		Args: cli.ExpectArgs(1, -1),
+		Aliases: []string{"stage"},
 		RunE: func(c *cobra.Command, args []string) error {
+			if tracked || all && len(args) == 0 {
+				return a.addAll(c, args, tracked)
+			}
+			if err := cli.ExpectArgs(1, -1)(c, args); err != nil {
+				return err
+			}
 			for _, name := range []string{"encoding", "delimiter", "decimal", "dates", "header-row", "last-row", "sheet"} {
 				if c.Flags().Changed(name) {
 					req.Reading = &reading
@@ -83,6 +90,14 @@ deleted.`,
 	f.BoolVar(&untrack, "untrack", false, "stop tracking a file outside the folder, another clone's file, or a sheet (FILE:TABLE)")
 	f.StringVar((*string)(&req.Form), "form", "",
 		"say `WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
+	f.BoolVarP(&all, "all", "A", false, "")
+	f.BoolVarP(&tracked, "update", "u", false, "")
+	cli.HideFlags(c, "all", "update")
+	addReadingFlags(f, &reading)
+	return c
+}
+
+func addReadingFlags(f *pflag.FlagSet, reading *worktree.ReadSettings) {
 	f.StringVar(&reading.Delimiter, "delimiter", "", "split cells at `CHARACTER` (default: detected)")
 	f.StringVar(&reading.Encoding, "encoding", "",
 		"read the file in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 if detected)")
@@ -91,7 +106,6 @@ deleted.`,
 	f.IntVar(&reading.HeaderRow, "header-row", 0, "read the column names from line `N` (default: the line with the key columns)")
 	f.IntVar(&reading.LastRow, "last-row", 0, "ignore everything after line `N`")
 	f.StringVar(&reading.Sheet, "sheet", "", "read the sheet or JSON member `NAME`")
-	return c
 }
 
 // withFiles runs fn on the working files beside the repository.
@@ -155,8 +169,42 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 	})
 }
 
-// StageAll turns the edits in all usable working files into pending transactions.
-func (a Commands) StageAll(ctx context.Context, r repo.API) error {
+// addAll is git's add -A or, if onlyTracked is set, add -u. Both cover the whole repository, and succeed if
+// there is nothing to add.
+func (a Commands) addAll(c *cobra.Command, args []string, onlyTracked bool) error {
+	hasOptions := false
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) { hasOptions = hasOptions || f.Changed && !f.Hidden })
+	if len(args) > 0 || hasOptions {
+		return cli.Usagef("name the file instead: aergo add FILE", "add: -A and -u cover all files, and take no other option or file")
+	}
+	own, err := a.Find()
+	if err != nil {
+		return err
+	}
+	ctx := c.Context()
+	if !onlyTracked {
+		if err := a.add(ctx, []string{filepath.Dir(own)}, worktree.Request{}); err != nil && !errors.Is(err, repo.ErrNothing) {
+			return err
+		}
+	}
+
+	return a.WithRepository(ctx, func(r repo.API) error {
+		files, err := a.ReportFiles(ctx, r)
+		for _, e := range files.Edited {
+			if e.Missing { // git would record the deletion
+				a.UI.Warn(`%s is missing, but its table stays; to drop that, run aergo sql "DROP TABLE %s"`, ui.Clean(e.Path), ui.Clean(e.Table))
+			}
+		}
+		if err != nil || !onlyTracked {
+			return err
+		}
+		return a.StageAll(ctx, r)
+	})
+}
+
+// StageAll turns the edits in usable working files into pending transactions: in the files of the named
+// tables, or in all if none is named.
+func (a Commands) StageAll(ctx context.Context, r repo.API, only ...string) error {
 	return a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {
@@ -164,7 +212,7 @@ func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 		}
 		var names []string
 		for i := range edited {
-			if edited[i].IsUsable() {
+			if edited[i].IsUsable() && (len(only) == 0 || slices.Contains(only, edited[i].Table)) {
 				names = append(names, edited[i].Path)
 			}
 		}
@@ -215,7 +263,7 @@ func rowsChanged(added, changed, removed uint64) string {
 // writesFiles is the set of commands after which the working files may need updating.
 var writesFiles = map[string]bool{
 	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
-	"reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true, "import-git": true,
+	"reset": true, "stash": true, "stash pop": true, "stash push": true, "switch": true, "cherry-pick": true, "revert": true, "import-git": true,
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
@@ -226,7 +274,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 		return
 	}
 	err := a.withFiles(r, func(t *worktree.Tree) error {
-		t.Own = a.CommandName == "restore" || a.CommandName == "stash" || a.CommandName == "undo"
+		t.Own = slices.Contains([]string{"restore", "stash", "stash push", "undo"}, a.CommandName)
 		t.Prunes = slices.Contains([]string{"checkout", "switch", "pull", "push", "merge", "reset", "revert", "cherry-pick"}, a.CommandName)
 		if a.CommandName != "erase" && a.CommandName != "pull" {
 			return a.write(ctx, t)

@@ -79,7 +79,7 @@ func (a *actor) runAdvised(line, hint string) bool {
 	case "sync":
 		return a.sync()
 	case "pull":
-		return a.pullWith(strings.TrimPrefix(line, "pull"), last == "--ours" || last == "--theirs")
+		return a.pullWith(strings.TrimPrefix(line, "pull"), last == "--keep-local" || last == "--take-other")
 	case "push":
 		return a.pushWith("", false)
 	case "fetch":
@@ -189,12 +189,12 @@ func (a *actor) checkOthersOpen(resolved conflict) *violation {
 // as it is, and to apply the listed change. Keeping both rows has a family of its own.
 func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 	_, advice, _ := strings.Cut(a.execute("conflicts").notes, "run aergo resolve, or aergo ")
-	if command, others, ok := strings.Cut(advice, " --ours"); ok {
-		if strings.Contains(others, "--theirs") {
-			return command + " --ours", command + " --theirs"
+	if command, others, ok := strings.Cut(advice, " --keep-local"); ok {
+		if strings.Contains(others, "--take-other") {
+			return command + " --keep-local", command + " --take-other"
 		}
 		a.nameTransaction(open.transactions[0])
-		return command + " --ours", command + " --of $tx"
+		return command + " --keep-local", command + " --of $tx"
 	}
 
 	args := strings.Fields(advice)

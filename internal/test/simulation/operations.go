@@ -24,7 +24,7 @@ func families() []family {
 		gitImportFamily(), editFamily(), exchangeFamily(), decisionFamily(),
 		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(),
 		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
-		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
+		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(), habitFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), pruneFamily(), // TestEveryChangingMethodIsCalled ends here
 		crashFamily(), rivalFamily(),

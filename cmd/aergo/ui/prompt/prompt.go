@@ -44,7 +44,7 @@ func Ask(ctx context.Context, s *ui.Streams, next func() (*Question, error)) err
 	in, out, ok := s.Terminal()
 	if !ok {
 		return hint.With(errors.New("cannot ask questions, since there is no terminal"),
-			"run the command in a terminal, or give your choice as an option, such as --ours or --theirs")
+			"run the command in a terminal, or give your choice as an option, such as --keep-local or --take-other")
 	}
 	m := &menu{next: next, styles: newStyles(s.Color), width: s.Width}
 	m.advance()
