@@ -32,7 +32,7 @@ var errNotErased = problem.New("repo.not-erased-there", "the other repository ha
 type incomingErasures struct {
 	*erase.Arrival
 	repo      *plumbing.Repository
-	stored    erasure.Record // the replacements of objects that are stored here
+	stored    []erasure.SignedRecord // the erasures, with only the replacements of objects that are stored here
 	isCloning bool
 	isJudged  bool     // the origin has accepted the erasures, and so has judged their signers
 	notes     []string // printed if the exchange succeeds
@@ -80,31 +80,34 @@ func readIncomingErasures(
 	if err != nil {
 		return nil, err
 	}
-	e := &incomingErasures{Arrival: arrival, repo: r}
-	if len(fresh) == 0 {
-		return e, nil
-	}
+	e := &incomingErasures{Arrival: arrival, repo: r, stored: slices.Clone(arrival.Fresh)}
+	return e, e.replaceAbsent(ctx, l.Objects)
+}
 
-	var absent []erasure.SignedRecord
-	for _, signed := range e.Fresh {
-		others := &erasure.Record{Blocks: signed.Record.Blocks}
-		for i, p := range signed.Record.Replacements() {
-			switch has, err := l.Objects.Has(ctx, p.Object); {
+// replaceAbsent moves the replacements of objects that are not stored from e.stored into effect.
+func (e *incomingErasures) replaceAbsent(ctx context.Context, objects store.Reader) error {
+	if len(e.stored) == 0 {
+		return nil
+	}
+	absent := slices.Clone(e.stored)
+	for i, signed := range e.stored {
+		here, others := &erasure.Record{}, &erasure.Record{Blocks: signed.Record.Blocks}
+		for j, p := range signed.Record.Replacements() {
+			switch has, err := objects.Has(ctx, p.Object); {
 			case err != nil:
-				return nil, err
+				return err
 			case !has:
 				others.States = append(others.States, p) // a Set treats states and chunks alike
-			case i < len(signed.Record.States):
-				e.stored.States = append(e.stored.States, p)
+			case j < len(signed.Record.States):
+				here.States = append(here.States, p)
 			default:
-				e.stored.Chunks = append(e.stored.Chunks, p)
+				here.Chunks = append(here.Chunks, p)
 			}
 		}
-		signed.Record = others
-		absent = append(absent, signed)
+		e.stored[i].Record, absent[i].Record = here, others
 	}
-	r.SetErasures(r.Erasures().With(absent...))
-	return e, nil
+	e.repo.SetErasures(e.repo.Erasures().With(absent...))
+	return nil
 }
 
 // receive computes the replacements of the objects that are stored here, and receives the Directories that
@@ -112,6 +115,10 @@ func readIncomingErasures(
 func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) (err error) {
 	if len(e.Fresh) == 0 {
 		return nil
+	}
+	// Before the lock was taken, the remains of an interrupted transfer still counted as stored.
+	if err := e.replaceAbsent(ctx, rc.to); err != nil {
+		return err
 	}
 	if e.isCloning || e.repo.IsFiltered() {
 		err = e.download(ctx, rc)
@@ -132,12 +139,16 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) (err error
 
 // download receives the replacements of stored objects for a clone that lacks the rows to compute them from.
 func (e *incomingErasures) download(ctx context.Context, rc *Receiver) error {
-	for _, p := range e.stored.States {
+	var stored erasure.Record
+	for _, signed := range e.stored {
+		stored.States, stored.Chunks = append(stored.States, signed.Record.States...), append(stored.Chunks, signed.Record.Chunks...)
+	}
+	for _, p := range stored.States {
 		if err := rc.walker().State(ctx, e.Set.Resolve(p.Object)); err != nil {
 			return err
 		}
 	}
-	for _, p := range e.stored.Chunks {
+	for _, p := range stored.Chunks {
 		by, kind := e.Set.Resolve(p.Object), object.KindChunk
 		if none, _ := erasure.NoLists(); by == none {
 			kind = object.KindAccess

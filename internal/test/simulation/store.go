@@ -32,6 +32,9 @@ func withExtension(seed uint64, steps []Step) []Step {
 // extendStore extends the hub to a second place. People keep the first address, but a large file that they
 // push must be stored in the second place. Small changes fit into the root object, which never moves.
 func (a *actor) extendStore() bool {
+	if a.store == nil { // Shrink has moved the hub to a folder
+		return false
+	}
 	defer a.suspendCrash()()
 	prefix := a.newWord("more")
 	a.setStoreVariable("more", prefix)
