@@ -9,6 +9,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
 )
 
 // ReviewPending returns a *branch.ExcludedError if pending transactions have moved into a conflict about a
@@ -40,6 +42,9 @@ func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, pick
 	if err := move.Review(ctx, l.Runtime); !errors.As(err, &found) {
 		return err
 	}
+	if err := checkTablesExist(ctx, move); err != nil {
+		return err
+	}
 
 	bases, err := Base(ctx, l.Chain, target, seen)
 	if err != nil {
@@ -53,4 +58,25 @@ func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, pick
 	}
 	return hint.With(fmt.Errorf("cherry-pick: %w: %w", ErrSchemaConflict, found),
 		"nothing was changed; aergo diff "+seen.ID.Short()+" HEAD shows the changes that its author has not seen")
+}
+
+// checkTablesExist fails if picked rows would begin a table without the schema that their author saw.
+func checkTablesExist(ctx context.Context, m cellwise.Move) error {
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, _, now []byte) error {
+		_, name, _, err := key.Split(k)
+		if err != nil || now != nil {
+			return err
+		}
+		prefix := key.TablePrefix(name)
+		before, err := m.To.CountRange(ctx, prefix, key.PrefixEnd(prefix))
+		if err != nil || before > 0 {
+			return err
+		}
+		if after, err := m.Result.CountRange(ctx, prefix, key.PrefixEnd(prefix)); err != nil || after == 0 {
+			return err
+		}
+		return hint.With(fmt.Errorf("cherry-pick: %w: this branch has no table %s", ErrSchemaConflict, name),
+			"nothing was changed; first pick the commit that creates the table, which aergo log BRANCH "+name+" lists last")
+	})
 }
