@@ -61,6 +61,7 @@ type MergeResult struct {
 	Source      object.Hash
 	Bases       []object.Hash
 	Block       object.Hash // the target's head after the merge
+	StandsFor   object.Hash `json:",omitzero"` // the commit that a history shows in place of Block, or zero
 	Height      uint64
 	UpToDate    bool
 	FastForward bool
@@ -228,3 +229,6 @@ func RowLabel(tableName string, comps []rowkey.Component) string {
 
 // TimeOf converts the time of a block or a batch, in milliseconds since 1970.
 func TimeOf(millis uint64) time.Time { return time.UnixMilli(int64(min(millis, 1<<53))).UTC() }
+
+// Commit returns the hash by which a history lists the target's head.
+func (m *MergeResult) Commit() object.Hash { return cmp.Or(m.StandsFor, m.Block) }

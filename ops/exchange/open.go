@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -73,6 +74,12 @@ type Writer struct {
 	Time        time.Time   // time that the author's batch states
 	Transaction TxID        // zero if no transaction of the block declares a write to the cell
 	Block       object.Hash // the block with the transaction; zero for the excluded transaction itself
+	Commit      object.Hash `json:",omitzero"` // by which aergo log lists the transaction; zero if unknown
+}
+
+// ChangeName returns the name by which people know the writer's transaction, as in 3f2a9c1e.17.
+func (w *Writer) ChangeName() string {
+	return TxID{Batch: cmp.Or(w.Commit, w.Transaction.Batch), Index: w.Transaction.Index}.String()
 }
 
 // Version is the content of a cell on one side of a conflict.

@@ -77,7 +77,31 @@ func DescribeSince(
 			return nil, err
 		}
 	}
-	return out, d.resolveWriters(ctx)
+	if err := d.resolveWriters(ctx); err != nil {
+		return nil, err
+	}
+	return out, d.nameCommits(ctx, out)
+}
+
+// nameCommits sets the commit of each writer of the cells, as far as the history is here.
+func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) error {
+	var writers []*Writer
+	for i := range cells {
+		for _, v := range cells[i].Versions() {
+			if v.By == nil {
+				continue
+			}
+			if _, err := d.findWriter(ctx, v.By.Transaction); err != nil { // loads its batch
+				return err
+			}
+			writers = append(writers, v.By)
+		}
+	}
+	commits, err := query.FindCommits(ctx, d.ledger, d.at, d.batches)
+	for _, w := range writers {
+		w.Commit = commits[w.Transaction.Batch]
+	}
+	return ignoreMissing(err)
 }
 
 func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchange.OpenCell) (err error) {

@@ -10,11 +10,12 @@ import (
 	"aergo/branch/conflictsv1"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/editions"
 )
 
-// CountOpen sets m.Open to the number of undecided transactions after a merge. It does nothing if failed is
-// not nil, or after a dry run. The merge is already done, so an error just leaves the number at 0.
+// CountOpen sets m.Open to the number of undecided transactions after a merge, and m.StandsFor. It does
+// nothing if failed is not nil, or after a dry run. The merge is already done, so an error leaves them zero.
 func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
 	if failed != nil || m.DryRun || m.Block.IsZero() {
 		return
@@ -23,8 +24,13 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 	if err != nil {
 		return
 	}
-	if b, err := chain.Block(ctx, m.Block); err == nil {
-		m.Open, _ = CountUndecided(ctx, chain, b)
+	b, err := chain.Block(ctx, m.Block)
+	if err != nil {
+		return
+	}
+	m.Open, _ = CountUndecided(ctx, chain, b)
+	if shown, err := query.FindCommit(ctx, r, b); err == nil && shown.ID != b.ID {
+		m.StandsFor = shown.ID
 	}
 }
 

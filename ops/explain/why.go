@@ -66,6 +66,9 @@ func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 	prefix, index, _ := strings.Cut(name, ".")
 	if n, err := strconv.ParseUint(index, 10, 40); err == nil && plumbing.IsHashPrefix(prefix) {
 		batch, err := batchByPrefix(ctx, r, l, prefix)
+		if errors.Is(err, plumbing.ErrNoRevision) {
+			batch, err = batchOfCommit(ctx, r, l, prefix)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -104,6 +107,20 @@ func batchByPrefix(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		return branch.Batch{}, err
 	}
 	return l.Batch(ctx, id)
+}
+
+// batchOfCommit returns the only batch that a person has written in a commit.
+func batchOfCommit(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, rev string) (branch.Batch, error) {
+	b, err := query.Show(ctx, r, rev)
+	if err != nil {
+		return branch.Batch{}, err
+	}
+	batches := slices.DeleteFunc(b.Batches, func(x query.Batch) bool { return x.IsAutomatic })
+	if len(batches) != 1 {
+		return branch.Batch{}, hint.With(fmt.Errorf("%q: %w: it has the changes of %d commits", rev, plumbing.ErrNoRevision, len(batches)),
+			"name one of those; aergo show "+b.ID.Short()+" lists them")
+	}
+	return l.Batch(ctx, batches[0].ID)
 }
 
 // selectBlock returns all transactions that the block of a revision has applied.

@@ -275,28 +275,28 @@ func (t *tracer) attribute(ctx context.Context, a *ancestor, cells suspects) err
 		}
 	}
 
-	commits := map[object.Hash]object.Hash{} // by batch
+	batches := map[object.Hash]branch.Batch{}
 	for k, row := range cells {
 		for _, s := range row {
 			out := s.result
 			out.Block, out.Height, out.Time, out.IsCutOff = a.via.ID, a.via.Height, exchange.TimeOf(a.TimeMillis), isBoundary
-			if !isBoundary {
-				out.Commit = a.ID
+			if w, found := lastWrite(writesTo(k), s.field); found {
+				out.Batch, out.Author, out.Note, batches[w.batch.ID] = w.batch.ID, w.batch.Author, w.batch.Message, w.batch
+				out.Time, out.SignedByHost = exchange.TimeOf(w.batch.TimeMillis), t.ledger.Directory.IsKept(w.batch.Author.Key)
 			}
-			w, found := lastWrite(writesTo(k), s.field)
-			if !found {
-				continue
-			}
-			if _, isKnown := commits[w.batch.ID]; !isKnown {
-				if commits[w.batch.ID], err = CommitOf(ctx, t.repo, a.Block, w.batch); err != nil {
-					return err
-				}
-			}
-			out.Commit, out.Batch, out.Author, out.Note = commits[w.batch.ID], w.batch.ID, w.batch.Author, w.batch.Message
-			out.Time, out.SignedByHost = exchange.TimeOf(w.batch.TimeMillis), t.ledger.Directory.IsKept(w.batch.Author.Key)
 		}
 	}
-	return nil
+	if isBoundary {
+		return nil
+	}
+
+	commits, err := FindCommits(ctx, t.ledger, a.Block, batches)
+	for _, row := range cells {
+		for _, s := range row {
+			s.result.Commit = cmp.Or(commits[s.result.Batch], a.ID)
+		}
+	}
+	return err
 }
 
 // findWrites returns a function that lists the writes of b to one of the rows of cells.

@@ -76,7 +76,10 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 }
 
 func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
-	out, err := describeBody(ctx, r, b)
+	out, err := describeBody(ctx, r.Loaded(), b)
+	if plumbing.IsLacking(err) {
+		return Block{}, r.BeyondError(b)
+	}
 	if err != nil || b.Absorbed.IsZero() {
 		return out, err
 	}
@@ -91,11 +94,7 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 }
 
 // describeBody is like describeBlock, but sets no field that depends on a merge's parents.
-func describeBody(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return Block{}, err
-	}
+func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block, error) {
 	out := Block{ID: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Producer: b.Producer, State: b.Header.State}
 	for _, p := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if !p.IsZero() {
@@ -103,9 +102,6 @@ func describeBody(ctx context.Context, r *plumbing.Repository, b branch.Block) (
 		}
 	}
 	body, err := l.Body(ctx, b)
-	if plumbing.IsLacking(err) {
-		return Block{}, r.BeyondError(b)
-	}
 	if err != nil {
 		return Block{}, err
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -105,7 +106,7 @@ func isForward(ctx context.Context, r *plumbing.Repository, b branch.Block, to, 
 	if isMissing, err := isCutOff(ctx, r, to); err != nil || isMissing {
 		return false, err
 	}
-	if described, err := describeBody(ctx, r, b); err != nil || !described.IsRoutineMerge() {
+	if described, err := describeBody(ctx, r.Loaded(), b); err != nil || !described.IsRoutineMerge() {
 		return false, err
 	}
 	if has, err := r.IsAncestor(ctx, other, to); err != nil || has {
@@ -129,57 +130,97 @@ func isCutOff(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool
 	if cuts == nil || cuts[id] {
 		return cuts != nil, nil
 	}
-	b, err := r.Loaded().Block(ctx, id)
+	return lacksParts(ctx, r.Loaded(), id)
+}
+
+// lacksParts reports whether the state or the body of a block is missing. A merge needs only one of them.
+func lacksParts(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, error) {
+	b, err := l.Block(ctx, id)
 	if err != nil {
 		return false, err
 	}
-	for _, part := range [...]object.Hash{b.Header.State, b.Header.Entries} { // a merge needs only one of them
-		if has, err := r.Loaded().Objects.Has(ctx, part); err != nil || !has {
+	for _, part := range [...]object.Hash{b.Header.State, b.Header.Entries} {
+		if has, err := l.Objects.Has(ctx, part); err != nil || !has {
 			return !has, err
 		}
 	}
 	return false, nil
 }
 
-// CommitOf returns the hash by which the history of head lists a batch. That is the batch's own hash if the
-// history does not have it.
-func CommitOf(ctx context.Context, r *plumbing.Repository, head branch.Block, batch branch.Batch) (object.Hash, error) {
-	found, l, notBefore := batch.ID, r.Loaded(), uint64(0)
-	if seen, err := l.Block(ctx, batch.Mark.Block); err == nil { // its author's head; a pick may come without it
-		notBefore = seen.TimeMillis
+// FindCommits returns the hash by which the history of head lists each of the batches. It leaves out those
+// that this history does not have.
+func FindCommits(
+	ctx context.Context, l *branch.Ledger, head branch.Block, batches map[object.Hash]branch.Batch,
+) (map[object.Hash]object.Hash, error) {
+	open, notBefore := maps.Clone(batches), head.TimeMillis
+	for _, batch := range batches {
+		seen, err := l.Block(ctx, batch.Mark.Block)
+		if err != nil { // a pick may have come without it
+			notBefore = 0
+			break
+		}
+		notBefore = min(notBefore, seen.TimeMillis)
 	}
-	for b := head; b.Height > 0 && b.TimeMillis > notBefore; {
-		body, err := l.Body(ctx, b)
-		if err != nil {
-			return found, ignoreLacking(err)
-		}
 
-		next := b.Parent
-		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch == batch.ID }) {
-			described, err := describeBlock(ctx, r, b)
-			if err != nil {
-				return found, ignoreLacking(err)
-			}
-			commits := described.Commits()
-			if i := slices.IndexFunc(commits, func(c Commit) bool { return c.Batch == batch.ID }); i >= 0 {
-				return commits[i].ID, nil
-			}
-			isDecision := func(o Order) bool { return o.Kind == object.OrderReplay || o.Kind == object.OrderDrop }
-			switch {
-			case batch.ByMerge() || batch.IsSystem():
-				return b.ID, nil
-			case !b.Absorbed.IsZero():
-				next = b.Absorbed
-			case !slices.ContainsFunc(described.Orders, isDecision): // a cherry-pick
-				return b.ID, nil
-			}
-			found = b.ID
+	found, walk := map[object.Hash]object.Hash{}, frontier{chain: l.Chain}
+	walk.addHead(head)
+	for a := walk.next(); a != nil && len(open) > 0 && a.TimeMillis >= notBefore; a = walk.next() {
+		body, err := l.Body(ctx, a.Block)
+		if plumbing.IsLacking(err) {
+			continue
 		}
-		if b, err = l.Block(ctx, next); err != nil {
-			return found, err
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return open[e.Batch].Batch != nil }) {
+			if err := takeCommits(ctx, l, a.Block, open, found); err != nil {
+				return nil, err
+			}
+		}
+		for _, id := range [...]object.Hash{a.Parent, a.Absorbed} {
+			if id.IsZero() {
+				continue
+			}
+			if _, err := walk.addParent(ctx, a, id); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return found, nil
+}
+
+// takeCommits adds to found the commits of b for the batches in open, and removes these batches. It skips the
+// batches that b has only merged, replayed or dropped.
+func takeCommits(
+	ctx context.Context, l *branch.Ledger, b branch.Block, open map[object.Hash]branch.Batch, found map[object.Hash]object.Hash,
+) error {
+	described, err := describeBody(ctx, l, b)
+	if err != nil {
+		return err
+	}
+	if !b.Absorbed.IsZero() {
+		if described.LacksMerged, err = lacksParts(ctx, l, b.Absorbed); err != nil {
+			return err
+		}
+	}
+	isPick := !slices.ContainsFunc(described.Orders, func(o Order) bool { return o.Kind != object.OrderPick })
+
+	commits := map[object.Hash]object.Hash{}
+	for _, x := range described.Batches {
+		if isPick || x.IsAutomatic {
+			commits[x.ID] = b.ID
+		}
+	}
+	for _, c := range described.Commits() {
+		commits[c.Batch] = c.ID
+	}
+	for batch, commit := range commits {
+		if _, isOpen := open[batch]; isOpen {
+			found[batch] = commit
+			delete(open, batch)
+		}
+	}
+	return nil
 }
 
 func ignoreLacking(err error) error {

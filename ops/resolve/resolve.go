@@ -367,7 +367,8 @@ func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 	}
 	prefix, index, _ := strings.Cut(s.Of, ".")
 	tx := w.Transaction
-	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
+	isOfCommit := strings.HasPrefix(tx.Batch.String(), prefix) || !w.Commit.IsZero() && strings.HasPrefix(w.Commit.String(), prefix)
+	return w.Author.Name == s.Of || len(prefix) >= 4 && isOfCommit && index == fmt.Sprint(tx.Index)
 }
 
 // makeBlocks makes the blocks that resolve the row's conflicts: they write the chosen values, and drop or

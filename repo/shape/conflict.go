@@ -62,6 +62,7 @@ type Side struct {
 	Time        *time.Time      `json:"time"`
 	Transaction string          `json:"tx"`
 	Block       *object.Hash    `json:"block,omitempty"`
+	Commit      object.Hash     `json:"commit,omitzero"` // by which aergo log lists the transaction
 }
 
 // Cell is a field, or a row as a whole, in which a transaction and a branch disagree.
@@ -145,7 +146,7 @@ func ofSide(v repo.Version, field string) Side {
 	if w := v.By; w != nil {
 		out.Author, out.AuthorKey, out.Time, out.Block = w.Author.Name, PublicKey(w.Author), &w.Time, Optional(w.Block)
 		if w.Transaction != (repo.TxID{}) {
-			out.Transaction = TxID(w.Transaction)
+			out.Transaction, out.Commit = TxID(w.Transaction), w.Commit
 		}
 	}
 	return out

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -118,4 +120,13 @@ func Uncommitted(n uint64) string {
 		return "no uncommitted changes"
 	}
 	return Count(n, "uncommitted change", "")
+}
+
+// CommitName returns the short hash by which aergo log lists a block.
+func CommitName(ctx context.Context, r repo.API, id object.Hash) string {
+	if b, err := r.Resolve(ctx, id.String()); err != nil || b.Absorbed.IsZero() {
+		return id.Short()
+	}
+	b, _ := r.Show(ctx, id.String()) // a shallow clone may lack it
+	return cmp.Or(b.StandsFor, id).Short()
 }

@@ -118,7 +118,7 @@ func (a Commands) createBranch(ctx context.Context, name, at, logic string) erro
 		if err != nil {
 			return err
 		}
-		return a.UI.Result(shape.Name{Name: name, Block: b.Head}, "Created branch %s at %s\n", b.Name, b.Head.Short())
+		return a.UI.Result(shape.Name{Name: name, Block: b.Head}, "Created branch %s at %s\n", b.Name, cli.CommitName(ctx, r, b.Head))
 	})
 }
 
@@ -132,7 +132,7 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 		return err
 	}
 	return a.UI.Result(shape.Name{Name: string(name), Block: b.Head, Logic: shape.OfLogic(fixed)},
-		"Created branch %s at %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
+		"Created branch %s at %s, with merge logic %s (%s)\n", b.Name, cli.CommitName(ctx, r, b.Head), logic, fixed.Hash.Short())
 }
 
 // renameBranch renames a branch. args is either OLD NEW, or only NEW for the current branch.
@@ -158,7 +158,7 @@ func (a Commands) renameBranch(ctx context.Context, args []string, replaces bool
 			return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
-			"Renamed the branch to %s, at %s\n", b.Name, b.Head.Short())
+			"Renamed the branch to %s, at %s\n", b.Name, cli.CommitName(ctx, r, b.Head))
 	})
 }
 
@@ -173,7 +173,7 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 			return cli.SuggestName(ctx, r, name, cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: b.Head, Deleted: true},
-			"Deleted branch %s (was %s)\n", b.Name, b.Head.Short())
+			"Deleted branch %s (was %s)\n", b.Name, cli.CommitName(ctx, r, b.Head))
 	})
 }
 
@@ -198,7 +198,7 @@ func (a Commands) listBranches(ctx context.Context, o branchOptions, args []stri
 			}
 		}
 		list, err := o.filter.apply(ctx, r, list, args)
-		a.printNames(list)
+		a.printNames(ctx, r, list)
 		return err
 	})
 }
@@ -225,7 +225,7 @@ func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {
 }
 
 // printNames lists branches or tags.
-func (a Commands) printNames(list []shape.Name) {
+func (a Commands) printNames(ctx context.Context, r repo.API, list []shape.Name) {
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	for _, n := range list {
 		mark, logic := "", ""
@@ -235,7 +235,7 @@ func (a Commands) printNames(list []shape.Name) {
 		if n.Logic != nil {
 			logic = "merge logic " + n.Logic.Name
 		}
-		t.Item(n, mark, n.Name, n.Block.Short(), logic)
+		t.Item(n, mark, n.Name, cli.CommitName(ctx, r, n.Block), logic)
 	}
 	t.Close()
 }

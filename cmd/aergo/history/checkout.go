@@ -106,7 +106,7 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 			done, err = a.checkoutFromRemote(ctx, r, parsed, err)
 		}
 		if err == nil {
-			return a.printCheckout(done)
+			return a.printCheckout(ctx, r, done)
 		}
 		if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, ref.ErrBadName) {
 			if _, resolveErr := r.Resolve(ctx, name); resolveErr == nil {
@@ -167,11 +167,11 @@ func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
 		if err != nil {
 			return err
 		}
-		return a.printCheckout(done)
+		return a.printCheckout(ctx, r, done)
 	})
 }
 
-func (a Commands) printCheckout(done repo.Checkout) error {
+func (a Commands) printCheckout(ctx context.Context, r repo.API, done repo.Checkout) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(CheckoutJSON{string(done.Branch), string(done.Tag), done.Block, done.Created, done.Left, done.Carried})
 	}
@@ -183,11 +183,11 @@ func (a Commands) printCheckout(done repo.Checkout) error {
 	}
 	switch {
 	case done.Tag != "":
-		a.UI.Printf("Switched to tag %s at %s, read-only\n", done.Tag, done.Block.Short())
+		a.UI.Printf("Switched to tag %s at %s, read-only\n", done.Tag, cli.CommitName(ctx, r, done.Block))
 	case done.Created:
-		a.UI.Printf("Switched to new branch %s at %s\n", done.Branch, done.Block.Short())
+		a.UI.Printf("Switched to new branch %s at %s\n", done.Branch, cli.CommitName(ctx, r, done.Block))
 	default:
-		a.UI.Printf("Switched to branch %s at %s\n", done.Branch, done.Block.Short())
+		a.UI.Printf("Switched to branch %s at %s\n", done.Branch, cli.CommitName(ctx, r, done.Block))
 	}
 	return nil
 }

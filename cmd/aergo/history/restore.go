@@ -234,6 +234,6 @@ func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) 
 		}
 	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
-		"Reset %s to %s, commit #%s: %s removed (%s)\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
+		"Reset %s to %s, commit #%s: %s removed (%s)\n", done.Branch, cli.CommitName(ctx, r, done.Block), cli.Number(done.Height),
 		cli.Count(done.Dropped, "commit", ""), cli.UncommittedTotal(done.Pending))
 }

@@ -109,7 +109,7 @@ func (a Commands) status(ctx context.Context, r repo.API) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(out)
 	}
-	a.printStatus(st, out)
+	a.printStatus(st, cli.CommitName(ctx, r, st.Head), out)
 	a.printNetworkStatus(st, netStatus)
 	for _, c := range files.Formulas {
 		a.UI.Advise(ui.Red, "Conflict in the formulas of "+ui.Clean(c.Path), "run aergo conflicts")
@@ -232,8 +232,8 @@ func (a Commands) printDistance(d repo.Distance) {
 	}
 }
 
-func (a Commands) printStatus(st repo.Status, more StatusJSON) {
-	head, height := a.UI.Paint(ui.Yellow, st.Head.Short()), cli.Number(st.Height)
+func (a Commands) printStatus(st repo.Status, commit string, more StatusJSON) {
+	head, height := a.UI.Paint(ui.Yellow, commit), cli.Number(st.Height)
 	if st.Tag != "" {
 		a.UI.Printf("On tag %s, read-only, at %s, commit #%s\n", a.UI.Strong(string(st.Tag)), head, height)
 		a.UI.Printf("To make changes, start a branch here: aergo checkout -b NAME\n")

@@ -63,7 +63,7 @@ func (a Commands) createTag(ctx context.Context, name, at, message string) error
 		if err != nil {
 			return err
 		}
-		return a.UI.Result(shape.Name{Name: name, Block: t.Block}, "Tagged %s as %s\n", t.Block.Short(), t.Name)
+		return a.UI.Result(shape.Name{Name: name, Block: t.Block}, "Tagged %s as %s\n", cli.CommitName(ctx, r, t.Block), t.Name)
 	})
 }
 
@@ -78,7 +78,7 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 			return cli.SuggestName(ctx, r, name, cli.TagNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: t.Block, Deleted: true},
-			"Deleted tag %s (was %s)\n", t.Name, t.Block.Short())
+			"Deleted tag %s (was %s)\n", t.Name, cli.CommitName(ctx, r, t.Block))
 	})
 }
 
@@ -97,7 +97,7 @@ func (a Commands) listTags(ctx context.Context, filter nameFilter, args []string
 			list = append(list, shape.Name{Name: string(t.Name), Block: t.Block, Current: t.Name == st.Tag})
 		}
 		list, err = filter.apply(ctx, r, list, args)
-		a.printNames(list)
+		a.printNames(ctx, r, list)
 		return err
 	})
 }

@@ -101,7 +101,7 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 		return "", "", ""
 	}
 	if w.Transaction != (repo.TxID{}) {
-		tx = "change " + w.Transaction.String()
+		tx = "change " + w.ChangeName()
 	}
 	return w.Author.Name, cli.FormatTime(w.Time), tx
 }

@@ -374,11 +374,11 @@ func mergedLine(m repo.MergeResult, about mergeReport) string {
 	switch {
 	case nothingDone:
 	case m.FastForward && about.action == mergeWords():
-		line = fmt.Sprintf("Fast-forwarded %s to %s with %s", m.Target, m.Block.Short(), cli.Changes(n))
+		line = fmt.Sprintf("Fast-forwarded %s to %s with %s", m.Target, m.Commit().Short(), cli.Changes(n))
 	case m.FastForward:
-		line += ", fast-forward to " + m.Block.Short()
+		line += ", fast-forward to " + m.Commit().Short()
 	default:
-		line += " as " + m.Block.Short()
+		line += " as " + m.Commit().Short()
 	}
 
 	parts := append([]string{line}, mergedCounts(m, nothingDone)...)

@@ -75,7 +75,7 @@ func resolveChoices(c repo.OpenCell) string {
 	if c.Table == "" {
 		tx := "TX"
 		if by := c.Others[0].By; by != nil {
-			tx = by.Transaction.String()
+			tx = by.ChangeName()
 		}
 		return "aergo excluded replay " + tx + " or drop " + tx
 	}

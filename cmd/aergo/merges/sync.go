@@ -149,16 +149,16 @@ func (a Commands) fetch(ctx context.Context, r repo.API, o fetchOptions) (err er
 		}
 		switch {
 		case b.Before.IsZero():
-			t.Row(name, b.Head.Short(), "new")
+			t.Row(name, cli.CommitName(ctx, r, b.Head), "new")
 		case b.Before != b.Head:
-			t.Row(name, b.Head.Short(), "was "+b.Before.Short())
+			t.Row(name, cli.CommitName(ctx, r, b.Head), "was "+cli.CommitName(ctx, r, b.Before))
 		}
 	}
 	for _, b := range gone {
 		t.Row(string(b.Remote+"/"+b.Name), b.Head.Short(), "deleted")
 	}
 	for _, tag := range f.Tags {
-		t.Row(string(tag.Name), tag.Block.Short(), "new tag")
+		t.Row(string(tag.Name), cli.CommitName(ctx, r, tag.Block), "new tag")
 	}
 	t.Close()
 	a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "commit", ""), cli.Count(f.Transfer.Objects, "object", ""))
@@ -416,9 +416,9 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 			where = string(p.Remote + ":" + p.Branch)
 		}
 		if p.LocalMoved {
-			defer a.UI.Note("fast-forwarded your branch to %s", p.Block.Short())
+			defer a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 		}
-		a.UI.Printf("%s %s at %s\n", created, where, p.Block.Short())
+		a.UI.Printf("%s %s at %s\n", created, where, p.Commit().Short())
 		return nil
 	case p.UpToDate && len(p.Overruled) == 0 && len(p.Tags) > 0:
 		a.UI.Printf("%s %s; %s has everything else\n", pushed, formatTags(p.Tags), where)
@@ -437,7 +437,7 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 		return err
 	}
 	if p.LocalMoved && !p.LocalMerged {
-		a.UI.Note("fast-forwarded your branch to %s", p.Block.Short())
+		a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 	}
 	return nil
 }

@@ -267,7 +267,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 			m, err := do(w.ctx, shape.TxID(x.By.Transaction), w.message)
 			if err == nil {
 				w.ahead = nil
-				about := mergeReport{source: x.By.Transaction.String(), action: action}
+				about := mergeReport{source: x.By.ChangeName(), action: action}
 				w.reports = append(w.reports, func() {
 					w.UI.Printf("%s\n", mergedLine(m, about))
 					w.printDecided(m, about)

@@ -153,6 +153,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 		return err
 	}
 	var made repo.CloneResult
+	var commit string
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {
@@ -161,7 +162,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 		if err != nil {
 			return err
 		}
-		made = cloned
+		made, commit = cloned, cli.CommitName(ctx, r, cloned.Head)
 		return r.Close()
 	})
 	if err != nil {
@@ -175,7 +176,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	}
 	branches := max(1, uint64(len(made.Branches))) // a clone made with --at may list no remote branch
 	a.UI.Printf("Cloned %s and %s into %s, on branch %s at %s\n", cli.Count(branches, "branch", "branches"),
-		cli.Count(len(made.Tags), "tag", ""), path, made.Branch, made.Head.Short())
+		cli.Count(len(made.Tags), "tag", ""), path, made.Branch, commit)
 	a.PrintUnexecuted(made.Unexecuted)
 	a.PrintLacking(made.Lacking)
 	return nil
