@@ -16,6 +16,7 @@ var slowTests = []func(*testing.T){
 	TestMachinesCommitTogether,
 	TestMergeNamesCellsOnATerminal,
 	TestMergingExamples,
+	TestSameResultsAsGit,
 	TestStoriesServed,
 	TestTextsNameCommands,
 	TestThreeLedgersTrade,
