@@ -73,25 +73,33 @@ func TestClonesInOneFileSystemSharePacks(t *testing.T) {
 }
 
 func TestCloneGetsNoUnpublishedValueWithSharedPacks(t *testing.T) {
-	w := repotest.NewWorldOnDisk(t)
-	up := w.Init("up", "ada")
-	fill(t, up)
-	repotest.Apply(t, up, `{"op":"put","table":"t","key":"a","fields":{"text":"hunter2"}}`)
-	repotest.Commit(t, up, "pasted")
-	repotest.Apply(t, up, `{"op":"put","table":"t","key":"a","fields":{"text":"corrected"}}`)
-	_, err := up.Amend(t.Context(), repo.CommitRequest{Squashes: true}, false)
-	must.Do(t, err)
-
-	r, _ := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
-	objects, err := r.Inside().OpenStore()
-	must.Do(t, err)
-	must.Do(t, objects.Each(t.Context(), func(o store.Info) error {
-		data, err := objects.Get(t.Context(), o.Hash)
-		if strings.Contains(string(data), "hunter2") {
-			t.Errorf("the clone has the value in %+v", o)
+	for _, count := range []int{1, 300} { // the result of many uncommitted transactions is stored
+		w := repotest.NewWorldOnDisk(t)
+		up := w.Init("up", "ada")
+		fill(t, up)
+		var lines []string
+		for i := range count {
+			lines = append(lines, fmt.Sprintf(`{"op":"put","table":"t","key":"p%d","fields":{"text":"hunter2"}}`, i))
 		}
-		return err
-	}))
+		repotest.Apply(t, up, lines...)
+		if count == 1 {
+			repotest.Commit(t, up, "pasted")
+			repotest.Apply(t, up, strings.Replace(lines[0], "hunter2", "corrected", 1))
+			_, err := up.Amend(t.Context(), repo.CommitRequest{Squashes: true}, false)
+			must.Do(t, err)
+		}
+
+		r, _ := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+		objects, err := r.Inside().OpenStore()
+		must.Do(t, err)
+		must.Do(t, objects.Each(t.Context(), func(o store.Info) error {
+			data, err := objects.Get(t.Context(), o.Hash)
+			if strings.Contains(string(data), "hunter2") {
+				t.Errorf("after %d transactions, the clone has the value in %+v", count, o)
+			}
+			return err
+		}))
+	}
 }
 
 // A clone does not hash the packs that it shares with its source. It must hash them before it hands out any
