@@ -91,3 +91,17 @@ func TestBadDetailsAreSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestSetDetailsReplacesAChartThatHasAPreview(t *testing.T) {
+	const shapes = `<table:shapes><draw:frame><draw:object xlink:href="./Object 1"/>` +
+		`<draw:image xlink:href="./ObjectReplacements/Object 1"/></draw:frame></table:shapes>`
+	b, err := openBytes(file(t, "", `<table:table table:name="notes">`+shapes+`</table:table>`, ""))
+	must.Do(t, err)
+	b.Put("Object 1/"+contentPart, []byte(`<o:document><o:chart><chart:chart chart:class="chart:bar"/></o:chart></o:document>`))
+	b.Put("ObjectReplacements/Object 1", []byte("picture"))
+
+	b.SetDetails(nil, workbook.Changes{{Sheet: "notes", Column: 1, Row: 1, Aspect: workbook.Drawing}: ""})
+	var out bytes.Buffer
+	must.Do(t, b.Write(&out))
+	expectXML(t, out.Bytes(), "!draw:frame")
+}

@@ -96,6 +96,7 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 // returns false for a form control, and for a drawing with any files other than one chart or image.
 func (d *digester) describeDrawing(e *xmledit.Node, isOnPage bool, o *workbook.Object) (ok bool) {
 	e = e.Copy()
+	e.Remove(func(part *xmledit.Node, _ bool) bool { return part.Name == "image" && isPreview(part.Get("href")) })
 	e.Raw = xmledit.Without(e.Raw, "end-cell-address", "end-x", "end-y", "xml:id", "draw:id", "z-index")
 	data := drawing{OnPage: isOnPage}
 	o.Words, o.Look = "shape", fmt.Sprint(e.Name, millimeters(e.Get("svg:width")), millimeters(e.Get("svg:height")), e.Find("p").Text())

@@ -63,10 +63,6 @@ func (c *contents) dropCopies() {
 		}
 	}
 
-	isPreview := func(name string) bool {
-		name = strings.TrimPrefix(name, "./")
-		return strings.HasPrefix(name, "Thumbnails/") || strings.HasPrefix(name, "ObjectReplacements/")
-	}
 	for _, name := range slices.DeleteFunc(b.Names(""), func(name string) bool { return !isPreview(name) }) {
 		b.Put(name, nil)
 	}
@@ -75,4 +71,10 @@ func (c *contents) dropCopies() {
 			return e.Name == "image" && isPreview(e.Get("href")) || e.Name == "file-entry" && isPreview(e.Get("full-path"))
 		})
 	}
+}
+
+// isPreview reports whether a file is a picture of the workbook, or of one of its charts.
+func isPreview(name string) bool {
+	name = strings.TrimPrefix(name, "./")
+	return strings.HasPrefix(name, "Thumbnails/") || strings.HasPrefix(name, "ObjectReplacements/")
 }
