@@ -194,7 +194,11 @@ func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view s
 	if err != nil {
 		return view, nil, err
 	}
-	patched, err := d.withoutRemains(data)
+	original := data
+	if p.isPatched {
+		original = nil
+	}
+	patched, err := d.withoutRemains(original)
 	if err != nil || bytes.Equal(patched, data) {
 		return view, data, err
 	}
@@ -248,16 +252,35 @@ func (t *Tree) RenewSaved(ctx context.Context, parent string) error {
 }
 
 func (t *Tree) renew(ctx context.Context, name, parent string) error {
-	isOutdated, err := t.renewForm(ctx, name, parent)
+	versions, err := t.uncommittedVersions(ctx, name, parent)
+	if err != nil || len(versions) == 0 {
+		return err
+	}
+	before, err := t.position(ctx)
 	if err != nil {
 		return err
 	}
-	if !isOutdated {
-		if isOutdated, err = t.hasOutdatedVersion(ctx, name, parent); !isOutdated {
-			return err
-		}
+	isDropped, err := t.isDropped(ctx, t.record.Files[name].Table)
+	if err != nil {
+		return err
 	}
-	_, err = t.storeSaved(ctx, name, &plan{isBehind: true})
+	if isDropped {
+		var ops []table.Spec
+		for _, v := range versions {
+			ops = append(ops, table.Spec{Code: table.Del, Table: v.table, Key: v.key})
+		}
+		return t.applyBesideRows(ctx, before, ops)
+	}
+
+	isOutdated, err := t.isOutdated(ctx, name, versions[0], before)
+	if err != nil {
+		return err
+	}
+	hasNewForm, err := t.renewForm(ctx, name, parent)
+	if err != nil || !isOutdated && !hasNewForm {
+		return err
+	}
+	_, err = t.storeSaved(ctx, name, &plan{isBehind: true, isPatched: isOutdated})
 	return err
 }
 
@@ -265,7 +288,7 @@ func (t *Tree) renew(ctx context.Context, name, parent string) error {
 // comments or cells, since the form may have the texts that these replace. It reports whether it has.
 func (t *Tree) renewForm(ctx context.Context, name, parent string) (bool, error) {
 	w := t.record.Files[name]
-	if w.Saved.Clock == 0 || w.Form.Shared != t.sharedForm(name) || len(w.Form.Details) == 0 && t.amendmentsDigest(name) == "" {
+	if w.Form.Shared != t.sharedForm(name) || len(w.Form.Details) == 0 && t.amendmentsDigest(name) == "" {
 		return false, nil
 	}
 	var committed []byte
@@ -324,30 +347,27 @@ func (t *Tree) uneditedCopy(ctx context.Context, name string) (*edits, error) {
 	return e, e.compareBooks(w, e.Copy)
 }
 
-// hasOutdatedVersion reports whether a file has a version that parent lacks, and that differs from its
-// tables.
-func (t *Tree) hasOutdatedVersion(ctx context.Context, name, parent string) (bool, error) {
-	w := t.record.Files[name]
-	versions, err := t.savedVersions(ctx, name, w.Table, "")
+// uncommittedVersions returns the versions of a file that parent lacks.
+func (t *Tree) uncommittedVersions(ctx context.Context, name, parent string) ([]savedVersion, error) {
+	tableName := t.record.Files[name].Table
+	versions, err := t.savedVersions(ctx, name, tableName, "")
 	if err != nil || len(versions) == 0 {
-		return false, err
+		return nil, err
 	}
-	committed, err := t.savedVersions(ctx, name, w.Table, parent)
-	at := slices.IndexFunc(versions, func(v savedVersion) bool {
-		return !v.isEmpty() && !slices.ContainsFunc(committed, func(c savedVersion) bool { return c.id() == v.id() })
-	})
-	if err != nil || at < 0 {
-		return false, err
-	}
-	view, err := t.readView(ctx, versions[at])
-	if err != nil {
-		return false, err
-	}
-	now, err := t.position(ctx)
+	committed, err := t.savedVersions(ctx, name, tableName, parent)
+	return slices.DeleteFunc(versions, func(v savedVersion) bool {
+		return v.isEmpty() || slices.ContainsFunc(committed, func(c savedVersion) bool { return c.id() == v.id() })
+	}), err
+}
+
+// isOutdated reports whether a version of a file differs from its tables at the position now.
+func (t *Tree) isOutdated(ctx context.Context, name string, v savedVersion, now position) (bool, error) {
+	w := t.record.Files[name]
+	view, err := t.readView(ctx, v)
 	if err != nil || view.Sum == w.Copy && w.Shows.Operation == now.Operation && len(view.Tables) == 1 {
 		return false, err
 	}
-	data, err := t.readSaved(ctx, name, versions[at])
+	data, err := t.readSaved(ctx, name, v)
 	if err != nil {
 		return false, err
 	}

@@ -126,6 +126,7 @@ type plan struct {
 	newTable     string     // the table for a file that is not tracked yet
 	isRekeyed    bool       // the table has just given up its key, by which the shared order names the rows
 	isBehind     bool       // the table will have changes that the file lacks
+	isPatched    bool       // the copy has been patched since the user saved it
 	hasLayout    bool       // the file is in the shared layout once it is staged
 	lacksLayout  bool       // others have changed the shared layout since the file got it
 	sharesBytes  bool       // see hasNewBytes
