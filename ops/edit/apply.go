@@ -112,7 +112,7 @@ func UpdatePending(
 	}
 	out.Branch = b.Name
 	out.Transactions = p.Count() - before
-	out.Pending = p.Count()
+	out.Pending = plumbing.CountPending(ctx, l.Chain, p)
 	if p.Count() == before {
 		return nil
 	}

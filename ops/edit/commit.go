@@ -142,7 +142,9 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		sealed := &journal.Commit{Batch: batch.ID, Block: block.ID}
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
 	}
-	return CommittedAs(moved.Name, block, batch), nil
+	out := CommittedAs(moved.Name, block, batch)
+	out.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: c.Writer}, batch)(0, batch.Count)
+	return out, nil
 }
 
 // CommitPending signs on.Pending as one batch, and makes a block with it on top of on.Head. It moves no ref.

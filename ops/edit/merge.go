@@ -187,6 +187,9 @@ func MergeBlock(
 		return out, err
 	}
 
+	for _, s := range m.plan.Spans {
+		out.Applied -= min(s.Count-plumbing.CountChanges(ctx, l.Chain, s.Batch)(s.First, s.Count), out.Applied)
+	}
 	err = m.finishReport(ctx)
 	if err == nil && req.DryRun && !out.UpToDate {
 		_, err = rebasePending(ctx, c, l, m.writer, target, out.Block)

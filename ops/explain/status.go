@@ -87,12 +87,12 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 		switch {
 		case p == nil:
 		case b.Name == st.Branch:
-			st.Pending = p.Count()
+			st.Pending = plumbing.CountPending(ctx, chain, p)
 		default:
 			if st.Others == nil {
 				st.Others = map[ref.Name]uint64{}
 			}
-			st.Others[b.Name] = p.Count()
+			st.Others[b.Name] = plumbing.CountPending(ctx, chain, p)
 		}
 	}
 	return st, nil

@@ -127,23 +127,24 @@ func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block,
 }
 
 func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.Entry, positions map[object.Hash]int) error {
+	batch, err := l.Batch(ctx, e.Batch)
+	if err != nil {
+		return err
+	}
+	count := plumbing.CountChanges(ctx, l.Chain, batch)
 	at, known := positions[e.Batch]
 	if !known {
-		batch, err := l.Batch(ctx, e.Batch)
-		if err != nil {
-			return err
-		}
 		at = len(out.Batches)
 		positions[e.Batch] = at
 		out.Batches = append(out.Batches, Batch{
-			ID: e.Batch, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
+			ID: e.Batch, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: count(0, batch.Count),
 			IsAutomatic: batch.ByMerge() || batch.IsSystem(),
 		})
 	}
 	for _, run := range e.Runs {
-		out.Batches[at].Transactions += run.Count
+		out.Batches[at].Transactions += count(run.First, run.Count)
 		if run.Verdict.Applied() {
-			out.Applied += run.Count
+			out.Applied += count(run.First, run.Count)
 		}
 	}
 	out.Batches[at].Excluded += uint64(len(e.Excluded))

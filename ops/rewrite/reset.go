@@ -90,7 +90,7 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 		}
 		out = ResetResult{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
 		if p != nil {
-			out.Pending = p.Count()
+			out.Pending = plumbing.CountPending(ctx, c.Ledger.Chain, p)
 		}
 		if to.ID == on.Head.ID && !req.Hard {
 			return nil

@@ -63,8 +63,9 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 				return err
 			}
 		}
-		out = RestoreResult{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
-		if out.Dropped == 0 {
+		out = RestoreResult{Branch: on.Branch.Name, Pending: plumbing.CountPending(ctx, c.Ledger.Chain, left)}
+		out.Dropped = max(plumbing.CountPending(ctx, c.Ledger.Chain, p), out.Pending+min(p.Count()-left.Count(), 1)) - out.Pending
+		if p.Count() == left.Count() {
 			return fmt.Errorf("restore: %w: there are no uncommitted changes to %s", plumbing.ErrNothing, req)
 		}
 		return setPending(ctx, c, on, left, on.Head)

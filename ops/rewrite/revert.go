@@ -116,6 +116,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 			return err
 		}
 		out.Committed = edit.CommittedAs(b.Name, block, batch)
+		out.Committed.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: w}, batch)(0, batch.Count)
 		return edit.Advance(ctx, c, b, block.ID)
 	})
 	return out, err

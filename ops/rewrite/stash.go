@@ -41,6 +41,10 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 	if err != nil {
 		return nil, err
 	}
+	chain, err := v.repo.Chain()
+	if err != nil {
+		return nil, err
+	}
 	var all []Stash
 	for _, name := range names {
 		number, found := strings.CutPrefix(string(name), stashPrefix)
@@ -56,7 +60,7 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 			return nil, fmt.Errorf("stash %d: %w", n, err)
 		}
 		if p := plumbing.PendingIn(contents); p != nil {
-			all = append(all, Stash{N: n, Transactions: p.Count(), Base: p.Base})
+			all = append(all, Stash{N: n, Transactions: plumbing.CountPending(ctx, chain, p), Base: p.Base})
 		}
 	}
 	slices.SortFunc(all, func(a, b Stash) int { return int(b.N) - int(a.N) })
@@ -78,7 +82,7 @@ func (v Service) StashPending(ctx context.Context) (Stash, error) {
 		if out, err = v.nextStash(ctx); err != nil {
 			return err
 		}
-		out.Transactions, out.Base = p.Count(), p.Base
+		out.Transactions, out.Base = plumbing.CountPending(ctx, c.Ledger.Chain, p), p.Base
 		return c.MovePending(on.Branch.Name, on.Pool, stashName(out.N))
 	})
 	return out, err
@@ -218,8 +222,8 @@ func (v Service) consumeStash(
 			return err
 		}
 		if left != nil {
-			out.Left = left.Count()
-			out.Transactions -= out.Left
+			out.Left = plumbing.CountPending(ctx, c.Ledger.Chain, left)
+			out.Transactions -= min(out.Left, out.Transactions)
 		}
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: stashName(out.N), From: contents, Pending: left})
 		return nil

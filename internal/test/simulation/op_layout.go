@@ -66,11 +66,16 @@ func (a *actor) compareWithClone() bool {
 func (a *actor) addBytes(file csvFile) bool {
 	before := a.readFile(stockFile)
 	a.writeFile(stockFile, file.lines()...)
-	if !a.change("add "+stockFile, edit{kind: remark, cell: cell{table: stock}}) {
+	stage := func() { // beside other changes, new bytes do not raise the number of pending changes
+		if a.view.pending > 0 && !slices.Equal(file.lines(), before) {
+			a.model.stage(a.branch(), setOf(a.model.record(edit{kind: remark, cell: cell{table: stock}})))
+		}
+	}
+	if !a.run("add "+stockFile, stage) {
 		a.writeFile(stockFile, before...)
 		return false
 	}
-	return true
+	return a.oftenCommit()
 }
 
 // checkSameFile compares the actor's working file with the owner's, byte for byte.
