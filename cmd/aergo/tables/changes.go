@@ -59,11 +59,14 @@ func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v
 
 	var edited []worktree.FileStatus
 	if of.WithEdits {
-		report, err := a.ReportFiles(ctx, r)
+		err := a.withFiles(r, func(t *worktree.Tree) (err error) {
+			edited, err = t.Status(ctx)
+			return err
+		})
 		if err != nil {
 			return false, err
 		}
-		edited = slices.DeleteFunc(report.Edited, func(e worktree.FileStatus) bool {
+		edited = slices.DeleteFunc(edited, func(e worktree.FileStatus) bool {
 			return !e.IsUsable() || of.Table != "" && e.Table != of.Table
 		})
 	}
