@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -193,15 +194,33 @@ func (s *tableSet) hasTransaction(tx *object.Transaction, in *object.Chunk) (boo
 	own, other := "", ""
 	for i := range ops {
 		if s.hasOperation(&ops[i]) {
-			own = ops[i].Table
+			own, other = ops[i].Table, cmp.Or(other, s.findOtherSheet(&ops[i]))
 		} else {
 			other = ops[i].Table
 		}
 	}
 	if own != "" && other != "" {
+		if own == saved.Table {
+			own = "a workbook"
+		}
 		return false, inseparableError("one uncommitted change concerns both " + own + " and " + other)
 	}
 	return own != "", nil
+}
+
+// findOtherSheet returns a table outside the set whose values op stores in a version of a workbook, or "".
+func (s *tableSet) findOtherSheet(op *table.Op) string {
+	for _, a := range op.Fields {
+		if op.Table != saved.Table || a.Name != saved.TablesField {
+			continue
+		}
+		for enc := range value.Elements(a.Value) {
+			if name, _ := value.AsText(enc); !slices.Contains(s.ids, string(name)) {
+				return string(name)
+			}
+		}
+	}
+	return ""
 }
 
 func (s *tableSet) hasCall(tx *object.Transaction, names []string) (bool, error) {
