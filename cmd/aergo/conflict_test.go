@@ -103,7 +103,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 	d.must(strings.Fields(strings.TrimPrefix(lines[len(lines)-1], "For details, run aergo "))...)
 	d.streams = ui.Streams{}
 	d.must("undo")
-	if out := d.must("merge", "feature"); !strings.Contains(out, "\nCHANGE       REASON         TABLE  KEY    FIELD\n") {
+	if out := d.must("merge", "feature"); !strings.Contains(out, "\nCHANGE       REASON                 TABLE  KEY    FIELD\n") {
 		t.Errorf("for a script it prints\n%s", out)
 	}
 }

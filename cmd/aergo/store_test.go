@@ -302,7 +302,7 @@ func TestUpgradeInStore(t *testing.T) {
 		if out := d.must("-C", "one", "upgrade"); !strings.Contains(out, "Upgraded from edition 1 to 3") {
 			t.Errorf("upgrade: %s", out)
 		}
-		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "1 uncommitted change") {
+		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "prices: 1 row added") {
 			t.Errorf("the other machine sees: %s", out)
 		}
 		d.must("-C", "two", "commit", "-m", "After")

@@ -33,7 +33,7 @@ func TestOutputFitsATerminal(t *testing.T) {
 
 	d.streams = ui.Streams{IsTerminal: true, Color: true, Width: 80}
 	for command, want := range map[string]string{
-		"status":                `1 uncommitted change.*\n  stock: 1 added\n1 change has unresolved conflicts`,
+		"status":                `Uncommitted changes.*\n  stock: 1 row added\n1 change has unresolved conflicts`,
 		"diff HEAD~2 HEAD":      `~ stock/pen \(Blue pen\)\n    price  12 → 14\n    about  - short\n +\+ a long (?s:.*)ours\n`,
 		"log":                   `COMMIT +DATE +AUTHOR +MESSAGE\n[0-9a-f]{8}  2026-01-02 03:04  ada `,
 		"log --graph --oneline": `\* [0-9a-f]{8} \(HEAD -> master\) Merge side into master`,

@@ -51,6 +51,20 @@ const ExclusionRowsMax = 20
 // PrintExclusions prints a table of excluded transactions. If limit is positive, it prints at most limit rows
 // and notes how many remain.
 func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
+	printExclusions(s, list, limit, ReasonText)
+}
+
+// PrintUnapplied is like PrintExclusions for the everyday commands, which put conflicts into words.
+func PrintUnapplied(s *ui.Streams, list []repo.Exclusion, limit int) {
+	plain := strings.NewReplacer(
+		object.ReasonFieldChanged.String(), "changed on both sides", object.ReasonOurs.String(), "discarded")
+	printExclusions(s, list, limit, func(x repo.Exclusion) string {
+		name := x.Reason.String()
+		return plain.Replace(name) + strings.TrimPrefix(ReasonText(x), name)
+	})
+}
+
+func printExclusions(s *ui.Streams, list []repo.Exclusion, limit int, reason func(repo.Exclusion) string) {
 	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"},
 		ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
 	for i, x := range list {
@@ -62,7 +76,7 @@ func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 			key = keytext.Format(x.Key)
 		}
 		fields := strings.Join(append([]string{x.Field}, x.OtherFields...), ", ")
-		t.Row(x.Transaction.String(), ReasonText(x), x.Table, key, fields)
+		t.Row(x.Transaction.String(), reason(x), x.Table, key, fields)
 	}
 	t.Close()
 	if more := len(list) - limit; limit > 0 && more > 0 {

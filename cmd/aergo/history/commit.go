@@ -147,9 +147,9 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 		left = ", " + cli.Number(n) + " in conflict; run aergo conflicts"
 		merges.New(a.App).WarnIfMuted(uint64(n))
 	}
-	a.UI.Printf("Committed %s to %s as %s, commit #%s%s\n",
-		cli.Changes(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
-	cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
+	a.UI.Printf("Committed to %s as %s, commit #%s: %s%s\n",
+		done.Branch, done.Block.Short(), cli.Number(done.Height), tables.DescribeCommit(ctx, r, done), left)
+	cli.PrintUnapplied(a.UI, done.Excluded, cli.ExclusionRowsMax)
 	return nil
 }
 

@@ -67,9 +67,6 @@ type StatusJSON struct {
 	Values  bool     `json:"values_in_volumes,omitempty"`
 }
 
-// statusTransactions is the maximum number of pending transactions for which status counts the changed rows.
-const statusTransactions = 10_000
-
 func (a Commands) status(ctx context.Context, r repo.API) error {
 	st, err := r.Status(ctx)
 	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // through a daemon, only the error is returned
@@ -97,7 +94,7 @@ func (a Commands) status(ctx context.Context, r repo.API) error {
 	if err != nil && stale == nil && !errors.Is(err, repo.ErrStale) { // staleness is reported below
 		return err
 	}
-	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
+	if stale == nil && st.Pending > 0 && st.Pending <= tables.MaxCountedChanges {
 		out.Tables, stale = tables.CountChanges(ctx, r, "", "", "")
 		if stale != nil && !errors.Is(stale, repo.ErrStale) {
 			return stale
@@ -257,6 +254,10 @@ func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 	case more.Stale != "": // submissions move the branch despite pending changes
 		a.UI.PrintWrapped("", ui.Red, cli.Uncommitted(st.Pending)+", but the branch has changed since: "+more.Stale)
 		a.UI.Printf("To set them aside, run aergo stash. To discard them, run aergo restore\n")
+	case len(more.Tables) > 0:
+		a.UI.Advise(ui.Green, "Uncommitted changes", "run aergo diff or aergo commit -m MESSAGE")
+	case st.Pending > 0 && st.Pending <= tables.MaxCountedChanges:
+		a.UI.Advise(ui.Plain, "Uncommitted changes leave every row as it is", "run aergo commit -m MESSAGE or aergo restore")
 	case st.Pending > 0:
 		a.UI.Advise(ui.Green, cli.Uncommitted(st.Pending), "run aergo diff or aergo commit -m MESSAGE")
 	case len(more.Files) > 0:
@@ -267,11 +268,14 @@ func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 
 	var items []ui.Item
 	for _, t := range more.Tables {
-		text := tables.RowsChanged(t)
+		text := tables.DescribeRows(t)
+		if t.Table == repo.TrackedFilesTable {
+			text = tables.RowsChanged(t)
+		}
 		if t.Schema && t.Added+t.Changed+t.Removed > 0 { // a schema change counts as a change too
 			text += ", schema changed"
 		}
-		items = append(items, ui.Item{Name: t.Table, Text: text})
+		items = append(items, ui.Item{Name: tables.TableTitle(t.Table), Text: text})
 	}
 	a.UI.PrintItems(ui.Green, items)
 }

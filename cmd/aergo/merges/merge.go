@@ -233,7 +233,7 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
 	a.UI.PrintWrapped("", ui.Plain, mergedLine(m, about))
-	cli.PrintExclusions(a.UI, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
+	cli.PrintUnapplied(a.UI, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
 	a.printNeeds(m.Needs)
 	a.printDecidedAndOpen(m, about)
 	return nil

@@ -19,7 +19,7 @@ import (
 // field.
 func cellTitle(c repo.OpenCell) string {
 	if c.Table == "" {
-		return "a waiting transaction"
+		return "a waiting change"
 	}
 	title := RowOf(c.Table, c.Key)
 	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
@@ -40,7 +40,7 @@ func claimText(c repo.Claim, field string) string {
 		return versionText(c.Version, field)
 	}
 	if len(c.Operations) == 0 {
-		return "(transaction not in this clone, or unreadable)"
+		return "(change not in this clone, or unreadable)"
 	}
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }

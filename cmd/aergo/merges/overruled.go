@@ -90,14 +90,14 @@ func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 	why := fmt.Sprintf("%s has these changes, but they conflicted on %s earlier:", ui.Clean(about.source), m.Target)
 	switch {
 	case !slices.ContainsFunc(m.Overruled, func(x repo.Exclusion) bool { return !isRevoked(x) }):
-		why = fmt.Sprintf("An earlier merge into %s excluded these changes:", m.Target)
+		why = fmt.Sprintf("An earlier merge into %s left out these changes:", m.Target)
 	case about.action == pickWords():
 		why = fmt.Sprintf("These changes conflicted on %s earlier:", m.Target)
 	case about.action == pushWords():
 		why = fmt.Sprintf("You have these changes, but they conflicted on the remote's %s earlier:", m.Target)
 	}
 	a.UI.Printf("%s\n", why)
-	cli.PrintExclusions(a.UI, m.Overruled, cli.ExclusionRowsMax)
+	cli.PrintUnapplied(a.UI, m.Overruled, cli.ExclusionRowsMax)
 }
 
 // printNeeds prints the transactions on which the cherry-picked transactions depend.

@@ -53,6 +53,7 @@ type syncer struct {
 	warnings []string   // the tags that still differ after this round
 	reported []string   // the problems of the previous round
 
+	describe     func(repo.CommitResult) string // says what a commit of this round has changed
 	checkRemotes sync.Once
 }
 
@@ -172,6 +173,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 	}
 
 	return s.WithRepository(ctx, func(r repo.API) (err error) {
+		s.describe = func(done repo.CommitResult) string { return tables.DescribeCommit(ctx, r, done) }
 		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
 		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
 		if s.problems, err = round.Run(ctx); err != nil {
@@ -238,8 +240,8 @@ func (s *syncer) Committed(done repo.CommitResult) {
 	committed := cli.CommittedShape(done)
 	s.done.Committed, s.busy = &committed, true
 	if !s.UI.JSON {
-		s.UI.Printf("Committed %s to %s as %s\n", cli.Changes(done.Transactions), done.Branch, done.Block.Short())
-		cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
+		s.UI.Printf("Committed to %s as %s: %s\n", done.Branch, done.Block.Short(), s.describe(done))
+		cli.PrintUnapplied(s.UI, done.Excluded, cli.ExclusionRowsMax)
 	}
 }
 

@@ -262,7 +262,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 	order := func(action actionWords, do func(ctx context.Context, name, message string) (repo.MergeResult, error)) func(string) error {
 		return func(string) error {
 			if x.By == nil {
-				return hint.With(errors.New("the transaction is not in this clone"), "run aergo fetch --unshallow to get the whole history")
+				return hint.With(errors.New("the change is not in this clone"), "run aergo fetch --unshallow to get the whole history")
 			}
 			m, err := do(w.ctx, shape.TxID(x.By.Transaction), w.message)
 			if err == nil {

@@ -157,9 +157,54 @@ func (c *changeCounter) sorted() (out []shape.DiffStat) {
 	return out
 }
 
+// TableTitle returns the name of a table for people, who know the table of working files by its content.
+func TableTitle(name string) string {
+	if name == repo.TrackedFilesTable {
+		return "(working files)"
+	}
+	return name
+}
+
 // RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
 	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "columns changed")
+}
+
+// MaxCountedChanges is the largest number of transactions for which a report counts the changed rows.
+const MaxCountedChanges = 10_000
+
+// DescribeRows says what has changed in tables, as in "3 rows added, 1 changed".
+func DescribeRows(tables ...shape.DiffStat) string {
+	var sum shape.DiffStat
+	for _, c := range tables {
+		if c.Table != repo.TrackedFilesTable {
+			sum.Added, sum.Changed, sum.Removed = sum.Added+c.Added, sum.Changed+c.Changed, sum.Removed+c.Removed
+			sum.Schema = sum.Schema || c.Schema
+		}
+	}
+	if sum == (shape.DiffStat{Schema: true}) {
+		return "columns changed"
+	}
+	isFirst := true
+	return cmp.Or(formatCounts(sum.Added, sum.Changed, sum.Removed, func(n uint64) string {
+		if !isFirst {
+			return cli.Number(n)
+		}
+		isFirst = false
+		return cli.Count(n, "row", "")
+	}), "no rows changed")
+}
+
+// DescribeCommit is DescribeRows for a new commit. For a large one it counts the transactions instead.
+func DescribeCommit(ctx context.Context, r repo.API, done repo.CommitResult) string {
+	if done.Transactions > MaxCountedChanges {
+		return cli.Changes(done.Transactions)
+	}
+	counts, err := CountChanges(ctx, r, done.Block.String()+"^", done.Block.String(), "")
+	if err != nil { // the commit is made, whatever its report lacks
+		return cli.Changes(done.Transactions)
+	}
+	return DescribeRows(counts...)
 }
 
 // formatCounts lists the non-zero counts, each formatted by formatCount, as in "2 added, 1 removed".
@@ -199,7 +244,7 @@ func (a Commands) DiffStat(
 	}
 	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow))
 	for _, c := range counts {
-		t.Item(c, c.Table, cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		t.Item(c, TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
 	}
 	t.Close()
 	return len(counts) > 0, nil

@@ -88,6 +88,9 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 
 func rowDiffOf(d repo.Difference) ui.RowDiff {
 	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
+	if d.Table == repo.TrackedFilesTable {
+		row.Table, row.Key = "", row.Key+": working file"
+	}
 	for _, f := range display.DescribeForms(d).Fields {
 		out := ui.FieldDiff{Name: f.Name}
 		texts := plainTexts(f.Old, f.New)

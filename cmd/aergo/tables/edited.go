@@ -81,7 +81,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 					taken[i].Path, cli.Count(n, "cell", ""))
 			}
 			if taken[i].FormDropped {
-				a.UI.Note("%s has the committed layout again; aergo undo will not restore your layout", taken[i].Path)
+				a.UI.Note("%s has the committed titles and formatting again; aergo undo will not restore yours", taken[i].Path)
 			}
 			found.Taken, found.Anew = found.Taken || taken[i].Transactions > 0, found.Anew || taken[i].Dropped > 0 || taken[i].FormDropped
 		}

@@ -447,7 +447,7 @@ func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text
 		text += ", order changed"
 	}
 	if hasNewForm {
-		text += ", layout changed"
+		text += ", form changed"
 	}
 	return text
 }

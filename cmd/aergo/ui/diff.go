@@ -14,7 +14,7 @@ const (
 
 // RowDiff is one changed row.
 type RowDiff struct {
-	Table, Key string
+	Table, Key string // without a Table, Key is the whole title
 	Name       string // a label of the row for people, such as the value of its column "name"; may be empty
 	Kind       ChangeKind
 	Fields     []FieldDiff
@@ -46,8 +46,12 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 		mark, style = "- ", Red
 	}
 
+	slash := "/"
+	if d.Table == "" {
+		slash = ""
+	}
 	if s.IsTerminal {
-		title := d.Table + "/" + d.Key
+		title := d.Table + slash + d.Key
 		if d.Name != "" {
 			title += " (" + Truncate(d.Name, rowNameMax) + ")"
 		}
@@ -56,7 +60,7 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 		return
 	}
 
-	text := append(s.appendPainted(s.buffer[:0], style, mark, d.Table, "/", d.Key), '\n')
+	text := append(s.appendPainted(s.buffer[:0], style, mark, d.Table, slash, d.Key), '\n')
 	for _, f := range d.Fields {
 		if f.Old != nil {
 			text = append(s.appendPainted(append(text, "  "...), Red, "- ", f.Name, ": ", *f.Old), '\n')
