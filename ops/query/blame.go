@@ -73,7 +73,7 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 		}
 		cells[string(k)] = append(cells[string(k)], suspect{f.Name, &out[i]})
 	}
-	return out, newTracer(r, head, rowScope(k)).blame(ctx, head, cells)
+	return out, newTracer(ctx, r, head, rowScope(k)).blame(ctx, head, cells)
 }
 
 // BlameTable calls fn for every row of a table at a revision, in the order of keys.
@@ -98,7 +98,7 @@ func BlameTable(ctx context.Context, r *plumbing.Repository, tableName, at strin
 	if err != nil {
 		return err
 	}
-	if err := newTracer(r, head, tableScope(id)).blame(ctx, head, cells); err != nil {
+	if err := newTracer(ctx, r, head, tableScope(id)).blame(ctx, head, cells); err != nil {
 		return err
 	}
 	for _, row := range rows {
@@ -159,12 +159,19 @@ type tracer struct {
 	repo   *plumbing.Repository
 	ledger *branch.Ledger
 	scope  scope
+
+	boundaryMillis uint64 // the time of the newest block of a shallow clone's boundary
 }
 
-func newTracer(r *plumbing.Repository, head branch.Block, s scope) *tracer {
+func newTracer(ctx context.Context, r *plumbing.Repository, head branch.Block, s scope) *tracer {
 	t := &tracer{repo: r, ledger: r.Loaded(), scope: s}
 	t.chain = t.ledger.Chain
 	t.addHead(head)
+	for id := range r.Boundary() {
+		if b, err := t.chain.Block(ctx, id); err == nil { // otherwise no walk reaches it
+			t.boundaryMillis = max(t.boundaryMillis, b.TimeMillis)
+		}
+	}
 	return t
 }
 
@@ -178,11 +185,34 @@ func (t *tracer) addParents(ctx context.Context, a *ancestor) (parents []branch.
 	if err != nil || a.Absorbed.IsZero() {
 		return []branch.Block{first}, err
 	}
-	if is, err := isCutOff(ctx, t.repo, a.Absorbed); err != nil || is {
+	if has, err := t.hasMerged(ctx, a.Block); err != nil || !has {
 		return []branch.Block{first}, err
 	}
 	second, err := t.addParent(ctx, a, a.Absorbed)
 	return []branch.Block{first, second}, err
+}
+
+// hasMerged reports whether the states of all commits that a merge has brought are here. In a shallow clone
+// they are if no author began before the end of its boundary.
+func (t *tracer) hasMerged(ctx context.Context, merge branch.Block) (bool, error) {
+	if t.boundaryMillis == 0 {
+		return true, nil
+	}
+	body, err := t.ledger.Body(ctx, merge)
+	if err != nil {
+		return false, err
+	}
+	for _, e := range body.Entries {
+		batch, err := t.ledger.Batch(ctx, e.Batch)
+		if err != nil {
+			return false, err
+		}
+		if seen, err := t.ledger.Block(ctx, batch.Mark.Block); err != nil || seen.TimeMillis < t.boundaryMillis {
+			return false, ctx.Err()
+		}
+	}
+	isMissing, err := isCutOff(ctx, t.repo, merge.Absorbed)
+	return !isMissing, err
 }
 
 // blame fills in the results of the cells of head.

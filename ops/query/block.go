@@ -42,7 +42,7 @@ type Block struct {
 	Upgrade uint64
 	// StandsFor is the commit that a history shows in place of this block, or zero. See [FindCommit].
 	StandsFor object.Hash `json:",omitzero"`
-	// LacksMerged is set for a merge whose second parent lies before the boundary of a shallow clone.
+	// LacksMerged is set for a merge whose second parent a shallow clone cannot describe.
 	LacksMerged bool `json:",omitzero"`
 }
 
@@ -83,9 +83,6 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 	if err != nil || b.Absorbed.IsZero() {
 		return out, err
 	}
-	if out.LacksMerged, err = isCutOff(ctx, r, b.Absorbed); err != nil {
-		return Block{}, err
-	}
 	shown, err := FindCommit(ctx, r, b)
 	if shown.ID != b.ID {
 		out.StandsFor = shown.ID
@@ -93,7 +90,7 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 	return out, err
 }
 
-// describeBody is like describeBlock, but sets no field that depends on a merge's parents.
+// describeBody is like describeBlock, but does not set StandsFor.
 func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block, error) {
 	out := Block{ID: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Producer: b.Producer, State: b.Header.State}
 	for _, p := range [...]object.Hash{b.Parent, b.Absorbed} {
@@ -104,6 +101,11 @@ func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block,
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return Block{}, err
+	}
+	if !b.Absorbed.IsZero() {
+		if out.LacksMerged, err = lacksBody(ctx, l, b.Absorbed); err != nil {
+			return Block{}, err
+		}
 	}
 	if len(body.Orders)+len(body.Entries) == 0 && len(out.Parents) == 1 {
 		out.Upgrade = upgradedEdition(ctx, l, b)

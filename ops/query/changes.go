@@ -23,7 +23,7 @@ type Change struct {
 //
 // Each commit is listed with the values that its author saw, unless a merge has left its change out. If a
 // merge computes a new value, such as the sum of two additions, the last commit that it applied is listed
-// with the values of the merge instead. So the newest change of a field always has its present value.
+// with the values of the merge instead. So it is too near the boundary of a shallow clone.
 func History(ctx context.Context, r *plumbing.Repository, tableName, key, at string, fn func(Change) error) error {
 	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return err
@@ -45,7 +45,7 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 		return err
 	}
 
-	h := rowHistory{tracer: newTracer(r, head, rowScope(k)), key: k, merged: map[mergedWrite]bool{}}
+	h := rowHistory{tracer: newTracer(ctx, r, head, rowScope(k)), key: k, merged: map[mergedWrite]bool{}}
 	for a := h.next(); a != nil; a = h.next() {
 		changes, err := h.changesOf(ctx, a)
 		if err != nil {

@@ -103,7 +103,7 @@ func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (br
 
 // isForward reports whether the merge b is a forward to one of its parents, whose state it has.
 func isForward(ctx context.Context, r *plumbing.Repository, b branch.Block, to, other object.Hash) (bool, error) {
-	if isMissing, err := isCutOff(ctx, r, to); err != nil || isMissing {
+	if isMissing, err := lacksBody(ctx, r.Loaded(), to); err != nil || isMissing {
 		return false, err
 	}
 	if described, err := describeBody(ctx, r.Loaded(), b); err != nil || !described.IsRoutineMerge() {
@@ -130,21 +130,23 @@ func isCutOff(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool
 	if cuts == nil || cuts[id] {
 		return cuts != nil, nil
 	}
-	return lacksParts(ctx, r.Loaded(), id)
+	b, err := r.Loaded().Block(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	has, err := r.Loaded().Objects.Has(ctx, b.Header.State)
+	return !has, err
 }
 
-// lacksParts reports whether the state or the body of a block is missing. A merge needs only one of them.
-func lacksParts(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, error) {
+// lacksBody reports whether a shallow clone has only the header of a block. It has the bodies of the commits
+// that its merges have brought, even if it lacks their states.
+func lacksBody(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, error) {
 	b, err := l.Block(ctx, id)
 	if err != nil {
 		return false, err
 	}
-	for _, part := range [...]object.Hash{b.Header.State, b.Header.Entries} {
-		if has, err := l.Objects.Has(ctx, part); err != nil || !has {
-			return !has, err
-		}
-	}
-	return false, nil
+	has, err := l.Objects.Has(ctx, b.Header.Entries)
+	return !has, err
 }
 
 // FindCommits returns the hash by which the history of head lists each of the batches. It leaves out those
@@ -197,11 +199,6 @@ func takeCommits(
 	described, err := describeBody(ctx, l, b)
 	if err != nil {
 		return err
-	}
-	if !b.Absorbed.IsZero() {
-		if described.LacksMerged, err = lacksParts(ctx, l, b.Absorbed); err != nil {
-			return err
-		}
 	}
 	isPick := !slices.ContainsFunc(described.Orders, func(o Order) bool { return o.Kind != object.OrderPick })
 

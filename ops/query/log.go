@@ -198,9 +198,9 @@ func (s *logSearch) visit(ctx context.Context, a *ancestor) (b Block, matches bo
 
 // endsAt reports whether a and its history are left out, by the request or by a shallow clone.
 func (s *logSearch) endsAt(ctx context.Context, a *ancestor) (bool, error) {
-	if a.ID != s.head {
-		if is, err := isCutOff(ctx, s.repo, a.ID); err != nil || is {
-			return is, err
+	if cuts := s.repo.Boundary(); cuts != nil && a.ID != s.head {
+		if lacks, err := lacksBody(ctx, s.repo.Loaded(), a.ID); err != nil || lacks || cuts[a.ID] && a.isOnChain() {
+			return true, err
 		}
 	}
 	if s.without.IsZero() {
@@ -209,14 +209,9 @@ func (s *logSearch) endsAt(ctx context.Context, a *ancestor) (bool, error) {
 	return s.repo.IsAncestor(ctx, a.ID, s.without)
 }
 
-// differsFrom reports whether the requested table or row differs between a and one of its parents. A merge
-// stands for the commits that a shallow clone lacks, so it then differs from its second parent.
+// differsFrom reports whether the requested table or row differs between a and one of its parents, or may do
+// so in states that a shallow clone lacks.
 func (s *logSearch) differsFrom(ctx context.Context, a *ancestor, parent branch.Block) (bool, error) {
-	if parent.ID == a.Absorbed {
-		if is, err := isCutOff(ctx, s.repo, parent.ID); err != nil || is {
-			return is, err
-		}
-	}
 	l := s.repo.Loaded()
 	differs, err := s.scope.differs(ctx, l.State(parent), l.State(a.Block))
 	return differs || err != nil, ignoreLacking(err)

@@ -206,14 +206,25 @@ func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) erro
 		if len(b.Parents) > 1 && o.skipsForwards && !b.LacksMerged { // as in git, its commits show these rows
 			return nil
 		}
-		before, after := b.Parents[0].String(), b.ID.String()
-		if o.stat {
-			_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
-			return err
+		err := a.printChanges(ctx, r, b, o)
+		if errors.Is(err, repo.ErrBeyond) && o.search.Merged {
+			a.UI.Note(noteNoRows)
+			return nil
 		}
-		show := tables.OnlyRow(o.search.Key, tables.New(a.App).DiffPrinter(ctx, r, after))
-		return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, show))
+		return err
 	})
+}
+
+const noteNoRows = "this shallow clone lacks the rows before this commit; to see its changes, run aergo fetch --unshallow"
+
+func (a Commands) printChanges(ctx context.Context, r repo.API, b repo.Block, o logOptions) error {
+	before, after := b.Parents[0].String(), b.ID.String()
+	if o.stat {
+		_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
+		return err
+	}
+	show := tables.OnlyRow(o.search.Key, tables.New(a.App).DiffPrinter(ctx, r, after))
+	return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, show))
 }
 
 // logExcluded lists the blocks that excluded transactions, each with its exclusions.

@@ -62,7 +62,7 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 		}
 		_, err = tables.New(a.App).PrintChanges(ctx, r, tables.Comparison{From: b.Parents[0].String(), To: b.ID.String()}, view)
 		if errors.Is(err, repo.ErrBeyond) && !a.UI.JSON {
-			a.UI.Note("this shallow clone lacks the commit before it; to see the changes, run aergo fetch --unshallow")
+			a.UI.Note(noteNoRows)
 			return nil
 		}
 		return err

@@ -75,6 +75,5 @@ func (a Commands) NoteBoundary(b Boundary, limit int) {
 	if b.listed == 0 || len(b.last.Parents) == 0 || limit > 0 && b.listed >= limit {
 		return
 	}
-	a.UI.Note("the %s before #%s are not in this clone; aergo fetch --unshallow fetches them",
-		cli.Count(b.last.Height, "commit", ""), cli.Number(b.last.Height))
+	a.UI.Note("older commits are not in this clone; aergo fetch --unshallow fetches them")
 }
