@@ -249,7 +249,7 @@ func (m *twin) compare() {
 	}
 }
 
-// subjectsOf returns the messages in the output of log --oneline. Each program words its merges in its own way.
+// subjectsOf returns the messages in the output of log --oneline. The two word their merges differently.
 func subjectsOf(log string) (subjects []string) {
 	for line := range strings.Lines(log) {
 		_, subject, _ := strings.Cut(strings.TrimSpace(line), " ")

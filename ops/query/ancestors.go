@@ -21,7 +21,7 @@ type ancestor struct {
 func (a *ancestor) isOnChain() bool { return a.via.ID == a.ID }
 
 // A frontier walks a history through all parents, newest first. A block is always later than its parents, so
-// it is returned once, after all of its children, and no more of the history is read than the caller asks for.
+// it is returned once, after all of its children. No more of the history is read than the caller asks for.
 type frontier struct {
 	chain  branch.Chain
 	queued []*ancestor // oldest first

@@ -107,7 +107,10 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 			}
 		}
 	}
-	hasUndoneAmount := targets.any(func(e *edit) bool { return e.amount != 0 && edits.fateOf(e) != due })
+	hasUndoneAmount := targets.any(func(e *edit) bool {
+		isAmount := e.amount != 0 || edits.any(func(reverted *edit) bool { return e.cancels.has(reverted) && reverted.amount != 0 })
+		return isAmount && edits.fateOf(e) != due
+	})
 	isReverted := a.run(line, func() {
 		if a.view.head() == a.before.head() {
 			return
