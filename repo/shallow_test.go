@@ -374,8 +374,9 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 		beyond = append(beyond, err)
 		_, err = r.Show(ctx, "master~3")
 		beyond = append(beyond, err)
-		_, err = r.Blame(ctx, "t", "z", "")
-		beyond = append(beyond, err)
+		if blamed, err := r.Blame(ctx, "t", "z", ""); err != nil || !blamed[0].IsCutOff {
+			t.Errorf("blame of a value from before the boundary: %+v, %v", blamed, err)
+		}
 		beyond = append(beyond, r.Log(ctx, "master~3", 0, func(repo.Block) error { return nil }))
 		for i, err := range beyond {
 			if !errors.Is(err, repo.ErrBeyond) {

@@ -53,7 +53,7 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 	doRequest(t, browser, newRequest(t, http.MethodGet, s.URL(), ""))
 	for page, c := range map[string]struct{ has, lacks []string }{
 		"diff": { // shows the merge, which ada made of ben's changes
-			[]string{"<span>ben</span>", `"row-name">Glue<`, `"row-name">Saw<`, ">$9.35<", ">$1,200.50<", ">31.0497237569061%<", ">31.0%<"},
+			[]string{"<span>ada</span>", `"row-name">Glue<`, `"row-name">Saw<`, ">$9.35<", ">$1,200.50<", ">31.0497237569061%<", ">31.0%<"},
 			[]string{">0.31"},
 		},
 		"diff?from=master@0": {[]string{"Added the file prices.xlsx", ">14 Feb 2024<", "new column price"},

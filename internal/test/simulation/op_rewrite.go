@@ -28,7 +28,11 @@ func (a *actor) undo(count int) bool {
 		line = fmt.Sprint("undo ", count)
 	}
 	earlier := a.undoLog[len(a.undoLog)-count]
-	return a.run(line, func() { a.repo = earlier.copy() })
+	isUndone := a.run(line, func() { a.repo = earlier.copy() })
+	if a.remote == "daemon" && !strings.Contains(a.execute("remote").output, `"daemon"`) { // its addition is undone too
+		a.remote = "origin"
+	}
+	return isUndone
 }
 
 func (a *actor) amend() bool {
