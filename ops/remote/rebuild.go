@@ -90,7 +90,7 @@ func (b *rebuilder) run(ctx context.Context) error {
 	for {
 		if err := b.validator.Ledger.AcceptAll(ctx, b.to, next, done); err != nil {
 			if failed := b.running.first(); failed != nil {
-				err = b.explain(ctx, *failed, err)
+				err = explainInvalid(ctx, b.validator.Ledger, b.erased, *failed, err)
 			}
 			return err
 		}
@@ -141,7 +141,7 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock
 		foreign.Executed.Add(other.ID)
 		return b.fetchReplacement(ctx, other.Block)
 	}
-	err = b.explain(ctx, other.Block, err)
+	err = explainInvalid(ctx, b.validator.Ledger, b.erased, other.Block, err)
 	if errors.Is(err, erase.ErrErased) && b.erased.Of(other.ID) == nil {
 		return err
 	}
@@ -151,9 +151,9 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock
 	return b.validator.Check(ctx, other)
 }
 
-// explain returns erase.ErrErased if a block failed validation and was made on a state that an erasure has
-// since replaced. Otherwise it returns err.
-func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error) error {
+// explainInvalid returns erase.ErrErased if a block failed validation and was made on a state that an erasure
+// has since replaced. Otherwise it returns err.
+func explainInvalid(ctx context.Context, l *branch.Ledger, erased *erasure.Set, failed branch.Block, err error) error {
 	if !errors.Is(err, branch.ErrInvalid) {
 		return err
 	}
@@ -161,11 +161,11 @@ func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error)
 		if id.IsZero() {
 			continue
 		}
-		before, readErr := b.validator.Ledger.Block(ctx, id)
+		before, readErr := l.Block(ctx, id)
 		if readErr != nil {
 			return errors.Join(err, readErr)
 		}
-		if b.erased.Resolve(before.Header.State) != before.Header.State {
+		if erased.Resolve(before.Header.State) != before.Header.State {
 			return fmt.Errorf("block %s: %w", failed.ID.Short(), erase.ErrErased)
 		}
 	}

@@ -1,12 +1,15 @@
 package remote
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 
+	"aergo/branch"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -167,5 +170,18 @@ func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids 
 	}
 	validator.HeadersOnly = headersOnly
 	validator.ByProof = rc.rows != nil
-	return validator.CheckAll(ctx, ids, walk.ProgressFunc(r, len(ids)))
+
+	passed, step := 0, walk.ProgressFunc(r, len(ids))
+	err = validator.CheckAll(ctx, ids, func(b walk.ClassifiedBlock) error {
+		passed++
+		return step(b)
+	})
+	if !errors.Is(err, branch.ErrInvalid) || passed == len(ids) {
+		return err
+	}
+	failed, readErr := l.Block(ctx, ids[passed])
+	if readErr != nil {
+		return err
+	}
+	return explainInvalid(ctx, l, cmp.Or(rc.erasures, r.Erasures()), failed, err)
 }
