@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"aergo/branch/erasure"
+	"aergo/branch"
 	"aergo/internal/hint"
-	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
@@ -195,7 +195,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	pulled, err := s.pull(ctx, false)
 	// The remote's calls keep their keys and results, so ours must run there. And only the remote can extend
 	// a local erasure to its newer commits.
-	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, edit.ErrRevives) || errors.Is(err, erase.ErrErased) {
+	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, branch.ErrErased) || errors.Is(err, erase.ErrErased) {
 		_, pushErr := s.push(ctx, &pulled, true)
 		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
 		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/plumbing"
@@ -21,10 +22,11 @@ func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) erro
 	return err
 }
 
-// followIfRefused returns the result of a merge, unless that is a pull which checkRowsOfCalls or checkErased
-// has refused although the remote has already merged the target. The target then takes the remote's head.
+// followIfRefused returns the result of a merge, unless that is a pull whose calls cannot run here although
+// the remote has already merged the target. The target then takes the remote's head, which needs no call.
 func (m *mergeJob) followIfRefused(ctx context.Context, result error) error {
-	if !errors.Is(result, renumber.ErrOtherRow) && !errors.Is(result, ErrRevives) || !m.IsSameBranch || m.IsPushed {
+	isOfCalls := errors.Is(result, renumber.ErrOtherRow) || errors.Is(result, branch.ErrErased) || errors.Is(result, branch.ErrSteps)
+	if !isOfCalls || !m.IsSameBranch || m.IsPushed {
 		return result
 	}
 	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {

@@ -17,9 +17,6 @@ import (
 // A call keeps an erased value if it cannot run without it, and always did up to aergo 0.4. A merge that
 // brings such a call writes the value again, while the edit that replaced it now expects the erasure's text.
 
-// ErrRevives is wrapped if a merge would show an erased value that neither side shows.
-var ErrRevives = errors.New("a call would write an erased value again")
-
 // checkErased refuses a merge that a call with an erased value would spoil.
 func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 	if m.ledger.Erased.Now() == nil {
@@ -49,7 +46,7 @@ func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 	if m.IsSameBranch {
 		advice = "run aergo sync, which has the remote merge your commits first"
 	}
-	return hint.With(fmt.Errorf("merge: %w: %w", ErrConflict, ErrRevives), advice)
+	return hint.With(fmt.Errorf("merge: a call would write an erased value again%.0w", branch.ErrErased), advice)
 }
 
 // revivesValue reports whether the state of merged has an erased value that is in neither side's state.
