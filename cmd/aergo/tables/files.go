@@ -263,7 +263,8 @@ func rowsChanged(added, changed, removed uint64) string {
 // writesFiles is the set of commands after which the working files may need updating.
 var writesFiles = map[string]bool{
 	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
-	"reset": true, "stash": true, "stash pop": true, "stash push": true, "switch": true, "cherry-pick": true, "revert": true, "import-git": true,
+	"reset": true, "stash": true, "stash pop": true, "stash push": true, "switch": true, "cherry-pick": true, "revert": true,
+	"import-git":      true,
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
