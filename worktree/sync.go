@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/branch/erasure"
 	"aergo/branch"
+	"aergo/branch/erasure"
 	"aergo/internal/hint"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
