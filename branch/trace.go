@@ -27,7 +27,7 @@ type TxTrace struct {
 }
 
 // ErrErased is returned for a merge that an erasure lists, and that cannot be executed again without the
-// erased values.
+// erased values. The refusal of a new merge that would bring such a value back wraps it too.
 var ErrErased = problem.New("branch.erased", "it was made with values that have been erased, so its changes cannot be followed")
 
 // Trace executes the transactions of b again, serially, and calls fn for each transaction that changes rows,

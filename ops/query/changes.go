@@ -23,7 +23,7 @@ type Change struct {
 //
 // Each commit is listed with the values that its author saw, unless a merge has left its change out. If a
 // merge computes a new value, such as the sum of two additions, the last commit that it applied is listed
-// with the values of the merge instead. So it is too near the boundary of a shallow clone.
+// with the values of the merge instead. The same holds if a shallow clone lacks the merged commits' states.
 func History(ctx context.Context, r *plumbing.Repository, tableName, key, at string, fn func(Change) error) error {
 	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return err
