@@ -271,7 +271,7 @@ func (e *ExcludedError) Error() string {
 		return text + ": " + e.Rows()
 	}
 
-	text += fmt.Sprintf(": transaction %d was refused: %s", first.Index+1, first.Found)
+	text += fmt.Sprintf(": change %d was refused: %s", first.Index+1, first.Found)
 	if len(e.Exclusions) > 1 {
 		text += fmt.Sprintf(" (and %d more)", len(e.Exclusions)-1)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"aergo/format/jsonscan"
 	"aergo/internal/test/must"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -163,9 +164,6 @@ func TestReadJSONRefuses(t *testing.T) {
 		},
 		{"bad escape", `{"id":"a\x"}`, Options{}, "line 1, column 9: invalid escape sequence `\\x` in string"},
 		{"lone surrogate", `{"id":1,"v":"\ud800"}`, Options{}, "line 1, column 14: invalid surrogate pair `\\ud800\"}` in string"},
-		{"member twice", `{"id":1,"v":1,"v":2}`, Options{}, `line 1, column 15: member "v" stands twice`},
-		{"member of a list's object twice", `{"id":1,"v":[{"a":1,"a":2}]}`, Options{}, `line 1, column 21: member "a" stands twice`},
-		{"path twice", `{"id":1,"n":{"x":1,"a":2,"\u0061":3}}`, Options{}, `line 1, column 26: member "a" stands twice`},
 		{"no key", `{"id":1}` + "\n" + ` {"v":1}`, Options{}, `line 2, column 1: object is missing the key member "id"`},
 		{"key of a wrong kind", `{"v":1,"id":true}`, Options{}, "line 1, column 13 (id): true is not a valid key: expected text or an integer"},
 		{"null key", `{"id":null}`, Options{}, "line 1, column 7 (id): null is not a valid key: expected text or an integer"},
@@ -344,5 +342,22 @@ func TestColumns(t *testing.T) {
 	got := SchemaColumns(schema)
 	if names := strings.Join(columnNames(got), " "); names != "k2 k1 b a" || got[1].Type != value.TypeInteger || !got[1].Key {
 		t.Error(got)
+	}
+}
+
+func TestReadJSONTakesLastOfRepeatedMembers(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"id":1,"v":1,"v":2}`:                        `{"id":1,"v":2}`,
+		`{"id":1,"v":[{"a":1,"a":2}]}`:                `{"id":1,"v":[{"a":2}]}`,
+		`{"id":1,"n":{"x":1,"a":2,"\u0061":3}}`:       `{"id":1,"n":{"x":1,"\u0061":3}}`,
+		`{"v":{"a":1,"a":2}, "v":"v", "id":1, "v":3}`: `{"id":1, "v":3}`,
+	} {
+		if got, note := jsonscan.DropRepeated([]byte(text)); string(got) != want || note == "" {
+			t.Errorf("%s became %s with the note %q, want %s", text, got, note, want)
+		}
+		rows, err := ReadJSON(strings.NewReader(text), Options{Key: []string{"id"}})
+		if err != nil || len(rows.Notes()) != 1 {
+			t.Errorf("%s: %v, or no note", text, err)
+		}
 	}
 }

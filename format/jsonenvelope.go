@@ -74,6 +74,7 @@ func hasKey(text []byte, opt Options) bool {
 // memberNames returns the columns that the JSON object in text would have as a row.
 func memberNames(text []byte) (names []string, err error) {
 	jsonscan.BlankCommas(text)
+	text, _ = jsonscan.DropRepeated(text)
 	text, _ = jsonscan.RoundTiny(text)
 	text, _ = jsonscan.FoldDeep(text)
 	fields, err := value.ParseJSONObject(text)

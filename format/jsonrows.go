@@ -1,6 +1,7 @@
 package format
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -47,6 +48,15 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 		if err != nil && jsonscan.BlankCommas(text) {
 			err = j.readRow(text, at)
 		}
+		if errors.Is(err, value.ErrSyntax) {
+			if rest, note := jsonscan.DropRepeated(text); note != "" && json.Valid(text) {
+				if !j.hasRepeated {
+					j.t.notes = append(j.t.notes, fmt.Sprintf("line %d: %s", at.Line, note))
+				}
+				text, j.hasRepeated = rest, true
+				err = j.readRow(text, at)
+			}
+		}
 		if errors.Is(err, value.ErrLimit) {
 			text, _ = jsonscan.FoldDeep(text)
 			err = j.readRow(text, at)
@@ -65,20 +75,21 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 
 // jsonReader stores JSON objects in a table.
 type jsonReader struct {
-	opt       Options
-	t         *Table
-	formKnown bool // the first object has set exported
-	exported  bool
-	keyTypes  []value.Type // TypeAny where no type is declared
-	keyKinds  []value.KindSet
-	guesses   []table.ColumnGuess    // types suggested by the text components of keys
-	columns   map[string]*jsonColumn // the non-key columns, by name
-	tiny      locale.Tally           // rows in which tiny numbers were rounded
-	reader    value.JSONReader
-	keyValue  []byte // encoded value of the member "key"
-	tuple     []byte
-	body      []byte
-	comps     []key.Component
+	opt         Options
+	t           *Table
+	formKnown   bool // the first object has set exported
+	exported    bool
+	hasRepeated bool         // a note says that an object repeats a member
+	keyTypes    []value.Type // TypeAny where no type is declared
+	keyKinds    []value.KindSet
+	guesses     []table.ColumnGuess    // types suggested by the text components of keys
+	columns     map[string]*jsonColumn // the non-key columns, by name
+	tiny        locale.Tally           // rows in which tiny numbers were rounded
+	reader      value.JSONReader
+	keyValue    []byte // encoded value of the member "key"
+	tuple       []byte
+	body        []byte
+	comps       []key.Component
 }
 
 func newJSONReader(opt Options) *jsonReader {

@@ -139,7 +139,7 @@ func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash
 			return nil
 		}
 		if err := g.visitBlock(ctx, b, only); err != nil {
-			return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+			return fmt.Errorf("commit %s: %w", b.ID.Short(), err)
 		}
 		if b.Parent.IsZero() {
 			break

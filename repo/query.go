@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/ops/query"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
@@ -112,6 +113,11 @@ func (r *Repo) SearchLog(ctx context.Context, req LogRequest, fn func(Block) err
 // Show describes the block that a revision names.
 func (r *Repo) Show(ctx context.Context, rev string) (Block, error) {
 	return query.Show(ctx, r.in, rev)
+}
+
+// CommitsOf returns, for each batch, the hash by which aergo log lists it.
+func (r *Repo) CommitsOf(ctx context.Context, batches []object.Hash) ([]object.Hash, error) {
+	return query.CommitsOf(ctx, r.in, batches)
 }
 
 // Diff calls fn for every row that differs between two revisions, in the order of keys.

@@ -403,7 +403,7 @@ func (t *Tree) describeFormConflict(ctx context.Context, name string, own []stri
 		m, _ := f.Manifest(formatOf(name)) // a damaged form lists no changes
 		theirs = cmp.Or(strings.Join(m.Changes, ", "), theirs)
 	}
-	return fmt.Sprintf("your file has %s, but the shared version has %s", cmp.Or(strings.Join(own, ", "), "its own layout"), theirs)
+	return fmt.Sprintf("your file has %s, but the shared version has %s", cmp.Or(strings.Join(own, ", "), "its own formatting"), theirs)
 }
 
 // describeDetailConflict finds the first part of a workbook's form, such as a cell or a format, that the

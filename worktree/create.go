@@ -149,7 +149,7 @@ func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, sh
 			return file.Data, draft, nil
 		}
 		w.Reading = ReadSettings{Format: w.Reading.Format}
-		out.Notes = append(out.Notes, fmt.Sprintf("written without the shared layout: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf("written without the shared formatting: %v", err))
 		if isWorkbook(out.Path) {
 			w.Form.Shared = "" // so that the shared details are not patched into it
 		}
@@ -237,10 +237,10 @@ func isDetectedDelimiter(delimiter string) bool {
 
 // Messages that tell the user whether a working file has been given the form that all clones share.
 const (
-	keepsOwnForm   = "kept your layout, although others have changed it; to choose, run aergo add FILE --form mine, or --form theirs"
-	waitsForEdits  = "others have changed the layout; the file will be updated once you add its edits"
-	formDoesNotFit = "kept your layout, since the shared layout does not fit: %v"
-	hasSharedForm  = "updated to the new shared layout"
+	keepsOwnForm   = "kept your formatting, although others have changed it; to choose, run aergo add FILE --form mine, or --form theirs"
+	waitsForEdits  = "others have changed the formatting; the file will be updated once you add its edits"
+	formDoesNotFit = "kept your formatting, since the shared formatting does not fit: %v"
+	hasSharedForm  = "updated to the new shared formatting"
 )
 
 // applySharedForm rewrites a file, which already has its table's rows, in the layout ([form.Form]) that other

@@ -22,7 +22,7 @@ import (
 // A file's form is shared through its row in repo.TrackedFilesTable. The form is stored only when the file is
 // added or its form is changed, so edits of cells never conflict in that row. form.go stages forms; create.go
 // writes them.
-var ErrForm = problem.New("files.form", "its layout was changed both here and in the shared version")
+var ErrForm = problem.New("files.form", "its formatting was changed both here and in the shared version")
 
 // Side selects whose form a file gets: the local or the shared one.
 type Side string
@@ -118,7 +118,7 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 			p.state.Form.next = &formState{bookState: bookState{Outline: e.book.sinceCopy.now.Outline}}
 		}
 		if e.hasOldForm && !req.Drops {
-			p.Notes = append(p.Notes, "it was saved over a newer layout, which will be restored; to share yours instead, run aergo add FILE --form mine")
+			p.Notes = append(p.Notes, "it was saved over newer formatting, which will be restored; to share yours instead, run aergo add FILE --form mine")
 		}
 		return nil
 	case req.Form == "" && !e.hasNewForm && !e.hasOldForm && !isRetabled:

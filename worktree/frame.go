@@ -123,7 +123,7 @@ func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (i
 		}
 	}
 	if len(f.unseen) > 0 && req.Form == "" {
-		p.Notes = append(p.Notes, fmt.Sprintf("it was saved over a newer layout, whose %s will be restored; "+
+		p.Notes = append(p.Notes, fmt.Sprintf("it was saved over newer formatting, whose %s will be restored; "+
 			"to share yours instead, run aergo add FILE --form mine", strings.Join(f.unseen, ", ")))
 	}
 	state.isFramePlanned = true

@@ -241,7 +241,7 @@ func (t *Tree) writeLayout(
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 	case err != nil:
 		now = *w
-		out.Notes = append(out.Notes, fmt.Sprintf("kept your row order and formatting, since the shared layout does not fit: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf("kept your row order and formatting, since the shared ones do not fit: %v", err))
 	case !bytes.Equal(data, e.Copy.Data):
 		whole, next, err := expand(e.Copy, data)
 		if err == nil {
@@ -359,7 +359,7 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 	differ, err := importer.Between(e.Copy, arranged)
 	if err == nil && (len(differ) > 0 || len(arranged.UnknownTo(e.Table.Schema)) > len(e.Copy.UnknownTo(e.Table.Schema)) ||
 		a.Reading.IsText() && len(arranged.Names) != len(e.Copy.Names)) {
-		err = errors.New("with the new layout, the file would be read back with different values")
+		err = errors.New("with the new formatting, the file would be read back with different values")
 	}
 	return arranged, err
 }

@@ -148,7 +148,7 @@ func describeClaim(c exchange.Claim, field string) string {
 		author = shortenForMark(c.By.Author.Name)
 	}
 	if c.Waits {
-		return "a transaction by " + author + " is waiting"
+		return "a change by " + author + " is waiting"
 	}
 	if field == "" && c.Exists {
 		return author + " has a different row"

@@ -38,11 +38,11 @@ type Chain struct{ Objects store.Reader }
 func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
 	data, err := c.Objects.Get(ctx, id)
 	if err != nil {
-		return Block{}, fmt.Errorf("block %s: %w", id.Short(), err)
+		return Block{}, fmt.Errorf("commit %s: %w", id.Short(), err)
 	}
 	h, err := object.DecodeHeader(data)
 	if err != nil {
-		return Block{}, fmt.Errorf("block %s: %w", id.Short(), FaultHeader.Of(err))
+		return Block{}, fmt.Errorf("commit %s: %w", id.Short(), FaultHeader.Of(err))
 	}
 	return Block{ID: id, Header: h}, nil
 }
@@ -71,11 +71,11 @@ func (c Chain) Node(ctx context.Context, id object.Hash) (ancestry.Block, error)
 func (c Chain) Body(ctx context.Context, b Block) (*object.Body, error) {
 	data, err := object.Join(ctx, c.Objects, b.Entries, object.MaxLargeBytes)
 	if err != nil {
-		return nil, fmt.Errorf("body of block %s: %w", b.ID.Short(), err)
+		return nil, fmt.Errorf("contents of commit %s: %w", b.ID.Short(), err)
 	}
 	body, err := object.DecodeBody(data)
 	if err != nil {
-		return nil, fmt.Errorf("body of block %s: %w", b.ID.Short(), FaultBody.Of(err))
+		return nil, fmt.Errorf("contents of commit %s: %w", b.ID.Short(), FaultBody.Of(err))
 	}
 	return body, nil
 }
@@ -84,11 +84,11 @@ func (c Chain) Body(ctx context.Context, b Block) (*object.Body, error) {
 func (c Chain) Batch(ctx context.Context, id object.Hash) (Batch, error) {
 	data, err := c.Objects.Get(ctx, id)
 	if err != nil {
-		return Batch{}, fmt.Errorf("batch %s: %w", id.Short(), err)
+		return Batch{}, fmt.Errorf("changes %s: %w", id.Short(), err)
 	}
 	b, err := object.DecodeBatch(data)
 	if err != nil {
-		return Batch{}, fmt.Errorf("batch %s: %w", id.Short(), FaultBatch.Of(err))
+		return Batch{}, fmt.Errorf("changes %s: %w", id.Short(), FaultBatch.Of(err))
 	}
 	return Batch{ID: id, Batch: b}, nil
 }

@@ -18,7 +18,7 @@ func DescribeRows(excluded []object.Exclusion) string {
 	var all []string
 	for i := range excluded {
 		x := &excluded[i]
-		name := fmt.Sprintf("transaction %d", x.Index+1)
+		name := fmt.Sprintf("change %d", x.Index+1)
 		if _, table, tuple, err := key.Split(x.Key); err == nil {
 			name = table
 			if comps, err := key.Decode(tuple); err == nil {
@@ -27,7 +27,11 @@ func DescribeRows(excluded []object.Exclusion) string {
 				}
 			}
 		}
-		name += ": " + x.Reason.String()
+		if x.Reason == object.ReasonFieldChanged {
+			name += ": changed meanwhile"
+		} else {
+			name += ": " + x.Reason.String()
+		}
 		if !slices.Contains(all, name) {
 			all = append(all, name)
 		}

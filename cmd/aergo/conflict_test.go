@@ -73,7 +73,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 			t.Fatalf("%s: exit code %d: %s", trial, code, d.err.String())
 		}
 		out := d.out.String()
-		if !strings.HasPrefix(out, "Would merge 0 changes into master, 22 in conflict\n\nCHANGE ") ||
+		if !strings.HasPrefix(out, "Would merge feature into master: no rows changed, 22 in conflict\n\nCHANGE ") ||
 			!strings.HasSuffix(out, "\nand 2 more\n\nTo merge now and resolve the conflicts later, run aergo merge feature\n") {
 			t.Errorf("%s prints\n%s", trial, out)
 		}

@@ -42,8 +42,8 @@ func TestDemoPlaysToItsEnd(t *testing.T) {
 	}
 	for _, want := range []string{
 		`Imported 422 rows into codecs`,
-		`Pushed 1 change to master as [0-9a-f]{8}\n`,
-		`Pushed 0 changes to master as [0-9a-f]{8}, 1 in conflict`,
+		`Pushed to master as [0-9a-f]{8}: 1 row \w+\n`,
+		`Pushed to master as [0-9a-f]{8}: no rows changed, 1 in conflict`,
 		`(?s)aergo get codecs 0x0200\n.*name +json\n`,
 		`into codecs on master: 0 added, 0 changed, 0 removed, 425 unchanged`,
 		`Verified 12 commits`,

@@ -152,6 +152,7 @@ func storyRun(ts *testscript.TestScript, args []string) (code int) {
 	code, out, errs := runInProcess(ts, ts.Getenv, args)
 	_, _ = ts.Stdout().Write(out)
 	_, _ = ts.Stderr().Write(errs)
+	checkWords(ts, args, out, errs)
 	return code
 }
 

@@ -83,7 +83,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"noise": cmdNoise, "serve": cmdServe, "local": cmdLocal, "port": cmdPort, "unserve": cmdUnserve, "throttle": cmdThrottle,
 			"has-content": cmdHasContent, "sign-text": cmdSignText,
 			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds, "stores": cmdStores,
-			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
+			"keep-line": cmdKeepLine, "keep-word": cmdKeepWord, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
 		},
@@ -168,6 +168,15 @@ func cmdKeep(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("no member %s", args[1])
 	}
 	ts.Setenv(args[0], fmt.Sprint(v))
+}
+
+// cmdKeepWord puts the first word of stdout into a variable: keep-word VARIABLE
+func cmdKeepWord(ts *testscript.TestScript, neg bool, args []string) {
+	words := strings.Fields(ts.ReadFile("stdout"))
+	if neg || len(args) != 1 || len(words) == 0 {
+		ts.Fatalf("usage: keep-word VARIABLE, after a command that has printed something")
+	}
+	ts.Setenv(args[0], words[0])
 }
 
 // cmdRemember records the state of a repository, for the command unchanged: remember FOLDER

@@ -31,7 +31,7 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 		return nil // a grant to anyone needs no identity
 	}
 	if !known {
-		return hint.With(fmt.Errorf("%s: %w: its key %x is not in the Directory", name, ErrMayNotAct, k[:4]),
+		return hint.With(fmt.Errorf("%s: %w: its key %x is not known to this repository", name, ErrMayNotAct, k[:4]),
 			"this key has no access to the repository; send the output of aergo directory key to an administrator, who runs "+
 				"aergo directory add NAME --key KEY --grant write, or choose another identity with AERGO_IDENTITY")
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 
 	"aergo/format"
 	"aergo/format/jsonscan"
@@ -77,10 +78,19 @@ func (p *jsonParser) parseValue(depth int) (*node, error) {
 	}
 	_, end, err := p.next()
 	n.to = end.to
-	if err == nil && n.kind == mapping {
-		err = checkNames(p.text, n)
+	if n.kind == mapping {
+		n.entries = lastOfEachName(n.entries)
 	}
 	return n, err
+}
+
+// lastOfEachName removes the members that a later one overrides. Their text stays in the file.
+func lastOfEachName(members []*entry) []*entry {
+	last := make(map[string]*entry, len(members))
+	for _, e := range members {
+		last[e.name] = e
+	}
+	return slices.DeleteFunc(members, func(e *entry) bool { return last[e.name] != e })
 }
 
 func (p *jsonParser) parseEntry(in kind, depth int) (e *entry, err error) {

@@ -256,6 +256,12 @@ func (f *file) read(opt format.Options) (*format.Table, error) {
 		rows.Note("reading the rows from " + strconv.Quote(f.sheet()))
 	}
 
+	if f.Syntax == JSON {
+		if _, note := jsonscan.DropRepeated(f.text); note != "" {
+			rows.Note(note)
+		}
+	}
+
 	line, counted := 1, 0
 	for _, row := range f.rows.entries {
 		if row.from > counted {

@@ -8,7 +8,7 @@ package form
 
 import (
 	"encoding/json"
-	"fmt"
+	"errors"
 	"slices"
 
 	"aergo/format"
@@ -181,7 +181,7 @@ func FromRow(row []byte, loadValue func(enc []byte) ([]byte, error)) (f Form, er
 		case name == TemplateField && isBytes:
 			f.Template = append([]byte{}, book...) // non-nil even if empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
-			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
+			return f, hint.With(errors.New("it is damaged"),
 				"the stored formatting of the table's file is damaged, but the rows are not; aergo export TABLE writes them without it")
 		}
 	}

@@ -33,17 +33,25 @@ func AddToCalls(text []byte) []byte {
 
 // lastCall returns the offset of the last sign in text that may belong to a call, or -1. Such signs are the
 // parenthesis after a name, the bar before a program's arguments, and the end of another file's name.
+//
+// Only LibreOffice allows a space before the parenthesis, and only Excel between two names. So the words
+// "used in Nepou (1994)" are a call in neither.
 func lastCall(text []byte) int {
-	last, isAfterName, previous := -1, false, ' '
+	last, names, previous := -1, 0, ' ' // names counts the names in a row that end here
 	for at, r := range string(text) {
+		isAfterName := names == 1 || names > 1 && !unicode.IsSpace(previous)
 		switch {
 		case (r == '(' || r == '（') && isAfterName, r == '|' || r == '｜', r == '#' && previous == '\'':
 			last = at
 		case previous == '!' && (r == '$' || unicode.IsLetter(r)):
 			last = at
 		}
-		continuesName := unicode.IsDigit(r) || unicode.IsSpace(r) || unicode.IsMark(r) || r == '_' || r == '.'
-		isAfterName = unicode.IsLetter(r) || isAfterName && continuesName
+		switch {
+		case unicode.IsLetter(r) && (names == 0 || previous == ' '):
+			names++
+		case !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsSpace(r) && !unicode.IsMark(r) && r != '_' && r != '.':
+			names = 0
+		}
 		previous = r
 	}
 	return last

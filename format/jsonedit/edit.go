@@ -43,6 +43,7 @@ func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options
 	}
 
 	for i := range e.texts {
+		e.texts[i], _ = jsonscan.DropRepeated(e.texts[i])
 		for _, name := range s.Drop {
 			e.texts[i] = dropMember(e.texts[i], e.path(name))
 		}
@@ -131,6 +132,7 @@ func (e *editor) changeRow(c *format.Change) error {
 		e.texts[at] = nil
 		return nil
 	}
+	e.texts[at], _ = jsonscan.DropRepeated(e.texts[at])
 	for _, f := range c.Fields {
 		e.texts[at] = setMember(e.texts[at], e.path(f.Name), e.encodeValue(f.Name, f.After))
 	}
@@ -154,7 +156,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 		return err
 	}
 	model := e.objects[min(at, len(e.objects)-1)]
-	text := e.file[model.from:model.to]
+	text, _ := jsonscan.DropRepeated(e.file[model.from:model.to])
 	var r value.JSONReader
 	rounded, _ := jsonscan.RoundTiny(text)
 	rounded, _ = jsonscan.FoldDeep(rounded)

@@ -164,7 +164,7 @@ func (k *Snapshot) Bytes() (out []byte) {
 }
 
 var errDamaged = hint.With(errors.New("the list of a file's rows is damaged"),
-	"the rows are not affected; aergo export TABLE writes them without the stored layout")
+	"the rows are not affected; aergo export TABLE writes them without the stored formatting")
 
 // Parse reads the result of Bytes.
 func Parse(data []byte) (*Snapshot, error) {

@@ -63,6 +63,8 @@ func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 		return d.setName(sheet, a, text)
 	case workbook.Drawing:
 		return d.setDrawing(sheet, a, text)
+	case workbook.ConditionalFormats:
+		return d.setRuleRanges(a, text)
 	default:
 		return false
 	}

@@ -94,18 +94,6 @@ func (d *digester) digest() workbook.Form {
 	return d.Form(d.book.Tree("meta.xml").Find("generator").Text())
 }
 
-// addRules adds filters, conditional formats and validations.
-func (d *digester) addRules() {
-	for e := range d.root.All("database-range", "conditional-format", "content-validation") {
-		areas, _ := fromAddresses(e.Get("target-range-address"))
-		about := workbook.Formula(d.FormulaGist(areas, "", 0))
-		for _, part := range append(e.Elements(), e) { // only columns count: rows depend on the rule's first cell
-			rule := formula.RewriteODF(part.Get("condition")+part.Get("value"), func(r formula.Ref) string { return formula.ColumnName(r.Left.N) })
-			d.AddLook("", workbook.Rules, e.Name, about, part.Name, part.Get("apply-style-name"), part.Get("class"), rule)
-		}
-	}
-}
-
 // looksOf returns the appearance of each automatic style, by name.
 func looksOf(root *xmledit.Node) map[string]workbook.Look {
 	looks := map[string]workbook.Look{"Default": {}}

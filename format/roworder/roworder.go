@@ -74,7 +74,7 @@ func (p Patch) Encode() []byte {
 
 // ErrDamaged is returned for bytes that are not a valid patch.
 var ErrDamaged = hint.With(errors.New("the stored row order is damaged"),
-	"the rows are not affected; aergo export TABLE writes them without the stored layout")
+	"the rows are not affected; aergo export TABLE writes them without the stored formatting")
 
 // Decode is the inverse of Encode.
 func Decode(data []byte) (Patch, error) {

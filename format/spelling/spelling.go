@@ -165,7 +165,7 @@ func (s *Spelling) Change() (out []byte) {
 
 // ErrDamaged is returned for bytes that are not a valid encoding of a change to a file's [Spelling].
 var ErrDamaged = hint.With(errors.New("the stored text formatting is damaged"),
-	"the rows are not affected; aergo export TABLE writes them without the stored layout")
+	"the rows are not affected; aergo export TABLE writes them without the stored formatting")
 
 // Apply decodes change, which [Spelling.Change] has produced, and adds the notes in it to s. Each note
 // records how one place in the file is written.

@@ -114,7 +114,7 @@ func (a *Address) UnmarshalText(name []byte) error {
 	parsed, ok := ParseAddress(string(name))
 	if !ok {
 		return hint.With(fmt.Errorf("%q is not an address in a workbook", name),
-			"the workbook's stored layout is damaged, but the rows are not; aergo export TABLE writes them without it")
+			"the workbook's stored formatting is damaged, but the rows are not; aergo export TABLE writes them without it")
 	}
 	*a = parsed
 	return nil

@@ -108,8 +108,8 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 }
 
 // ErrForm is returned for a form whose record of its table's position is missing or invalid.
-var ErrForm = hint.With(errors.New("the workbook's stored layout is damaged"),
-	"the rows are not affected; aergo export TABLE writes them without the stored layout")
+var ErrForm = hint.With(errors.New("the workbook's stored formatting is damaged"),
+	"the rows are not affected; aergo export TABLE writes them without the stored formatting")
 
 // validate returns the index in all of the sheet that g names. It returns ErrForm if that sheet is missing,
 // or if g has an invalid row or column number.

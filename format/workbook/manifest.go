@@ -115,7 +115,7 @@ func DescribeForm(form []byte) (string, error) {
 		return "", err
 	}
 	words := cmp.Or(strings.Join(index.Changes, ", "), "the workbook as it was added")
-	return fmt.Sprintf("%s (layout %s)", words, Checksum(string(form))), nil
+	return fmt.Sprintf("%s (version %s)", words, Checksum(string(form))), nil
 }
 
 // SkipGap returns the form without the record of its first table's position (its first [Gap]). That table

@@ -10,6 +10,12 @@ import (
 // A merge checks the ranges of a chart or a rule like those of a named range. The name stands for the
 // object's look, since the cell at which it begins does not follow a sorted or deleted row.
 
+// RuleLister is a Book whose stored form has no details for its rules. A merge can still check and set their
+// ranges.
+type RuleLister interface {
+	Rules() (Form, error)
+}
+
 // nameObjects adds such a name for each chart and rule of v, with the list of its ranges as the formula.
 func (v *version) nameObjects() {
 	found := Changes{}

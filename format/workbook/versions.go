@@ -2,6 +2,7 @@ package workbook
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -28,6 +29,13 @@ func (f Format) readVersion(file []byte) (*version, error) {
 	form, err := b.Strip(nil)
 	if err != nil {
 		return nil, err
+	}
+	if lister, ok := b.(RuleLister); ok {
+		rules, err := lister.Rules()
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(form.Details, rules.Details)
 	}
 	v := &version{Form: form, cells: cellsBySheet(form.Details), inColumn: map[Address]bool{}}
 	v.nameObjects()

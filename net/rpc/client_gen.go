@@ -126,6 +126,12 @@ func (c *Client) CommitTables(ctx context.Context, req repo.TableCommitRequest) 
 	return out, err
 }
 
+// CommitsOf implements repo.API.
+func (c *Client) CommitsOf(ctx context.Context, batches []object.Hash) (out []object.Hash, err error) {
+	err = c.do(ctx, request{verb: "CommitsOf", args: []any{batches}, out: []any{&out}})
+	return out, err
+}
+
 // Conflicts implements repo.API.
 func (c *Client) Conflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return c.do(ctx, request{verb: "Conflicts", items: itemsFor(fn), args: []any{rev}})

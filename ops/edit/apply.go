@@ -26,7 +26,7 @@ import (
 )
 
 // ErrRefused means that a transaction cannot be applied to the current rows.
-var ErrRefused = problem.New("repo.refused", "transaction refused")
+var ErrRefused = problem.New("repo.refused", "change refused")
 
 // PendingSummary summarizes the transactions that Apply or an import has made pending. Commit signs them.
 type PendingSummary struct {

@@ -277,15 +277,15 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 		l = WithWriter(l, m.writer)
 	}
 
-	left := explain.UndecidedCounts{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
 	after, err := l.Block(ctx, out.Block)
 	if err != nil {
 		return err
 	}
 	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after, Forms: m.repo.Opts.Forms}
-	if editions.Of(l.Edition).CellMerge {
-		left, err = blocks.Report(ctx, l, out)
+	if !m.IsPushed || m.DryRun { // a pusher counts for itself
+		blocks.CountRows(ctx, l, out)
 	}
+	left, err := blocks.Report(ctx, l, out)
 	if err == nil && m.choosesSide() && !out.UpToDate && !m.IsPushed && after.Absorbed == m.plan.Source.ID {
 		err = blocks.ReportChosenSide(ctx, l, out)
 	}

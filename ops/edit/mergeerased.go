@@ -9,6 +9,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -43,6 +44,10 @@ func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 		return err
 	}
 	advice := fmt.Sprintf("merge the other way first: aergo merge %s --into %s; then merge again", m.target.Name, m.Source)
+	if _, err := m.repo.Refs.Branch(ctx, ref.Name(m.Source)); err != nil { // only a branch can take a merge
+		advice = fmt.Sprintf("merge the other way first: aergo branch reversed %s, then aergo merge %s --into reversed, then aergo merge reversed",
+			m.plan.Source.ID.Short(), m.target.Name)
+	}
 	if m.IsSameBranch {
 		advice = "run aergo sync, which has the remote merge your commits first"
 	}

@@ -178,7 +178,7 @@ func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
 	if err != nil || len(calls) == 0 {
 		return err
 	}
-	return fmt.Errorf("merge: %w: the call %s %s", ErrConflict, exchange.TxID(calls[0]), RepeatedCallText)
+	return fmt.Errorf("merge: %w: the call %s %s", ErrConflict, query.ChangeName(ctx, m.repo, exchange.TxID(calls[0])), RepeatedCallText)
 }
 
 // warnOfRefusal notes that the origin will refuse a commit of this clone, if its last known Directory says

@@ -12,6 +12,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -299,7 +300,7 @@ func (a *Arrival) addDifferences(
 func Describe(e erasure.SignedRecord) string {
 	var cells []string
 	for _, v := range cellsOf(e.Record) {
-		cells = append(cells, describeRow(v.Table, []byte(v.Key))+" "+v.Field)
+		cells = append(cells, strings.TrimPrefix(describeRow(v.Table, []byte(v.Key)), query.TrackedFilesTable+" ")+" "+v.Field)
 	}
 	slices.Sort(cells)
 	return fmt.Sprintf("%s has erased earlier values of %s: %q", e.Tagger.Name, strings.Join(slices.Compact(cells), ", "), e.Message)

@@ -36,7 +36,7 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 		d := newRedaction(l, scratch, r.Erasures(), targetOf(e))
 		for _, id := range blocks {
 			if err := d.checkBlock(ctx, id); err != nil {
-				return fmt.Errorf("block %s: %w", id.Short(), err)
+				return fmt.Errorf("commit %s: %w", id.Short(), err)
 			}
 		}
 	}

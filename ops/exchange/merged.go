@@ -74,6 +74,8 @@ type MergeResult struct {
 	Dropped     uint64
 	Already     uint64
 	Forced      uint64 // conflicting transactions applied by mode theirs; the other conflicts are in Excluded
+	// Rows counts the rows that the merge has changed in the target. It is nil if that would be costly.
+	Rows *RowCounts `json:",omitempty"`
 	// Again is how many of the transactions in the counts above had been excluded on the target by an earlier
 	// merge. This merge applies them because their conflicts have been resolved on the source.
 	Again uint64
@@ -111,6 +113,12 @@ type MergeResult struct {
 	// rejected them in resolving a conflict. Staying lists the transactions that were rejected but cannot be
 	// undone.
 	TakenBack, Staying []Claim
+}
+
+// RowCounts says how the tables of two states differ.
+type RowCounts struct {
+	Added, Changed, Removed uint64
+	HasColumns              bool // a schema differs
 }
 
 // IncomingRun is a run of consecutive transactions of one batch that a merge brings with the same verdict.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	"aergo/branch"
 	"aergo/ops/exchange"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -161,17 +160,16 @@ func (b *conflictBuilder) comparedLocations(first Location) []Location {
 		first.reason = b.changeReason(first.op, first.Field)
 	}
 	out := []Location{first}
-	for i := range b.disputes {
-		cell := &b.disputes[i]
-		op, touched := b.first[string(cell.Key)]
-		if !touched || cell.Field == first.Field && bytes.Equal(cell.Key, b.ops[first.op].Key) {
+	for _, cell := range b.disputes {
+		op, touched := b.first[cell.Row]
+		if !touched || cell.Field == first.Field && cell.Row == string(b.ops[first.op].Key) {
 			continue
 		}
-		if seen := b.authorRows[string(cell.Key)]; seen != nil && sameCell(seen.row, b.branchRows[string(cell.Key)].row, cell.Field) {
+		if seen := b.authorRows[cell.Row]; seen != nil && sameCell(seen.row, b.branchRows[cell.Row].row, cell.Field) {
 			continue
 		}
 		for j := range b.ops {
-			if o := &b.ops[j]; bytes.Equal(o.Key, cell.Key) && argOf(o, cell.Field) != nil {
+			if o := &b.ops[j]; string(o.Key) == cell.Row && argOf(o, cell.Field) != nil {
 				op = j
 				break
 			}
@@ -315,8 +313,8 @@ func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 }
 
 // LimitTo returns ops with their effects restricted to the given cells, which must be in one row.
-func LimitTo(ops []exchange.Operation, cells []branch.Dispute) []exchange.Operation {
-	if len(ops) != 1 || slices.ContainsFunc(cells, func(d branch.Dispute) bool { return d.Field == "" }) {
+func LimitTo(ops []exchange.Operation, cells []*OpenRecord) []exchange.Operation {
+	if len(ops) != 1 || slices.ContainsFunc(cells, func(o *OpenRecord) bool { return o.Field == "" }) {
 		return ops
 	}
 	o := ops[0]

@@ -44,15 +44,15 @@ func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Blo
 			return nil, err
 		}
 		if at.ID == head.ID || at.Header.State != parent.Header.State {
-			now, err := DisputedAt(ctx, l, at)
-			if err != nil || now[tx] != nil {
+			now, err := OutlineAt(ctx, l, at)
+			if err != nil || now.Against(tx) != nil {
 				return nil, err
 			}
-			before, err := DisputedAt(ctx, l, parent)
+			before, err := OutlineAt(ctx, l, parent)
 			if err != nil {
 				return nil, err
 			}
-			if before[tx] != nil {
+			if before.Against(tx) != nil {
 				return describeResolution(ctx, l, at)
 			}
 		}

@@ -144,9 +144,9 @@ func conflictsOf(
 		return nil, err
 	}
 	compares := editions.Of(edition).ComparesStates && !b.Absorbed.IsZero()
-	var disputed map[exchange.TxID][]branch.Dispute
+	records := &Records{}
 	if compares && deep {
-		if disputed, err = DisputedAt(ctx, l, b); err != nil {
+		if records, err = OutlineAt(ctx, l, b); err != nil {
 			return nil, err
 		}
 	}
@@ -158,7 +158,7 @@ func conflictsOf(
 		if own, partial := exclusionIn(body, x.Transaction); own != nil {
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
-			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
+			d.compared, d.disputes = compares && isCompared(own.Reason), records.Against(x.Transaction)
 			if editions.Of(edition).RetriesWaiting && own.Reason.Conflict() {
 				d.compared, d.waits = false, true // the transaction waits, so report every cell that blocks it
 			}
@@ -229,7 +229,7 @@ type conflictBuilder struct {
 	compared          bool
 	isExcludedByBlock bool // false if the transaction would only be excluded after the block
 	waits             bool // the cell merge rules make the transaction wait; their reason is final
-	disputes          []branch.Dispute
+	disputes          []*OpenRecord
 	branchRows        map[string]*trackedRow // rows of the branch before the transaction, by state key
 	authorRows        map[string]*trackedRow // rows that the author saw before the transaction, by state key
 }

@@ -10,7 +10,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -97,7 +96,7 @@ func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) 
 			writers = append(writers, v.By)
 		}
 	}
-	commits, err := query.FindCommits(ctx, d.ledger, d.at, d.batches)
+	commits, err := query.FindCommits(ctx, d.ledger, d.batches, d.at)
 	for _, w := range writers {
 		w.Commit = commits[w.Transaction.Batch]
 	}
@@ -242,11 +241,7 @@ type lazyRecords struct {
 func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*OpenRecord, error) {
 	if r.records == nil {
 		r.records = &Records{}
-		edition, err := branch.EditionOf(r.block)
-		if err != nil || !editions.Of(edition).CellMerge {
-			return nil, err
-		}
-		records, err := RecordsAt(ctx, l, r.block)
+		records, err := readAllRecords(ctx, l, r.block, knownValues)
 		if err != nil {
 			return nil, ignoreLacking(err)
 		}

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -23,7 +22,7 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 	if err != nil {
 		return err
 	}
-	open, disputed, err := LeftOutAt(ctx, r.Loaded(), b)
+	open, records, err := LeftOutAt(ctx, r.Loaded(), b)
 	if err != nil {
 		return err
 	}
@@ -33,7 +32,7 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 			if err := decideByRecords(ctx, r.Loaded(), b, &list[i]); err != nil {
 				return err
 			}
-			for _, x := range list[i].ByCell(disputed[list[i].Transaction]) {
+			for _, x := range list[i].ByCell(Disputes(records.Against(list[i].Transaction))) {
 				if err := fn(x); err != nil {
 					return err
 				}
@@ -79,13 +78,13 @@ func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, le
 		if err != nil {
 			return nil, err
 		}
-		before, err := DisputedAt(ctx, l, parent)
+		before, err := OutlineAt(ctx, l, parent)
 		if err != nil {
 			return nil, err
 		}
 		from := len(out)
 		for tx := range left {
-			if before[tx] == nil {
+			if before.Against(tx) == nil {
 				delete(left, tx)
 				out = append(out, exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Block: b.ID, Partial: true})
 			}
@@ -94,22 +93,6 @@ func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, le
 		b = parent
 	}
 	return out, nil
-}
-
-// DisputedAt returns the transactions that are involved in unresolved conflicts at a block, each with its
-// conflicting cells.
-func DisputedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID][]branch.Dispute, error) {
-	list, err := l.Disputes(ctx, b)
-	disputed := map[exchange.TxID][]branch.Dispute{}
-	for _, d := range list {
-		for _, left := range d.Left {
-			id := exchange.TxID{Batch: left.Batch, Index: left.Index}
-			if n := len(disputed[id]); n == 0 || disputed[id][n-1].Field != d.Field || !bytes.Equal(disputed[id][n-1].Key, d.Key) {
-				disputed[id] = append(disputed[id], d)
-			}
-		}
-	}
-	return disputed, err
 }
 
 // ExcludedAt returns the transactions that are excluded at a block.
@@ -122,18 +105,20 @@ func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exch
 }
 
 // LeftOutAt returns the transactions that at block b are excluded or are part of an unresolved conflict about
-// a cell. For each transaction in such a conflict, the second result lists the conflicting cells.
-func LeftOutAt(
-	ctx context.Context, l *branch.Ledger, b branch.Block,
-) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
-	if all, err = ExcludedAt(ctx, l, b); err != nil {
+// a cell, and the outline of these conflicts.
+func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID]bool, *Records, error) {
+	all, err := ExcludedAt(ctx, l, b)
+	if err != nil {
 		return nil, nil, err
 	}
-	disputed, err = DisputedAt(ctx, l, b)
-	for id := range disputed {
-		all[id] = true
+	records, err := OutlineAt(ctx, l, b)
+	if err != nil {
+		return nil, nil, err
 	}
-	return all, disputed, err
+	for tx := range records.byTx {
+		all[tx] = true
+	}
+	return all, records, nil
 }
 
 // ignoreLacking returns nil if err means that a partial clone lacks an object, and err otherwise.
@@ -202,18 +187,14 @@ func findExclusions(
 func takeFromRecords(
 	ctx context.Context, l *branch.Ledger, head, missing branch.Block, open map[exchange.TxID]bool,
 ) ([]exchange.Exclusion, error) {
-	beyond := fmt.Errorf("cannot show %d transactions that earlier commits excluded: %w", len(open), plumbing.BeyondError(missing))
+	beyond := fmt.Errorf("cannot show %d changes that earlier commits left out: %w", len(open), plumbing.BeyondError(missing))
 	if edition, err := branch.EditionOf(missing); err != nil || !editions.Of(edition).RecordsConflicts {
 		return nil, beyond
 	}
-	reader, rows, err := newListReader(ctx, l, head)
+	records, err := readAllRecords(ctx, l, head, knownValues)
 	if plumbing.IsLacking(err) {
 		return nil, beyond
 	}
-	if err != nil {
-		return nil, err
-	}
-	records, err := reader.read(ctx, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -337,11 +318,14 @@ func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entrie
 	if err != nil {
 		return nil, err
 	}
-	disputed, err := DisputedAt(ctx, l, at)
-	for i := range list {
-		list[i] = list[i].ByCell(disputed[list[i].Transaction])[0]
+	records, err := OutlineAt(ctx, l, at)
+	if err != nil {
+		return nil, err
 	}
-	return list, err
+	for i := range list {
+		list[i] = list[i].ByCell(Disputes(records.Against(list[i].Transaction)))[0]
+	}
+	return list, nil
 }
 
 // OldestFirst returns the exclusions of the transactions in the set open, as they stand at the given block.

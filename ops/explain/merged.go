@@ -10,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -27,8 +28,8 @@ type UndecidedCounts struct {
 	Before    uint64 // already undecided on the target, although the source has applied them
 }
 
-// MergeBlocks holds the blocks of a merge in edition 2 or later: the target's head before and after the
-// merge, and the source. After may equal Before or Source.
+// MergeBlocks holds the blocks of a merge: the target's head before and after it, and the source. After may
+// equal Before or Source.
 type MergeBlocks struct {
 	Before, Source, After branch.Block
 	Forms                 exchange.FormDescriber
@@ -37,6 +38,9 @@ type MergeBlocks struct {
 // Report adds to m the cells that the merge leaves open, and the target's transactions that the merge has
 // undone. It reads only the open cells that the merge has changed, or that the exclusions in m name.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
+	if !editions.Of(l.Edition).CellMerge { // the exclusions tell all
+		return UndecidedCounts{Fresh: uint64(len(m.Excluded)), Inherited: m.Inherited, Before: uint64(len(m.Overruled))}, nil
+	}
 	if err := g.reportAnswers(ctx, l, m); err != nil {
 		return UndecidedCounts{}, err
 	}
@@ -48,6 +52,16 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return first.report(ctx, l, g, m)
 	}
 	return g.compareRecords(ctx, l, m)
+}
+
+// CountRows sets m.Rows, unless the merge is too large for that, or the clone lacks some of the rows.
+func (g MergeBlocks) CountRows(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) {
+	if m.Applied > query.MaxCountedRows {
+		return
+	}
+	if rows, err := query.CountRows(ctx, l, g.Before, g.After); err == nil {
+		m.Rows = &rows
+	}
 }
 
 // compareRecords is the general case of [MergeBlocks.Report]: it compares the conflict records of the merge's
@@ -78,7 +92,7 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	slices.Sort(rows)
 	rows = slices.Compact(rows)
 
-	after, err := readRecordsOf(ctx, l, g.After, rows, true)
+	after, err := readRecordsOf(ctx, l, g.After, rows, listedValues)
 	if err != nil {
 		return u, err
 	}
@@ -86,11 +100,11 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	if len(after.Cells)+len(after.Standings)+len(changed) == 0 {
 		return u, nil
 	}
-	before, err := readRecordsOf(ctx, l, g.Before, rows, true)
+	before, err := readRecordsOf(ctx, l, g.Before, rows, listedValues)
 	if err != nil {
 		return u, err
 	}
-	source, err := readRecordsOf(ctx, l, g.Source, rows, true)
+	source, err := readRecordsOf(ctx, l, g.Source, rows, listedValues)
 	if err != nil {
 		return u, err
 	}
@@ -237,7 +251,7 @@ func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) 
 // locally. The push has already succeeded, so errors are ignored.
 func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
-	if err != nil || !editions.Of(l.Edition).CellMerge {
+	if err != nil {
 		return
 	}
 	after, err := l.Block(ctx, m.Block)
@@ -257,6 +271,9 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 	}
 	if err != nil {
 		return
+	}
+	if g.Before.ID != after.ID {
+		g.CountRows(ctx, l, m)
 	}
 	if hasFollowed {
 		_, _ = MergeBlocks{Before: pushed, Source: after, After: after, Forms: r.Opts.Forms}.Report(ctx, l, m)

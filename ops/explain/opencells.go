@@ -34,7 +34,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	if err != nil {
 		return err
 	}
-	reader, rows, err := newListReader(ctx, l, head)
+	reader, rows, err := newListReader(ctx, l, head, knownValues)
 	if err != nil {
 		return err
 	}

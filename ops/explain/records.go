@@ -42,9 +42,20 @@ type Option struct {
 	// IsEarlier is true if this candidate value comes from a conflict that was recorded in the format of
 	// edition 1.
 	IsEarlier bool
+	// Source is the head of the merged branch that has the value, if IsEarlier is set and a merge brought it.
+	Source object.Hash
 	// IsUnknown says that the value is in a block that a shallow clone lacks. It is set only when conflicts
 	// are read in order to list them; reading them for any other purpose fails instead.
 	IsUnknown bool
+}
+
+// Disputes returns the cells in the form that [exchange.Exclusion.ByCell] takes.
+func Disputes(cells []*OpenRecord) []branch.Dispute {
+	out := make([]branch.Dispute, len(cells))
+	for i, o := range cells {
+		out[i] = branch.Dispute{Key: []byte(o.Row), Field: o.Field}
+	}
+	return out
 }
 
 // Same reports whether a and b, two [Option] values of a conflicting cell, stand for the same value,
@@ -81,7 +92,8 @@ func (o *OpenRecord) Compare(other *OpenRecord) int {
 	return cmp.Or(cmp.Compare(o.Row, other.Row), cmp.Compare(o.Field, other.Field))
 }
 
-// Records holds the open cells and waiting transactions of a block, for all rows or a subset.
+// Records holds the open cells and waiting transactions of a block, for all rows or a subset. It is the one
+// form in which the packages above see the conflicts in a state, whichever edition has recorded them.
 type Records struct {
 	Cells     []*OpenRecord                     // in the order of rows and fields
 	Standings map[cellmerge.Tx]conflicts.Status // complete only in the result of RecordsAt
@@ -97,6 +109,11 @@ func (r *Records) Cell(row, field string) *OpenRecord {
 // Against returns the cells with unresolved conflicts that make tx wait, or that show a different value than
 // tx wrote.
 func (r *Records) Against(tx exchange.TxID) []*OpenRecord { return r.byTx[tx] }
+
+// InCells returns the transactions for which [Records.Against] has cells, in ascending order.
+func (r *Records) InCells() []exchange.TxID {
+	return slices.SortedFunc(maps.Keys(r.byTx), exchange.TxID.Compare)
+}
 
 // Listing returns the conflicting cells that list a value written by tx among their competing values, as a
 // cell-by-cell merge records them. It omits the cells because of which the whole of tx waits unapplied, and
@@ -117,37 +134,50 @@ func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 	return Option{}, false
 }
 
-// RecordsAt reads all conflict records of a block, regardless of the edition under which they were made.
+// A detail says how much of the records a reader fills in.
+type detail int
+
+const (
+	allValues    detail = iota
+	knownValues         // a value that a shallow clone lacks is an Option with IsUnknown, and no error
+	listedValues        // a record of a field lacks Fields, and the value that the branch shows
+	noValues            // the records only tell which transactions are in conflict about which cells
+)
+
+// RecordsAt reads all conflict records of a block.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
-	reader, err := newRecordReader(ctx, l, b, false)
+	return readAllRecords(ctx, l, b, allValues)
+}
+
+// OutlineAt is like RecordsAt, but needs only the records themselves: it leaves out the values, and the
+// transactions that wait for no cell.
+func OutlineAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
+	return readAllRecords(ctx, l, b, noValues)
+}
+
+func readAllRecords(ctx context.Context, l *branch.Ledger, b branch.Block, d detail) (*Records, error) {
+	reader, rows, err := newListReader(ctx, l, b, d)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := conflicts.OpenRows(ctx, reader.tree)
-	if err != nil {
-		return nil, err
-	}
-	return reader.read(ctx, reader.withBlockingRows(rows))
+	return reader.read(ctx, rows)
 }
 
 // RecordsOf is like RecordsAt, but reads the conflict records only of the rows with the given state keys. The
 // result still has all conflicts of edition 1, and may have transactions that wait because of other rows.
 func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
-	return readRecordsOf(ctx, l, b, rows, false)
+	return readRecordsOf(ctx, l, b, rows, allValues)
 }
 
-// readRecordsOf implements RecordsOf. If skipsShown is set, it does not read the table row of a field that is
-// in conflict. The record of such a conflict then lacks Fields, and the value that the branch shows.
-func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows []string, skipsShown bool) (*Records, error) {
+func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows []string, d detail) (*Records, error) {
 	isIndexed, err := conflicts.IsIndexed(ctx, l.State(b))
 	if err != nil {
 		return nil, err
 	}
-	reader, err := newRecordReader(ctx, l, b, isIndexed)
+	reader, err := newRecordReader(ctx, l, b, d, isIndexed)
 	if err != nil {
 		return nil, err
 	}
-	reader.skipsShown = skipsShown
 	rows = reader.withBlockingRows(rows)
 	for i := 0; i < len(rows) && isIndexed; i++ {
 		if err := reader.loadWaiting(ctx, rows[i]); err != nil {
@@ -184,16 +214,14 @@ type recordReader struct {
 	waiting          map[string][]cellmerge.Tx        // keyed by the blocking row; each list is sorted
 	edition1Disputes map[string][]conflictsv1.Dispute // keyed by row
 	excluded         map[exchange.TxID]bool           // nil unless there are disputes of edition 1
-	// allowsUnknown makes the reader return a missing value as an Option with IsUnknown, instead of an error.
-	allowsUnknown bool
-	skipsShown    bool // see readRecordsOf
+	detail           detail
 }
 
 // newRecordReader returns a reader for block b. It loads the statuses of all transactions, unless isLazy is
 // set: the caller must then call loadWaiting.
-func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLazy bool) (*recordReader, error) {
+func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, d detail, isLazy bool) (*recordReader, error) {
 	r := &recordReader{
-		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l),
+		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l), detail: d,
 		waiting: map[string][]cellmerge.Tx{}, edition1Disputes: map[string][]conflictsv1.Dispute{},
 	}
 	var err error
@@ -203,7 +231,7 @@ func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLa
 		return nil, err
 	}
 	for _, tx := range slices.SortedFunc(maps.Keys(r.statuses), cellmerge.Tx.Compare) {
-		if s := r.statuses[tx]; s.Waits() {
+		if s := r.statuses[tx]; s.Waits() && (s.Row != "" || d != noValues) {
 			r.waiting[s.Row] = append(r.waiting[s.Row], tx)
 		}
 	}
@@ -212,10 +240,12 @@ func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLa
 	if err != nil || len(disputes) == 0 {
 		return r, err
 	}
-	for _, d := range disputes {
-		r.edition1Disputes[string(d.Key)] = append(r.edition1Disputes[string(d.Key)], d)
+	for _, x := range disputes {
+		r.edition1Disputes[string(x.Key)] = append(r.edition1Disputes[string(x.Key)], x)
 	}
-	r.excluded, err = ExcludedAt(ctx, l, b)
+	if d != noValues {
+		r.excluded, err = ExcludedAt(ctx, l, b)
+	}
 	return r, err
 }
 
@@ -229,14 +259,12 @@ func (r *recordReader) loadWaiting(ctx context.Context, row string) error {
 	return err
 }
 
-// newListReader returns a reader of conflict records that tolerates the objects missing from a shallow clone.
-// It also returns the sorted keys of all rows that have such records.
-func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, []string, error) {
-	r, err := newRecordReader(ctx, l, b, false)
+// newListReader returns a reader of conflict records, and the sorted keys of all rows that have such records.
+func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block, d detail) (*recordReader, []string, error) {
+	r, err := newRecordReader(ctx, l, b, d, false)
 	if err != nil {
 		return nil, nil, err
 	}
-	r.allowsUnknown = true
 	rows, err := conflicts.OpenRows(ctx, r.tree)
 	return r, r.withBlockingRows(rows), err
 }
@@ -270,8 +298,11 @@ func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error
 
 	out.Cells = slices.SortedFunc(maps.Values(out.byCell), (*OpenRecord).Compare)
 	withRows := out.Cells
-	if r.skipsShown {
+	switch r.detail {
+	case listedValues:
 		withRows = slices.DeleteFunc(slices.Clone(withRows), (*OpenRecord).isFieldOfRow)
+	case noValues:
+		withRows = nil
 	}
 	shown, err := readCellRows(ctx, r.ledger, r.block, withRows)
 	if err != nil {
@@ -280,6 +311,9 @@ func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error
 	for _, o := range out.Cells {
 		o.setRow(shown[o.Row], recorded[o.Row])
 		for _, x := range o.Others {
+			if x.Tx == (exchange.TxID{}) && r.detail == noValues {
+				continue
+			}
 			if list := out.byTx[x.Tx]; len(list) == 0 || list[len(list)-1] != o {
 				out.byTx[x.Tx] = append(list, o)
 			}
@@ -362,7 +396,7 @@ func (r *recordReader) addEdition1Disputes(ctx context.Context, to *Records, dis
 		for _, left := range d.Left {
 			x, err := r.edition1Option(ctx, &d, left)
 			x.IsUnknown = err != nil
-			if err != nil && (!r.allowsUnknown || ignoreMissing(err) != nil) {
+			if err != nil && (r.detail != knownValues || ignoreMissing(err) != nil) {
 				return err
 			}
 			o.Others = append(o.Others, x)
@@ -372,7 +406,10 @@ func (r *recordReader) addEdition1Disputes(ctx context.Context, to *Records, dis
 }
 
 func (r *recordReader) edition1Option(ctx context.Context, d *conflictsv1.Dispute, left conflictsv1.ExcludedTx) (x Option, err error) {
-	x = Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true, Waits: left.Head.IsZero()}
+	x = Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true, Source: left.Head, Waits: left.Head.IsZero()}
+	if r.detail == noValues {
+		return x, nil
+	}
 	if !x.Waits && r.excluded[x.Tx] {
 		if x.Waits, err = isAtomic(ctx, r.operations, x.Tx); err != nil {
 			return x, err

@@ -71,8 +71,11 @@ func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint6
 		isRecorded = len(earlier) == 0
 	}
 	if !isRecorded {
-		disputed, err := DisputedAt(ctx, l, b)
-		return uint64(len(disputed)), err
+		records, err := OutlineAt(ctx, l, b)
+		if err != nil {
+			return 0, err
+		}
+		return uint64(len(records.byTx)), nil
 	}
 
 	// A state that lists conflicting values in its cells has been through a merge of edition 2 or later. Such
@@ -109,11 +112,11 @@ func unrecordedExclusions(ctx context.Context, l *branch.Ledger, b branch.Block)
 	if isNear, err := followsEdition1(ctx, l, b); err != nil || !isNear {
 		return found, err
 	}
-	open, disputed, err := LeftOutAt(ctx, l, b)
+	open, records, err := LeftOutAt(ctx, l, b)
 	if err != nil {
 		return found, ignoreLacking(err)
 	}
-	for tx := range disputed {
+	for tx := range records.byTx {
 		delete(open, tx)
 	}
 

@@ -110,7 +110,7 @@ func (l *Layout) each(ctx context.Context, field string, fn func(data []byte)) e
 		}
 		enc, err := l.values.ReadValue(ctx, e.enc)
 		if err != nil {
-			return fmt.Errorf("layout of %s: %w", l.path, err)
+			return fmt.Errorf("formatting of %s: %w", l.path, err)
 		}
 		if data, ok := value.AsBytes(enc); ok {
 			fn(data)

@@ -294,7 +294,7 @@ func BeyondError(b branch.Block) error { return blockError(b, ErrBeyond) }
 func (r *Repository) BeyondError(b branch.Block) error { return blockError(b, r.WhyBeyond()) }
 
 func blockError(b branch.Block, err error) error {
-	return fmt.Errorf("commit %s at height %d: %w", b.ID.Short(), b.Height, err)
+	return fmt.Errorf("commit %s (#%d): %w", b.ID.Short(), b.Height, err)
 }
 
 // SetBoundary replaces the boundary of a shallow clone as part of the change.

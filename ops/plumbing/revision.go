@@ -190,7 +190,7 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	}
 	id, err := r.resolvePrefix(ctx, l, base)
 	if _, isTime := dates.Parse(base, time.Time{}); isTime && errors.Is(err, ErrNoRevision) {
-		err = fmt.Errorf("%w; for the state at that time, write @{%s}", err, base)
+		err = fmt.Errorf("%w; for the commit at that time, write @{%s}", err, base)
 	}
 	return id, err
 }
@@ -224,7 +224,7 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 	}
 	b, err := l.AtHeight(ctx, head, n)
 	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its head is at height %d", name+"@"+height, ErrNoRevision, head.Height),
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its last commit is #%d", name+"@"+height, ErrNoRevision, head.Height),
 			"the number after @ counts commits from the first; give a smaller one, or a hash from aergo log")
 	}
 	return b.ID, err
@@ -235,7 +235,7 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
 	at, ok := dates.Parse(text, r.Opts.Clock())
 	if !ok {
-		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31",
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @ must be followed by a commit's number or a time, as in master@12 or master@2026-01-31",
 			asked, ErrNoRevision), hintRevisions)
 	}
 	id, err := r.resolveBase(ctx, l, rev)

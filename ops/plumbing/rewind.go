@@ -371,7 +371,7 @@ func (g *rewindGuard) findDuplicate(ctx context.Context, w rewind, dropped []bra
 				continue
 			}
 			if other, err := g.findBatch(ctx, w.from.Name, batch); err != nil || other != "" {
-				return b, other + " has its transactions, which would count twice in a merge", err
+				return b, other + " has its changes, which would count twice in a merge", err
 			}
 		}
 	}

@@ -320,7 +320,7 @@ func (t *tracer) attribute(ctx context.Context, a *ancestor, cells suspects) err
 		return nil
 	}
 
-	commits, err := FindCommits(ctx, t.ledger, a.Block, batches)
+	commits, err := FindCommits(ctx, t.ledger, batches, a.Block)
 	for _, row := range cells {
 		for _, s := range row {
 			s.result.Commit = cmp.Or(commits[s.result.Batch], a.ID)

@@ -1,13 +1,16 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"aergo/branch"
+	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/words"
@@ -149,12 +152,46 @@ func lacksBody(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, err
 	return !has, err
 }
 
-// FindCommits returns the hash by which the history of head lists each of the batches. It leaves out those
+// CommitsOf returns, for each batch, the hash by which the history of a branch here or of a remote lists it.
+// Where none does, that is the batch's own hash.
+func CommitsOf(ctx context.Context, r *plumbing.Repository, ids []object.Hash) ([]object.Hash, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	batches := map[object.Hash]branch.Batch{}
+	for _, id := range ids {
+		if batch, err := l.Batch(ctx, id); err == nil { // a partial clone may lack it
+			batches[id] = batch
+		}
+	}
+	heads, err := allHeads(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+
+	found, err := FindCommits(ctx, l, batches, heads...)
+	commits := make([]object.Hash, len(ids))
+	for i, id := range ids {
+		commits[i] = cmp.Or(found[id], id)
+	}
+	return commits, err
+}
+
+// ChangeName returns the name by which people know a transaction: its commit, and its number there.
+func ChangeName(ctx context.Context, r *plumbing.Repository, tx exchange.TxID) string {
+	if commits, err := CommitsOf(ctx, r, []object.Hash{tx.Batch}); err == nil { // commands also take the batch
+		tx.Batch = commits[0]
+	}
+	return tx.String()
+}
+
+// FindCommits returns the hash by which the history of heads lists each of the batches. It leaves out those
 // that this history does not have.
 func FindCommits(
-	ctx context.Context, l *branch.Ledger, head branch.Block, batches map[object.Hash]branch.Batch,
+	ctx context.Context, l *branch.Ledger, batches map[object.Hash]branch.Batch, heads ...branch.Block,
 ) (map[object.Hash]object.Hash, error) {
-	open, notBefore := maps.Clone(batches), head.TimeMillis
+	open, notBefore := maps.Clone(batches), uint64(math.MaxUint64)
 	for _, batch := range batches {
 		seen, err := l.Block(ctx, batch.Mark.Block)
 		if err != nil { // a pick may have come without it
@@ -165,7 +202,9 @@ func FindCommits(
 	}
 
 	found, walk := map[object.Hash]object.Hash{}, frontier{chain: l.Chain}
-	walk.addHead(head)
+	for _, head := range heads {
+		walk.addHead(head)
+	}
 	for a := walk.next(); a != nil && len(open) > 0 && a.TimeMillis >= notBefore; a = walk.next() {
 		body, err := l.Body(ctx, a.Block)
 		if plumbing.IsLacking(err) {

@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"aergo/branch"
+	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -60,4 +61,35 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 		}
 	}
 	return nil
+}
+
+// MaxCountedRows is the largest number of differing rows that a report counts.
+const MaxCountedRows = 10_000
+
+// CountRows counts the rows of users' tables that differ between two blocks. It fails with
+// plumbing.ErrTooLarge after MaxCountedRows.
+func CountRows(ctx context.Context, l *branch.Ledger, from, to branch.Block) (n exchange.RowCounts, err error) {
+	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(to)))
+	err = state.Diff(ctx, l.State(from), l.State(to), func(k, old, new []byte) error {
+		kind, name, _, err := rowkey.Split(k)
+		if err != nil || kind != rowkey.KindRow && kind != rowkey.KindSchema || IsHidden(name) || name == TrackedFilesTable {
+			return nil
+		}
+		switch d, err := DifferenceOf(schemas, k, old, new); {
+		case err != nil:
+			return err
+		case d.Schema:
+			n.HasColumns = true
+		case n.Added+n.Changed+n.Removed == MaxCountedRows:
+			return plumbing.ErrTooLarge
+		case d.Kind == Added:
+			n.Added++
+		case d.Kind == Changed:
+			n.Changed++
+		case d.Kind == Removed:
+			n.Removed++
+		}
+		return nil
+	})
+	return n, err
 }

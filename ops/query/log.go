@@ -118,19 +118,24 @@ func newLogSearch(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 	}
 	s.head, s.chain = head.ID, r.Loaded().Chain
 	s.addHead(head)
-	if req.AllRefs {
-		return s, s.addRefs(ctx)
+	if !req.AllRefs {
+		return s, nil
 	}
-	return s, nil
+	heads, err := allHeads(ctx, r)
+	for _, b := range heads {
+		s.addHead(b)
+	}
+	return s, err
 }
 
-func (s *logSearch) addRefs(ctx context.Context) error {
-	refs := s.repo.Refs
+// allHeads returns the blocks of all branches, tags and remote branches.
+func allHeads(ctx context.Context, r *plumbing.Repository) (blocks []branch.Block, err error) {
+	refs := r.Refs
 	branches, branchesErr := refs.Branches(ctx)
 	tags, tagsErr := refs.Tags(ctx)
 	tracked, trackedErr := refs.AllRemoteBranches(ctx)
 	if err := errors.Join(branchesErr, tagsErr, trackedErr); err != nil {
-		return err
+		return nil, err
 	}
 
 	var heads []object.Hash
@@ -146,13 +151,13 @@ func (s *logSearch) addRefs(ctx context.Context) error {
 		heads = append(heads, b.Head)
 	}
 	for _, id := range heads {
-		b, err := s.chain.Block(ctx, id)
+		b, err := r.Loaded().Block(ctx, id)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		s.addHead(b)
+		blocks = append(blocks, b)
 	}
-	return nil
+	return blocks, nil
 }
 
 // visit queues the parents of a, and describes it if it matches the request.

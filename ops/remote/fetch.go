@@ -309,7 +309,7 @@ func checkLineage(ctx context.Context, r *plumbing.Repository, home exchange.Hom
 		return err
 	}
 	if ours := l.Directory.Lineage; home.Lineage != ours {
-		return fmt.Errorf("remote: %w: its repository ID (lineage) is %s, but this repository's is %s",
+		return fmt.Errorf("remote: %w: its repository ID is %s, but this repository's is %s",
 			branch.ErrForeign, home.Lineage.Short(), ours.Short())
 	}
 	return nil

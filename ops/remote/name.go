@@ -166,7 +166,7 @@ func connectNamed(ctx context.Context, opts plumbing.Options, n *directory.Name)
 			return p, nil
 		case err == nil:
 			_ = p.remote.Close()
-			other = joinErrors(other, fmt.Errorf("%q: %w: its lineage is %s, not %s",
+			other = joinErrors(other, fmt.Errorf("%q: %w: its repository ID is %s, not %s",
 				address, ErrOtherLineage, p.refs.Lineage.Short(), n.Lineage.Short()))
 		case ctx.Err() != nil:
 			return nil, err
@@ -213,9 +213,9 @@ func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) 
 		}
 		_ = p.remote.Close()
 		if !lineage.IsZero() && lineage != p.refs.Lineage {
-			return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its lineage is %s, but the other addresses have %s",
+			return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its repository ID is %s, but the other addresses have %s",
 				address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short()),
-				"the lineage is a repository's ID; give only addresses of the same repository")
+				"give only addresses of the same repository")
 		}
 		lineage = p.refs.Lineage
 	}

@@ -236,8 +236,7 @@ func describeRefusal(
 		return
 	}
 	tried, _ := tryMerge(ctx, r, from, pushed, theirs, edit.MergeRequest{Strict: true})
-	m.Cells = tried.Cells
-	m.CellCount = tried.CellCount
+	m.Cells, m.CellCount, m.Rows = tried.Cells, tried.CellCount, tried.Rows
 }
 
 // fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.

@@ -166,7 +166,7 @@ func explainInvalid(ctx context.Context, l *branch.Ledger, erased *erasure.Set, 
 			return errors.Join(err, readErr)
 		}
 		if erased.Resolve(before.Header.State) != before.Header.State {
-			return fmt.Errorf("block %s: %w", failed.ID.Short(), erase.ErrErased)
+			return fmt.Errorf("commit %s: %w", failed.ID.Short(), erase.ErrErased)
 		}
 	}
 	return err

@@ -238,7 +238,7 @@ func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Ha
 		return nil, err
 	}
 	if ours := rc.Ledger.Directory.Lineage; lineage != ours {
-		return nil, fmt.Errorf("%w: %w: its lineage is %s, but this repository's is %s",
+		return nil, fmt.Errorf("%w: %w: its repository ID is %s, but this repository's is %s",
 			lineageFault(kind), branch.ErrForeign, lineage.Short(), ours.Short())
 	}
 	seal, err := rc.From.Seal(ctx, h)

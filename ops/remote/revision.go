@@ -69,11 +69,11 @@ func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) 
 	}
 	n, err := strconv.ParseUint(height, 10, 64)
 	if err != nil {
-		return b, at, hint.With(fmt.Errorf("%q: %w: @ must be followed by a height, as in master@12", base, plumbing.ErrNoRevision),
+		return b, at, hint.With(fmt.Errorf("%q: %w: @ must be followed by a commit's number, as in master@12", base, plumbing.ErrNoRevision),
 			"the number after @ counts commits from the first; you can also give a branch, a tag or a commit's hash")
 	}
 	if n > at.Height {
-		return b, at, hint.With(fmt.Errorf("%q: %w: its head is at height %d", base, plumbing.ErrNoRevision, at.Height),
+		return b, at, hint.With(fmt.Errorf("%q: %w: its last commit is #%d", base, plumbing.ErrNoRevision, at.Height),
 			"the number after @ counts commits from the first; give a smaller one, or a commit's hash")
 	}
 	at, err = rc.chain().AtHeight(ctx, at, n)

@@ -154,7 +154,7 @@ func (j *job) check() error {
 
 	slices.SortFunc(uses, func(a, b use) int { return cmp.Or(b.user.age-a.user.age, strings.Compare(a.row, b.row)) })
 	for _, u := range uses {
-		found := &Error{Tx: u.user.tx, Before: u.user.before, Fork: j.fork.ID, was: u.row}
+		found := &Error{Tx: u.user.tx, Before: u.user.before, Fork: j.fork.ID, was: u.row, commit: j.commitOf(u.user.after)}
 		found.isUnknown = u.creator == nil || j.hasGaps && here[u.creator.tx].rows == nil
 		var isAstray bool
 		if found.isUnknown {

@@ -15,6 +15,7 @@
 package renumber
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,14 +39,15 @@ type Error struct {
 	Before object.Hash // the source's last block without Tx
 	Fork   object.Hash // the last block that is on both chains
 
-	was, now  string // the row's state keys; now is empty if its call has not created it here
-	isUnknown bool   // the history that would tell is missing
+	commit    object.Hash // the block with Tx if that has nothing else, and otherwise zero
+	was, now  string      // the row's state keys; now is empty if its call has not created it here
+	isUnknown bool        // the history that would tell is missing
 }
 
 const afterCommit = ", made after commit "
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%v: %s.%d%s%s, %s", ErrOtherRow, e.Tx.Batch.Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
+	return fmt.Sprintf("%v: %s.%d%s%s, %s", ErrOtherRow, cmp.Or(e.commit, e.Tx.Batch).Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
 }
 
 func (e *Error) Unwrap() error { return ErrOtherRow }
@@ -221,4 +223,17 @@ func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (
 		}
 	}
 	return false, nil
+}
+
+// commitOf returns id if it names an ordinary commit, which aergo log lists by that hash. Otherwise it
+// returns zero.
+func (j *job) commitOf(id object.Hash) object.Hash {
+	b, err := j.Ledger.Block(j.ctx, id)
+	if err != nil {
+		return object.Hash{}
+	}
+	if body, err := j.Ledger.Body(j.ctx, b); err != nil || len(body.Entries) != 1 || len(body.Orders) > 0 {
+		return object.Hash{}
+	}
+	return id
 }

@@ -272,7 +272,7 @@ func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.
 		for _, c := range cell.Others {
 			text := claimText(cell.Field, c)
 			if c.By != nil {
-				text += fmt.Sprintf(" by %s (%s)", c.By.Author.Name, c.By.Transaction)
+				text += fmt.Sprintf(" by %s (%s)", c.By.Author.Name, c.By.ChangeName())
 			}
 			names = append(names, text)
 		}
@@ -286,7 +286,7 @@ func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.
 func claimText(field string, c exchange.Claim) string {
 	switch {
 	case c.Waits:
-		return "a transaction"
+		return "a waiting change"
 	case field == cellmerge.Existence && c.Exists:
 		return "the row"
 	case field == cellmerge.Existence:

@@ -76,6 +76,11 @@ func (d *decisionBuilder) schemas(ctx context.Context) *query.Schemas {
 	return query.NewSchemas(ctx, d.view(ctx))
 }
 
+// nameOf returns the name of a transaction for a message.
+func (d *decisionBuilder) nameOf(ctx context.Context, tx exchange.TxID) string {
+	return query.ChangeName(ctx, d.change.Repo, tx)
+}
+
 // readRow reads a row of the newest block by its state key.
 func (d *decisionBuilder) readRow(ctx context.Context, key []byte) (row []byte, exists bool, err error) {
 	return d.ledger.State(d.head).Get(ctx, key)

@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/ops/exchange"
-	"aergo/repo/object"
+	"aergo/ops/explain"
 	"aergo/table"
 	"aergo/table/execution"
 	"aergo/table/value"
@@ -74,15 +74,15 @@ func (d *decisionBuilder) rowWithout(ctx context.Context, from originalTx, ops [
 	if kept, err := conflicts.Row(ctx, l.State(d.head), string(key)); err != nil || kept.IsHidden() {
 		return kept.Fields, err
 	}
-	disputes, err := l.Disputes(ctx, d.head)
+	records, err := explain.OutlineAt(ctx, l, d.head)
 	if err != nil {
 		return nil, err
 	}
 	at, isAfter := from.batch.Mark.Block, false
-	for i := range disputes {
-		for _, left := range disputes[i].Left {
-			if left.Batch == from.batch.ID && left.Index == from.index && left.Head != (object.Hash{}) {
-				at, isAfter = left.Head, true
+	for _, cell := range records.Against(from.id()) {
+		for _, x := range cell.Others {
+			if x.Tx == from.id() && !x.Source.IsZero() {
+				at, isAfter = x.Source, true
 			}
 		}
 	}

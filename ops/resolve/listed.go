@@ -1,10 +1,8 @@
 package resolve
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -14,75 +12,10 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/cellmerge"
 	"aergo/table/value"
 )
-
-// From edition 2 on, a transaction can count as excluded although the branch has already merged it: a
-// conflicting cell lists its value as a candidate, or did so until the conflict was resolved. Such a
-// transaction cannot be replayed or dropped by an [object.Order].
-
-// listedTransactions returns two groups of the selected transactions. The transactions in listed have a
-// candidate value in an undecided conflict. The transactions in decided had such a value until the conflict
-// was resolved.
-func (d *decisionBuilder) listedTransactions(
-	ctx context.Context, records *explain.Records, items []object.Selection,
-) (listed, decided []exchange.TxID, err error) {
-	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.head)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, o := range records.Cells {
-		for _, x := range o.Others {
-			candidates[x.Tx] = true
-		}
-	}
-
-	named, closed := runset.ByBatch(items), map[exchange.TxID]bool{}
-	for batch, runs := range named {
-		named[batch] = runset.Union(runs)
-	}
-	for _, tx := range slices.SortedFunc(maps.Keys(candidates), exchange.TxID.Compare) {
-		switch {
-		case !runset.Has(named[tx.Batch], tx.Index):
-		case records.Standings[cellmerge.Tx(tx)].IsAbsent:
-		case len(records.Listing(tx)) > 0:
-			listed = append(listed, tx)
-		case records.Against(tx) == nil:
-			closed[tx] = true
-		}
-	}
-
-	decided, err = excludedSinceEdition2(ctx, d.ledger, d.head, closed)
-	return listed, decided, err
-}
-
-// excludedSinceEdition2 returns the transactions in txs that were excluded by a block of edition 2 or later.
-func excludedSinceEdition2(
-	ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool,
-) (out []exchange.TxID, err error) {
-	list, err := explain.OldestFirst(ctx, l, head, txs)
-	if err != nil {
-		return nil, err
-	}
-	for i := range list {
-		b, err := l.Block(ctx, cmp.Or(list[i].Block, head.ID)) // a shallow clone may not know the block
-		if err != nil {
-			return nil, err
-		}
-		edition, err := branch.EditionOf(b)
-		if err != nil {
-			return nil, err
-		}
-		if editions.Of(edition).CellMerge {
-			out = append(out, list[i].Transaction)
-		}
-	}
-	return out, nil
-}
 
 // rewrite returns a pending batch that writes the values of tx again, with the changes in set, after its
 // conflicts have been resolved. Every cell that set does not name must have the value that the author of tx
@@ -97,13 +30,13 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		return nil, err
 	}
 
-	names := d.schemas(ctx)
-	advice := "the transaction was not replayed; aergo excluded show " + tx.String() +
+	names, name := d.schemas(ctx), d.nameOf(ctx, tx)
+	advice := "the change was not applied; aergo why " + name +
 		" shows the values that it would write, and aergo put TABLE KEY FIELD=VALUE writes any that you still want"
 	for i := range ops {
 		if ops[i].Code.IsDelta() {
 			return nil, hint.With(
-				fmt.Errorf("cannot replay transaction %s: %w: its increment was resolved together with its row", tx, plumbing.ErrNothing),
+				fmt.Errorf("cannot apply change %s: %w: its increment was resolved together with its row", name, plumbing.ErrNothing),
 				advice)
 		}
 		row, _, err := d.readRow(ctx, ops[i].Key)
@@ -119,7 +52,7 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		}
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
 			return nil, hint.With(
-				fmt.Errorf("cannot replay transaction %s: %w: its conflicts have since been resolved differently", tx, edit.ErrConflict),
+				fmt.Errorf("cannot apply change %s: %w: its conflicts have since been resolved differently", name, edit.ErrConflict),
 				advice)
 		}
 	}
@@ -131,11 +64,12 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 // values of the selected transactions. decideListed returns the rest of the selection, for which an order
 // must still be signed. A transaction whose cells are already resolved is replayed only if no other
 // transaction is selected.
-func (o orderStep) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
-	listed, decided, err := o.listedTransactions(ctx, records, items)
+func (o orderStep) decideListed(ctx context.Context, items []object.Selection) ([]object.Selection, error) {
+	found, err := explain.FindListings(ctx, o.ledger, o.head, items)
 	if err != nil {
 		return nil, err
 	}
+	listed, decided := found.Open, found.Decided
 	var seen []object.Selection
 	for _, tx := range slices.Concat(listed, decided) {
 		seen = append(seen, selectOne(tx))
@@ -145,7 +79,7 @@ func (o orderStep) decideListed(ctx context.Context, records *explain.Records, i
 	var p *branch.PendingBatch
 	switch {
 	case len(listed) > 0:
-		p, err = o.chooseListed(ctx, records, listed)
+		p, err = o.chooseListed(ctx, found.Records, listed)
 	case o.kind == object.OrderReplay && len(decided) == 1 && len(items) == 1 && items[0].Count == 1:
 		p, err = o.rewrite(ctx, decided[0], nil)
 	default:

@@ -18,7 +18,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/ops/rewrite"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -40,7 +39,7 @@ func (v Service) CherryPick(ctx context.Context, name, message string) (exchange
 // DropExcluded permanently drops the excluded transactions that name selects, or all of them if name is
 // empty. An open cell with a candidate value from such a transaction keeps the value that it shows.
 func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
-	return v.runOrder(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"),
+	return v.runOrder(ctx, "excluded drop", cmp.Or(message, "Discard waiting changes"),
 		object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
 			return d.selectExcluded(ctx, name)
 		})
@@ -87,20 +86,18 @@ func (o orderStep) reportDecided(n int) {
 	}
 }
 
-// run makes the blocks for the transactions that items select. From edition 2 on, a replay or a drop first
-// resolves the conflicts in which these transactions wrote one of the competing values, and reports the
-// values that it discards.
+const hintUnapplied = "nothing was changed; aergo why CHANGE shows why one conflicts, and aergo resolve CHANGE --keep-local discards it"
+
+// run makes the blocks for the transactions that items select. A replay or a drop first resolves the
+// conflicts in which these transactions wrote one of the competing values, and reports the values that it
+// discards.
 func (o orderStep) run(ctx context.Context, items []object.Selection) error {
-	if !editions.Of(o.ledger.Edition).CellMerge || o.kind == object.OrderPick {
+	if o.kind == object.OrderPick {
 		return o.decide(ctx, items)
 	}
 
 	head := o.head
-	records, err := explain.RecordsAt(ctx, o.ledger, head)
-	if err != nil {
-		return err
-	}
-	rest, err := o.decideListed(ctx, records, items)
+	rest, err := o.decideListed(ctx, items)
 	if err != nil {
 		return err
 	}
@@ -117,6 +114,9 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	})
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
+	if plumbing.IsLacking(err) { // only the report needs the earlier values
+		return nil
+	}
 	return err
 }
 
@@ -145,13 +145,12 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 
 	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
 		o.head = head
-		advice := "nothing was changed; aergo excluded lists the transactions that merges left out; " +
-			"aergo excluded show TX shows why one conflicts, and aergo excluded drop TX discards it"
+		advice := hintUnapplied
 		if o.kind == object.OrderPick {
 			advice = "nothing was changed; aergo show COMMIT lists the changes: pick those that apply by their IDs, " +
 				"and make the others with aergo put"
 		}
-		err := fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
+		err := fmt.Errorf("%s: %w: %d of %d changes cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
 		return hint.With(err, advice)
 	}
 	o.out.UpToDate = o.head.ID == head.ID
@@ -183,7 +182,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		if out.Overruled, err = explain.ExclusionsOf(ctx, o.ledger, o.head, res.Overruled); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, describeExcluded(out.Overruled))
+		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, o.describeExcluded(ctx, out.Overruled))
 	case err != nil:
 		return err
 	}
@@ -233,8 +232,8 @@ func (o orderStep) review(ctx context.Context, res *merge.Result) error {
 func (d *decisionBuilder) checkReplayedRows(ctx context.Context, made branch.Block) error {
 	err := plumbing.NewRenumberChecker(d.ledger).CheckPick(ctx, made)
 	if found := new(renumber.Error); errors.As(err, &found) {
-		return hint.With(err, fmt.Sprintf("discard it with aergo excluded drop %s, and make the change again with the right key",
-			exchange.TxID(found.Tx)))
+		return hint.With(err, fmt.Sprintf("discard it with aergo resolve %s --keep-local, and make the change again with the right key",
+			d.nameOf(ctx, exchange.TxID(found.Tx))))
 	}
 	return err
 }
@@ -264,11 +263,11 @@ func (o orderStep) withoutResults(ctx context.Context, items []object.Selection,
 }
 
 // describeExcluded describes transactions that cannot be picked because they are excluded here.
-func describeExcluded(list []exchange.Exclusion) string {
+func (o orderStep) describeExcluded(ctx context.Context, list []exchange.Exclusion) string {
 	if len(list) == 1 {
-		return fmt.Sprintf("%s is already excluded on this branch (%s)", list[0].Transaction, list[0].Reason)
+		return fmt.Sprintf("%s is already in conflict on this branch", o.nameOf(ctx, list[0].Transaction))
 	}
-	return fmt.Sprintf("%d transactions are already excluded on this branch", len(list))
+	return fmt.Sprintf("%d changes are already in conflict on this branch", len(list))
 }
 
 // selectExcluded returns the excluded transactions that name selects, or all that wait for a decision if name
@@ -277,7 +276,7 @@ func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]ob
 	if name != "" {
 		return explain.Select(ctx, d.change.Repo, d.ledger, name)
 	}
-	open, disputed, err := explain.LeftOutAt(ctx, d.ledger, d.head)
+	open, records, err := explain.LeftOutAt(ctx, d.ledger, d.head)
 	if err != nil {
 		return nil, err
 	}
@@ -288,7 +287,7 @@ func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]ob
 
 	var out []object.Selection
 	for _, x := range list {
-		if !x.Decided || disputed[x.Transaction] != nil {
+		if !x.Decided || records.Against(x.Transaction) != nil {
 			out = runset.Extend(out, selectOne(x.Transaction))
 		}
 	}

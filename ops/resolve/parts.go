@@ -1,9 +1,7 @@
 package resolve
 
 import (
-	"bytes"
 	"context"
-	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -23,14 +21,14 @@ import (
 // openPart holds the open cells in one row of a partly applied transaction.
 type openPart struct {
 	tx    exchange.TxID
-	cells []branch.Dispute
+	cells []*explain.OpenRecord
 }
 
 // splitParts splits the selected ranges of transactions (items) in two. parts holds the open cells of the
 // selected transactions that were partly applied, and rest holds the other selected transactions.
 func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selection) (parts []openPart, rest []object.Selection, err error) {
-	disputed, err := explain.DisputedAt(ctx, d.ledger, d.head)
-	if err != nil || len(disputed) == 0 {
+	records, err := explain.OutlineAt(ctx, d.ledger, d.head)
+	if err != nil || len(records.Cells) == 0 {
 		return nil, items, err
 	}
 	excluded, err := explain.ExcludedAt(ctx, d.ledger, d.head)
@@ -38,7 +36,7 @@ func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selecti
 		return nil, nil, err
 	}
 	var partial []object.Selection
-	for _, tx := range slices.SortedFunc(maps.Keys(disputed), exchange.TxID.Compare) {
+	for _, tx := range records.InCells() {
 		if !excluded[tx] {
 			partial = append(partial, selectOne(tx))
 		}
@@ -48,8 +46,9 @@ func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selecti
 	for _, s := range items {
 		for _, run := range runset.Clip(byBatch[s.Batch], object.Run{First: s.First, Count: s.Count}) {
 			tx := exchange.TxID{Batch: s.Batch, Index: run.First}
-			for i, cell := range disputed[tx] {
-				if i == 0 || !bytes.Equal(cell.Key, disputed[tx][i-1].Key) {
+			cells := records.Against(tx)
+			for i, cell := range cells {
+				if i == 0 || cell.Row != cells[i-1].Row {
 					parts = append(parts, openPart{tx: tx})
 				}
 				parts[len(parts)-1].cells = append(parts[len(parts)-1].cells, cell)
@@ -65,9 +64,9 @@ func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selecti
 // report lists the remaining cells as excluded.
 func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	var transactions [][]table.Spec
-	open := map[exchange.TxID][]branch.Dispute{}
+	open := map[exchange.TxID][]*explain.OpenRecord{}
 	for _, p := range parts {
-		row, _, err := o.readRow(ctx, p.cells[0].Key)
+		row, _, err := o.readRow(ctx, []byte(p.cells[0].Row))
 		if err != nil {
 			return err
 		}
@@ -105,14 +104,14 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 }
 
 // reportOpen adds the transactions that still have cells in conflict to the exclusions in the report o.out.
-func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
+func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]*explain.OpenRecord) error {
 	open := make(map[exchange.TxID]bool, len(cells))
 	for tx := range cells {
 		open[tx] = true
 	}
 	list, err := explain.OldestFirst(ctx, o.ledger, o.head, open)
 	for i := range list {
-		o.out.Excluded = append(o.out.Excluded, list[i].ByCell(cells[list[i].Transaction])...)
+		o.out.Excluded = append(o.out.Excluded, list[i].ByCell(explain.Disputes(cells[list[i].Transaction]))...)
 	}
 	return err
 }
@@ -137,7 +136,7 @@ func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 // keepSpec returns the operation that sets the open cells to their current values in row. If row is nil, the
 // operation deletes the row.
 func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
-	s, err := newPut(p.cells[0].Key)
+	s, err := newPut([]byte(p.cells[0].Row))
 	if err != nil {
 		return s, err
 	}
@@ -160,7 +159,7 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 
 // retrySpecs returns the operations of the transaction p.tx, restricted to the conflicting cells that still
 // have the value that the transaction's author saw. It also returns the other conflicting cells.
-func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
+func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []*explain.OpenRecord, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {
 		return nil, nil, err
@@ -169,7 +168,7 @@ func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte)
 	if err != nil || len(ops) != 1 {
 		return nil, p.cells, err
 	}
-	var unchanged, left []branch.Dispute
+	var unchanged, left []*explain.OpenRecord
 	conflicts := explain.Disagreements(&ops[0], row, true)
 	for _, cell := range p.cells {
 		// A conflicting cell can be recorded for a transaction that does not write that field. Such a cell

@@ -244,7 +244,7 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 	batch, err := branch.PutBatch(c.Writer, &object.Batch{
 		Lineage: call.batch.Lineage, TimeMillis: call.batch.TimeMillis, Mark: call.batch.Mark,
 		Scope: call.batch.Scope, Count: p.Count(), Chunks: p.Closed,
-		Message:    fmt.Sprintf("Sign %s anew\n\nIn place of %s.%d", call.id(), call.batch.ID, call.index),
+		Message:    fmt.Sprintf("Sign %s anew\n\nIn place of %s.%d", s.nameOf(ctx, call.id()), call.batch.ID, call.index),
 		Extensions: object.WithOriginals(p.Extensions(), originals[max(0, len(originals)-object.MaxOriginals):]),
 	}, author)
 	if err != nil {

@@ -14,7 +14,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -22,7 +21,7 @@ import (
 )
 
 // ErrNoSuchChange means that a repair sets a field that the transaction does not set.
-var ErrNoSuchChange = problem.New("repo.no-such-change", "the transaction does not change this field")
+var ErrNoSuchChange = problem.New("repo.no-such-change", "the change does not set this field")
 
 // RepairRequest asks to replay an excluded transaction with different values.
 type RepairRequest struct {
@@ -73,7 +72,7 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 		if isPartial {
 			drop = nil
 		}
-		batch, err := d.commit(ctx, p, repairMessage(req.Message, from), drop)
+		batch, err := d.commit(ctx, p, d.repairMessage(ctx, req.Message, from), drop)
 		if err != nil {
 			return err
 		}
@@ -89,36 +88,30 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 // also reports whether the batch replaces only some of that transaction's cells.
 func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.PendingBatch, bool, error) {
 	l, tx, items := d.ledger, from.id(), []object.Selection{selectOne(from.id())}
-	if editions.Of(l.Edition).CellMerge {
-		records, err := explain.RecordsAt(ctx, l, d.head)
-		if err != nil {
-			return nil, false, err
+	switch found, err := explain.FindListings(ctx, l, d.head, items); {
+	case err != nil:
+		return nil, false, err
+	case len(found.Decided) > 0:
+		p, err := d.rewrite(ctx, tx, set)
+		return p, true, err
+	case len(found.Open) > 0:
+		p, err := d.repairListed(ctx, found.Listing(tx), tx, set)
+		if err == nil && p.Count() == 0 {
+			err = noChangeError()
 		}
-		switch listed, decided, err := d.listedTransactions(ctx, records, items); {
-		case err != nil:
-			return nil, false, err
-		case len(decided) > 0:
-			p, err := d.rewrite(ctx, tx, set)
-			return p, true, err
-		case len(listed) > 0:
-			p, err := d.repairListed(ctx, records.Listing(tx), tx, set)
-			if err == nil && p.Count() == 0 {
-				err = noChangeError()
-			}
-			return p, true, err
-		}
+		return p, true, err
 	}
 
 	runs, err := l.Verdicts(d.head).Runs(ctx, from.batch.Mark.Height, tx.Batch)
 	if err != nil {
 		return nil, false, err
 	}
-	var cells []branch.Dispute
+	var cells []*explain.OpenRecord
 	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
 		parts, _, err := d.splitParts(ctx, items)
 		if err == nil && len(parts) == 0 {
-			err = hint.With(fmt.Errorf("%s: %w: it is not excluded on this branch", tx, plumbing.ErrNothing),
-				"aergo excluded lists the transactions that merges left out")
+			err = hint.With(fmt.Errorf("%s: %w: it is in no conflict on this branch", d.nameOf(ctx, tx), plumbing.ErrNothing),
+				"aergo conflicts lists the unresolved conflicts")
 		}
 		if err != nil {
 			return nil, false, err
@@ -130,10 +123,10 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 }
 
 // repairMessage returns the message of the new batch, with a reference to the original.
-func repairMessage(message string, from originalTx) string {
+func (d *decisionBuilder) repairMessage(ctx context.Context, message string, from originalTx) string {
 	message = strings.TrimRight(message, "\n")
 	if message == "" {
-		message = fmt.Sprintf("Repair %s of %s", from.id(), from.batch.Author.Name)
+		message = fmt.Sprintf("Repair %s of %s", d.nameOf(ctx, from.id()), from.batch.Author.Name)
 	}
 	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, from.batch.ID, from.index, from.batch.Author.Name)
 }
@@ -141,7 +134,7 @@ func repairMessage(message string, from originalTx) string {
 // authorRepair returns a pending batch with one transaction: the operations of from, adapted to the current
 // rows, with the values in set. If cells is not empty, it writes only these cells.
 func (d *decisionBuilder) authorRepair(
-	ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange,
+	ctx context.Context, from originalTx, cells []*explain.OpenRecord, set []RowChange,
 ) (*branch.PendingBatch, error) {
 	ops, described, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
@@ -149,10 +142,10 @@ func (d *decisionBuilder) authorRepair(
 	}
 	if len(described) == 1 && described[0].Call != nil {
 		return nil, hint.With(fmt.Errorf("%w: it calls a contract, and sets no fields itself", edit.ErrRefused),
-			"replay it without --set, or discard it with aergo excluded drop TX")
+			"run aergo resolve CHANGE with --take-other to make the call, or with --keep-local to discard it")
 	}
 	if len(ops) == 0 {
-		return nil, hint.With(fmt.Errorf("%w: its operations cannot be read", edit.ErrRefused), "discard it with aergo excluded drop TX")
+		return nil, hint.With(fmt.Errorf("%w: its operations cannot be read", edit.ErrRefused), hintDiscard)
 	}
 
 	if len(cells) > 0 {
@@ -170,8 +163,8 @@ func (d *decisionBuilder) authorRepair(
 		return nil, err
 	}
 	if len(specs) == 0 {
-		return nil, hint.With(fmt.Errorf("transaction: %w: everything that it deletes is already deleted", plumbing.ErrNothing),
-			"discard it with aergo excluded drop TX")
+		return nil, hint.With(fmt.Errorf("change: %w: everything that it deletes is already deleted", plumbing.ErrNothing),
+			hintDiscard)
 	}
 
 	p := branch.NewPendingBatch(d.head)
@@ -181,9 +174,11 @@ func (d *decisionBuilder) authorRepair(
 	return p, err
 }
 
+const hintDiscard = "discard it with aergo resolve CHANGE --keep-local"
+
 func noChangeError() error {
-	return hint.With(fmt.Errorf("transaction: %w: the rows already have these values", plumbing.ErrNothing),
-		"discard it with aergo excluded drop TX")
+	return hint.With(fmt.Errorf("change: %w: the rows already have these values", plumbing.ErrNothing),
+		hintDiscard)
 }
 
 // adaptSpecs applies the values in set to ops, and adapts the operations to the current rows. exists reports

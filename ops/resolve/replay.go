@@ -39,7 +39,7 @@ type ReplayResult struct {
 // never signed.
 func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error) {
 	var out ReplayResult
-	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *decisionBuilder) error {
+	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Apply waiting changes"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
 		out.Merged = exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height, DryRun: req.DryRun}
 		items, err := d.selectExcluded(ctx, req.Name)
@@ -53,9 +53,8 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 		}
 		if left := uint64(len(out.Excluded)); left > 0 && out.Applied == 0 {
 			return hint.With(
-				fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", object.OrderReplay, edit.ErrConflict, left, left),
-				"nothing was changed; aergo excluded lists the transactions that merges left out; aergo excluded show TX shows "+
-					"why one conflicts, and aergo excluded drop TX discards it")
+				fmt.Errorf("%s: %w: %d of %d changes cannot be applied", object.OrderReplay, edit.ErrConflict, left, left),
+				hintUnapplied)
 		}
 
 		out.UpToDate = d.head.ID == d.branch.Head

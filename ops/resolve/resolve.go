@@ -353,7 +353,7 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	if len(out) > 1 && s.namesWriter(named.Ours.By) && !o.IsHidden {
 		return nil, hint.With(
 			fmt.Errorf("%s: %w: %s wrote both the current value and a conflicting one", s.rowLabel(), ErrSeveral, s.Of),
-			"use --keep-local, --take-other, or --of with a transaction ID from aergo conflicts",
+			"use --keep-local, --take-other, or --of with a change's ID from aergo conflicts",
 		)
 	}
 	return out, nil
@@ -430,9 +430,10 @@ func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) e
 		return err
 	}
 	if x := tried.Excluded[0]; !x.Reason.Conflict() {
+		name := s.nameOf(ctx, x.Transaction)
 		return hint.With(
-			fmt.Errorf("%s: %w: %s", x.Transaction, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
-			"fix the cause first, or replay it with other values: aergo excluded replay "+x.Transaction.String()+" --set FIELD=VALUE",
+			fmt.Errorf("%s: %w: %s", name, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
+			"fix the cause first, or apply it with other values: aergo resolve "+name+" FIELD=VALUE",
 		)
 	}
 
@@ -444,7 +445,7 @@ func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) e
 	if err != nil {
 		return err
 	}
-	_, err = s.commit(ctx, p, repairMessage(s.message, from), &from)
+	_, err = s.commit(ctx, p, s.repairMessage(ctx, s.message, from), &from)
 	return err
 }
 

@@ -165,7 +165,7 @@ func dropMatching(
 		}
 		if hit > 0 && hit < len(ops) {
 			return false, hint.With(
-				fmt.Errorf("restore: %w: one uncommitted transaction changes both %s and other rows", ErrShared, ops[0].Table),
+				fmt.Errorf("restore: %w: one uncommitted change concerns both %s and other rows", ErrShared, ops[0].Table),
 				"run aergo restore without arguments to discard all uncommitted changes")
 		}
 		return hit == 0, nil

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
@@ -73,7 +74,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 			message = "Revert " + name
 		}
 		if message == "" {
-			message, err = revertMessage(ctx, l, items[0].Batch)
+			message, err = revertMessage(ctx, r, l, items[0].Batch)
 			if err != nil {
 				return err
 			}
@@ -135,15 +136,19 @@ func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {
 
 // revertMessage returns the default commit message, which quotes the first line of the reverted batch's
 // message.
-func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (string, error) {
+func revertMessage(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, id object.Hash) (string, error) {
 	batch, err := l.Batch(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	commits, err := query.CommitsOf(ctx, r, []object.Hash{id})
 	if err != nil {
 		return "", err
 	}
 	line, _, _ := strings.Cut(batch.Message, "\n")
 	line = strings.TrimSpace(line)
 	if line == "" || len(line) > object.MaxMessageBytes/2 {
-		return "Revert batch " + id.Short(), nil
+		return "Revert " + commits[0].Short(), nil
 	}
-	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
+	return fmt.Sprintf("Revert \"%s\"\n\nThis reverts commit %s.", line, commits[0].Short()), nil
 }

@@ -196,7 +196,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 // WithBlock prefixes err with the block's hash. It returns nil if err is nil.
 func WithBlock(b branch.Block, err error) error {
 	if err != nil {
-		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+		return fmt.Errorf("commit %s: %w", b.ID.Short(), err)
 	}
 	return nil
 }

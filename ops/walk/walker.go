@@ -164,7 +164,7 @@ func (w *Walker) links(ctx context.Context, id object.Hash) ([]object.Hash, erro
 	links.add(b.Directory)
 	links.add(b.Parent)
 	if err = errors.Join(err, links.err); err != nil {
-		err = fmt.Errorf("block %s: %w", id.Short(), err)
+		err = fmt.Errorf("commit %s: %w", id.Short(), err)
 	}
 	return links.list, err
 }
@@ -287,7 +287,7 @@ func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	}
 	level, children, err := state.ChildrenWithin(data, w.Rows)
 	if err != nil {
-		return fmt.Errorf("state node %s: %w", root.Short(), nodeFault(err))
+		return fmt.Errorf("tree node %s: %w", root.Short(), nodeFault(err))
 	}
 	for _, child := range children {
 		if level == 1 {

@@ -190,9 +190,9 @@ func Rule(r object.Reason) string {
 	case object.ReasonSuperseded:
 		return "it conflicted, and the merge applied its values as a new change"
 	case object.ReasonInherited:
-		return "it was already excluded on the source branch"
+		return "it was already in conflict on the source branch"
 	case object.ReasonMalformed:
-		return "the transaction cannot be read"
+		return "the change cannot be read"
 	case object.ReasonBadKey:
 		return "the row's key does not match the table's key columns"
 	case object.ReasonResolver:

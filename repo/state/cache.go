@@ -157,7 +157,7 @@ func (c *Cache) node(ctx context.Context, h object.Hash) (*node, error) {
 	}
 	data, err := c.next.Get(ctx, h)
 	if err != nil {
-		return nil, fmt.Errorf("state node %s: %w", h.Short(), err)
+		return nil, fmt.Errorf("tree node %s: %w", h.Short(), err)
 	}
 	if !c.noCopy { // data is a slice of a store frame, and would pin all of it in memory
 		data = bytes.Clone(data)

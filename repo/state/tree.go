@@ -57,7 +57,7 @@ func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
 	}
 	data, err := r.Get(ctx, h)
 	if err != nil {
-		return nil, fmt.Errorf("state node %s: %w", h.Short(), err)
+		return nil, fmt.Errorf("tree node %s: %w", h.Short(), err)
 	}
 	return decodeNamed(h, data)
 }
@@ -65,7 +65,7 @@ func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
 func decodeNamed(h object.Hash, data []byte) (*node, error) {
 	n, err := decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("state node %s: %w", h.Short(), err)
+		return nil, fmt.Errorf("tree node %s: %w", h.Short(), err)
 	}
 	return n, nil
 }

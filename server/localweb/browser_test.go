@@ -131,7 +131,7 @@ func TestBrowserEditsAndSettles(t *testing.T) {
 		t.Errorf("there are %s pears", got)
 	}
 
-	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=conflicts]`))), "apple / count", "Take theirs")
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=conflicts]`))), "apple / count", "Take other")
 	w.saveScreenshot("web-settle")
 	w.evaluate(`document.querySelector("form.choice input[name=value]").value = "10", ""`)
 	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`form.choice .inline button`))), "No conflicts")

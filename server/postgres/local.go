@@ -25,6 +25,8 @@ type LocalRepository struct {
 	Name, User string
 	Open       func(ctx context.Context) (r *repo.Repo, release func(), err error)
 	Report     func(Report)
+	// BeforeCommit may be nil; see database.Database.
+	BeforeCommit func(ctx context.Context, r repo.API) error
 }
 
 // NewLocalServer returns a server of one repository for a local listener, and the URL for clients, which
@@ -54,7 +56,7 @@ func (own LocalRepository) database(name string) (*database.Database, error) {
 	for _, reading := range database.ParseName(name) {
 		if reading.Repository == own.Name {
 			return &database.Database{
-				Name: reading, User: own.User, Open: own.Open, Writer: database.PendingWriter{}, IsOwn: true,
+				Name: reading, User: own.User, Open: own.Open, Writer: database.PendingWriter{}, IsOwn: true, BeforeCommit: own.BeforeCommit,
 				Others:      func(context.Context) ([]string, error) { return []string{own.Name}, nil },
 				MemoryBytes: ownMemoryBytes, WriteBytes: ownWriteBytes,
 			}, nil

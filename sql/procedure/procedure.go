@@ -139,12 +139,12 @@ func merge(ctx context.Context, r Repository, args arguments) ([]any, error) {
 	case "":
 	case "strict":
 		req.Strict = true
-	case "ours":
+	case "local", "ours":
 		req.Mode = object.ModeOurs
-	case "theirs":
+	case "other", "theirs":
 		req.Mode = object.ModeTheirs
 	default:
-		return nil, invalid("write 'strict', 'ours' or 'theirs'", "%.40q is not a mode of a merge", mode)
+		return nil, invalid("write 'strict', 'local' or 'other'", "%.40q is not a mode of a merge", mode)
 	}
 	done, err := r.Merge(ctx, req)
 	return []any{done.Block.String(), done.Applied, max(done.CellCount, done.Open), done.FastForward}, err
@@ -175,18 +175,18 @@ func resolveConflict(ctx context.Context, r Repository, args arguments) ([]any, 
 	choice := args["choice"]
 	newValue, hasValue := args["value"]
 	if (choice != "") == (req.Of != "" || hasValue) || req.Of != "" && hasValue {
-		return nil, invalid("as in aergo_resolve('stock', 'pen', 'price', 'theirs')", "give exactly one of choice, author and value")
+		return nil, invalid("as in aergo_resolve('stock', 'pen', 'price', 'other')", "give exactly one of choice, author and value")
 	}
 
 	switch {
-	case choice == "ours":
+	case choice == "local", choice == "ours":
 		req.Side = object.ModeOurs
-	case choice == "theirs":
+	case choice == "other", choice == "theirs":
 		req.Side = object.ModeTheirs
 	case choice == "both" && hasKey && req.Field == "":
 		req.Both = true
 	case choice != "":
-		return nil, invalid("write 'ours' or 'theirs', or 'both' for two new rows with one key", "%.40q is not a choice here", choice)
+		return nil, invalid("write 'local' or 'other', or 'both' for two new rows with one key", "%.40q is not a choice here", choice)
 	case hasValue && (!hasKey || req.Field == ""):
 		return nil, invalid("name the key and the field", "only a cell can take a value")
 	case hasValue:

@@ -156,7 +156,7 @@ func TestDefaults(t *testing.T) {
 		},
 		{"UPDATE t SET id = 10 WHERE id = 1", "UPDATE t 1-0"},
 		{"SELECT * FROM t", `2|7|"new"; 3|7|"new"; 4|7|"new"; 5|7|"new"; 6|null|"new"; 10|null|"new"`},
-		{"INSERT INTO t VALUES (7, 1, NULL)", "error: line 1, column 1: INSERT: row 7 of t: transaction refused: t: s is required"},
+		{"INSERT INTO t VALUES (7, 1, NULL)", "error: line 1, column 1: INSERT: row 7 of t: change refused: t: s is required"},
 	}.check(t, r)
 	of := func(id int64, code table.Code) table.Spec {
 		return table.Spec{Code: code, Table: "t", Key: []key.Component{key.Int(id)}}

@@ -47,7 +47,7 @@ func TestFunctionsOfContracts(t *testing.T) {
 		{"SELECT bank.secret()", "error: line 1, column 8: contract bank has no function secret that others may call"},
 		{"SELECT shop.price(1)", "error: line 1, column 8: there is no contract shop"},
 		{"SELECT bank.balanceOf()", "error: line 1, column 8: bank.balanceOf takes exactly 1 argument"},
-		{"SELECT bank.same(NULL)", "error: transaction refused: bank.same: nothing was given"},
+		{"SELECT bank.same(NULL)", "error: change refused: bank.same: nothing was given"},
 		{`SELECT "contract call"(9)`, "error: line 1, column 23: ( is not expected here"},
 		{"SELECT count(*) FROM accounts", "2"},
 	}.check(t, r, "")

@@ -44,62 +44,6 @@ func FirstLine(message string) string { return words.FirstLine(message) }
 // with the same name.
 func FormatIdentity(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
 
-// ExclusionRowsMax is the default limit on the number of excluded transactions that a command lists after a
-// merge.
-const ExclusionRowsMax = 20
-
-// PrintExclusions prints a table of excluded transactions. If limit is positive, it prints at most limit rows
-// and notes how many remain.
-func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
-	printExclusions(s, list, limit, ReasonText)
-}
-
-// PrintUnapplied is like PrintExclusions for the everyday commands, which put conflicts into words.
-func PrintUnapplied(s *ui.Streams, list []repo.Exclusion, limit int) {
-	plain := strings.NewReplacer(
-		object.ReasonFieldChanged.String(), "changed on both sides", object.ReasonOurs.String(), "discarded")
-	printExclusions(s, list, limit, func(x repo.Exclusion) string {
-		name := x.Reason.String()
-		return plain.Replace(name) + strings.TrimPrefix(ReasonText(x), name)
-	})
-}
-
-func printExclusions(s *ui.Streams, list []repo.Exclusion, limit int, reason func(repo.Exclusion) string) {
-	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"},
-		ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
-	for i, x := range list {
-		if limit > 0 && i == limit {
-			break
-		}
-		key := ""
-		if len(x.Key) > 0 {
-			key = keytext.Format(x.Key)
-		}
-		fields := strings.Join(append([]string{x.Field}, x.OtherFields...), ", ")
-		t.Row(x.Transaction.String(), reason(x), x.Table, key, fields)
-	}
-	t.Close()
-	if more := len(list) - limit; limit > 0 && more > 0 {
-		s.Note("and %s more", Number(more))
-	}
-}
-
-// ReasonText returns the reason for an exclusion, and adds whether the exclusion is partial and whether it
-// has been resolved.
-func ReasonText(x repo.Exclusion) string {
-	text := x.Reason.String()
-	if x.Words != "" {
-		text += ": " + ui.Clean(x.Words)
-	}
-	if x.Partial {
-		text += ", in part"
-	}
-	if x.Decided {
-		text += ", resolved"
-	}
-	return text
-}
-
 // InFile prefixes err with the name of a file, or with "standard input" for "-".
 func InFile(name string, err error) error {
 	if name == "-" {
@@ -119,21 +63,12 @@ func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message
 // Changes formats a number of transactions with the word that everyday commands use for them: "3 changes".
 func Changes(n uint64) string { return Count(n, "change", "") }
 
-// UncommittedTotal is like Uncommitted but adds "in total" if n is above 1, so that in a command's report n
-// is not mistaken for the number of changes that the command made.
-func UncommittedTotal(n uint64) string {
-	if n > 1 {
-		return Uncommitted(n) + " in total"
-	}
-	return Uncommitted(n)
-}
-
-// Uncommitted counts pending transactions: "3 uncommitted changes".
+// Uncommitted says, in a command's report, whether any of n pending transactions is left to commit.
 func Uncommitted(n uint64) string {
 	if n == 0 {
 		return "no uncommitted changes"
 	}
-	return Count(n, "uncommitted change", "")
+	return "uncommitted"
 }
 
 // CommitName returns the short hash by which aergo log lists a block.

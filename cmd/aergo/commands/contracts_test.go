@@ -65,7 +65,7 @@ func TestCall(t *testing.T) {
 	d.result.Branch, d.result.Pending = "master", 2
 	m := contractsTerminal(t, d)
 
-	m.Prints("Called bank.pay on master (2 uncommitted changes in total): it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
+	m.Prints("Called bank.pay on master (uncommitted): it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
 	if req := d.requests[0]; req.Contract != "bank" || req.Function != "pay" ||
 		req.Steps != 70 || req.DryRun || !slices.Equal(req.Words, []string{"a", "5"}) {
 		t.Errorf("asked for %+v", req)

@@ -116,7 +116,7 @@ func TestChangesOfARow(t *testing.T) {
 		{"del t a --force", "Deleted", table.Del, table.Force},
 	} {
 		d := &tablesAPI{}
-		tablesTerminal(t, d).Prints(c.says+" t/a on master (1 uncommitted change)\n", c.line)
+		tablesTerminal(t, d).Prints(c.says+" t/a on master (uncommitted)\n", c.line)
 		if got := d.applied[0]; got.Code != c.code || got.Flags != c.flags {
 			t.Errorf("%s applies %+v", c.line, got)
 		}

@@ -125,7 +125,7 @@ func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error 
 		a.UI.Printf("%s would be called%s\n", name, returns)
 	} else {
 		a.UI.MuteIfQuiet()
-		a.UI.Printf("Called %s on %s (%s)%s\n", name, done.Branch, cli.UncommittedTotal(done.Pending), returns)
+		a.UI.Printf("Called %s on %s (%s)%s\n", name, done.Branch, cli.Uncommitted(done.Pending), returns)
 	}
 
 	for _, e := range done.Events {

@@ -61,7 +61,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 	if c.Closed && !closed {
 		a.UI.Note("the contract stays closed because it has closed tables; set a version without CLOSED")
 	}
-	a.UI.Printf("Contract %s is %s on %s (%s)\n", ui.Clean(name), is, p.Branch, cli.UncommittedTotal(p.Pending))
+	a.UI.Printf("Contract %s is %s on %s (%s)\n", ui.Clean(name), is, p.Branch, cli.Uncommitted(p.Pending))
 	return nil
 }
 

@@ -136,6 +136,6 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 			return a.UI.Result(shape.OfPendingSummary(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}
 		return a.UI.Result(shape.OfPendingSummary(p), "Stored contract %s on %s (%s)\n",
-			ui.Clean(name), p.Branch, cli.UncommittedTotal(p.Pending))
+			ui.Clean(name), p.Branch, cli.Uncommitted(p.Pending))
 	})
 }

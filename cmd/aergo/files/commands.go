@@ -175,5 +175,5 @@ func (a Commands) printChanged(done filetable.ChangeResult, summary string) erro
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", summary)
 	}
-	return a.UI.Result(out, "%s on %s (%s)\n", summary, done.Branch, cli.UncommittedTotal(done.Pending))
+	return a.UI.Result(out, "%s on %s (%s)\n", summary, done.Branch, cli.Uncommitted(done.Pending))
 }

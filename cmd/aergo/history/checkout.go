@@ -176,10 +176,10 @@ func (a Commands) printCheckout(ctx context.Context, r repo.API, done repo.Check
 		return a.UI.PrintJSON(CheckoutJSON{string(done.Branch), string(done.Tag), done.Block, done.Created, done.Left, done.Carried})
 	}
 	if done.Left > 0 {
-		a.UI.Note("the previous branch keeps its %s", cli.Uncommitted(done.Left))
+		a.UI.Note("the previous branch keeps its uncommitted changes")
 	}
 	if done.Carried > 0 {
-		a.UI.Note("moved %s to the new branch", cli.Uncommitted(done.Carried))
+		a.UI.Note("moved the uncommitted changes to the new branch")
 	}
 	switch {
 	case done.Tag != "":

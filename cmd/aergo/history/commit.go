@@ -149,7 +149,7 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 	}
 	a.UI.Printf("Committed to %s as %s, commit #%s: %s%s\n",
 		done.Branch, done.Block.Short(), cli.Number(done.Height), tables.DescribeCommit(ctx, r, done), left)
-	cli.PrintUnapplied(a.UI, done.Excluded, cli.ExclusionRowsMax)
+	cli.PrintExclusions(a.UI, cli.NewChangeNames(ctx, r), done.Excluded, cli.ExclusionRowsMax)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,7 +28,8 @@ type logOptions struct {
 	excluded             bool
 	patch, stat, oneline bool
 	reverse, noMerges    bool
-	firstParent          bool
+	merges, firstParent  bool
+	grep                 *regexp.Regexp // nil for any message
 	decorate             bool
 
 	skipsForwards bool                    // leave out the merges that stand for another commit
@@ -37,7 +39,8 @@ type logOptions struct {
 // Log returns the command aergo log.
 func (a Commands) Log() *cobra.Command {
 	var o logOptions
-	var since, until string
+	var since, until, grep string
+	var ignoresCase bool
 	c := &cobra.Command{
 		Use:   "log [REV|REV..REV] [TABLE [KEY]]",
 		Short: "Show the commit history",
@@ -70,6 +73,9 @@ accepted but that are not yet final are on network/BRANCH.`,
 			if o.search.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
+			if o.grep, err = compileGrep(grep, ignoresCase); err != nil {
+				return err
+			}
 			o.search.Merged = !o.firstParent && !o.excluded && (!a.UI.JSON || o.graph || o.noMerges || o.search.AllRefs)
 			o.skipsForwards = o.search.Merged && !o.graph && !a.UI.JSON
 			if !c.Flags().Changed("decorate") {
@@ -87,14 +93,18 @@ accepted but that are not yet final are on network/BRANCH.`,
 	f.StringVar(&since, "since", "", "list only commits since `TIME`: 2026-01-31, 12h, 2 weeks ago")
 	f.StringVar(&until, "until", "", "list only commits until `TIME`; a date means its start")
 	f.BoolVar(&o.graph, "graph", false, "draw the graph of branches and merges")
-	f.BoolVar(&o.excluded, "excluded", false, "list only commits that excluded changes, with those changes")
+	f.BoolVar(&o.excluded, "excluded", false, "list only commits that left out changes, with those changes")
 	f.BoolVar(&o.reverse, "reverse", false, "list the selected commits oldest first")
 	f.BoolVar(&o.noMerges, "no-merges", false, "list no merges")
+	f.BoolVar(&o.merges, "merges", false, "")
+	f.StringVar(&grep, "grep", "", "list only commits whose message matches the regular expression `TEXT`")
+	f.BoolVarP(&ignoresCase, "regexp-ignore-case", "i", false, "")
+	cli.HideFlags(c, "merges", "regexp-ignore-case")
 	f.BoolVar(&o.firstParent, "first-parent", false, "list merges instead of the commits that they brought")
 	f.BoolVar(&o.search.AllRefs, "all", false, "list the commits of all branches and tags")
 	f.BoolVar(&o.decorate, "decorate", false, "name the branches and tags at each commit (default: on a terminal)")
 	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat")
-	for _, other := range []string{"oneline", "reverse", "no-merges", "all"} {
+	for _, other := range []string{"oneline", "reverse", "no-merges", "merges", "grep", "all"} {
 		c.MarkFlagsMutuallyExclusive("excluded", other)
 	}
 	c.MarkFlagsMutuallyExclusive("graph", "reverse")
@@ -229,7 +239,7 @@ func (a Commands) printChanges(ctx context.Context, r repo.API, b repo.Block, o 
 
 // logExcluded lists the blocks that excluded transactions, each with its exclusions.
 func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) error {
-	n := 0
+	n, names := 0, cli.NewChangeNames(ctx, r)
 	var seen share.Boundary
 	err := r.Log(ctx, o.search.Rev, 0, func(b repo.Block) error {
 		seen.Pass(b)
@@ -243,7 +253,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfBlockExclusions(b))
 		}
-		a.printBlockExclusions(b, o, n > 1)
+		a.printBlockExclusions(b, names, o, n > 1)
 		return a.UI.Failed()
 	})
 	if errors.Is(err, errListed) {
@@ -253,7 +263,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		share.New(a.App).NoteBoundary(seen, 0)
 	}
 	if err == nil && n == 0 && !a.UI.JSON {
-		a.UI.Note("no commit on this branch has excluded a change")
+		a.UI.Note("no commit on this branch has left out a change")
 	}
 	return err
 }
@@ -263,7 +273,7 @@ var errListed = errors.New("listed")
 
 // printBlockExclusions prints a block, and below it a line for each transaction that it excluded. If apart is
 // set, an empty line comes first.
-func (a Commands) printBlockExclusions(b repo.Block, o logOptions, apart bool) {
+func (a Commands) printBlockExclusions(b repo.Block, names cli.ChangeNames, o logOptions, apart bool) {
 	a.printHeadline(b, o, apart)
 	authors := map[object.Hash]string{}
 	for _, x := range b.Batches {
@@ -275,7 +285,7 @@ func (a Commands) printBlockExclusions(b repo.Block, o logOptions, apart bool) {
 		if x.Table != "" {
 			row = merges.RowOf(x.Table, x.Key)
 		}
-		t.Row("  "+x.Transaction.String(), authors[x.Transaction.Batch], x.Reason.String(), row, x.Field)
+		t.Row("  "+names.Of(x.Transaction), authors[x.Transaction.Batch], cli.ReasonText(x), row, x.Field)
 	}
 	t.Close()
 }

@@ -3,8 +3,11 @@ package history
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 
+	"aergo/cmd/aergo/cli"
+	"aergo/ops/query"
 	"aergo/repo"
 )
 
@@ -44,6 +47,10 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 		if o.noMerges && len(b.Parents) > 1 && (!b.LacksMerged || !b.IsRoutineMerge()) {
 			return nil
 		}
+		matches := func(c query.Commit) bool { return o.grep.MatchString(c.Message) }
+		if o.merges && len(b.Parents) < 2 || o.grep != nil && !slices.ContainsFunc(b.Commits(), matches) {
+			return nil
+		}
 		if err := fn(b); err != nil {
 			return err
 		}
@@ -60,5 +67,21 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 }
 
 func (o *logOptions) hasFilters() bool {
-	return o.search.Table != "" || o.search.Author != "" || !o.search.Since.IsZero() || !o.search.Until.IsZero()
+	return o.merges || o.grep != nil || o.search.Table != "" || o.search.Author != "" || !o.search.Since.IsZero() || !o.search.Until.IsZero()
+}
+
+// compileGrep returns the pattern of --grep, or nil for none. As in git, ^ and $ match at each line.
+func compileGrep(pattern string, ignoresCase bool) (*regexp.Regexp, error) {
+	if pattern == "" {
+		return nil, nil
+	}
+	flags := "(?m)"
+	if ignoresCase {
+		flags = "(?mi)"
+	}
+	re, err := regexp.Compile(flags + pattern)
+	if err != nil {
+		return nil, cli.Usagef(`put a \ before signs such as ( and +`, "log: --grep %q is no regular expression", pattern)
+	}
+	return re, nil
 }

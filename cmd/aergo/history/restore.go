@@ -115,7 +115,7 @@ func (a Commands) restoreFrom(ctx context.Context, r repo.API, source string, ar
 		return err
 	}
 	return a.UI.Result(RestoredJSON{Branch: string(done.Branch), Pending: done.Pending},
-		"Restored %s from %s (%s)\n", ui.Clean(strings.Join(names, ", ")), ui.Clean(source), cli.UncommittedTotal(done.Pending))
+		"Restored %s from %s (%s)\n", ui.Clean(strings.Join(names, ", ")), ui.Clean(source), cli.Uncommitted(done.Pending))
 }
 
 func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreRequest) error {
@@ -123,8 +123,11 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 	if err != nil {
 		return err
 	}
-	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending},
-		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.UncommittedTotal(done.Pending))
+	what := "all uncommitted changes"
+	if req.Table != "" {
+		what = "the uncommitted changes to " + ui.Clean(strings.TrimSuffix(req.Table+"/"+req.Key, "/"))
+	}
+	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending}, "Discarded %s on %s\n", what, done.Branch)
 }
 
 // dropEditedInFile calls dropEdited for each table that req.Table refers to, since it may name a workbook
@@ -233,7 +236,11 @@ func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) 
 			a.UI.Note("%s keeps the edits that you have not added; aergo restore discards them", ui.Clean(e.Path))
 		}
 	}
+	left := cli.Uncommitted(done.Pending)
+	if done.Pending > 0 {
+		left = "the changes are uncommitted"
+	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
 		"Reset %s to %s, commit #%s: %s removed (%s)\n", done.Branch, cli.CommitName(ctx, r, done.Block), cli.Number(done.Height),
-		cli.Count(done.Dropped, "commit", ""), cli.UncommittedTotal(done.Pending))
+		cli.Count(done.Dropped, "commit", ""), left)
 }

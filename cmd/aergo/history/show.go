@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -52,7 +53,7 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 		if a.UI.JSON {
 			err = a.UI.PrintJSON(shape.OfBlockDetails(b))
 		} else {
-			a.printBlock(b)
+			a.printBlock(ctx, r, b)
 		}
 		if err != nil || view.None || len(b.Parents) == 0 {
 			return err
@@ -69,20 +70,21 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 	})
 }
 
-func (a Commands) printBlock(b repo.Block) {
+// printBlock prints the head of a commit. Only -v adds what a validator checks.
+func (a Commands) printBlock(ctx context.Context, r repo.API, b repo.Block) {
 	var parents []string
 	for _, p := range b.Parents {
-		parents = append(parents, p.Short())
+		parents = append(parents, cli.CommitName(ctx, r, p))
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("commit", b.ID.String())
 	t.Row("number", cli.Number(b.Height))
 	t.Row("parents", strings.Join(parents, " "))
-	t.Row("time", b.Time.Format(time.RFC3339))
-	t.Row("producer", cli.FormatIdentity(b.Producer))
-	t.Row("state", b.State.String())
-	t.Row("applied", cli.Number(b.Applied))
-	t.Row("excluded", cli.Number(len(b.Excluded)))
+	if a.UI.Verbose {
+		t.Row("time", b.Time.Format(time.RFC3339))
+		t.Row("signer", cli.FormatIdentity(b.Producer))
+		t.Row("rows hash", b.State.String())
+	}
 	if b.Steps > 0 {
 		t.Row("steps", cli.Number(b.Steps))
 	}
@@ -90,17 +92,26 @@ func (a Commands) printBlock(b repo.Block) {
 	for _, o := range b.Orders {
 		what := o.Kind.String()
 		if !o.Source.IsZero() {
-			what += " of " + o.Source.Short()
+			what += " of " + cli.CommitName(ctx, r, o.Source)
 		}
 		if o.Mode != object.ModeExclude {
 			what += " (" + o.Mode.String() + ")"
 		}
 		a.PrintSigned(what, o.Signer, o.Time, o.Message)
 	}
-	for _, x := range b.Batches {
-		what := "batch " + x.ID.Short() + ", " + cli.Transactions(x.Transactions)
+
+	names, firsts := cli.NewChangeNames(ctx, r), make([]repo.Exclusion, len(b.Batches))
+	for i, x := range b.Batches {
+		firsts[i].Transaction.Batch = x.ID
+	}
+	names.Load(firsts)
+	for i, x := range b.Batches {
+		what := "change " + names.Of(firsts[i].Transaction)
+		if x.Total > 1 {
+			what = fmt.Sprintf("changes %s to .%d", names.Of(firsts[i].Transaction), x.Total-1)
+		}
 		if x.Transactions != x.Total {
-			what += " of " + cli.Number(x.Total)
+			what = cli.Number(x.Transactions) + " of the " + what
 		}
 		a.PrintSigned(what, x.Author, x.Time, x.Message)
 	}
@@ -108,5 +119,5 @@ func (a Commands) printBlock(b repo.Block) {
 		return
 	}
 	a.UI.Printf("\n")
-	cli.PrintExclusions(a.UI, b.Excluded, 0)
+	cli.PrintExclusions(a.UI, names, b.Excluded, 0)
 }

@@ -33,7 +33,7 @@ func (a Commands) Stash() *cobra.Command {
 		`Set your uncommitted changes and your edits to working files aside, so that the
 branch matches its last commit. aergo stash pop applies them again, to whichever
 branch is current. Stashes are never pushed.`,
-		a.stashCommand("pop [N]", "Apply and remove the newest stash, or stash N", "Unstashed", popStash),
+		a.stashCommand("pop [N]", "Apply and remove the newest stash, or stash N", "Applied", popStash),
 		a.stashCommand("drop [N]", "Discard the newest stash, or stash N", "Dropped", repo.API.DropStash),
 		&cobra.Command{
 			Use:   "list",
@@ -43,7 +43,7 @@ branch is current. Stashes are never pushed.`,
 		})
 	c.Example = "  aergo stash\n  aergo stash pop"
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.changeStash(c.Context(), "Stashed", func(ctx context.Context, r repo.API) (repo.Stash, error) {
+		return a.changeStash(c.Context(), "Saved your changes as", func(ctx context.Context, r repo.API) (repo.Stash, error) {
 			// If the pending transactions no longer apply (ErrStale), stash only these transactions. The
 			// edits in working files stay in the files.
 			if err := tables.New(a.App).StageAll(ctx, r); err != nil && !errors.Is(err, repo.ErrStale) {
@@ -102,7 +102,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil {
 			return err
 		}
-		err = a.UI.Result(stashShape(s), "%s %s: stash %d\n", done, cli.Changes(s.Transactions), s.N)
+		err = a.UI.Result(stashShape(s), "%s stash %d\n", done, s.N)
 		if err != nil || s.Left == 0 {
 			return err
 		}

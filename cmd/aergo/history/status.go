@@ -252,14 +252,12 @@ func (a Commands) printStatus(st repo.Status, commit string, more StatusJSON) {
 func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 	switch {
 	case more.Stale != "": // submissions move the branch despite pending changes
-		a.UI.PrintWrapped("", ui.Red, cli.Uncommitted(st.Pending)+", but the branch has changed since: "+more.Stale)
+		a.UI.PrintWrapped("", ui.Red, "The branch has changed, and "+more.Stale)
 		a.UI.Printf("To set them aside, run aergo stash. To discard them, run aergo restore\n")
-	case len(more.Tables) > 0:
+	case len(more.Tables) > 0 || st.Pending > tables.MaxCountedChanges:
 		a.UI.Advise(ui.Green, "Uncommitted changes", "run aergo diff or aergo commit -m MESSAGE")
-	case st.Pending > 0 && st.Pending <= tables.MaxCountedChanges:
-		a.UI.Advise(ui.Plain, "Uncommitted changes leave every row as it is", "run aergo commit -m MESSAGE or aergo restore")
 	case st.Pending > 0:
-		a.UI.Advise(ui.Green, cli.Uncommitted(st.Pending), "run aergo diff or aergo commit -m MESSAGE")
+		a.UI.Advise(ui.Plain, "Uncommitted changes leave every row as it is", "run aergo commit -m MESSAGE or aergo restore")
 	case len(more.Files) > 0:
 		a.UI.Printf("No uncommitted changes in tables\n")
 	default:
@@ -275,7 +273,7 @@ func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 		if t.Schema && t.Added+t.Changed+t.Removed > 0 { // a schema change counts as a change too
 			text += ", schema changed"
 		}
-		items = append(items, ui.Item{Name: tables.TableTitle(t.Table), Text: text})
+		items = append(items, ui.Item{Name: cli.TableTitle(t.Table), Text: text})
 	}
 	a.UI.PrintItems(ui.Green, items)
 }
@@ -301,10 +299,9 @@ func (a Commands) printPendingElsewhere(others map[ref.Name]uint64) {
 	if len(others) == 0 {
 		return
 	}
-	a.UI.Printf("Uncommitted changes on other branches:\n")
-	t := a.UI.Table(ui.Column{}, ui.Column{Right: true})
+	var names []string
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		t.Row("  "+string(name), cli.Number(others[name]))
+		names = append(names, string(name))
 	}
-	t.Close()
+	a.UI.PrintWrapped("", ui.Plain, "Uncommitted changes on other branches: "+strings.Join(names, ", "))
 }

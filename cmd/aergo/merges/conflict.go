@@ -26,12 +26,19 @@ func ruleIn(x repo.Exclusion) string {
 }
 
 // RowOf formats the name of a row, such as accounts/ada. An empty key denotes the table's schema, and gives
-// the table's name alone.
+// the table's name alone. The row that describes a working file goes by the file's name.
 func RowOf(tableName string, comps []rowkey.Component) string {
-	if len(comps) == 0 {
+	switch {
+	case len(comps) == 0:
 		return tableName
+	case isFile(tableName, comps):
+		return comps[0].String()
 	}
 	return cli.RowName(tableName, comps)
+}
+
+func isFile(tableName string, comps []rowkey.Component) bool {
+	return tableName == repo.TrackedFilesTable && len(comps) == 1
 }
 
 // shownMax is the maximum number of operations, and of cells, that are shown for one transaction.
@@ -72,7 +79,7 @@ func operationLines(ops []repo.Operation) string {
 
 // printCells prints the conflicting cells of a transaction, each with its base, ours and theirs values and
 // their writers.
-func printCells(s *ui.Streams, cells []repo.Cell) {
+func printCells(s *ui.Streams, names cli.ChangeNames, cells []repo.Cell) {
 	for i, c := range cells {
 		if i == shownMax {
 			s.Printf("\n  and %s more conflicts\n", cli.Number(len(cells)-i))
@@ -89,6 +96,9 @@ func printCells(s *ui.Streams, cells []repo.Cell) {
 			repo.Version
 		}{{"base", c.Base}, {localSide, c.Ours}, {otherSide, c.Theirs}} {
 			author, at, tx := writerCells(side.By)
+			if tx != "" {
+				tx = "change " + names.Of(side.By.Transaction)
+			}
 			t.Row("    "+side.name, versionText(side.Version, c.Field), author, at, tx)
 		}
 		t.Close()
@@ -163,7 +173,7 @@ func editedText(fields []value.Field) string {
 // listConflicts lists the unresolved excluded transactions with their conflicting cells. If all is set, it
 // includes the resolved ones.
 func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all bool) error {
-	n := 0
+	n, names := 0, cli.NewChangeNames(ctx, r)
 	err := r.Conflicts(ctx, at, func(c repo.Conflict) error {
 		if c.Exclusion.Decided && !all {
 			return nil
@@ -175,7 +185,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		if n > 1 {
 			a.UI.Printf("\n")
 		}
-		a.UI.Printf("%s", a.UI.Strong(c.Transaction.String()))
+		a.UI.Printf("%s", a.UI.Strong(names.Of(c.Transaction)))
 		if !c.Written.IsZero() { // otherwise its batch is not in this clone
 			a.UI.Printf(" by %s, %s: %s", ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written), ui.Clean(cli.FirstLine(c.Message)))
 		}
@@ -186,7 +196,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 			a.UI.Printf("excluded by commit %s (#%s), %s: %s\n",
 				c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
 		}
-		printCells(a.UI, c.Cells)
+		printCells(a.UI, names, c.Cells)
 		return a.UI.Failed()
 	})
 	if err == nil && n == 0 && !a.UI.JSON {
@@ -197,9 +207,9 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 
 // printLeftOut prints a table of the transactions that a merge excluded: each with its author, the row, the
 // reason, and the writer of the conflicting value.
-func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) {
+func printLeftOut(s *ui.Streams, names cli.ChangeNames, list []repo.Conflict, total int) {
 	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"},
-		ui.Column{Title: "REASON"}, ui.Column{Title: "OURS BY"})
+		ui.Column{Title: "REASON"}, ui.Column{Title: "LOCAL VALUE BY"})
 	for _, c := range list {
 		row, by := "", ""
 		if c.Table != "" {
@@ -209,7 +219,7 @@ func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) {
 			author, at, _ := writerCells(c.Cells[0].Ours.By)
 			by = author + ", " + at
 		}
-		t.Row(c.Transaction.String(), c.Author.Name, row, c.Field, cli.ReasonText(c.Exclusion), by)
+		t.Row(names.Of(c.Transaction), c.Author.Name, row, c.Field, cli.ReasonText(c.Exclusion), by)
 	}
 	t.Close()
 	if more := total - len(list); more > 0 {

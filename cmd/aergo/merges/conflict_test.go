@@ -8,6 +8,7 @@ import (
 
 	rowkey "aergo/repo/state/key"
 
+	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -22,7 +23,7 @@ func TestLeftOutIsCut(t *testing.T) {
 	var out bytes.Buffer
 	s := &ui.Streams{Out: &out, IsTerminal: true, Width: 60}
 	c := repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}, Author: object.Identity{Name: "a\x1b[31m"}}
-	printLeftOut(s, []repo.Conflict{c}, 1)
+	printLeftOut(s, cli.ChangeNames{}, []repo.Conflict{c}, 1)
 	if got := out.String(); strings.Contains(got, "\x1b") || !strings.Contains(got, "malformed") || strings.Contains(got, "more") {
 		t.Errorf("printed %q", got)
 	}
@@ -51,20 +52,20 @@ func TestCellsInWords(t *testing.T) {
 		cells[i] = repo.Cell{Table: "t", Key: []rowkey.Component{rowkey.Text("a\n")}, Reason: object.ReasonRowGone, Base: repo.Version{By: by}}
 	}
 	var out bytes.Buffer
-	printCells(&ui.Streams{Out: &out}, cells)
+	printCells(&ui.Streams{Out: &out}, cli.ChangeNames{}, cells)
 	got := out.String()
 	if !strings.HasSuffix(got, "\n  and 2 more conflicts\n") ||
 		strings.Count(got, `t/a\n  the row was deleted on this branch`) != shownMax ||
 		!strings.Contains(got, "    base   (value not in this clone)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}
-	text := describeConflict(repo.Conflict{Cells: cells})
+	text := describeConflict(repo.Conflict{Cells: cells}, cli.ChangeNames{})
 	if !strings.HasSuffix(text, "  and 2 more conflicts\n") {
 		t.Errorf("in the way:\n%s", text)
 	}
 	if text := describeConflict(repo.Conflict{
 		Exclusion: repo.Exclusion{Reason: object.ReasonMalformed},
-	}); text != "  the transaction cannot be read\n" {
+	}, cli.ChangeNames{}); text != "  the change cannot be read\n" {
 		t.Errorf("in the way: %q", text)
 	}
 }

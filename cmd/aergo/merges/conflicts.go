@@ -25,15 +25,14 @@ func (a Commands) Conflicts() *cobra.Command {
 		Short: "List unresolved conflicts, with values and authors",
 		Long: `List the unresolved conflicts. A cell conflicts if both sides of a merge changed
 it in different ways. The branch keeps showing its own value (local), and
-records the other. A conflict blocks no other work.
+records the other. A conflict stops no other work.
 
   aergo resolve                          go through the conflicts on a terminal
   aergo resolve TABLE KEY --keep-local   keep the value that the branch shows
   aergo resolve TABLE KEY --take-other   take the other; of several, --of NAME
   aergo resolve TABLE KEY FIELD=VALUE    set a new value; any edit does the same
-  aergo excluded                         list the conflicts by transaction
-  aergo excluded drop TX                 discard a transaction
-  aergo excluded replay TX               apply it; --set FIELD=VALUE alters it
+  aergo resolve CHANGE --keep-local      discard a change that waits as a whole
+  aergo resolve CHANGE --take-other      apply it; FIELD=VALUE alters it
 
 Resolutions are commits, and are pushed and pulled with the branch. In merge,
 pull and push, --strict refuses to conflict, and --keep-local and --take-other
@@ -81,8 +80,8 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 		}
 		for _, c := range row {
 			choices := resolveChoices(c)
-			if tx, ok := revoked.find(ctx, c); ok {
-				c.Summary, choices = "left out because its author's key is revoked", revokedChoices(tx)
+			if revoked.has(ctx, c) { // with its author's signature, the remote would refuse it
+				c.Summary, choices = "left out because its author's key is revoked", changeChoices(c.Others[0].By.ChangeName())
 			}
 			if count > 0 {
 				a.UI.Printf("\n")

@@ -29,7 +29,7 @@ func (a Commands) Excluded() *cobra.Command {
 		Short: "Show a transaction and its conflicts",
 		Long: `Show what a transaction does, and its conflicts on each branch that excluded it.
 Each conflict has its reason and three values, with their authors: base is the
-value before both sides changed it, ours is the branch's value, and theirs is
+value before both sides changed it, local is the branch's value, and other is
 the transaction's.`,
 		Example: "  aergo excluded show 3f2a9c1e.17",
 		Args:    cli.ExpectArgs(1, 1),
@@ -62,15 +62,19 @@ func newDrop(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			about := mergeReport{source: cmp.Or(what, "the excluded changes"), action: dropWords()}
-			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
-				return r.DropExcluded(ctx, what, message)
-			})
+			return a.drop(c.Context(), what, message)
 		},
 	}
 	c.Flags().BoolVar(&all, "all", false, "select all excluded transactions")
 	c.Flags().StringVarP(&message, "message", "m", "", "use `MESSAGE` as the commit message")
 	return c
+}
+
+func (a Commands) drop(ctx context.Context, what, message string) error {
+	about := mergeReport{source: cmp.Or(what, "the excluded changes"), action: dropWords()}
+	return a.runOrder(ctx, about, func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
+		return r.DropExcluded(ctx, what, message)
+	})
 }
 
 // namedOrAll returns the transaction or batch that args names, or "" for --all. Exactly one of the two must
@@ -109,9 +113,10 @@ func (a Commands) listExcluded(ctx context.Context, r repo.API, at string, all b
 		if len(list) == 0 && !a.UI.JSON {
 			a.UI.Note("no changes are excluded")
 		}
-		cli.PrintExclusions(a.UI, list, 0)
+		names := cli.NewChangeNames(ctx, r)
+		cli.PrintExclusions(a.UI, names, list, 0)
 		if open := slices.IndexFunc(list, func(x repo.Exclusion) bool { return !x.Decided }); open >= 0 && at == "" {
-			a.UI.Note("for details, run aergo excluded show %s; to resolve the conflicts, run aergo resolve", list[open].Transaction)
+			a.UI.Note("for details, run aergo excluded show %s; to resolve the conflicts, run aergo resolve", names.Of(list[open].Transaction))
 		}
 		return nil
 	})

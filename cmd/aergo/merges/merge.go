@@ -177,20 +177,20 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 	if err == nil && hasChosen(m) {
 		defer a.noteKept(sides, "the values of "+string(m.Target), "the values of "+ui.Clean(req.Source))
 	}
-	about := mergeReport{source: req.Source, action: mergeWords(), refused: err != nil, into: into}
+	about := mergeReport{source: req.Source, action: mergeWords(), refused: err != nil, into: into, names: cli.NewChangeNames(ctx, r)}
 	if !a.UI.JSON {
-		a.printIncoming(m)
+		a.printIncoming(m, about.names)
 	}
 	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
-		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, into, err))
+		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, about, err))
 	}
 	shape.NameFields(ctx, r, m.Excluded)
 	// A merge that is refused because of its conflicts still has a report.
-	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, into, err))
+	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, about, err))
 }
 
 // printIncoming prints the list that --list asks for.
-func (a Commands) printIncoming(m repo.MergeResult) {
+func (a Commands) printIncoming(m repo.MergeResult, names cli.ChangeNames) {
 	if len(m.Incoming) == 0 {
 		return
 	}
@@ -199,11 +199,15 @@ func (a Commands) printIncoming(m repo.MergeResult) {
 		ui.Column{Title: "OUTCOME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
 	for _, run := range m.Incoming {
 		subject, _, _ := strings.Cut(run.Message, "\n")
-		t.Row(run.First.String(), cli.Number(run.Count), run.Verdict.String(), run.Author.Name, subject)
+		outcome := run.Verdict.String()
+		if run.Verdict == object.VerdictExcluded {
+			outcome = "conflict"
+		}
+		t.Row(names.Of(run.First), cli.Number(run.Count), outcome, run.Author.Name, subject)
 	}
 	t.Close()
 	if m.Unlisted > 0 {
-		a.UI.Printf("and %s more\n", cli.Changes(m.Unlisted))
+		a.UI.Printf("and %s more\n", cli.Number(m.Unlisted))
 	}
 	a.UI.Printf("\n")
 }
@@ -212,10 +216,19 @@ func (a Commands) printIncoming(m repo.MergeResult) {
 type mergeReport struct {
 	source   string // the origin of the changes, as typed
 	action   actionWords
+	names    cli.ChangeNames
 	refused  bool   // the operation was refused and changed nothing
 	into     string // the target branch, if named explicitly
 	followed bool   // after a push, the local branch moved to the result
 	merged   bool   // the pushed branch has merged the result, and shows its own values
+}
+
+// checkoutFirst returns the start of a list of commands that must run on the target.
+func (r mergeReport) checkoutFirst() string {
+	if r.into == "" {
+		return ""
+	}
+	return "aergo checkout " + r.into + ", then "
 }
 
 // actionWords holds the words with which a report describes a merge, push, pick, replay or drop.
@@ -233,8 +246,8 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
 	a.UI.PrintWrapped("", ui.Plain, mergedLine(m, about))
-	cli.PrintUnapplied(a.UI, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
-	a.printNeeds(m.Needs)
+	cli.PrintExclusions(a.UI, about.names, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
+	a.printNeeds(m.Needs, about.names)
 	a.printDecidedAndOpen(m, about)
 	return nil
 }
@@ -252,7 +265,7 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 // conflicts that remain.
 func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.noteDoubled(m)
-	a.noteAnswers(m)
+	a.noteAnswers(m, about.names)
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
 	a.printOpenCells(m, about)
@@ -272,9 +285,9 @@ func (a Commands) noteDoubled(m repo.MergeResult) {
 	}
 }
 
-func (a Commands) noteAnswers(m repo.MergeResult) {
+func (a Commands) noteAnswers(m repo.MergeResult, names cli.ChangeNames) {
 	for _, tx := range m.ChangedAnswers {
-		a.UI.Note("call %s has another answer or other events in the merge; aergo why %s shows the call", tx, tx)
+		a.UI.Note("call %s has another answer or other events in the merge; aergo why %[1]s shows the call", names.Of(tx))
 	}
 }
 
@@ -334,7 +347,7 @@ func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m re
 	if err != nil {
 		return err
 	}
-	printLeftOut(a.UI, list, len(m.Excluded))
+	printLeftOut(a.UI, about.names, list, len(m.Excluded))
 	a.printDecidedAndOpen(m, about)
 	a.UI.Printf("\n%s\n", nextStepHint(m, about))
 	return nil
@@ -349,7 +362,7 @@ func nextStepHint(m repo.MergeResult, about mergeReport) string {
 		}
 		return "To merge now and resolve the conflicts later, run aergo merge " + ui.Clean(about.source) + into
 	}
-	return "For details, run aergo excluded show " + m.Excluded[0].Transaction.String()
+	return "For details, run aergo why " + about.names.Of(m.Excluded[0].Transaction)
 }
 
 // mergedLine returns the one-line summary of a merge.
@@ -363,33 +376,57 @@ func mergedLine(m repo.MergeResult, about mergeReport) string {
 	}
 
 	nothingDone := m.DryRun || about.refused
-	n, done := m.Applied, about.action.past
-	if about.action == dropWords() {
-		n, m.Dropped = m.Dropped, 0
-	}
+	done := about.action.past
 	if nothingDone {
 		done = "Would " + about.action.base
 	}
-	line := fmt.Sprintf("%s %s %s %s", done, cli.Changes(n), about.action.into, m.Target)
+	what, outcome := "", ""
+	switch about.action {
+	case mergeWords():
+		what, outcome = ui.Clean(about.source)+" ", describeRows(m)
+	case pushWords():
+		outcome = describeRows(m)
+	case dropWords():
+		what, m.Dropped = cli.Changes(m.Dropped)+" ", 0
+	default:
+		what = cli.Changes(m.Applied) + " "
+	}
+	line := fmt.Sprintf("%s %s%s %s", done, what, about.action.into, m.Target)
 	switch {
 	case nothingDone:
 	case m.FastForward && about.action == mergeWords():
-		line = fmt.Sprintf("Fast-forwarded %s to %s with %s", m.Target, m.Commit().Short(), cli.Changes(n))
+		line = fmt.Sprintf("Fast-forwarded %s to %s", m.Target, m.Commit().Short())
 	case m.FastForward:
 		line += ", fast-forward to " + m.Commit().Short()
 	default:
 		line += " as " + m.Commit().Short()
 	}
 
-	parts := append([]string{line}, mergedCounts(m, nothingDone)...)
+	parts := append([]string{line + outcome}, mergedCounts(m)...)
 	if overruled != "" {
 		parts = append(parts, overruled)
 	}
-	return strings.Join(parts, ", ")
+	line = strings.Join(parts, ", ")
+	if !nothingDone && slices.ContainsFunc(m.Excluded, isOpen) && (overruled == "" || about.action == pushWords()) {
+		line += "; run aergo conflicts"
+	}
+	return line
+}
+
+// describeRows returns a colon and what a merge has changed in its target, or "" if that is unknown. For a
+// large merge it counts the transactions.
+func describeRows(m repo.MergeResult) string {
+	switch n := m.Rows; {
+	case n != nil:
+		return ": " + tables.DescribeRows(shape.DiffStat{Added: n.Added, Changed: n.Changed, Removed: n.Removed, Schema: n.HasColumns})
+	case m.Applied > tables.MaxCountedChanges:
+		return ": " + cli.Changes(m.Applied)
+	}
+	return ""
 }
 
 // mergedCounts describes the transactions of a merge that did not simply apply.
-func mergedCounts(m repo.MergeResult, nothingDone bool) (parts []string) {
+func mergedCounts(m repo.MergeResult) (parts []string) {
 	for _, part := range []struct {
 		n    uint64
 		word string
@@ -405,12 +442,8 @@ func mergedCounts(m repo.MergeResult, nothingDone bool) (parts []string) {
 		return parts
 	}
 
-	word, advice := " in conflict", "; run aergo conflicts"
 	if !slices.ContainsFunc(m.Excluded, isOpen) { // the merge has chosen a side
-		word, advice = " discarded", "; see aergo excluded --all"
+		return append(parts, cli.Number(len(m.Excluded))+" discarded")
 	}
-	if nothingDone {
-		advice = ""
-	}
-	return append(parts, cli.Number(len(m.Excluded))+word+advice)
+	return append(parts, cli.Number(len(m.Excluded))+" in conflict")
 }

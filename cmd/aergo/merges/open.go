@@ -49,9 +49,12 @@ func claimText(c repo.Claim, field string) string {
 // chooses the outcome, such as --take-other.
 func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
 	words := []string{tableName}
-	if len(key) > 0 {
+	switch {
+	case isFile(tableName, key):
+		words, how = []string{key[0].String()}, "--file "+how
+	case len(key) > 0:
 		words = append(words, strings.TrimPrefix(cli.RowName(tableName, key), tableName+"/"))
-	} else {
+	default:
 		how = "--schema " + how
 	}
 	if field != "" && !strings.Contains(field, "=") {
@@ -73,11 +76,11 @@ func sameClaim(a, b repo.Claim) bool { return reflect.DeepEqual(a.Content(), b.C
 // resolveChoices returns the command that resolves a cell, followed by its alternative options.
 func resolveChoices(c repo.OpenCell) string {
 	if c.Table == "" {
-		tx := "TX"
+		tx := "CHANGE"
 		if by := c.Others[0].By; by != nil {
 			tx = by.ChangeName()
 		}
-		return "aergo excluded replay " + tx + " or drop " + tx
+		return "aergo resolve " + tx + " --keep-local or --take-other"
 	}
 
 	var others []repo.Claim
@@ -91,7 +94,7 @@ func resolveChoices(c repo.OpenCell) string {
 	if len(others) > 1 {
 		theirs = "--of NAME"
 		if len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
-			theirs = "--of TX"
+			theirs = "--of CHANGE"
 		}
 	}
 	text := resolveCommand(c.Table, c.Key, c.Field, "--keep-local")
@@ -107,15 +110,13 @@ func resolveChoices(c repo.OpenCell) string {
 // printOpenCells prints the cells that a merge leaves in conflict: each value with its writer, and the
 // command that resolves it.
 func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
-	shown, listed, before := localSide, otherSide, ""
+	shown, listed, before := localSide, otherSide, about.checkoutFirst()
 	switch {
 	case about.merged && !about.followed:
 		shown, listed = otherSide, localSide // the report has the remote's view
 	case about.action == pushWords() && !about.followed:
 		shown, listed = otherSide, localSide
 		before = strings.TrimSuffix("aergo pull "+about.source, " origin") + ", then "
-	case about.into != "":
-		before = "aergo checkout " + about.into + ", then "
 	}
 	heading := "Conflict in "
 	isExpected := m.DryRun || about.refused && !m.UpToDate
@@ -289,7 +290,7 @@ func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 		a.printLosingClaims("Discarded", givenUp)
 	}
 	if more := len(m.GivenUp) - len(givenUp); more > 0 {
-		a.UI.Printf("  and values in %s; see aergo excluded --all\n", cli.Count(more, "more cell", ""))
+		a.UI.Printf("  and values in %s\n", cli.Count(more, "more cell", ""))
 	}
 	a.printClaims(title+", because it was discarded on the other side", m.TakenBack)
 	a.printClaims("Discarded on the other side, but kept because it cannot be reverted", m.Staying)

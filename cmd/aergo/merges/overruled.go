@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -35,38 +36,9 @@ func needShapes(list []repo.Need) []NeedJSON {
 	return out
 }
 
-// replayCommand returns the command line that retries the excluded transactions.
-func replayCommand(list []repo.Exclusion) string {
-	if len(list) == 1 {
-		return "aergo excluded replay " + list[0].Transaction.String()
-	}
-	return "aergo excluded replay --all"
-}
-
-// decideCommands returns a hint with the commands that drop or replay the excluded transactions.
-func decideCommands(list []repo.Exclusion, into string) string {
-	what, first := "--all", "TX"
-	if len(list) == 1 {
-		first = list[0].Transaction.String()
-		what = first
-	}
-	before := ""
-	if into != "" {
-		before = "aergo checkout " + into + ", then "
-	}
-	return fmt.Sprintf("%saergo excluded drop %s keeps the current value; aergo excluded replay %s --set FIELD=VALUE sets another",
-		before, what, first)
-}
-
-// showCommand returns the command line that shows the excluded transactions.
-func showCommand(list []repo.Exclusion, into string) string {
-	switch {
-	case len(list) == 1:
-		return "aergo excluded show " + list[0].Transaction.String()
-	case into != "":
-		return "aergo excluded list " + into
-	}
-	return "aergo excluded"
+// changeChoices returns the commands that discard a change, or apply it with other values.
+func changeChoices(name string) string {
+	return "aergo resolve " + name + " --keep-local to discard it, or aergo resolve " + name + " FIELD=VALUE to make it in your own name"
 }
 
 // overruledPart returns the part of mergedLine that counts the transactions that remain excluded on the
@@ -79,7 +51,7 @@ func overruledPart(m repo.MergeResult, about mergeReport) string {
 	case about.action == pushWords():
 		return n + " still in conflict on the remote"
 	}
-	return fmt.Sprintf("%s still in conflict; run %s", n, showCommand(m.Overruled, about.into))
+	return n + " still in conflict; run " + strings.TrimSuffix("aergo conflicts --at "+about.into, " --at ")
 }
 
 // printOverruled lists the transactions that remain excluded on the target although the source applied them.
@@ -97,45 +69,45 @@ func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 		why = fmt.Sprintf("You have these changes, but they conflicted on the remote's %s earlier:", m.Target)
 	}
 	a.UI.Printf("%s\n", why)
-	cli.PrintUnapplied(a.UI, m.Overruled, cli.ExclusionRowsMax)
+	cli.PrintExclusions(a.UI, about.names, m.Overruled, cli.ExclusionRowsMax)
 }
 
 // printNeeds prints the transactions on which the cherry-picked transactions depend.
-func (a Commands) printNeeds(list []repo.Need) {
+func (a Commands) printNeeds(list []repo.Need, names cli.ChangeNames) {
 	for _, n := range list {
 		what := cli.RowName(n.Table, n.Key)
 		if n.Field != "" {
 			what += " field " + n.Field
 		}
 		a.UI.Printf("%s depends on %s by %s, which wrote %s: %s\n",
-			n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
+			names.Of(n.Transaction), names.Of(n.On), ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
 	}
 }
 
 // orderHint suggests the command to run after a cherry-pick, replay or drop that changed nothing.
-func orderHint(m repo.MergeResult) string {
+func orderHint(m repo.MergeResult, names cli.ChangeNames) string {
 	switch {
 	case len(m.Overruled) > 0:
-		return replayCommand(m.Overruled) + " retries the excluded changes"
+		return "to apply it all the same, run aergo resolve " + names.Of(m.Overruled[0].Transaction) + " --take-other"
 	case len(m.Needs) > 0:
-		return fmt.Sprintf("pick the change that it depends on first: aergo cherry-pick %s", m.Needs[0].On)
+		return "pick the change that it depends on first: aergo cherry-pick " + names.Of(m.Needs[0].On)
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonRevoked:
-		return fmt.Sprintf("to apply it in your own name, run aergo excluded replay %s --set FIELD=VALUE", m.Excluded[0].Transaction)
+		return "to apply it in your own name, run aergo resolve " + names.Of(m.Excluded[0].Transaction) + " FIELD=VALUE"
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonContract:
-		return fmt.Sprintf("aergo why %s shows the call, and aergo call --dry-run shows why it is refused", m.Excluded[0].Transaction)
+		return "aergo why " + names.Of(m.Excluded[0].Transaction) + " shows the call, and aergo call --dry-run shows why it is refused"
 	}
 	return "aergo get TABLE KEY shows the current row"
 }
 
 // withStrictMergeHint adds a hint to the error of a strict merge that was refused because of earlier
 // conflicts rather than new ones.
-func withStrictMergeHint(m repo.MergeResult, into string, err error) error {
+func withStrictMergeHint(m repo.MergeResult, about mergeReport, err error) error {
 	switch {
-	case len(m.Excluded) > 0:
-	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":
+	case err == nil, len(m.Excluded) > 0:
+	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && about.into == "":
 		return cli.WithHint("resolve the conflict first: "+resolveChoices(m.Cells[0]), err)
 	case len(m.Overruled) > 0:
-		return cli.WithHint(decideCommands(m.Overruled, into), err)
+		return cli.WithHint("run "+about.checkoutFirst()+changeChoices(about.names.Of(m.Overruled[0].Transaction)), err)
 	case m.Inherited > 0:
 		return cli.WithHint("to accept the other side's unresolved conflicts, merge without --strict", err)
 	}

@@ -10,24 +10,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
 
-// changeIDHelp explains the IDs of changes, which look like those of commits.
-const changeIDHelp = `A CHANGE has an ID of its own, such as 3f2a9c1e.17, which stays the same in
-every merge. The part before the dot is not a commit: it names a BATCH, all the
-changes that one person committed together. aergo show lists a commit's batches.`
+const changeIDHelp = `A CHANGE is one edit of a commit, such as 3f2a9c1e.17. aergo show and aergo
+conflicts print these names.`
 
 // CherryPick returns the command aergo cherry-pick.
 func (a Commands) CherryPick() *cobra.Command {
 	var message string
 	c := &cobra.Command{
-		Use:   "cherry-pick COMMIT|CHANGE|BATCH",
+		Use:   "cherry-pick COMMIT|CHANGE",
 		Short: "Apply a commit or a single change from another branch",
 		Long: `Apply a commit, or a part of one, to the current branch, with its author's
-signature. If any part conflicts, or is already excluded on this branch, nothing
+signature. If any part conflicts, or is in a conflict on this branch, nothing
 is applied.
 
 ` + changeIDHelp,
@@ -51,8 +50,8 @@ func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(con
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about.refused = err != nil
-		return cmp.Or(a.printMerged(m, about), cli.WithHint(orderHint(m), err))
+		about.refused, about.names = err != nil, cli.NewChangeNames(ctx, r)
+		return cmp.Or(a.printMerged(m, about), cli.WithHint(orderHint(m, about.names), err))
 	})
 }
 
@@ -76,7 +75,7 @@ func (a Commands) Revert() *cobra.Command {
 	var message string
 	var keep bool
 	c := &cobra.Command{
-		Use:   "revert COMMIT|CHANGE|BATCH|FROM..TO",
+		Use:   "revert COMMIT|CHANGE|FROM..TO",
 		Short: "Reverse earlier changes with a new commit",
 		Long: `Reverse a commit, or a part of one, with a new commit: increments are
 subtracted, and other values are set back. FROM..TO names the commits after
@@ -96,11 +95,11 @@ If any affected cell has changed since, nothing is reverted. With
 			if err != nil {
 				return err
 			}
-			return a.printReverted(args[0], done)
+			return a.printReverted(ctx, r, args[0], done)
 		}),
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "use `MESSAGE` as the commit message")
-	c.Flags().BoolVar(&keep, "keep-changed", false, "skip transactions whose rows have changed since, and list them")
+	c.Flags().BoolVar(&keep, "keep-changed", false, "skip changes whose rows have changed since, and list them")
 	return c
 }
 
@@ -112,10 +111,10 @@ func (a Commands) revert(ctx context.Context, r repo.API, what, message string) 
 	if err != nil {
 		return err
 	}
-	return a.printReverted(what, repo.RevertResult{Committed: done})
+	return a.printReverted(ctx, r, what, repo.RevertResult{Committed: done})
 }
 
-func (a Commands) printReverted(what string, done repo.RevertResult) error {
+func (a Commands) printReverted(ctx context.Context, r repo.API, what string, done repo.RevertResult) error {
 	if a.UI.JSON {
 		out := RevertedJSON{CommittedJSON: cli.CommittedShape(done.Committed)}
 		for _, k := range done.Kept {
@@ -127,14 +126,15 @@ func (a Commands) printReverted(what string, done repo.RevertResult) error {
 	if len(done.Kept) > 0 {
 		kept = fmt.Sprintf("; %s kept", cli.Number(len(done.Kept)))
 	}
-	a.UI.Printf("Reverted %s on %s with %s, as %s%s\n", what, done.Branch, cli.Changes(done.Transactions), done.Block.Short(), kept)
+	a.UI.Printf("Reverted %s on %s as %s: %s%s\n", what, done.Branch, done.Block.Short(), tables.DescribeCommit(ctx, r, done.Committed), kept)
+	names := cli.NewChangeNames(ctx, r)
 	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"})
 	for _, k := range done.Kept {
 		row := ""
 		if k.Table != "" {
 			row = cli.RowName(k.Table, k.Key)
 		}
-		t.Row(k.Transaction.String(), k.Why, row, k.Field)
+		t.Row(names.Of(k.Transaction), k.Why, row, k.Field)
 	}
 	t.Close()
 	return nil

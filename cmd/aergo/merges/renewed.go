@@ -68,7 +68,8 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 			return err
 		}
 		about := mergeReport{source: cmp.Or(req.Name, "the excluded changes"), action: replayWords(), refused: err != nil}
-		return cmp.Or(a.printReplayed(done, about), cli.WithHint(replayHint(done), err))
+		about.names = cli.NewChangeNames(ctx, r)
+		return cmp.Or(a.printReplayed(done, about), cli.WithHint(replayHint(done, about.names), err))
 	})
 }
 
@@ -80,7 +81,7 @@ func (a Commands) printReplayed(done repo.ReplayResult, about mergeReport) error
 		return err
 	}
 	for i := range done.Calls {
-		if err := a.printRenewal(&done.Calls[i], done.DryRun); err != nil {
+		if err := a.printRenewal(&done.Calls[i], about.names, done.DryRun); err != nil {
 			return err
 		}
 	}
@@ -90,14 +91,14 @@ func (a Commands) printReplayed(done repo.ReplayResult, about mergeReport) error
 // printRenewal reports on an excluded call that could not run as it was signed. If the call was signed again,
 // it prints the new call's result, events and changes. Otherwise it prints that the call was not signed
 // again, or the name of the person who must sign it.
-func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
-	call, who := formatCall(c), ui.Clean(c.Author.Name)
+func (a Commands) printRenewal(c *repo.Renewal, names cli.ChangeNames, dryRun bool) error {
+	call, who, original := formatCall(c), ui.Clean(c.Author.Name), names.Of(c.Original)
 	switch {
 	case c.IsOthers:
-		a.UI.Printf("%s must be signed again by %s, with aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
+		a.UI.Printf("%s must be signed again by %s, with aergo resolve %[1]s --take-other: %[3]s\n", original, who, call)
 		return nil
 	case c.Why != "":
-		a.UI.Printf("%s was not signed again: %s\n", c.Original, call)
+		a.UI.Printf("%s was not signed again: %s\n", original, call)
 		return nil
 	}
 
@@ -108,7 +109,7 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	if value.KindOf(c.Did.Result) != value.KindNull {
 		returns = ", which returns " + ui.Clean(cli.Plain(c.Did.Result))
 	}
-	a.UI.Printf("%s %s signed again as %s: %s%s\n", c.Original, is, c.Transaction, call, returns)
+	a.UI.Printf("%s %s signed again as %s: %s%s\n", original, is, names.Of(c.Transaction), call, returns)
 	for _, e := range c.Did.Events {
 		a.UI.Printf("%s\n", cli.EventLine(e))
 	}
@@ -126,16 +127,16 @@ func formatCall(c *repo.Renewal) string {
 }
 
 // replayHint suggests the command to run after a replay that applied nothing.
-func replayHint(done repo.ReplayResult) string {
+func replayHint(done repo.ReplayResult, names cli.ChangeNames) string {
 	at := slices.IndexFunc(done.Calls, func(c repo.Renewal) bool { return c.Why != "" })
 	if at < 0 {
-		return orderHint(done.Merged)
+		return orderHint(done.Merged, names)
 	}
 
 	c := &done.Calls[at]
 	if c.IsOthers {
-		return "ask " + ui.Clean(c.Author.Name) + " to pull and run aergo excluded replay " + c.Original.String()
+		return "ask " + ui.Clean(c.Author.Name) + " to pull and run aergo resolve " + names.Of(c.Original) + " --take-other"
 	}
 	return "aergo contract show " + ui.Clean(c.Call.Contract) +
-		" shows the current function; call it again, then run aergo excluded drop " + c.Original.String()
+		" shows the current function; call it again, then run aergo resolve " + names.Of(c.Original) + " --keep-local"
 }

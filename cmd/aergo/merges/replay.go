@@ -76,16 +76,16 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 	return a.WithRepository(ctx, func(r repo.API) error {
 		story, err := r.Transaction(ctx, what)
 		if err != nil {
-			return hintTransaction("aergo excluded lists the IDs of transactions, such as 3f2a9c1e.17", err)
+			return hintTransaction("aergo conflicts prints the names of changes, such as 3f2a9c1e.17", err)
 		}
 		req := repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Message: message}
-		if req.Set, err = a.readChanges(ctx, r, story, set); err != nil {
+		if req.Set, err = a.readChanges(ctx, r, story, what, set); err != nil {
 			return err
 		}
 		done, err := r.Repair(ctx, req)
 		switch {
 		case errors.Is(err, repo.ErrNoSuchChange):
-			return cli.Usagef("aergo excluded show "+story.Transaction.String()+" shows what it changes", "%v", err)
+			return cli.Usagef("aergo why "+what+" shows what it changes", "%v", err)
 		case err != nil:
 			return err
 		}
@@ -94,14 +94,14 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 		if done.Partial {
 			original = "the rest of the original stays"
 		}
-		return a.UI.Result(out, "Replaced %s of %s on %s with %s.0, in commit %s; %s\n",
-			done.Original, ui.Clean(done.Author.Name), done.Branch, done.Batch.Short(), done.Block.Short(), original)
+		return a.UI.Result(out, "Replaced %s of %s on %s, in commit %s; %s\n",
+			cli.NewChangeNames(ctx, r).Of(done.Original), ui.Clean(done.Author.Name), done.Branch, done.Block.Short(), original)
 	})
 }
 
 // readChanges parses arguments of the form FIELD=VALUE or TABLE/KEY:FIELD=VALUE. It matches them against the
 // rows that the transaction changes, so neither keys nor names need quotes.
-func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story, set []string) ([]repo.RowChange, error) {
+func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story, name string, set []string) ([]repo.RowChange, error) {
 	rows := changedRows(story.Operations)
 	var out []repo.RowChange
 	typed := make([][]string, len(rows))
@@ -110,16 +110,14 @@ func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story,
 		switch {
 		case len(story.Operations) == 1 && story.Operations[0].Call != nil:
 			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it again with the arguments that you give; "+
-				"then discard this call with aergo excluded drop "+story.Transaction.String(),
-				"transaction %s is a contract call, so --set has no field to change", story.Transaction)
+				"then discard this call with aergo resolve "+name+" --keep-local", "%s is a contract call, so it has no field to set", name)
 		case len(rows) == 0:
-			return nil, cli.Usagef("to discard it, run aergo excluded drop "+story.Transaction.String(),
-				"transaction %s cannot be read", story.Transaction)
+			return nil, cli.Usagef("to discard it, run aergo resolve "+name+" --keep-local", "change %s cannot be read", name)
 		case at < 0:
 			return nil, cli.Usagef("write "+rows[0].label+":FIELD=VALUE for a row that it changes",
-				"--set %q does not name a row that the transaction changes", ui.Clean(arg))
+				"%q does not name a row of the change", ui.Clean(arg))
 		case !strings.Contains(field, "="):
-			return nil, cli.Usagef("write FIELD=VALUE", "--set %q gives no value", ui.Clean(arg))
+			return nil, cli.Usagef("write FIELD=VALUE", "%q gives no value", ui.Clean(arg))
 		}
 		typed[at] = append(typed[at], field)
 	}

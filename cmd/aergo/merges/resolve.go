@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -41,6 +43,7 @@ type MovedRowJSON struct {
 func (a Commands) Resolve() *cobra.Command {
 	var req repo.ResolveRequest
 	var sides sideFlags
+	var isOfFile bool
 	c := &cobra.Command{
 		Use:   "resolve TABLE KEY [FIELD] --keep-local | --take-other | --of NAME | --both | FIELD=VALUE...",
 		Short: "Resolve conflicts",
@@ -50,26 +53,35 @@ or one author's (--of), or set a new value. Without arguments, on a terminal,
 resolve asks about each conflict in turn.
 
 The resolution is committed at once, and aergo undo reverses it. Discarded
-values are printed with their authors. A transaction that was waiting for the
-cell is applied whole if you choose it, and discarded otherwise.
+values are printed with their authors. A change that was waiting for the cell
+is applied whole if you choose it, and discarded otherwise. You can also name
+such a change instead of TABLE and KEY, as aergo conflicts prints it.
 
 If two people added different rows with the same key, you choose between whole
 rows. --both keeps both: the newer row gets a free key or --new-key, and
 references to it are updated. Add --keep-local, --take-other or --of to say
 which row keeps its key.
 
-With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
+With --schema there is no KEY, and FIELD is a column or a rule of the table.
+With --file, TABLE is a working file, and FIELD one of its titles or formulas.`,
 		Example: `  aergo resolve
   aergo resolve stock pen price --take-other
   aergo resolve stock pen --of ann
   aergo resolve stock pen price=18
   aergo resolve customers 7 --both
+  aergo resolve 3f2a9c1e.17 --keep-local
   aergo resolve stock --schema price --keep-local`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Side = sides.mode()
-			if len(args) == 0 && !sides.isSet() && !slices.ContainsFunc([]string{"of", "both", "new-key", "schema"}, c.Flags().Changed) {
+			if len(args) == 0 && !sides.isSet() && !slices.ContainsFunc([]string{"of", "both", "new-key", "schema", "file"}, c.Flags().Changed) {
 				return a.walkConflicts(c.Context(), req.Message)
+			}
+			if isOfFile {
+				args = slices.Insert(args, 0, repo.TrackedFilesTable)
+			}
+			if namesChange(args, req) {
+				return a.resolveChange(c.Context(), args[0], args[1:], req)
 			}
 			set, err := parseResolveArgs(c, args, &req)
 			if err != nil {
@@ -83,13 +95,37 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&req.Of, "of", "", "take the value of the author or transaction `NAME`")
+	f.StringVar(&req.Of, "of", "", "take the value of the author or change `NAME`")
 	f.BoolVar(&req.Both, "both", false, "keep both of two new rows, and give one a new key")
 	f.StringVar(&req.NewKey, "new-key", "", "with --both, give the moved row this `KEY`")
 	f.BoolVar(&req.Schema, "schema", false, "resolve a conflict in the table's columns or rules")
+	f.BoolVar(&isOfFile, "file", false, "resolve a conflict in a file's titles, formulas or formatting")
 	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
 	sides.add(c, "keep the value that your branch shows", "take the other value", "of")
+	c.MarkFlagsMutuallyExclusive("file", "schema")
 	return c
+}
+
+// namesChange reports whether the arguments are a change, with either a side or new values.
+func namesChange(args []string, req repo.ResolveRequest) bool {
+	if len(args) == 0 || req.Schema || req.Both || req.Of != "" || req.NewKey != "" {
+		return false
+	}
+	commit, number, _ := strings.Cut(args[0], ".")
+	_, err := strconv.ParseUint(number, 10, 40)
+	isValue := len(args) > 1 && strings.Contains(args[1], "=")
+	return err == nil && plumbing.IsHashPrefix(commit) && (len(args) == 1 && req.Side != object.ModeExclude || isValue && req.Side == object.ModeExclude)
+}
+
+// resolveChange discards a change, or applies it as it is or with the values in set.
+func (a Commands) resolveChange(ctx context.Context, name string, set []string, req repo.ResolveRequest) error {
+	switch req.Side {
+	case object.ModeOurs:
+		return a.drop(ctx, name, req.Message)
+	case object.ModeTheirs:
+		return a.replay(ctx, repo.ReplayRequest{Name: name, Message: req.Message})
+	}
+	return a.repair(ctx, name, set, req.Message)
 }
 
 // parseResolveArgs fills req from the arguments, and returns the FIELD=VALUE arguments.

@@ -18,13 +18,6 @@ func revokedIn(m repo.MergeResult) []repo.Exclusion {
 	return slices.DeleteFunc(slices.Concat(m.Excluded, m.Overruled), func(x repo.Exclusion) bool { return !isRevoked(x) })
 }
 
-// revokedChoices returns the commands that resolve a transaction whose author's key is revoked. A plain
-// replay would keep the author's signature, which the remote refuses.
-func revokedChoices(tx repo.TxID) string {
-	return "aergo excluded replay " + tx.String() + " --set FIELD=VALUE to make the change in your own name, " +
-		"or aergo excluded drop " + tx.String() + " to discard it"
-}
-
 // printRevoked explains why a merge or push has left out the changes of a revoked key, and how to get them
 // back.
 func (a Commands) printRevoked(m repo.MergeResult, about mergeReport) {
@@ -38,9 +31,9 @@ func (a Commands) printRevoked(m repo.MergeResult, about mergeReport) {
 	case about.action == pushWords() && !about.followed:
 		text += " Your branch still has the left-out values; run aergo pull to take the remote's rows."
 	case about.into != "":
-		text += " Run aergo checkout " + about.into + ", then " + revokedChoices(list[0].Transaction) + "."
+		text += " Run " + about.checkoutFirst() + changeChoices(about.names.Of(list[0].Transaction)) + "."
 	default:
-		text += " Your branch does not have these values; aergo conflicts lists them. Run " + revokedChoices(list[0].Transaction) + "."
+		text += " Your branch does not have these values; aergo conflicts lists them. Run " + changeChoices(about.names.Of(list[0].Transaction)) + "."
 	}
 	a.UI.PrintWrapped("", ui.Plain, text)
 }
@@ -53,10 +46,10 @@ type revokedSet struct {
 	txs map[repo.TxID]bool
 }
 
-// find returns the transaction that waits in c, and reports whether its author's key is revoked.
-func (s *revokedSet) find(ctx context.Context, c repo.OpenCell) (repo.TxID, bool) {
+// has reports whether c is a transaction that waits because its author's key is revoked.
+func (s *revokedSet) has(ctx context.Context, c repo.OpenCell) bool {
 	if c.Table != "" || len(c.Others) == 0 || c.Others[0].By == nil {
-		return repo.TxID{}, false
+		return false
 	}
 	if s.txs == nil {
 		s.txs = map[repo.TxID]bool{}
@@ -66,6 +59,5 @@ func (s *revokedSet) find(ctx context.Context, c repo.OpenCell) (repo.TxID, bool
 			return nil
 		})
 	}
-	tx := c.Others[0].By.Transaction
-	return tx, s.txs[tx]
+	return s.txs[c.Others[0].By.Transaction]
 }

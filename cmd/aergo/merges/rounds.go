@@ -54,6 +54,7 @@ type syncer struct {
 	reported []string   // the problems of the previous round
 
 	describe     func(repo.CommitResult) string // says what a commit of this round has changed
+	names        cli.ChangeNames
 	checkRemotes sync.Once
 }
 
@@ -174,6 +175,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 
 	return s.WithRepository(ctx, func(r repo.API) (err error) {
 		s.describe = func(done repo.CommitResult) string { return tables.DescribeCommit(ctx, r, done) }
+		s.names = cli.NewChangeNames(ctx, r)
 		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
 		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
 		if s.problems, err = round.Run(ctx); err != nil {
@@ -241,7 +243,7 @@ func (s *syncer) Committed(done repo.CommitResult) {
 	s.done.Committed, s.busy = &committed, true
 	if !s.UI.JSON {
 		s.UI.Printf("Committed to %s as %s: %s\n", done.Branch, done.Block.Short(), s.describe(done))
-		cli.PrintUnapplied(s.UI, done.Excluded, cli.ExclusionRowsMax)
+		cli.PrintExclusions(s.UI, s.names, done.Excluded, cli.ExclusionRowsMax)
 	}
 }
 
@@ -262,7 +264,7 @@ func (s *syncer) Pulled(pulled repo.PullResult) error {
 		return nil
 	}
 	pulled.Open = 0 // printRound reports the count at the end
-	return s.printMerged(pulled.Merged, mergeReport{source: formatTarget(s.args), action: mergeWords()})
+	return s.printMerged(pulled.Merged, mergeReport{source: formatTarget(s.args), action: mergeWords(), names: s.names})
 }
 
 // Pushed implements worktree.SyncListener.
@@ -288,10 +290,10 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if !pushed.Created && !hasLostChanges && len(revokedIn(pushed.Merged)) == 0 &&
 		(pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
-		s.noteAnswers(pushed.Merged)
+		s.noteAnswers(pushed.Merged, s.names)
 		return nil
 	}
-	return s.printPushed(pushed, formatTarget(s.args), false)
+	return s.printPushed(pushed, s.names, formatTarget(s.args), false)
 }
 
 // reportTags prints the tags that were pulled or pushed, and returns list with them appended.

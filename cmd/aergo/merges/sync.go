@@ -247,8 +247,8 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 	shape.NameFields(ctx, r, p.Excluded)
 	a.noteRepaired(p.Fetched)
 	a.noteConflicts(p.Fetched.Conflicts)
-	return cmp.Or(a.printMerged(p.Merged, mergeReport{source: formatTarget(args), action: mergeWords(), refused: err != nil}),
-		withStrictMergeHint(p.Merged, "", err))
+	about := mergeReport{source: formatTarget(args), action: mergeWords(), refused: err != nil, names: cli.NewChangeNames(ctx, r)}
+	return cmp.Or(a.printMerged(p.Merged, about), withStrictMergeHint(p.Merged, about, err))
 }
 
 // hintOrigin adds a hint on how to add the remote origin, if err says that this default remote does not
@@ -388,7 +388,7 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 	if p.Left != "" {
 		return pushWaitingError(p, formatTarget(args))
 	}
-	return cmp.Or(a.printPushed(p, formatTarget(args), err != nil), err)
+	return cmp.Or(a.printPushed(p, cli.NewChangeNames(ctx, r), formatTarget(args), err != nil), err)
 }
 
 // pushWaitingError returns an error if a push has arrived in a shared folder but was not merged into its
@@ -403,9 +403,9 @@ func pushWaitingError(p repo.PushResult, where string) error {
 		remote.ErrWaits, p.Branch, where, p.Left))
 }
 
-func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
+func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where string, refused bool) error {
 	about := mergeReport{source: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
-	about.merged = p.LocalMerged && !p.LocalMoved
+	about.names, about.merged = names, p.LocalMerged && !p.LocalMoved
 	created, pushed := "Created", "Pushed"
 	if p.DryRun {
 		created, pushed = "Would create", "Would push"

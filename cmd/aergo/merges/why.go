@@ -17,10 +17,10 @@ import (
 // Why returns the command aergo why.
 func (a Commands) Why() *cobra.Command {
 	return &cobra.Command{
-		Use:   "why TX",
-		Short: "Show whether a transaction was applied, and why",
-		Long: `Show whether a transaction, such as 3f2a9c1e.17, was applied on each branch: in
-which commit, who merged it, why it was excluded, and who wrote the conflicting
+		Use:   "why CHANGE",
+		Short: "Show whether a change was applied, and why",
+		Long: `Show whether a change, such as 3f2a9c1e.17, was applied on each branch: in
+which commit, who merged it, why it was left out, and who wrote the conflicting
 values.`,
 		Example: "  aergo why 3f2a9c1e.17",
 		Args:    cli.ExpectArgs(1, 1),
@@ -34,14 +34,15 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Why(ctx, what)
 		if err != nil {
-			return hintTransaction("aergo excluded and aergo merge print the IDs of transactions, such as 3f2a9c1e.17", err)
+			return hintTransaction("aergo conflicts and aergo show print the names of changes, such as 3f2a9c1e.17", err)
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfStory(s))
 		}
-		a.PrintSigned("transaction "+s.Transaction.String(), s.Author, s.Batch.Time, s.Message)
+		names := cli.NewChangeNames(ctx, r)
+		a.PrintSigned("change "+names.Of(s.Transaction), s.Author, s.Batch.Time, s.Message)
 		a.UI.Printf("\n%s", operationLines(s.Operations))
-		a.printFates(s, sides)
+		a.printFates(s, names, sides)
 		return nil
 	})
 }
@@ -55,12 +56,12 @@ func hintTransaction(hint string, err error) error {
 	return cli.WithHint(hint, err)
 }
 
-func (a Commands) printFates(s repo.Story, sides bool) {
+func (a Commands) printFates(s repo.Story, names cli.ChangeNames, sides bool) {
 	if len(s.Fates) == 0 {
 		a.UI.Printf("\nThis change is not on any branch yet\n")
 		return
 	}
-	open, decide := false, ""
+	open, decide, name := false, "", names.Of(s.Transaction)
 	for _, f := range s.Fates {
 		open = open || f.Reason != nil && f.Settled == nil
 		a.UI.Printf("%s\n", fateText(f))
@@ -68,25 +69,25 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 			continue
 		}
 		if c := f.Conflict; c.IsListed && f.Settled == nil {
-			open, decide = true, resolveCommand(c.Cells[0].Table, c.Cells[0].Key, c.Cells[0].Field, "--of "+s.Transaction.String())
+			open, decide = true, resolveCommand(c.Cells[0].Table, c.Cells[0].Key, c.Cells[0].Field, "--of "+name)
 		}
 		if sides {
-			printCells(a.UI, f.Conflict.Cells)
+			printCells(a.UI, names, f.Conflict.Cells)
 			continue
 		}
-		a.UI.Printf("%s", describeConflict(*f.Conflict))
+		a.UI.Printf("%s", describeConflict(*f.Conflict, names))
 	}
 	switch {
 	case sides && decide != "":
 		a.UI.Note("%s takes its value; --keep-local keeps the branch's", decide)
 	case open && sides && len(s.Operations) > 0 && s.Operations[0].Call != nil:
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
-		a.UI.Note("aergo excluded replay %s retries it; if its function has changed, run aergo call %s; aergo excluded drop %s discards it", s.Transaction, ui.Clean(again), s.Transaction)
+		a.UI.Note("aergo resolve %s --take-other retries it, and --keep-local discards it; if its function has changed, run aergo call %s",
+			name, ui.Clean(again))
 	case open && sides:
-		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE applies it with another value; aergo excluded drop %s discards it",
-			s.Transaction, s.Transaction)
+		a.UI.Note("run %s", changeChoices(name))
 	case open:
-		a.UI.Note("aergo excluded show %s shows all sides", s.Transaction)
+		a.UI.Note("aergo excluded show %s shows all sides", name)
 	}
 }
 
@@ -122,7 +123,7 @@ func fateText(f repo.Fate) string {
 
 // describeConflict describes the rule that excluded a transaction, and the conflicting values with their
 // writers.
-func describeConflict(c repo.Conflict) string {
+func describeConflict(c repo.Conflict, names cli.ChangeNames) string {
 	var text strings.Builder
 	if len(c.Cells) == 0 {
 		return fmt.Sprintf("  %s\n", ruleIn(c.Exclusion))
@@ -141,7 +142,7 @@ func describeConflict(c repo.Conflict) string {
 		if w := x.Ours.By; w != nil {
 			fmt.Fprintf(&text, ", by %s, %s", ui.Clean(cli.FormatIdentity(w.Author)), cli.FormatTime(w.Time))
 			if w.Transaction != (repo.TxID{}) {
-				fmt.Fprintf(&text, ", in %s", w.Transaction)
+				fmt.Fprintf(&text, ", in %s", names.Of(w.Transaction))
 			}
 		}
 		text.WriteString("\n")

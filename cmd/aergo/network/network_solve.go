@@ -47,7 +47,7 @@ Solutions are uncommitted calls. Commit and push them before the next term ends.
 					}
 				}
 				return a.UI.Result(shape.OfCallResult(done), "Solved %s for %s (%s)\n",
-					cli.Count(int(count), "puzzle", "puzzles"), ui.Clean(args[0]), cli.UncommittedTotal(done.Pending))
+					cli.Count(int(count), "puzzle", "puzzles"), ui.Clean(args[0]), cli.Uncommitted(done.Pending))
 			})
 		},
 	}

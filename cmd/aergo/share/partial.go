@@ -6,6 +6,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -21,8 +22,13 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 		a.UI.Printf("Shallow clone: the history up to %s is missing; run aergo fetch --unshallow\n", formatBlocks(p.Boundary))
 	}
 	if len(p.Tables) > 0 {
-		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n",
-			cli.Count(len(p.Tables), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
+		var titles []string
+		for _, name := range p.Tables {
+			if !query.IsHidden(name) {
+				titles = append(titles, cli.TableTitle(name))
+			}
+		}
+		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n", cli.Count(len(titles), "table", ""), ui.Clean(strings.Join(titles, ", ")))
 	}
 }
 

@@ -283,5 +283,5 @@ func (a Commands) printSubmitted(s repo.SubmitResult) {
 			a.UI.Note("a call reads the time, so the block may differ from the receipt; use --wait block to wait for it")
 		}
 	}
-	cli.PrintExclusions(a.UI, excluded, cli.ExclusionRowsMax)
+	cli.PrintExclusions(a.UI, cli.ChangeNames{}, excluded, cli.ExclusionRowsMax)
 }

@@ -90,12 +90,12 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`,
 func runScript(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		if !onlyReads(req) { // no pager, or other writers would wait until the user quits it
-			err := run(ctx, r, a.UI, format, req)
+			err := run(ctx, committer{r, a}, a.UI, format, req)
 			if err == nil && req.DryRun {
 				a.UI.Note("dry run: nothing has changed")
 			}
 			return err
 		}
-		return a.Paged(ctx, func() error { return run(ctx, r, a.UI, format, req) })
+		return a.Paged(ctx, func() error { return run(ctx, committer{r, a}, a.UI, format, req) })
 	})
 }

@@ -22,13 +22,13 @@ import (
 //
 // Procedures are called from here rather than by Execute, so that they use the same code path as the commands
 // of the same names. On a delegate, that path goes through the network.
-func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
+func run(ctx context.Context, r committer, to *ui.Streams, format string, req repo.ExecuteRequest) error {
 	parts, err := procedure.Split(req.SQL, req.Params)
 	if err != nil {
 		return err
 	}
 	if parts == nil {
-		return runStatements(ctx, r, to, format, req)
+		return runStatements(ctx, r.API, to, format, req)
 	}
 
 	first := parts[slices.IndexFunc(parts, func(p procedure.Part) bool { return p.Call != nil })].Call
@@ -42,7 +42,7 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 		if part.Call != nil {
 			err = runCall(ctx, r, to, format, part)
 		} else {
-			err = runStatements(ctx, r, to, format, repo.ExecuteRequest{SQL: part.SQL(), Params: part.Params})
+			err = runStatements(ctx, r.API, to, format, repo.ExecuteRequest{SQL: part.SQL(), Params: part.Params})
 		}
 		if err != nil {
 			return err
@@ -165,8 +165,8 @@ func (c *cell) IsNull() bool                 { return value.KindOf(*c) == value.
 func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c) }
 func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
-// printEffects prints a line for each statement's changes. The last line also has the number of uncommitted
-// changes.
+// printEffects prints a line for each statement's changes. The last line also says that they are
+// uncommitted.
 func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	if to.Quiet {
 		return
@@ -174,10 +174,10 @@ func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	cli.NoteWidened(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
-		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.UncommittedTotal(done.Pending))
+		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.Uncommitted(done.Pending))
 	}
 	if len(done.Effects) == 0 && done.Transactions > 0 {
-		to.Printf("Made %s%s\n", cli.Changes(done.Transactions), end)
+		to.Printf("Done%s\n", end)
 		return
 	}
 	effects := mergeEffects(done.Effects)

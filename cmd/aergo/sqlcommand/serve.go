@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/postgres"
@@ -56,6 +57,7 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 		as, err := r.As(ctx, user.Options(path)) // has its own lock, and sees other commands' changes
 		return as, func() { _ = as.Close() }, err
 	}}
+	own.BeforeCommit = func(ctx context.Context, r repo.API) error { return tables.New(a).RenewSaved(ctx, r, false) }
 	return listen(ctx, a, own, at, filepath.Dir(path))
 }
 

@@ -40,7 +40,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
 			to := streamsTo(&at, out)
 			req := repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}
-			err := cmp.Or(run(ctx, r, to, "", req), to.Failed())
+			err := cmp.Or(run(ctx, committer{r, a}, to, "", req), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !onlyReads(req) {
 				a.After(ctx, r)
 			}

@@ -66,7 +66,7 @@ func TestChangesAreSummedUp(t *testing.T) {
 	insert := repo.Effect{Statement: "INSERT", Table: "t", Rows: 1}
 	m := newTerminal(t, &fakeAPI{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
 	const script, done = "DELETE FROM t", "Inserted 2 rows into t\nUpdated 2 rows of t (1 unchanged)"
-	m.Prints(done+" on master (4 uncommitted changes in total)\n", "sql", script)
+	m.Prints(done+" on master (uncommitted)\n", "sql", script)
 	m.Prints(done+"\n", "sql --dry-run", script)
 	m.Prints("", "sql --format csv", script) // a program reads the output as a table
 }

@@ -18,12 +18,11 @@ func inspectOptions() []Habit {
 		{"diff --from, diff --to, diff -r, diff -o", "aergo diff FROM TO compares two revisions; --json is for programs"},
 		{"diff --where", "aergo sql can filter the changes in the table aergo_diff"},
 		{"log --pretty, log --format, log --template, log -T, log -o", "aergo log --oneline is short; aergo log --json is for programs"},
-		{"log --grep", "pipe aergo log --oneline into grep"},
 		{
 			"log -S, log -G, log -L",
 			"aergo log TABLE KEY lists the commits that changed a row; aergo sql can search the table aergo_history",
 		},
-		{"log -a, log --merges", "aergo log --graph --all draws all branches and merges"},
+		{"log -a", "aergo log --graph --all draws all branches and merges"},
 		{"log -r, log --revisions", "aergo log REV lists a revision's history, and aergo log A..B the commits that B has and A lacks"},
 		{"log --name-only, log --name-status", "aergo log --stat counts the rows by table"},
 		{"sql --query, sql -e, sql -c", `aergo sql "SELECT ..." takes the statement as it is`},

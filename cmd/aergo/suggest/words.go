@@ -66,7 +66,7 @@ func doltHabits() []Habit {
 		{"table rm", `aergo sql "DROP TABLE name" drops a table`},
 		{"table cp", "aergo export TABLE -o FILE, then aergo import FILE --table COPY, copies a table"},
 		{"schema show, schema export", "aergo schema TABLE shows a table's columns and rules"},
-		{"constraints", "aergo schema TABLE shows a table's rules; aergo excluded lists the changes that broke them in a merge"},
+		{"constraints", "aergo schema TABLE shows a table's rules; aergo conflicts lists the changes that broke them in a merge"},
 		{"sql-server, serve", "aergo sql --serve answers clients of Postgres; aergo daemon serves repositories to others"},
 		{"sql-client, query", "aergo sql runs a statement, or gives you a prompt"},
 		{"query-diff", "aergo sql compares two revisions of a table by AS OF, or by aergo_diff"},

@@ -54,7 +54,7 @@ func (a Commands) apply(ctx context.Context, file string) error {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
 		}
 		a.UI.Printf("Applied %s to %s%s (%s)\n%s",
-			cli.Changes(p.Transactions), p.Branch, unchanged, cli.UncommittedTotal(p.Pending), cli.CounterLines(p.Counters))
+			cli.Changes(p.Transactions), p.Branch, unchanged, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }

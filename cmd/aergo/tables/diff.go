@@ -12,6 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/worktree"
@@ -157,21 +158,13 @@ func (c *changeCounter) sorted() (out []shape.DiffStat) {
 	return out
 }
 
-// TableTitle returns the name of a table for people, who know the table of working files by its content.
-func TableTitle(name string) string {
-	if name == repo.TrackedFilesTable {
-		return "(working files)"
-	}
-	return name
-}
-
 // RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
 	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "columns changed")
 }
 
 // MaxCountedChanges is the largest number of transactions for which a report counts the changed rows.
-const MaxCountedChanges = 10_000
+const MaxCountedChanges = query.MaxCountedRows
 
 // DescribeRows says what has changed in tables, as in "3 rows added, 1 changed".
 func DescribeRows(tables ...shape.DiffStat) string {
@@ -244,7 +237,7 @@ func (a Commands) DiffStat(
 	}
 	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow))
 	for _, c := range counts {
-		t.Item(c, TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		t.Item(c, cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
 	}
 	t.Close()
 	return len(counts) > 0, nil

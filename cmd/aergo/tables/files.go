@@ -25,7 +25,7 @@ import (
 func (a Commands) Add() *cobra.Command {
 	var req worktree.Request
 	var reading worktree.ReadSettings
-	var untrack, all, tracked bool
+	var untrack, everywhere, all, tracked bool
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
 		Short: "Track a CSV file or workbook, or add its edits",
@@ -39,7 +39,7 @@ Given a folder, add reads your edits to the working files below it, and starts
 tracking the data files that aergo status lists as untracked.
 
 Only the cells that you edited become changes. Clones get the file too, with its
-layout: separators, titles, and a workbook's formulas and other sheets. A file
+formatting: separators, titles, a workbook's formulas and other sheets. A file
 outside the repository's folder is tracked by this clone only, until you remove
 it or use --untrack.
 
@@ -74,8 +74,11 @@ deleted.`,
 			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
 				return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
 			}
+			if everywhere && !untrack {
+				return cli.Usagef("usage: aergo add --untrack --everywhere FILE", "add: --everywhere goes with --untrack")
+			}
 			if untrack {
-				return a.untrack(c.Context(), args)
+				return a.untrack(c.Context(), args, everywhere)
 			}
 			return a.add(c.Context(), args, req)
 		},
@@ -88,6 +91,7 @@ deleted.`,
 	f.BoolVar(&req.Repairs, "repair", false, "add your edits, but restore missing columns and the values that a spreadsheet has changed")
 	f.BoolVar(&req.TakeOver, "take-over", false, "move the file from another clone to this one")
 	f.BoolVar(&untrack, "untrack", false, "stop tracking a file outside the folder, another clone's file, or a sheet (FILE:TABLE)")
+	f.BoolVar(&everywhere, "everywhere", false, "with --untrack, stop tracking it in all clones; its table stays")
 	f.StringVar((*string)(&req.Form), "form", "",
 		"say `WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
 	f.BoolVarP(&all, "all", "A", false, "")
@@ -448,7 +452,7 @@ func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text
 		text += ", order changed"
 	}
 	if hasNewForm {
-		text += ", form changed"
+		text += ", formatting changed"
 	}
 	return text
 }

@@ -258,7 +258,7 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 	if !o.DryRun {
 		key := detectedKeyLine(done.FoundKey, "aergo undo, then import with")
 		a.UI.Printf("Imported %s into %s on %s: %s (%s)%s\n%s",
-			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.UncommittedTotal(done.Pending),
+			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Uncommitted(done.Pending),
 			key, cli.CounterLines(done.Counters))
 		return nil
 	}

@@ -72,7 +72,7 @@ func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {
 	}
 	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "ROWS", Right: true})
 	for _, t := range tables {
-		out.Item(shape.Table{Table: t.Name, Rows: t.Rows}, t.Name, cli.Number(t.Rows))
+		out.Item(shape.Table{Table: t.Name, Rows: t.Rows}, cli.TableTitle(t.Name), cli.Number(t.Rows))
 	}
 	out.Close()
 	return nil

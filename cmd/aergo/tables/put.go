@@ -123,7 +123,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			return nil
 		}
 		a.UI.Printf("%s %s on %s (%s)\n%s",
-			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.UncommittedTotal(p.Pending), cli.CounterLines(p.Counters))
+			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }

@@ -223,8 +223,8 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		}
 		if o.name != "" {
 			return a.UI.Result(out, "Renamed %s to %s on %s (%s)\n", ui.Clean(o.table), ui.Clean(o.name),
-				p.Branch, cli.UncommittedTotal(p.Pending))
+				p.Branch, cli.Uncommitted(p.Pending))
 		}
-		return a.UI.Result(out, "Updated the schema of %s on %s (%s)\n", ui.Clean(o.table), p.Branch, cli.UncommittedTotal(p.Pending))
+		return a.UI.Result(out, "Updated the schema of %s on %s (%s)\n", ui.Clean(o.table), p.Branch, cli.Uncommitted(p.Pending))
 	})
 }

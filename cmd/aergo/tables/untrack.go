@@ -3,7 +3,11 @@ package tables
 import (
 	"context"
 
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/worktree"
 )
 
@@ -13,7 +17,7 @@ type UntrackedJSON struct {
 	Untracked bool   `json:"untracked"`
 }
 
-func (a Commands) untrack(ctx context.Context, files []string) error {
+func (a Commands) untrack(ctx context.Context, files []string, everywhere bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		return a.withFiles(r, func(t *worktree.Tree) error {
 			names := make([]string, len(files))
@@ -26,6 +30,9 @@ func (a Commands) untrack(ctx context.Context, files []string) error {
 					return err
 				}
 			}
+			if everywhere {
+				return a.untrackEverywhere(ctx, r, names)
+			}
 			if err := t.Untrack(ctx, names); err != nil {
 				return err
 			}
@@ -37,4 +44,17 @@ func (a Commands) untrack(ctx context.Context, files []string) error {
 			return nil
 		})
 	})
+}
+
+// untrackEverywhere deletes the rows by which all clones track the files.
+func (a Commands) untrackEverywhere(ctx context.Context, r repo.API, names []string) error {
+	var deletions [][]table.Spec
+	for _, name := range names {
+		deletions = append(deletions, []table.Spec{{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}})
+	}
+	done, err := r.Apply(ctx, a.CommandName, deletions)
+	for i := 0; err == nil && i < len(names); i++ {
+		err = a.UI.Result(UntrackedJSON{names[i], true}, "%s: no longer a working file (%s)\n", ui.Clean(names[i]), cli.Uncommitted(done.Pending))
+	}
+	return err
 }

@@ -67,7 +67,7 @@ func TestAResolutionNamesItsAuthor(t *testing.T) {
 	uploadFile(t, bob, "side", "id,name\n1,Nib\n")
 	uploadFile(t, bob, "master", "id,name\n1,Cap\n")
 
-	page := bob.Wants(http.StatusOK, "Keep ours", "/r/shop/-/branches?branch=master", url.Values{"do": {"merge"}, "name": {"side"}})
+	page := bob.Wants(http.StatusOK, "Keep local", "/r/shop/-/branches?branch=master", url.Values{"do": {"merge"}, "name": {"side"}})
 	id := regexp.MustCompile(`name="conflict" value="([^"]+)"`).FindStringSubmatch(page)[1]
 	bob.Wants(http.StatusOK, "as bob has chosen", "/r/shop/-/conflicts", url.Values{"conflict": {id}, "choice": {"ours"}})
 }

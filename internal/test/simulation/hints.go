@@ -189,22 +189,21 @@ func (a *actor) checkOthersOpen(resolved conflict) *violation {
 // as it is, and to apply the listed change. Keeping both rows has a family of its own.
 func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 	_, advice, _ := strings.Cut(a.execute("conflicts").notes, "run aergo resolve, or aergo ")
-	if command, others, ok := strings.Cut(advice, " --keep-local"); ok {
-		if strings.Contains(others, "--take-other") {
-			return command + " --keep-local", command + " --take-other"
-		}
-		a.nameTransaction(open.transactions[0])
-		return command + " --keep-local", command + " --of $tx"
-	}
-
-	args := strings.Fields(advice)
-	if len(args) < 3 || args[0] != "excluded" {
+	command, others, ok := strings.Cut(advice, " --keep-local")
+	if !ok {
 		a.report(violationf("unknown hint", "", "%s cannot follow the advice %q on a conflict", a.name, advice))
 		return "", ""
 	}
-	a.nameTransaction(args[2])
-	if strings.Contains(advice, "--set") {
-		return "excluded drop $tx", ""
+	if args := strings.Fields(command); len(args) == 2 { // a change that waits as a whole
+		a.nameTransaction(args[1])
+		command = "resolve $tx"
 	}
-	return "excluded drop $tx", "excluded replay $tx"
+	switch {
+	case strings.Contains(others, "--take-other"):
+		return command + " --keep-local", command + " --take-other"
+	case strings.Contains(others, "in your own name"):
+		return command + " --keep-local", ""
+	}
+	a.nameTransaction(open.transactions[0])
+	return command + " --keep-local", command + " --of $tx"
 }

@@ -83,8 +83,8 @@ func ConflictOf(c repo.Conflict) Conflict {
 		item.Cells = append(item.Cells, Dispute{
 			Table: x.Table, Key: KeyText(x.Key), Field: x.Field, Rule: shape.Rule(x.Reason), Sides: []Side{
 				sideOf("base", "what the author saw", x.Base, x.Field),
-				sideOf("ours", "what the branch held", x.Ours, x.Field),
-				sideOf("theirs", "what the transaction wants", x.Theirs, x.Field),
+				sideOf("local", "what the branch held", x.Ours, x.Field),
+				sideOf("other", "what the change wants", x.Theirs, x.Field),
 			},
 		})
 	}

@@ -68,6 +68,8 @@ type Database struct {
 	// IsOwn is set if the user owns the repository. Such a user also sees uncommitted changes, the states
 	// before earlier operations, and remote branches.
 	IsOwn bool
+	// BeforeCommit, unless nil, prepares the uncommitted changes of the checked-out branch for aergo_commit.
+	BeforeCommit func(ctx context.Context, r repo.API) error
 
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
 	MaxTime                 time.Duration // time limit of a statement; 0 for none

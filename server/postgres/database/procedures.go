@@ -125,7 +125,14 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 // and returns the result of the SQL commit that the connection made just before this call.
 func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
 	if o.t.db.IsOwn {
-		return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Commit(ctx, req) })
+		return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) {
+			if _, current, err := o.t.repo.Branches(ctx); err == nil && current == o.t.branch && o.t.db.BeforeCommit != nil {
+				if err := o.t.db.BeforeCommit(ctx, r); err != nil {
+					return repo.CommitResult{}, err
+				}
+			}
+			return r.Commit(ctx, req)
+		})
 	}
 	if err := o.t.MayWrite(ctx); err != nil {
 		return repo.CommitResult{}, err
