@@ -88,7 +88,7 @@ func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 // verdict on the branch yet. The error wraps ErrInvalid if the batch may not enter.
 func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error) {
 	if batch.IsSystem() {
-		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), errSystemSubmitted)
+		return nil, fmt.Errorf("changes %s: %w", batch.ID.Short(), errSystemSubmitted)
 	}
 	l := r.ledger
 	have, known := r.decided[batch.ID]
@@ -112,7 +112,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 		return nil, err
 	}
 	if MarkTooOld(batch.Mark.Height, r.head.Height+1) {
-		return nil, fmt.Errorf("batch %s: %w: it was signed on a commit that is too old", batch.ID.Short(), FaultBatchWindow)
+		return nil, fmt.Errorf("changes %s: %w: it was signed on a commit that is too old", batch.ID.Short(), FaultBatchWindow)
 	}
 	blocks := map[object.Hash]Block{}
 	if at, ok := r.marks[batch.Mark]; ok {
@@ -120,13 +120,13 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	}
 
 	if err := l.checkBatchRecord(ctx, batch, l.Edition, blocks); err != nil {
-		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
+		return nil, fmt.Errorf("changes %s: %w", batch.ID.Short(), err)
 	}
 	if _, ok := r.marks[batch.Mark]; ok {
 		return open, nil
 	}
 	if err := checkMark(ctx, r.heights, batch.Mark, FaultBatchElsewhere); err != nil {
-		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
+		return nil, fmt.Errorf("changes %s: %w", batch.ID.Short(), err)
 	}
 	if len(r.marks) >= maxKnownMarks {
 		clear(r.marks)

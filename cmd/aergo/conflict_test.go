@@ -83,12 +83,12 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 	if len(lines) != 1+1+1+cli.ExclusionRowsMax+1+2 {
 		t.Fatalf("printed\n%s", out)
 	}
-	if got := strings.Join(strings.Fields(lines[2]), " "); got != "CHANGE AUTHOR ROW FIELD REASON OURS BY" {
+	if got := strings.Join(strings.Fields(lines[2]), " "); got != "CHANGE AUTHOR ROW FIELD REASON LOCAL VALUE BY" {
 		t.Errorf("the header is %q", got)
 	}
 	tx, _, _ := strings.Cut(lines[3], " ")
 	if got, want := strings.Join(strings.Fields(lines[3])[1:], " "),
-		"ada t/row00 n field-changed ada, 2026-01-02"; !strings.HasPrefix(got, want) {
+		"ada t/row00 n changed on both sides ada, 2026-01-02"; !strings.HasPrefix(got, want) {
 		t.Errorf("the first row is %q, want %q", got, want)
 	}
 	for i, line := range lines[3 : 3+cli.ExclusionRowsMax] {
@@ -96,7 +96,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 			t.Errorf("row %d is %q", i, line)
 		}
 	}
-	if lines[len(lines)-1] != "For details, run aergo excluded show "+tx {
+	if lines[len(lines)-1] != "For details, run aergo why "+tx {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 	// The suggested command works. The output for scripts keeps its own format.

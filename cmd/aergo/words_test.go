@@ -29,9 +29,9 @@ func checkWords(ts *testscript.TestScript, args []string, out, errs []byte) {
 	}
 
 	text, typed := string(errs), strings.Join(args, " ")
-	switch args[0] {
-	case "undo": // it repeats what the user has typed
-	case "sql":
+	switch {
+	case args[0] == "undo", slices.Contains(args, "--print"): // they repeat what the user has typed, and a file
+	case args[0] == "sql":
 		typed += " transaction" // SQL's own word
 	default:
 		text += string(out)

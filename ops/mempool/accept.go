@@ -282,7 +282,7 @@ func checkAuthor(
 ) (byOrder bool, err error) {
 	err = access.Authorize(l.Directory, access.Signer(batch.Author), access.Sign, access.AllBranches, func() uint64 { return now })
 	if err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
-		return false, fmt.Errorf("batch %s: %w", batch.ID.Short(), err) // the key belongs to a server
+		return false, fmt.Errorf("changes %s: %w", batch.ID.Short(), err) // the key belongs to a server
 	}
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return false, err
@@ -292,7 +292,7 @@ func checkAuthor(
 		return false, err
 	}
 	if !access.Allows(l.Directory, batch.Author.Key, access.Push, b.Name, max(now, re.Head().TimeMillis+1)) {
-		return false, plumbing.WithGrantHint("write", fmt.Errorf("batch %s: %w: %s (%x) has no write access to branch %s",
+		return false, plumbing.WithGrantHint("write", fmt.Errorf("changes %s: %w: %s (%x) has no write access to branch %s",
 			batch.ID.Short(), plumbing.ErrNotPermitted, batch.Author.Name, batch.Author.Key[:4], b.Name))
 	}
 	return true, nil
@@ -340,11 +340,11 @@ func accept(
 		return nil, err
 	}
 	if err := re.CheckSteps(); err != nil {
-		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+		return nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
 	}
 	if charter != nil {
 		if err := charter.CheckBatch(a.Batch.Author, before, re.Changes(), now); err != nil {
-			return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+			return nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
 		}
 	}
 	if tariff != nil {
@@ -377,7 +377,7 @@ func (q *queue) signReceipt(
 		Batch: a.Batch.ID, Runs: outcome.Runs, Excluded: outcome.Excluded, TimeMillis: now, Extensions: extensions,
 	}, producer)
 	if err != nil {
-		return nil, fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), plumbing.ErrTooLarge, err)
+		return nil, fmt.Errorf("changes %s: %w: %w", a.Batch.ID.Short(), plumbing.ErrTooLarge, err)
 	}
 	out := *a
 	out.Receipt = receipt

@@ -200,7 +200,7 @@ func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*bran
 // checkSeal checks the signature of a batch.
 func checkSeal(keys *key.Cache, a *branch.AcceptedBatch) error {
 	if err := keys.Verify(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal); err != nil {
-		return fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), branch.FaultBatchSeal, err)
+		return fmt.Errorf("changes %s: %w: %w", a.Batch.ID.Short(), branch.FaultBatchSeal, err)
 	}
 	return nil
 }
@@ -233,10 +233,10 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 		return nil, nil, err
 	}
 	if err := checkNoLongValues(a); err != nil {
-		return nil, nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+		return nil, nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
 	}
 	if a.Batch.Count == 0 {
-		return nil, nil, hint.With(fmt.Errorf("batch %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing),
+		return nil, nil, hint.With(fmt.Errorf("changes %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing),
 			"the submission contains no changes; submit at least one line that changes a row")
 	}
 	l, err := r.Ledger(ctx)
@@ -244,7 +244,7 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 		return nil, nil, err
 	}
 	if home := l.Directory.Lineage; a.Batch.Lineage != home {
-		return nil, nil, hint.With(fmt.Errorf("batch %s: %w: %w: its lineage is %s, but this repository's is %s",
+		return nil, nil, hint.With(fmt.Errorf("changes %s: %w: %w: its lineage is %s, but this repository's is %s",
 			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short()),
 			"nothing was submitted; submit from a clone of the repository that is to receive the change")
 	}
@@ -280,7 +280,7 @@ func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedB
 		return err
 	}
 	if len(absent) > 0 {
-		return hint.With(fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit",
+		return hint.With(fmt.Errorf("changes %s: file %s: %w: upload it first, or push a commit",
 			a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere),
 			"the receiver lacks a file that the submission refers to; in a clone, store it with aergo file put, then run aergo "+
 				"commit and aergo push")
