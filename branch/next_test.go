@@ -106,7 +106,7 @@ func TestACallWhoseTimeIsOverStaysPending(t *testing.T) {
 
 	_, err := b.commitAt(p, b.root, c.deadlineMillis+1)
 	var refused *ExcludedError
-	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "transaction 1 was refused: too late") || refused.Hint() == "" {
+	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "change 1 was refused: too late") || refused.Hint() == "" {
 		t.Fatalf("committed too late: %v", err)
 	}
 	if _, err := b.PendingState(t.Context(), p, b.root); err != nil {

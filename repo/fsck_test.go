@@ -20,13 +20,13 @@ func TestFsckNamesWhatIsWrong(t *testing.T) {
 		want   []string // each must appear in some problem
 	}{
 		"missing chunk":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindChunk) }, []string{"chunk", "is missing"}},
-		"missing batch":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBatch) }, []string{"batch", "not found"}},
-		"missing body":     {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBody) }, []string{"body", "not found"}},
+		"missing batch":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBatch) }, []string{"changes", "not found"}},
+		"missing body":     {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBody) }, []string{"contents of commit", "not found"}},
 		"missing receipts": {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindReceipts) }, []string{"not found"}},
 		"missing state": {func(t *testing.T, fs billy.Filesystem) {
 			repotest.Lose(t, fs, object.KindStateNode)
-		}, []string{"state node", "not found"}},
-		"missing headers": {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindHeader) }, []string{"block", "not found"}},
+		}, []string{"tree node", "not found"}},
+		"missing headers": {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindHeader) }, []string{"commit", "not found"}},
 		"damaged ref": {func(t *testing.T, fs billy.Filesystem) {
 			repotest.WriteFile(t, fs, "refs/branches/master", []byte("nonsense"))
 		}, []string{"refs", "master"}},

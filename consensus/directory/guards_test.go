@@ -26,7 +26,7 @@ func TestWhoMayNotAct(t *testing.T) {
 	must.Do(t, mayAct(2))
 
 	for k, words := range map[byte]string{
-		99: "is not in the Directory", 4: "is revoked", 3: "has been replaced", 7: "it is a server", 6: "is not valid before",
+		99: "is not known to this repository", 4: "is revoked", 3: "has been replaced", 7: "it is a server", 6: "is not valid before",
 		5: "expired at",
 	} {
 		wantRefusal(t, words, mayAct(k), ErrMayNotAct, words)

@@ -195,7 +195,7 @@ func TestWaitingTransactionThatBreaksARuleIsRefused(t *testing.T) {
 	f := newFixture(t)
 	tx := f.excludeWaiting()
 	f.commit("ada", put("c", 22))
-	f.refusesToDecide(edit.ErrRefused, tx[:8], theirs)
+	f.refusesToDecide(edit.ErrRefused, "a row with this n already", theirs)
 	f.refuses(edit.ErrConflict, "1 of 1", func() error { return f.replay(tx) })
 
 	f.commit("ada", put("c", 30))
@@ -240,7 +240,7 @@ func TestCherryPickRefusesAConflict(t *testing.T) {
 	f.refuses(edit.ErrConflict, "1 of 1", func() error { return f.pick(tx) })
 
 	f.collide(put("d", 40), "bob")
-	f.refuses(edit.ErrConflict, "is already excluded on this branch", func() error { return f.pick(tx) })
+	f.refuses(edit.ErrConflict, "is already in conflict on this branch", func() error { return f.pick(tx) })
 	must.Do(t, f.pick(other))
 }
 
@@ -258,7 +258,7 @@ func TestRepairRefusesAFieldThatIsNotChanged(t *testing.T) {
 func TestRepairRefusesAnAppliedTransaction(t *testing.T) {
 	f := newFixture(t)
 	tx := f.commit("bob", put("a", 12))
-	f.refuses(plumbing.ErrNothing, "not excluded on this branch", func() error { return f.repair(tx, "a", 13) })
+	f.refuses(plumbing.ErrNothing, "it is in no conflict on this branch", func() error { return f.repair(tx, "a", 13) })
 }
 
 func TestRepairRefusesToChangeNothing(t *testing.T) {
