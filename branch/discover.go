@@ -32,6 +32,10 @@ const minParallelTransactions = 128
 // between them are, on average, too few to run in parallel.
 const discoveryCalls = minParallelTransactions
 
+// discoverySteps is the work, in steps, for which [Executor.discover] pays off with fewer calls: that of
+// discoveryCalls token transfers. The prediction of a long call stops early, so two such calls reach it.
+const discoverySteps = discoveryCalls * stepsPerCost
+
 // Access returns the access lists discovered so far, or nil if there are none.
 func (x *Executor) Access() *object.Access { return x.discovered.Record() }
 
@@ -78,22 +82,23 @@ func (it *stageTx) runsCall(span *Span) bool {
 // block's producer is free to add rows.
 func (x *Executor) hasDisputes() bool { return x.disputes != nil && x.disputes.Count() > 0 }
 
-// isWorthDiscovery reports whether the current group of transactions has enough calls that would have to run
-// alone for [Executor.discover] to pay off. That method runs the transactions optimistically, and finds their
-// accesses as it goes.
+// isWorthDiscovery reports whether the current group of transactions has enough work in calls that would have
+// to run alone for [Executor.discover] to pay off. That method runs the transactions optimistically, and
+// finds their accesses as it goes.
 func (x *Executor) isWorthDiscovery() bool {
 	s := x.stage
-	if !editions.Of(x.edition).AccessLists || s.alone < x.discoveryCalls || x.hasDisputes() {
+	if !editions.Of(x.edition).AccessLists || s.alone < min(2, x.discoveryCalls) || x.hasDisputes() {
 		return false
 	}
-	calls := 0
+	calls, steps := 0, 0
 	for i := range s.txs {
-		it := &s.txs[i]
-		if it.alone && it.tx.Kind == object.TransactionCall {
-			calls++
+		if it := &s.txs[i]; it.alone && it.tx.Kind == object.TransactionCall {
+			calls, steps = calls+1, steps+int(it.steps)
 		}
 	}
-	return calls >= x.discoveryCalls && calls*minParallelTransactions >= len(s.txs)
+	areMany := calls >= x.discoveryCalls && calls*minParallelTransactions >= len(s.txs)
+	areLong := calls >= 2 && steps >= discoverySteps && steps/stepsPerCost*minParallelTransactions >= len(s.txs)
+	return areMany || areLong
 }
 
 // discover runs the stage, the current group of transactions, in parallel without knowing their accesses in

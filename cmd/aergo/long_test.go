@@ -70,6 +70,10 @@ func TestLongNetworkGuide(t *testing.T) {
 	runTour(t, "docs/operating/networks.md", 25)
 }
 
+func TestLongRunningGuide(t *testing.T) {
+	runTour(t, "docs/operating/running.md", 25)
+}
+
 func TestLongNetworkChanges(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Settings..Governing by contract", 25)
 }

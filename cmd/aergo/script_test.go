@@ -86,6 +86,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"keep-line": cmdKeepLine, "keep-word": cmdKeepWord, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
+			"sign-twice": cmdSignTwice,
 		},
 	}
 }

@@ -55,6 +55,8 @@ type Change struct {
 	Ballot  *Ballot    `json:",omitempty"`
 	Enact   uint64     `json:",omitempty"` // number of a due amendment; enacted by the delegate whose turn it is
 	Replace *Identity  `json:",omitempty"` // new key and addresses of a server; its old key has no grace period
+
+	Inherit *Inheritance `json:"-"` // only in the first block of a fork; see Directory.Succession
 }
 
 // NeedsNetwork reports whether the change is only possible in a network.
@@ -100,6 +102,7 @@ type specBuilder struct {
 	// Results of earlier changes in the same list.
 	added         map[string]bool
 	founded       bool
+	isInheriting  bool
 	allotted      map[string]uint64
 	newCandidates map[string]bool
 
@@ -144,6 +147,8 @@ func (a *specBuilder) specs(c Change) ([]table.Spec, error) {
 		return a.castBallot(*c.Ballot)
 	case c.Enact != 0:
 		return a.enact(c.Enact)
+	case c.Inherit != nil:
+		return a.inherit(*c.Inherit)
 	case c.Replace != nil:
 		return a.replace(*c.Replace)
 	}

@@ -49,6 +49,9 @@ func (v *View) Allotments() []Allotment {
 // Candidates returns the candidates, sorted by name.
 func (v *View) Candidates() []Candidate { return byName(v.candidates) }
 
+// Candidate returns the candidacy of an identity, or nil if there is none. The caller must not modify it.
+func (v *View) Candidate(name string) *Candidate { return v.candidates[name] }
+
 // Votes returns the votes, sorted by the voter's name.
 func (v *View) Votes() []Vote { return byName(v.votes) }
 

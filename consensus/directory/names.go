@@ -30,7 +30,7 @@ func (n Name) Equal(other Name) bool {
 
 // Names returns all registered repository names, sorted by identity and name.
 func (v *View) Names() []Name {
-	return slices.DeleteFunc(slices.Clone(v.names), func(n Name) bool { return n.Name == editionName })
+	return slices.DeleteFunc(slices.Clone(v.names), func(n Name) bool { return n.Name == editionName || n.Name == abandonedName })
 }
 
 // Name looks up a repository name in the namespace of an identity, and reports whether it exists.

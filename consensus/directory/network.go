@@ -42,6 +42,13 @@ type Network struct {
 
 	Governor string `json:",omitempty"` // contract on the default branch that governs the network; empty for none
 	Amended  uint64 `json:",omitempty"` // height of the Directory block that enacted the last amendment; 0 for none
+
+	// Supervised puts administrators under the delegates' vote: see [Power].
+	Supervised bool `json:",omitempty"`
+	// TimedTerms makes a governor's terms count slots with every engine, and not blocks.
+	TimedTerms bool `json:",omitempty"`
+	// PastTerms counts the terms of the network that this one has replaced after a disaster.
+	PastTerms uint64 `json:",omitempty"`
 }
 
 // EngineName returns the name of the engine, which is never empty.
@@ -53,7 +60,7 @@ func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft 
 
 // fitsEdition1 reports whether programs that know only editions 0 and 1 understand the parameters.
 func (n Network) fitsEdition1() bool {
-	return (n.Engine == "" || n.Engine == Solo) && n.Governor == ""
+	return (n.Engine == "" || n.Engine == Solo) && n.Governor == "" && !n.Supervised && !n.TimedTerms && n.PastTerms == 0
 }
 
 // isLarge reports whether the network has more seats than edition 2 allows.
@@ -85,6 +92,13 @@ func (n *Network) numericSettings() []setting {
 		{"certify_every", n.CertifyEvery},
 		{"founded", n.Founded},
 	}
+}
+
+// optionalSettings returns the numeric settings that have a row only if they are not 0. aergo 0.4 refuses a
+// Directory with such a row.
+func (n *Network) optionalSettings() []setting {
+	flags := map[bool]uint64{true: 1}
+	return []setting{{SettingSupervised, flags[n.Supervised]}, {SettingTimedTerms, flags[n.TimedTerms]}, {settingPastTerms, n.PastTerms}}
 }
 
 // brokenRule describes the rule that the parameters break, or returns "" if they are valid.
@@ -125,11 +139,8 @@ func (v *View) readSettingRow(comps []rowkey.Component, r row) error {
 		}
 		return fields.end()
 	}
-	known := false
-	for _, s := range (&Network{}).numericSettings() {
-		known = known || s.name == name[0]
-	}
-	if !known {
+	var none Network
+	if !slices.ContainsFunc(append(none.numericSettings(), none.optionalSettings()...), func(s setting) bool { return s.name == name[0] }) {
 		return v.wrapIfFromLaterVersion(fmt.Errorf("unknown setting %q", name[0]))
 	}
 	v.settings[name[0]] = fields.uint(fieldValue)
@@ -149,10 +160,12 @@ func (v *View) readNetwork() error {
 		Engine: v.engine, Governor: v.governor,
 		SlotMillis: v.settings["slot_millis"], ToleranceMillis: v.settings["tolerance_millis"], Seats: int(v.settings["seats"]),
 		TermRounds: v.settings["term_rounds"], WindowRounds: v.settings["window_rounds"], CertifyEvery: v.settings["certify_every"],
-		Founded: v.settings["founded"],
+		Founded: v.settings["founded"], PastTerms: v.settings[settingPastTerms],
+		Supervised: v.settings[SettingSupervised] == 1, TimedTerms: v.settings[SettingTimedTerms] == 1,
 	}
-	if len(v.settings) != len(n.numericSettings()) {
-		return fmt.Errorf("network: it has %d settings, but needs %d", len(v.settings), len(n.numericSettings()))
+	rows := append(n.numericSettings(), slices.DeleteFunc(n.optionalSettings(), func(s setting) bool { return s.value == 0 })...)
+	if len(v.settings) != len(rows) || slices.ContainsFunc(rows, func(s setting) bool { _, has := v.settings[s.name]; return !has }) {
+		return fmt.Errorf("network: it has %d settings, but needs %d", len(v.settings), len(rows))
 	}
 	if rule := n.brokenRule(); rule != "" {
 		return v.wrapIfFromLaterVersion(fmt.Errorf("network: %s", rule))

@@ -122,7 +122,7 @@ func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 	// Reject unknown subjects: a mistyped name would lock the branch.
 	for _, subject := range p.From {
 		isKnown := func(i *Identity) bool { return i.matchesSubject(subject) }
-		if subject != a.Owner.Name && !slices.ContainsFunc(a.Identities(), isKnown) {
+		if subject != a.Owner.Name && !a.isInheriting && !slices.ContainsFunc(a.Identities(), isKnown) {
 			return nil, fmt.Errorf("%q: %w", subject, ErrUnknown)
 		}
 	}

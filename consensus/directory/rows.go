@@ -223,6 +223,18 @@ func (v *View) readGrantRow(comps []rowkey.Component, r row) error {
 	return nil
 }
 
+// IsRevokedRow reports whether a row of the Directory is that of a revoked key, or of an identity without
+// one.
+func IsRevokedRow(stateKey, data []byte) bool {
+	switch name, _ := parseRowKey(stateKey); name {
+	case tableKeys:
+		return KeyState(row{data}.fields().text(fieldState)) == Revoked
+	case tableIdentities:
+		return data != nil && row{data}.fields().bytes(fieldKey) == nil
+	}
+	return false
+}
+
 // CheckIdentity returns an error if a name is not allowed for identities and roles. The error wraps
 // key.ErrBadName.
 func CheckIdentity(name string) error {

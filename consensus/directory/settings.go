@@ -26,7 +26,15 @@ const (
 	SettingSeats     = "seats"
 	SettingTerm      = "term_rounds"
 	SettingWindow    = "window_rounds"
+
+	SettingSupervised = "admins_under_vote"
+	SettingTimedTerms = "timed_terms"
+	// SettingAllow changes no parameter. Its value is a permit for an administrator: see [View.Permits].
+	SettingAllow = "allow"
 )
+
+// settingPastTerms is the row of Network.PastTerms, which no amendment can change.
+const settingPastTerms = "past_terms"
 
 // Limits on the network settings that an amendment may set.
 const (
@@ -67,6 +75,8 @@ func (n Network) Settings() []Setting {
 		{SettingTerm, number(n.TermRounds)},
 		{SettingWindow, number(n.WindowRounds)},
 		{SettingGovernor, n.Governor},
+		{SettingSupervised, strconv.FormatBool(n.Supervised)},
+		{SettingTimedTerms, strconv.FormatBool(n.TimedTerms)},
 	}
 }
 
@@ -75,7 +85,7 @@ func (n Network) Settings() []Setting {
 func (n Network) With(settings ...Setting) (Network, error) {
 	// Report unknown settings first, since a later version may also have other rules for the known settings.
 	for _, s := range settings {
-		if !isAmendable(s.Name) {
+		if !isAmendable(s.Name) && s.Name != SettingAllow {
 			return n, fmt.Errorf("setting %s: %w", s.Name, ErrUnknownSetting)
 		}
 		if s.Name == SettingEngine && !slices.Contains(Engines(), s.Value) {
@@ -109,6 +119,12 @@ func (n *Network) set(s Setting) error {
 	case SettingGovernor:
 		n.Governor = s.Value
 		return nil
+	case SettingSupervised:
+		return s.readFlag(&n.Supervised)
+	case SettingTimedTerms:
+		return s.readFlag(&n.TimedTerms)
+	case SettingAllow:
+		return nil
 	}
 
 	number, err := strconv.ParseUint(s.Value, 10, 31)
@@ -136,6 +152,15 @@ func (n *Network) set(s Setting) error {
 	return nil
 }
 
+func (s Setting) readFlag(to *bool) error {
+	if s.Value != "true" && s.Value != "false" {
+		return hint.With(fmt.Errorf("setting %s: %w: %q is neither true nor false", s.Name, ErrBadChange, s.Value),
+			"aergo network settings shows the current values")
+	}
+	*to = s.Value == "true"
+	return nil
+}
+
 // specsFrom returns the operations that change the settings rows from old to n. If old is not founded yet, it
 // has no rows, and all settings are written.
 func (n *Network) specsFrom(old *Network) []table.Spec {
@@ -143,6 +168,17 @@ func (n *Network) specsFrom(old *Network) []table.Spec {
 	was := old.numericSettings()
 	for i, s := range n.numericSettings() {
 		if s != was[i] || old.Founded == 0 {
+			specs = append(specs, rowSpec(tableSettings, s.name, value.Field{Name: fieldValue, Enc: value.AppendUint(nil, s.value)}))
+		}
+	}
+
+	was = old.optionalSettings()
+	for i, s := range n.optionalSettings() {
+		switch s.value {
+		case was[i].value:
+		case 0:
+			specs = append(specs, table.Spec{Code: table.Del, Table: tableSettings, Key: []rowkey.Component{rowkey.Text(s.name)}})
+		default:
 			specs = append(specs, rowSpec(tableSettings, s.name, value.Field{Name: fieldValue, Enc: value.AppendUint(nil, s.value)}))
 		}
 	}

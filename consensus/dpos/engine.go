@@ -116,7 +116,11 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if c, known := e.head.state.ledger.candidates[e.self]; known && cfg.Signer != nil {
 		e.Chains.Find(c.anchor) // computing a hash chain is slow, so do it before the delegate's first slot
 	}
-	e.out.Take() // discard the outputs: the driver already has the restored blocks
+	for _, out := range e.out.Take() { // the driver has the restored blocks, but may not have saved their certificates
+		if _, ok := out.(consensus.CertificateEvent); ok {
+			e.out.Emit(out)
+		}
+	}
 	return e, nil
 }
 

@@ -2,10 +2,11 @@
 // protocol for a network's settings.
 //
 // An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an
-// amendment of them. Once that block is final, every node computes the same OpeningBlock on top of it, and
-// the delegates that finalized it certify the opening. To a light client an opening is an ordinary change of
-// delegates; to the next engine it is the genesis. Engines therefore need not know of each other, and any
-// engine can follow any other. PROTOCOL.md specifies the rules.
+// amendment of them, or with the newest backup after a disaster. Once that block is final, every node
+// computes the same OpeningBlock on top of it, and the delegates that finalized it certify the opening. To a
+// light client an opening is an ordinary change of delegates; to the next engine it is the genesis. Engines
+// therefore need not know of each other, and any engine can follow any other. PROTOCOL.md specifies the
+// rules.
 //
 // The package does not decide when an epoch ends, and sends no messages; net/replica does both.
 package epoch
@@ -33,7 +34,7 @@ type OpeningBlock struct {
 
 // Terms are the settings and the restrictions on delegates with which an epoch begins.
 type Terms struct {
-	Directory object.Hash  // Directory block that enacted the epoch's parameters
+	Directory object.Hash  // Directory block with the epoch's parameters
 	Convicted []key.Public // convicted in earlier epochs; never elected again
 	Denied    []key.Public // denied by the governing contract; not among the first delegates
 	// Seated lists the epoch's first delegates if package term has elected them. The list then overrides the
@@ -76,8 +77,8 @@ func sortedKeySet(keys []key.Public) []key.Public {
 // o.Directory.
 func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 	n := d.Network()
-	if n == nil || d.ID != o.Directory || n.Amended != d.Height {
-		return nil, fmt.Errorf("opening at height %d: %w: its Directory block changes no settings", o.Height, consensus.ErrInvalid)
+	if n == nil || d.ID != o.Directory {
+		return nil, fmt.Errorf("opening at height %d: %w: it names another Directory block", o.Height, consensus.ErrInvalid)
 	}
 	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
 	electorate := ExcludeCandidates(ExcludeCandidates(d.Electorate(), o.Denied), o.Convicted)
@@ -129,7 +130,7 @@ func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	if items == 5 {
 		t.Seated = consensus.ReadKeys(r, consensus.MaxDelegates)
 	}
-	if items < 4 || items == 5 && len(t.Seated) == 0 || !b.Producer.IsZero() || b.Height < 2 {
+	if items < 4 || items == 5 && len(t.Seated) == 0 || !b.Producer.IsZero() || b.Height == 0 {
 		r.Fail("block %s does not start an epoch", b.ID.Short())
 	}
 	if err := r.End(); err != nil {

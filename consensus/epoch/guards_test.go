@@ -66,7 +66,7 @@ func TestTheFirstProtocolNeedsTheFoundingBlock(t *testing.T) {
 	}
 }
 
-func TestAnOpeningNeedsTheEnactingBlock(t *testing.T) {
+func TestAnOpeningNeedsItsDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*directory.Directory)
 		want   error
@@ -74,7 +74,7 @@ func TestAnOpeningNeedsTheEnactingBlock(t *testing.T) {
 		"valid":         {func(*directory.Directory) {}, nil},
 		"no network":    {func(d *directory.Directory) { d.View = directory.View{} }, consensus.ErrInvalid},
 		"another block": {func(d *directory.Directory) { d.ID[0]++ }, consensus.ErrInvalid},
-		"a later block": {func(d *directory.Directory) { d.Height++ }, consensus.ErrInvalid},
+		"a later block": {func(d *directory.Directory) { d.Height++ }, nil}, // as after a disaster
 	} {
 		d := foundedDirectory(t)
 		d.Height, d.Network().Amended = 2, 2
@@ -93,7 +93,7 @@ func TestOnlyAnOpeningDecodes(t *testing.T) {
 		want   error
 	}{
 		"valid":           {consensus.Header{Height: 2}, nil},
-		"the first block": {consensus.Header{Height: 1}, object.ErrMalformed},
+		"the genesis":     {consensus.Header{}, object.ErrMalformed},
 		"with a producer": {consensus.Header{Height: 2, Producer: key.Public{1}}, object.ErrMalformed},
 	} {
 		c.header.Operations = consensus.HashBody(body)

@@ -55,6 +55,9 @@ func TestAnchorsAreFoundAgain(t *testing.T) {
 	if !IsOwn(private, lineage, anchor) {
 		t.Error("the anchor of chain 1 is not found")
 	}
+	if IsFirst(private, lineage, anchor) {
+		t.Error("the anchor of chain 1 passes for the first")
+	}
 	if got := New(Seed(private, lineage, 1), Length).Anchor(); got != anchor {
 		t.Errorf("the anchor is %s, the chain's %s", anchor.Short(), got.Short())
 	}

@@ -38,15 +38,25 @@ func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) objec
 // IsOwn reports whether anchor, the published end of a hash chain, belongs to one of the hash chains that are
 // derived from the signer's key.
 func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
-	if AnchorOf(signer, object.Hash{}, 0) == anchor {
-		return true
-	}
+	return FindOwner([]consensus.Signer{signer}, lineage, anchor) == 0
+}
+
+// IsFirst is like IsOwn for a key that has made no block yet. It gives its no much sooner.
+func IsFirst(signer consensus.Signer, lineage, anchor object.Hash) bool {
+	return AnchorOf(signer, object.Hash{}, 0) == anchor || AnchorOf(signer, lineage, 0) == anchor
+}
+
+// FindOwner returns the index of the signer that an anchor belongs to, or -1. It tries everybody's first
+// chain before anybody's second, since trying all chains of a key takes seconds.
+func FindOwner(signers []consensus.Signer, lineage, anchor object.Hash) int {
 	for number := range uint64(maxChains) {
-		if AnchorOf(signer, lineage, number) == anchor {
-			return true
+		for i, s := range signers {
+			if number == 0 && IsFirst(s, lineage, anchor) || number > 0 && AnchorOf(s, lineage, number) == anchor {
+				return i
+			}
 		}
 	}
-	return false
+	return -1
 }
 
 // Chains holds the hash chains of one delegate, by number. It is not safe for concurrent use.

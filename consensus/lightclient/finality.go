@@ -204,6 +204,15 @@ func (f *Finality) Log() LogHead {
 	return LogHead{Size: all.Size(), Root: all.Root()}
 }
 
+// HasHistory reports whether ids, which must reach f's height, begin with the blocks before f's.
+func (f *Finality) HasHistory(ids []object.Hash) bool {
+	var h directorytree.History
+	for _, id := range ids[:f.History.Size()] {
+		h = h.Append(id)
+	}
+	return h.Root() == f.History.Root()
+}
+
 // Claim returns the lineage and delegates that a verifier would have to trust to accept f. The result comes
 // from f itself, so it proves nothing.
 func (f *Finality) Claim() Trust {

@@ -76,6 +76,9 @@ type ProofResult struct {
 	// owner's signature.
 	Final *Final
 	Owner object.Identity
+	// Next is the header of the block that was made on Block, or nil if the proof begins with Block. So a
+	// proof of a stake also shows what the next block's producer had at stake.
+	Next *object.Header
 }
 
 // ProvenRow is a row of a proven range.
@@ -127,6 +130,11 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 	}
 	out.Branch, out.Block, out.Height = p.Name, object.Sum(p.Headers[len(p.Headers)-1]), last.Height
 	out.TimeMillis, out.State = last.TimeMillis, last.State
+	if n := len(p.Headers); n > 1 {
+		if out.Next, err = object.DecodeHeader(p.Headers[n-2]); err != nil {
+			return out, err
+		}
+	}
 	if p.Call != nil {
 		out.Call, err = p.Call.Verify(last)
 		return out, err

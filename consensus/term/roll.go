@@ -273,3 +273,14 @@ func (r *Roll) Reopen(s Schedule, last object.Hash, height uint64) *Roll {
 	next.End = s.position(0, height+1) + s.Length
 	return next
 }
+
+// Resume returns the [Roll] with which an epoch begins after a disaster. last is the newest certified block,
+// and seated are its delegates. r may be older than last, so the terms that r has not reported are dropped:
+// they may have been rewarded.
+func (r *Roll) Resume(s Schedule, last *consensus.Header, seated []key.Public) *Roll {
+	next := r.clone()
+	next.advanceTo(r.position(last.Slot, last.Height), object.Hash{})
+	next = next.Reopen(s, object.Hash{}, last.Height)
+	next.Ended, next.Seated = Report{}, seated
+	return next
+}

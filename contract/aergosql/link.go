@@ -55,6 +55,7 @@ func linkFunctions(tree *syntax.Program) ([]*lang.Function, error) {
 func (l *linkedFunction) noteStatement(s syntax.Statement) {
 	l.Lines = append(l.Lines, s.Begins().Line)
 	l.Reads = append(l.Reads, inspect.QueriedTables(s)...)
+	l.AsksPermission = l.AsksPermission || inspect.CallsBuiltin(s, "may")
 	switch s := s.(type) {
 	case *syntax.Insert:
 		l.Writes = append(l.Writes, s.Table)
@@ -169,6 +170,7 @@ func describeTransitive(own []linkedFunction, pos int) *lang.Function {
 		f.Writes, f.Calls = append(f.Writes, g.Writes...), append(f.Calls, g.Calls...)
 		f.Reads = append(f.Reads, g.Reads...)
 		f.Tells, f.CallsAny = f.Tells || len(g.Emits) > 0, f.CallsAny || g.CallsAny
+		f.AsksPermission = f.AsksPermission || g.AsksPermission
 		_, _ = h.Write(append([]byte(g.text), 0))
 	}
 	slices.Sort(f.Reads)

@@ -143,6 +143,9 @@ type Function struct {
 	// program's functions. CallsAny is set if it may also call a contract that is known only at run time.
 	Calls    []ExternalFunction
 	CallsAny bool
+	// AsksPermission is set if the function, or one of the program's functions that it calls, asks what the
+	// Directory permits somebody.
+	AsksPermission bool
 
 	// Lines are the source lines that the function may report to Ledger.Reach, ascending.
 	Lines []int

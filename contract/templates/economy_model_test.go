@@ -15,11 +15,13 @@ import (
 type economyModel struct {
 	settings, adopted map[string]int64
 	ballots           map[string]map[string]int64 // by setting and voter
+	ballotTerms       map[string]map[string]int64 // the term of each ballot
 	voters            []string
 	bridges           [][]bridgeSeat
 
 	balances, sponsored amounts
 	allowanceUsed       amounts
+	voteCredit          amounts // pays for votes, until the voter is charged
 	minted, burned      *big.Int
 	fees, undivided     *big.Int
 
@@ -145,7 +147,8 @@ func (m *economyModel) burn(owner string, amount *big.Int) bool {
 
 func (m *economyModel) allowanceLeft(author string) *big.Int {
 	granted := num(m.settings["allowance"])
-	return minus(granted, lesser(granted, m.allowanceUsed.of(author)))
+	left, credit := minus(granted, lesser(granted, m.allowanceUsed.of(author))), m.voteCredit.of(author)
+	return minus(plus(left, credit), lesser(left, credit)) // the larger
 }
 
 func (m *economyModel) funds(author string) *big.Int {
@@ -158,6 +161,7 @@ func (m *economyModel) charge(author string, fee *big.Int) {
 	gift := lesser(paid, m.sponsored.of(author))
 
 	m.allowanceUsed.add(author, waived)
+	delete(m.voteCredit, author)
 	m.sponsored.take(author, gift)
 	m.balances.take(author, minus(paid, gift))
 	m.fees = plus(m.fees, paid)
@@ -168,9 +172,12 @@ func (m *economyModel) vote(voter, setting string, choice int64) bool {
 		return false
 	}
 	if m.ballots[setting] == nil {
-		m.ballots[setting] = map[string]int64{}
+		m.ballots[setting], m.ballotTerms[setting] = map[string]int64{}, map[string]int64{}
 	}
-	m.ballots[setting][voter] = choice
+	if m.ballotTerms[setting][voter] != m.term {
+		m.voteCredit.add(voter, num(9200)) // at the default prices
+	}
+	m.ballots[setting][voter], m.ballotTerms[setting][voter] = choice, m.term
 
 	agreed := 0
 	for _, name := range m.voters {
@@ -534,7 +541,9 @@ func (m *economyModel) judge(report []reportLine) {
 				c.bestTier = 1
 			}
 		case c.tier == 0 || c.tier == m.tiers:
-			m.dismiss(c, "absent")
+			if line.made == 0 && c.missed > 0 {
+				m.dismiss(c, "absent")
+			}
 		default:
 			c.bestTier = c.tier + 1
 		}

@@ -134,7 +134,8 @@ func (h *history) found(coin int64) {
 	h.coin = coin
 	m := &economyModel{
 		settings: map[string]int64{}, adopted: map[string]int64{}, ballots: map[string]map[string]int64{},
-		balances: amounts{}, sponsored: amounts{}, allowanceUsed: amounts{}, candidates: map[string]*modelCandidate{},
+		balances: amounts{}, sponsored: amounts{}, voteCredit: amounts{}, ballotTerms: map[string]map[string]int64{},
+		allowanceUsed: amounts{}, candidates: map[string]*modelCandidate{},
 		minted: num(0), burned: num(0), fees: num(0), undivided: num(0), term: 1, seats: 100, tiers: 1,
 		bridges: [][]bridgeSeat{{{"wen", 7}, {"xia", 4}}, {{"wen", 1}}},
 	}

@@ -2,7 +2,7 @@
 -- Set it under the name governor, after treasury and stake, which hold the policy. It takes effect once the
 -- delegates have voted for it: aergo network change --governor governor
 --
--- Nodes call delegates, seats, unseat, price, funds and priority. The other functions accept only the caller 'network:'.
+-- Nodes call delegates, seats, term, unseat, price, funds and priority. The other functions accept only the caller 'network:'.
 
 -- ended is the network's number for the last term that has ended.
 CREATE TABLE governor_about (id INTEGER PRIMARY KEY CHECK (id = 1), ended INTEGER) CLOSED;
@@ -31,6 +31,14 @@ END;
 CREATE FUNCTION seats() RETURNS INTEGER AS
   LET seated = CALL stake.seats();
   RETURN seated;
+END;
+
+-- Returns the number of the current term, by which stakes, rewards and aergo network status count. Unlike the network's own
+-- number, it skips no terms while the network is idle.
+-- case: term()  answers 1
+CREATE FUNCTION term() RETURNS INTEGER AS
+  LET now = CALL stake.term();
+  RETURN now;
 END;
 
 -- Returns the delegates whom backups replace before the term ends. The report covers the term so far.
@@ -111,12 +119,13 @@ CREATE FUNCTION end_term(term INTEGER, report LIST, seed BYTES) AS
   UPDATE governor_about SET ended = term WHERE id = 1;
 
   LET income = CALL treasury.end_term(report);
-  LET backing = CALL stake.end_term(term, report, seed, income);
+  LET counted = CALL stake.term();
+  LET backing = CALL stake.end_term(counted, report, seed, income);
 
   LET recorder = 'reputation';
   IF (SELECT value FROM treasury_settings WHERE name = recorder) THEN
     TRY
-      CALL recorder.record(term, report, backing);
+      CALL recorder.record(counted, report, backing);
     CATCH (why) EMIT Skipped(recorder, why); END TRY;
   END IF;
 END;

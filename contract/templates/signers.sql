@@ -55,13 +55,7 @@ END;
 -- case: execute('too much', 'coin', 'transfer', ['dan', 101]) by ada
 -- then: execute('too much', 'coin', 'transfer', ['dan', 101]) by ben  refuses has less than 101
 CREATE FUNCTION execute(motion TEXT, target TEXT, action TEXT, arguments LIST) RETURNS BOOLEAN AS
-  REQUIRE target <> '' AND action <> '' AND arguments IS NOT NULL ELSE 'the contract, function and arguments must be given';
-
-  LET passes = CALL approve(caller(), motion, ['execute', target, action, arguments]);
-  IF passes THEN
-    LET answer = CALL "aergo.calls".call_by_name(target, action, arguments);
-    EMIT Executed(motion, answer);
-  END IF;
+  LET passes = CALL executeAs(caller(), motion, target, action, arguments);
   RETURN passes;
 END;
 
@@ -120,11 +114,71 @@ END;
 CREATE FUNCTION paySigned(motion TEXT, token TEXT, receiver TEXT, amount INTEGER, signer TEXT, signature TEXT)
 RETURNS BOOLEAN AS
   LET signed = CALL paymentText(motion, token, receiver, amount);
-  REQUIRE verify_ed25519(key_of(signer), signed, unhex(signature)) ELSE signer || ' has not signed this payment';
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_approvals WHERE name = motion AND member = signer)
-    ELSE signer || ' has already approved or retracted motion ' || motion;
+  CALL checkSigned(signer, motion, 'payment', signed, signature);
 
   LET passes = CALL payAs(signer, motion, token, receiver, amount);
+  RETURN passes;
+END;
+
+-- Returns the text that a signer signs for executeSigned. It has a line for each argument, which cannot be a list or file.
+-- case: callText('allow', 'coin', 'approve', ['dan', 5])  answers "aergo call\ntest\nallow\ncoin\napprove\ntext of 3: dan\nnumber 5"
+-- case: callText('m', 'c', 'f', ['5', NULL, TRUE, x'35'])  answers "aergo call\ntest\nm\nc\nf\ntext of 1: 5\nnull\ntrue\nbytes 35"
+-- case: callText('m', 'c', 'f', [[5]])  refuses a signed call takes only texts
+CREATE FUNCTION callText(motion TEXT, target TEXT, action TEXT, arguments LIST) RETURNS TEXT AS
+  LET br = char(10);
+  REQUIRE instr(motion || target || action, br) = 0 ELSE 'names must not contain line breaks';
+
+  LET signed = 'aergo call' || br || (SELECT account FROM {{table}}_about WHERE id = 1)
+    || br || motion || br || target || br || action;
+  FOR argument IN arguments LOOP
+    LET line = CALL spell(argument);
+    LET signed = signed || br || line;
+  END LOOP;
+  RETURN signed;
+END;
+
+-- Like execute, but for a signer who has signed callText elsewhere. Anybody may submit the signature and pay the
+-- fee, so with a single signer this is an account of one key.
+-- given: member ben {"key":"933b34151ccc28d3566121245a2e1f28b8fca1ed2b249cacff08fa2e17acf1b6"}
+-- case: executeSigned('allow', 'coin', 'approve', ['dan', '5'], 'ben', '2a182d75cb62439a1c716279b9b549a4516d331c65bb3ebc8dba9fa217eefc7614a76f95abd2c1fe21dda3ac39429a0b2129722d4f1ed39368f081503ea2910e')  refuses ben has not signed this call
+-- then: executeSigned('allow', 'coin', 'approve', ['dan', 5], 'ben', '2a182d75cb62439a1c716279b9b549a4516d331c65bb3ebc8dba9fa217eefc7614a76f95abd2c1fe21dda3ac39429a0b2129722d4f1ed39368f081503ea2910e')  answers false
+-- then: execute('allow', 'coin', 'approve', ['dan', 5]) by ada  answers true
+-- then: coin.allowance(self(), 'dan')  answers 5
+CREATE FUNCTION executeSigned(motion TEXT, target TEXT, action TEXT, arguments LIST, signer TEXT, signature TEXT)
+RETURNS BOOLEAN AS
+  LET signed = CALL callText(motion, target, action, arguments);
+  CALL checkSigned(signer, motion, 'call', signed, signature);
+
+  LET passes = CALL executeAs(signer, motion, target, action, arguments);
+  RETURN passes;
+END;
+
+CREATE PRIVATE FUNCTION checkSigned(signer TEXT, motion TEXT, what TEXT, signed TEXT, signature TEXT) AS
+  REQUIRE verify_ed25519(key_of(signer), signed, unhex(signature)) ELSE signer || ' has not signed this ' || what;
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_approvals WHERE name = motion AND member = signer)
+    ELSE signer || ' has already approved or retracted motion ' || motion;
+END;
+
+-- Writes a value with its kind, so that no two values look alike. A comparison refuses a value of another kind.
+CREATE PRIVATE FUNCTION spell(v ANY) RETURNS TEXT AS
+  IF v IS NULL THEN
+    RETURN 'null';
+  END IF;
+  TRY LET _text = v = ''; RETURN 'text of ' || length(v) || ': ' || v; CATCH (_why) END TRY;
+  TRY LET _number = v = 0; RETURN 'number ' || CAST(v AS TEXT); CATCH (_why) END TRY;
+  TRY LET _bytes = v = x''; RETURN 'bytes ' || hex(v); CATCH (_why) END TRY;
+  TRY RETURN iif(v = TRUE, 'true', 'false'); CATCH (_why) END TRY;
+  REQUIRE FALSE ELSE 'a signed call takes only texts, numbers, bytes, booleans and NULL';
+END;
+
+CREATE PRIVATE FUNCTION executeAs(signer TEXT, motion TEXT, target TEXT, action TEXT, arguments LIST) RETURNS BOOLEAN AS
+  REQUIRE target <> '' AND action <> '' AND arguments IS NOT NULL ELSE 'the contract, function and arguments must be given';
+
+  LET passes = CALL approve(signer, motion, ['execute', target, action, arguments]);
+  IF passes THEN
+    LET answer = CALL "aergo.calls".call_by_name(target, action, arguments);
+    EMIT Executed(motion, answer);
+  END IF;
   RETURN passes;
 END;
 

@@ -707,13 +707,17 @@ CREATE PRIVATE FUNCTION reward(who TEXT, level INTEGER, share INTEGER) AS
     VALUES (now, who, level, staked + worked, kept, for_stakes, for_solvers);
 END;
 
--- Moves each absent delegate down one tier until they are present for a term. Absence in the lowest tier ends the candidacy.
+-- Moves each absent delegate down one tier until they are present for a term. In the lowest tier, the candidacy ends
+-- if the delegate has made no block in two terms, so a restart does not end it.
 -- case: nominate(10, 0) by dan
 -- then: back('ada', 1, 9) by eve
 -- then: judge([['ada', 4, 5, FALSE, 0], ['ben', 5, 5, FALSE, 0], ['cy', 0, 4, FALSE, 0]]) by aergo.links
 -- emits: Demoted('ada', 2)
 -- then: end_term(2, [], x'00', 0) by contract:governor
 -- then: delegates()  answers ["ben","ada","cy","dan"]
+-- then: judge([['ada', 1, 0, FALSE, 0], ['cy', 1, 9, FALSE, 0]]) by aergo.links
+-- then: judge([['ada', 1, 0, FALSE, 0], ['cy', 0, 9, FALSE, 0]]) by aergo.links
+-- then: is_candidate('cy')  answers true
 -- then: judge([['ada', 1, 0, FALSE, 0], ['cy', 0, 9, FALSE, 0]]) by aergo.links
 -- emits: Left('cy', 'absent')
 -- then: end_term(3, [], x'00', 0) by contract:governor
@@ -728,7 +732,9 @@ CREATE PRIVATE FUNCTION judge(report LIST) AS
       UPDATE stake_ranks SET missed = streak WHERE name = line[1] AND missed <> streak;
       LET running = running + iif(absent, 0, 1);
       IF absent AND r.tier IN (0, lowest) THEN
-        CALL dismiss(line[1], 'absent');
+        IF line[2] = 0 AND r.missed > 0 THEN
+          CALL dismiss(line[1], 'absent');
+        END IF;
       ELSEIF absent THEN
         UPDATE stake_ranks SET best_tier = tier + 1 WHERE name = line[1];
         EMIT Demoted(line[1], r.tier + 1);
@@ -894,7 +900,8 @@ CREATE PRIVATE FUNCTION releaseAll(stakes LIST) AS
 END;
 
 CREATE PRIVATE FUNCTION checkFounder() AS
-  REQUIRE caller() = (SELECT founder FROM treasury_about WHERE id = 1) ELSE 'only the founder can do that, until the first term ends';
+  REQUIRE (SELECT founder IS NOT NULL AND (founder = caller() OR may(caller(), 'admin')) FROM treasury_about WHERE id = 1)
+    ELSE 'only the founder can do that, until the first term ends';
 END;
 
 CREATE PRIVATE FUNCTION checkCandidate(who TEXT) AS

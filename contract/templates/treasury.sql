@@ -4,7 +4,8 @@
 -- The person who sets it is the founder, who chooses the settings until the first term ends.
 
 -- delegates lists the last term's delegates. minted counts mint, block rewards and arrivals from other ledgers. fees
--- is this term's total. No transfer reads this row, so paying fees does not make transfers wait for each other.
+-- is this term's total, and parent is the parent ledger's share of it. No transfer reads this row, so paying fees does
+-- not make transfers wait for each other.
 CREATE TABLE treasury_about (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
   founder   TEXT,
@@ -13,6 +14,7 @@ CREATE TABLE treasury_about (
   minted    INTEGER NOT NULL DEFAULT 0,
   burned    INTEGER NOT NULL DEFAULT 0,
   fees      INTEGER NOT NULL DEFAULT 0 CHECK (fees >= 0),
+  parent    INTEGER NOT NULL DEFAULT 0,
   term      INTEGER NOT NULL DEFAULT 1,
   delegates LIST NOT NULL
 ) CLOSED;
@@ -20,10 +22,10 @@ CREATE TABLE treasury_about (
 -- next is the value that a vote has adopted for the next term. Only numbers have bounds.
 CREATE TABLE treasury_settings (name TEXT PRIMARY KEY, value ANY NOT NULL, next ANY, lowest INTEGER, highest INTEGER) CLOSED;
 
-CREATE TABLE treasury_votes (setting TEXT, delegate TEXT, choice ANY NOT NULL, PRIMARY KEY (setting, delegate)) CLOSED;
+CREATE TABLE treasury_votes (setting TEXT, delegate TEXT, choice ANY NOT NULL, term INTEGER, PRIMARY KEY (setting, delegate)) CLOSED;
 
 -- An author's tokens that are held for the current block, or were given by sponsors. Both can pay only fees. allowance_held
--- is the allowance that reserve counted on. It stays valid until charge, even if the setting is lowered meanwhile.
+-- is the allowance that reserve counted on, or that a vote brings. It stays valid until charge, even if the setting is lowered.
 CREATE TABLE treasury_accounts (
   author         TEXT PRIMARY KEY,
   held           INTEGER NOT NULL DEFAULT 0 CHECK (held >= 0),
@@ -110,7 +112,7 @@ CREATE FUNCTION setting(which TEXT) RETURNS ANY AS
   RETURN (SELECT value FROM treasury_settings WHERE name = which);
 END;
 
--- Changes a setting at once. Only the founder may call it, until the first term ends.
+-- Changes a setting at once. Only the founder and administrators may call it, until the first term ends.
 -- case: configure('seats', 17) by ada
 -- emits: Changed('seats', 17)
 -- case: configure('minter', '') by ada
@@ -121,7 +123,7 @@ END;
 -- case: configure('parent', 'bank') by ada  refuses bank is not trusted here
 -- case: configure('chairs', 17) by ada  refuses there is no setting chairs
 CREATE FUNCTION configure(which TEXT, wanted ANY) AS
-  REQUIRE caller() = (SELECT founder FROM treasury_about WHERE id = 1)
+  REQUIRE (SELECT founder IS NOT NULL AND (founder = caller() OR may(caller(), 'admin')) FROM treasury_about WHERE id = 1)
     ELSE 'only the founder can configure, and only until the first term ends; then the delegates vote';
 
   LET checked = CALL checkSetting(which, wanted);
@@ -130,11 +132,15 @@ END;
 
 -- Votes for a setting's value, replacing the caller's earlier vote, and reports whether the value is now adopted.
 -- That takes more than two thirds of the last term's delegates. An adopted value applies from the next term on.
+-- A delegate's first vote on a setting in each term is free, so that no price can be too high to vote down.
 -- case: end_term([['ben', 0, 0, FALSE, 0], ['cy', 0, 0, FALSE, 0], ['dan', 0, 0, FALSE, 0]]) by contract:governor
 -- then: configure('block_reward', 5) by ada  refuses only the founder
 -- then: vote('block_reward', 5) by ada  refuses only the delegates
 -- then: vote('seats', 5) by ben  answers false
+-- then: funds('ben')  answers 9200
+-- then: charge([['ben', 9200]]) by contract:governor
 -- then: vote('seats', 5) by ben  answers false
+-- then: funds('ben')  answers 0
 -- then: vote('seats', 5) by cy  answers false
 -- then: vote('seats', 6) by dan  answers false
 -- then: vote('seats', 5) by dan  answers true
@@ -147,8 +153,15 @@ CREATE FUNCTION vote(which TEXT, wanted ANY) RETURNS BOOLEAN AS
   REQUIRE caller() IN voters ELSE 'only the delegates of the last term can vote';
   LET checked = CALL checkSetting(which, wanted);
 
+  LET now = (SELECT term FROM treasury_about WHERE id = 1);
+  IF NOT EXISTS (SELECT 1 FROM treasury_votes WHERE setting = which AND delegate = caller() AND term = now) THEN
+    LET fee = CALL price(20000, 2000, 5000);
+    CALL openAccount(caller());
+    UPDATE treasury_accounts SET allowance_held = allowance_held + fee WHERE author = caller();
+  END IF;
+
   DELETE FROM treasury_votes WHERE setting = which AND delegate = caller();
-  INSERT INTO treasury_votes (setting, delegate, choice) VALUES (which, caller(), checked);
+  INSERT INTO treasury_votes (setting, delegate, choice, term) VALUES (which, caller(), checked, now);
   EMIT Voted(caller(), which, checked);
   IF 3 * (SELECT count(*) FROM treasury_votes WHERE setting = which AND choice = checked AND delegate IN voters) <= 2 * length(voters) THEN
     RETURN FALSE;
@@ -193,6 +206,8 @@ CREATE PRIVATE FUNCTION enact(which TEXT, wanted ANY) AS
   UPDATE treasury_settings SET value = wanted, next = NULL WHERE name = which;
   IF which = 'minter' THEN
     UPDATE treasury_about SET minter = wanted WHERE id = 1;
+  ELSEIF which IN ('parent', 'parent_share') THEN
+    CALL book(0);
   END IF;
   EMIT Changed(which, wanted);
 END;
@@ -230,7 +245,8 @@ END;
 CREATE FUNCTION funds(who TEXT) RETURNS INTEGER AS
   LET free = CALL allowanceLeft(who);
   LET tokens = CALL tokensFor(who);
-  RETURN least(9000000000000000000, free + tokens);
+  LET held = coalesce((SELECT allowance_held FROM treasury_accounts WHERE author = who), 0);
+  RETURN least(9000000000000000000, greatest(free, held) + tokens);
 END;
 
 -- Returns the tokens with which an author can pay fees.
@@ -264,7 +280,8 @@ CREATE FUNCTION reserve(bill LIST) AS
     LET who = line[1];
     REQUIRE who <> '' AND line[2] >= 0 ELSE 'the author must be given, and the amount must be zero or more';
     CALL openAccount(who);
-    LET free = CALL allowanceLeft(who);
+    LET granted = CALL allowanceLeft(who);
+    LET free = greatest(granted, (SELECT allowance_held FROM treasury_accounts WHERE author = who));
     LET needed = greatest(0, line[2] - free - (SELECT sponsored + held FROM treasury_accounts WHERE author = who));
     IF needed > 0 THEN
       CALL debit(who, needed);
@@ -311,7 +328,17 @@ CREATE FUNCTION charge(bill LIST) AS
     END IF;
     LET income = income + own;
   END LOOP;
-  UPDATE treasury_about SET fees = fees + income WHERE id = 1;
+  CALL book(income);
+END;
+
+-- Adds to this term's fees. The parent's share is taken of the total, so that rounding loses less than one unit a term.
+CREATE PRIVATE FUNCTION book(income INTEGER) AS
+  LET total = income + (SELECT fees FROM treasury_about WHERE id = 1);
+  LET share = 0;
+  IF (SELECT value FROM treasury_settings WHERE name = 'parent') <> '' THEN
+    LET share = CALL shareOf(total, 'parent_share');
+  END IF;
+  UPDATE treasury_about SET fees = total, parent = share WHERE id = 1;
 END;
 
 -- Releases an author's held tokens, and returns the parts of a fee that their allowance and their sponsors have paid.
@@ -378,6 +405,8 @@ END;
 -- given: configure('parent_share', 25) by ada
 -- given: reserve([['ada', 99]]) by contract:governor
 -- given: charge([['ada', 99]]) by contract:governor
+-- case: check_supply()  answers true
+-- has: treasury_about {"fees":99,"parent":24}
 -- case: end_term([['ben', 2, 1, FALSE, 0], ['cy', 1, 0, FALSE, 0]]) by contract:governor  answers 2735
 -- has: treasury_terms {"term":1,"fees":99,"minted":3000,"parent":24,"burned":37,"witnesses":303,"delegates":2735}
 -- then: balanceOf('wen')  answers 202
@@ -399,8 +428,8 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
   CALL credit(self(), income);
   CALL make(self(), rewards);
 
-  LET parent = CALL setting('parent');
-  LET for_parent = CALL shareOf(iif(parent = '', 0, income), 'parent_share');
+  LET ledger = CALL setting('parent');
+  LET for_parent = (SELECT parent FROM treasury_about WHERE id = 1);
   LET to_burn = CALL shareOf(income - for_parent, 'burn_share');
   LET rest = income - for_parent - to_burn + rewards;
   LET for_witnesses = CALL payWitnesses(rest);
@@ -408,13 +437,13 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
   IF to_burn > 0 THEN
     CALL destroy(self(), to_burn);
   END IF;
-  CALL remit(parent);
+  CALL remit(ledger);
 
   LET now = (SELECT term FROM treasury_about WHERE id = 1);
   INSERT INTO treasury_terms (term, fees, minted, burned, parent, witnesses, delegates)
     VALUES (now, income, rewards, to_burn, for_parent, for_witnesses, rest - for_witnesses);
   DELETE FROM treasury_terms WHERE term = now - 100;
-  UPDATE treasury_about SET founder = NULL, fees = 0, term = term + 1, delegates = voters WHERE id = 1;
+  UPDATE treasury_about SET founder = NULL, fees = 0, parent = 0, term = term + 1, delegates = voters WHERE id = 1;
   FOR s IN (SELECT name, next FROM treasury_settings WHERE next IS NOT NULL) LOOP
     CALL enact(s.name, s.next);
   END LOOP;
@@ -492,7 +521,7 @@ CREATE FUNCTION receiveFees(amount INTEGER) RETURNS BOOLEAN AS
   CALL useCredit(ledger, amount);
   CALL make(self(), amount);
   CALL debit(self(), amount);
-  UPDATE treasury_about SET fees = fees + amount WHERE id = 1;
+  CALL book(amount);
 
   LET before = CALL contributed(ledger);
   DELETE FROM treasury_sides WHERE route = ledger;

@@ -58,6 +58,49 @@ func (rt *Runtime) NamedInputs(view rowReader, contractName string, functions []
 	return (&inputSearch{rt: rt, view: view}).run(contractName, functions)
 }
 
+// Dependencies returns the given contracts, all their tables, and all that any of their functions use,
+// transitively. A call through a variable counts for each contract that the caller's source names in quotes.
+// No result has IsOpen set.
+func (rt *Runtime) Dependencies(view rowReader, contracts ...string) (all []Input, err error) {
+	add := func(in Input) {
+		if in.Name != "" && !slices.Contains(all, in) && (in.IsTable || !rt.IsBuiltin(in.Name)) {
+			all = append(all, in)
+		}
+	}
+	for _, name := range contracts {
+		add(Input{Name: name})
+	}
+
+	for i := 0; i < len(all) && err == nil; i++ {
+		var c *Contract
+		if !all[i].IsTable {
+			c, err = rt.Find(view, all[i].Name)
+		}
+		if c == nil {
+			continue
+		}
+		for _, t := range c.Tables {
+			add(Input{Name: t.Name, IsTable: true})
+		}
+		for _, f := range c.Functions {
+			for _, name := range slices.Concat(f.Reads, f.Writes) {
+				add(Input{Name: name, IsTable: true})
+			}
+			for _, call := range f.Calls {
+				add(Input{Name: call.Contract})
+			}
+		}
+		if slices.ContainsFunc(c.Functions, func(f *lang.Function) bool { return f.CallsAny }) {
+			err = rt.eachContract(view, func(other *Contract) {
+				if bytes.Contains(c.row, []byte("'"+other.Name+"'")) {
+					add(Input{Name: other.Name})
+				}
+			})
+		}
+	}
+	return all, err
+}
+
 type inputSearch struct {
 	rt     *Runtime
 	view   rowReader

@@ -50,7 +50,7 @@ func (e emitter) chain(s Sample) {
 
 	present, seats, needed := n.Presence()
 	e.gauge("delegates", "Elected delegates.", float64(seats))
-	e.gauge("delegates_present", "Delegates that this node can reach, including itself.", float64(present))
+	e.gauge("delegates_present", "Delegates that this node can reach and that can sign, including itself.", float64(present))
 	e.gauge("delegates_needed", "Delegates needed to make a block final.", float64(needed))
 
 	emitted := map[string]bool{} // an identity has two seats while its key is replaced

@@ -6,15 +6,20 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/net/replica"
 	"aergo/ops/admin"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // Node is a running node with its repository and peers.
@@ -22,6 +27,10 @@ type Node struct {
 	Repo   *repo.Repo
 	Status func(ctx context.Context) (replica.Status, error)
 	Peers  func() []repo.NetworkPeer
+	// AskKey asks an identity's nodes whether they have a key, and Awaited is replica.Node.Awaited. Both may
+	// be nil.
+	AskKey  func(ctx context.Context, who *directory.Identity, k key.Public, anchor object.Hash) replica.KeyAnswer
+	Awaited func() []key.Public
 }
 
 // Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for
@@ -81,6 +90,8 @@ func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error)
 		}
 	})
 
+	running.Go(func() { w.pollKeys(ctx) })
+
 	return func() {
 		cancel()
 		running.Wait()
@@ -108,6 +119,18 @@ func (m *Monitor) Latest() Sample {
 	return m.latest
 }
 
+// WhyBehind returns why the node's repository is known to lack final blocks, or "" if it is not.
+func (m *Monitor) WhyBehind() string {
+	n := m.Latest().Info
+	switch {
+	case n.IsBehind():
+		return "this node is behind: it lacks " + words.Count(int64(n.Behind), "block", "") + " that other nodes have made final"
+	case len(n.Awaited) > 0:
+		return "this node may be behind: it was restored from a backup, and waits for the other delegates"
+	}
+	return ""
+}
+
 // Info returns the network's description from the repository's files, combined with the node's current state.
 func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, error) {
 	m.mu.Lock()
@@ -129,7 +152,8 @@ func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, err
 // withNode returns n, which was read from the repository's files, with the runtime fields copied from node.
 func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Joining, n.Failure, n.Running, n.Self, n.Seated = node.Joining, node.Failure, node.Running, node.Self, node.Seated
-	n.Slot, n.SlotBegan, n.Round, n.Term, n.Coming = node.Slot, node.SlotBegan, node.Round, node.Term, node.Coming
+	n.Slot, n.SlotBegan, n.Round, n.Term, n.Coming = node.Slot, node.SlotBegan, node.Round, cmp.Or(n.Term, node.Term), node.Coming
+	n.Awaited, n.IsDismissed = node.Awaited, node.IsDismissed
 	n.Height, n.Final, n.Reorganisations, n.Queue = node.Height, node.Final, node.Reorganisations, node.Queue
 	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
 	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers

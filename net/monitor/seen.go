@@ -94,3 +94,9 @@ func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 	}
 	return durable.Replace(r.folder, seenFile, data, 0o600)
 }
+
+// hasSat reports whether a candidate has ever been seen online with a seat.
+func (r *seenDelegates) hasSat(d repo.NetworkDelegate) bool {
+	_, seen := r.Excused[hex.EncodeToString(d.Key[:])]
+	return seen
+}

@@ -30,7 +30,8 @@ type watcher struct {
 	running        bool           // the node has answered at least once
 	status         replica.Status // the node's last answer
 	names          map[key.Public]string
-	replaced       map[key.Public]bool // the keys that have been rotated
+	keyStates      map[key.Public]directory.KeyState
+	keys           map[key.Public]keyReport // see pollKeys
 	ranking        []consensus.Candidate
 	directoryHead  object.Hash // the Directory block from which names and ranking were read
 	seen           *seenDelegates
@@ -56,6 +57,7 @@ func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
 	now := time.Now()
 	return &watcher{
 		node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, lastProgressAt: now, seen: loadSeenDelegates(folder),
+		keys: map[key.Public]keyReport{},
 	}, nil
 }
 
@@ -83,11 +85,18 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	n, s := &out.Info, &w.status
 	if !w.running {
 		n.Joining = true
+		if w.node.Awaited != nil {
+			w.readDirectory(ctx)
+			for _, k := range w.node.Awaited() {
+				n.Awaited = append(n.Awaited, w.names[k])
+			}
+			n.Awaited = slices.Compact(slices.Sorted(slices.Values(n.Awaited)))
+		}
 		return out
 	}
 
 	n.Settings.SlotMillis = uint64(s.SlotLength.Milliseconds())
-	n.Running, n.Self, n.Seated = true, w.names[s.Self], s.Self != key.Public{} && s.HasSeat(s.Self)
+	n.Running, n.Self, n.Seated = true, w.names[s.Self], s.IsSeated
 	n.Slot, n.SlotBegan, n.Round, n.Term = s.Now, s.SlotBegan, s.Round, s.Term
 	n.Height, n.Final, n.Reorganisations = s.HeadHeight, s.Status.FinalHeight, s.Reorganisations
 	n.Rests, n.Waits, n.Handover, n.Quorum = s.Rests, s.Waits, s.Handover, s.Quorum
@@ -101,9 +110,10 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	}
 
 	n.Delegates, n.Peers = listDelegates(s, w.names), w.node.Peers()
-	for i, d := range n.Delegates {
-		n.Delegates[i].Replaced = w.replaced[d.Key] && key.Public(d.Key) != s.Self
-	}
+	w.markKeys(n)
+	n.IsDismissed = n.Election != nil && n.Election.IsRanked && slices.ContainsFunc(n.Delegates, func(d repo.NetworkDelegate) bool {
+		return key.Public(d.Key) == s.Self && d.Rank == 0 && !d.Resigned && w.seen.hasSat(d)
+	})
 	w.peerCatchUp = markLagging(n.Peers, s, w.peerCatchUp, time.Now())
 	if err := w.seen.update(n, time.Now()); err != nil {
 		w.log.Warn("cannot save the list of delegates seen", "error", err.Error())
@@ -152,9 +162,9 @@ func (w *watcher) readDirectory(ctx context.Context) {
 	}
 
 	w.names, w.ranking, w.directoryHead = map[key.Public]string{}, l.Directory.Electorate().Ranking(), head
-	w.replaced = map[key.Public]bool{}
+	w.keyStates = map[key.Public]directory.KeyState{}
 	for _, k := range info.Keys {
-		w.names[k.Key], w.replaced[k.Key] = k.Identity, k.State == directory.Rotated
+		w.names[k.Key], w.keyStates[k.Key] = k.Identity, k.State
 	}
 }
 

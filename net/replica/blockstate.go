@@ -69,6 +69,7 @@ func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, 
 		id: b.ID, height: b.Height, raw: b.Raw, parent: parent,
 		tree: parent.tree, history: parent.history.Append(b.ID), idle: b.Content.IsZero(),
 	}
+	s.noteDelegates(&b.Header)
 	if s.idle {
 		s.charter = parent.charter
 		return s, nil
@@ -93,6 +94,12 @@ func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, 
 	return s, nil
 }
 
+// noteDelegates sets the fields of s that follow from the delegates in its header.
+func (s *blockState) noteDelegates(h *consensus.Header) {
+	s.changesDelegates = h.Delegates != h.NextDelegates
+	s.isUnproven = s.changesDelegates || s.idle && s.parent.isUnproven
+}
+
 // finalize makes a block the last final block, and drops the states that do not descend from it. It returns
 // the newly final states, lowest first.
 func (n *Node) finalize(final *blockState) []*blockState {
@@ -109,6 +116,7 @@ func (n *Node) finalize(final *blockState) []*blockState {
 	}
 	n.states = kept
 	n.final = final
+	n.noteHandovers(line)
 	for _, s := range line {
 		s.parent = nil // so that earlier states can be garbage collected
 	}

@@ -120,6 +120,18 @@ func (q *callQueue) withdraw(c *call) bool {
 	return len(q.waiting) < before && len(c.blocks) == 0
 }
 
+// dismiss fails the waiting calls that have never been in a block.
+func (q *callQueue) dismiss(why error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = slices.DeleteFunc(q.waiting, func(c *call) bool {
+		if len(c.blocks) == 0 {
+			c.done <- why
+		}
+		return len(c.blocks) == 0
+	})
+}
+
 // answerUnchanged answers requests (see [call]) that found nothing to change. The answer must wait until the
 // newest non-idle block is final, because that block may be the reason that nothing was left to change.
 func (n *Node) answerUnchanged(calls []*call, on *blockState) {

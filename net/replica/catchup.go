@@ -24,21 +24,38 @@ var errLaterRules = hint.With(errors.New("the network uses rules that this versi
 // catchUpIfBehind starts to catch up from a peer's snapshot if the peer is far ahead.
 func (n *Node) catchUpIfBehind(from peer.ID, s consensus.PeerStatus) {
 	if s.Final >= n.final.height+n.farBehind {
-		n.catchUp(from, s.Final)
+		n.catchUp(from, n.final.height+1)
 	}
 }
 
-// catchUp fetches and verifies the snapshot of a peer that reports a greater height, and restarts the engine
-// from it. Attempts are at least a slot apart.
-func (n *Node) catchUp(from peer.ID, peerHeight uint64) {
+// stuckAttempts is the number of failed attempts to fetch a block after which a node tries a snapshot.
+const stuckAttempts = 2
+
+// catchUpIfStuck starts to catch up from the most advanced peer's snapshot, if a final block cannot be
+// fetched. The peers may have pruned it.
+func (n *Node) catchUpIfStuck(b *consensus.Block) {
+	var best peer.ID
+	for id, height := range n.peerFinals {
+		if height > max(b.Height, n.peerFinals[best]) {
+			best = id
+		}
+	}
+	if best != "" && n.retries[b.ID] >= stuckAttempts {
+		n.catchUp(best, n.final.height+1)
+	}
+}
+
+// catchUp fetches and verifies the snapshot of a peer that is ahead, and restarts the engine from it if it
+// proves at least the given height. Attempts are at least a slot apart.
+func (n *Node) catchUp(from peer.ID, least uint64) {
 	if n.catchingUp || n.opts.Clock().Sub(n.caughtUpAt).Abs() < n.slotDuration() {
 		return
 	}
 	n.catchingUp = true
-	n.log.Info("this node is far behind, and is catching up", "final", n.final.height, "peer", string(from), "theirs", peerHeight)
+	n.log.Info("this node is behind, and is catching up", "final", n.final.height, "peer", string(from), "theirs", n.peerFinals[from])
 
 	n.worker.enqueue(func(ctx context.Context) func() {
-		ahead, err := n.joinFrom(ctx, from)
+		ahead, err := n.joinFrom(ctx, from, least)
 		if err == nil {
 			err = n.storeSnapshot(ctx, ahead)
 		}
@@ -50,7 +67,7 @@ func (n *Node) catchUp(from peer.ID, peerHeight uint64) {
 			}
 			if errors.Is(err, errLaterRules) {
 				n.failure = err
-			} else if err != nil {
+			} else if err != nil && !errors.Is(err, errNotAhead) {
 				n.log.Warn("cannot catch up from this peer", "peer", string(from), "error", err)
 			}
 		}

@@ -43,7 +43,7 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 			n.execute(out.Block)
 		case consensus.HeadEvent:
 			n.moveHead(n.states[out.ID])
-			n.seated.Store(n.hasSeat())
+			n.updateSeats()
 			n.queueRefUpdate()
 		case consensus.FinalityEvent:
 			n.handleFinalised(out)
@@ -111,6 +111,7 @@ func (n *Node) findState(id object.Hash) *blockState {
 // tick gives the engine the time, unless the pacemaker has paused its clock.
 func (n *Node) tick() {
 	now := n.opts.Clock()
+	n.switchSigner()
 	n.startTransitionIfClosed()
 	n.voteForOpening(now)
 	n.announcePresence(now)
@@ -124,7 +125,7 @@ func (n *Node) tick() {
 	// The set of seated delegates may change at the start of each round, even if the chain is idle by then.
 	if round := (max(n.slotNow(), 1) - 1) / n.genesis.RoundSlots; round != n.seatCheckRound {
 		n.seatCheckRound = round
-		n.seated.Store(n.hasSeat())
+		n.updateSeats()
 	}
 }
 

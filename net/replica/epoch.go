@@ -13,6 +13,7 @@ import (
 	"aergo/consensus/term"
 	"aergo/internal/hint"
 	"aergo/net/peer"
+	"aergo/ops/governance"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -31,21 +32,22 @@ type epochRules struct {
 	slot      time.Duration
 	amended   uint64       // see directory.Network
 	convicted []key.Public // delegates convicted in earlier epochs
+	first     []key.Public // the first delegates
 }
 
-func firstEpochRules(p consensus.Protocol) *epochRules {
-	return &epochRules{Protocol: p, slot: slotLength(p)}
-}
-
-func slotLength(p consensus.Protocol) time.Duration {
-	return time.Duration(p.Genesis().SlotMillis) * time.Millisecond
+func newEpochRules(p consensus.Protocol) *epochRules {
+	rules := &epochRules{Protocol: p, slot: time.Duration(p.Genesis().SlotMillis) * time.Millisecond}
+	if engine, err := p.NewEngine(nil, nil); err == nil { // resume reports the error
+		rules.first = seatsOf(engine.View())
+	}
+	return rules
 }
 
 // rulesAt returns the rules of the epoch in which the node's journal begins, given the journal's starting
 // point, base.
 func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, error) {
 	if base.opening == nil {
-		return firstEpochRules(n.opts.Protocol), nil
+		return newEpochRules(n.opts.Protocol), nil
 	}
 
 	d, err := n.opts.Repo.DirectoryOf(ctx, &directorytree.Tree{Service: base.opening.Directory})
@@ -59,9 +61,9 @@ func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, err
 	if n.tune != nil {
 		n.tune(p)
 	}
-	return &epochRules{
-		Protocol: p, slot: slotLength(p), height: base.opening.Height, amended: d.Height, convicted: base.opening.Convicted,
-	}, nil
+	rules := newEpochRules(p)
+	rules.height, rules.amended, rules.convicted = base.opening.Height, d.Network().Amended, base.opening.Convicted
+	return rules, nil
 }
 
 // isClosed reports whether a block or one of its ancestors has closed the current epoch.
@@ -134,7 +136,8 @@ func (n *Node) startTransitionIfClosed() {
 		next.roll = last.roll.Reopen(termSchedule(c.Directory.Network()), last.id, last.height)
 	}
 	next.content = &directorytree.Content{Tree: last.tree.Hash(), Engine: commitOpening(next.roll), History: last.history.Root()}
-	opening, err := epoch.NewOpening(h, last.id, object.Sum(next.content.Encode()), c.Directory, n.openingTerms(last.roll))
+	terms := openingTerms(c, last.roll, n.rules.Load().convicted, n.engine.View())
+	opening, err := epoch.NewOpening(h, last.id, object.Sum(next.content.Encode()), c.Directory, terms)
 	if err != nil {
 		n.failure = err
 		return
@@ -157,8 +160,7 @@ func commitOpening(roll *term.Roll) object.Hash {
 
 // openingTerms returns the settings and the restrictions on delegates with which the next epoch begins. roll
 // is the record of election terms and seats after the block that closes the current epoch, and may be nil.
-func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
-	c := n.final.charter
+func openingTerms(c *governance.Charter, roll *term.Roll, convicted []key.Public, v consensus.View) epoch.Terms {
 	terms := epoch.Terms{Directory: c.Directory.ID}
 	if roll != nil {
 		terms.Seated = roll.Seated
@@ -174,8 +176,8 @@ func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
 
 	// Blocks after the block that closes the epoch convict no delegate of misbehaviour, so every node
 	// computes the same list of convicted delegates regardless of its head.
-	terms.Convicted = slices.Clone(n.rules.Load().convicted)
-	for _, candidate := range n.engine.View().Candidates {
+	terms.Convicted = slices.Clone(convicted)
+	for _, candidate := range v.Candidates {
 		if candidate.Jailed {
 			terms.Convicted = append(terms.Convicted, candidate.Key)
 		}
@@ -193,19 +195,17 @@ func (n *Node) voteForOpening(now time.Time) {
 	c.voted = now
 
 	view := n.engine.View()
-	var seats []key.Public
-	for _, s := range view.Seats {
-		seats = append(seats, s.Key)
-	}
-	for _, set := range [][]key.Public{seats, view.Next, n.proofs.proof.Keys} {
+	for _, set := range [][]key.Public{seatsOf(view), view.Next, n.proofs.proof.Keys} {
 		c.SetDelegates(set)
 	}
 	for _, change := range n.proofs.changes {
 		c.SetDelegates(change.Keys)
 	}
 
-	if vote := c.Sign(n.opts.Signer); vote != nil {
-		n.broadcast(wrapInEpoch(n.rules.Load().height, voteMessage(vote)))
+	for _, signer := range n.opts.Signers() {
+		if vote := c.Sign(signer); vote != nil {
+			n.broadcast(wrapInEpoch(n.rules.Load().height, voteMessage(vote)))
+		}
 	}
 	n.openIfCertified()
 }
@@ -224,7 +224,7 @@ func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 		// The peer has seen enough votes for the next epoch's first block. These votes are usually on their
 		// way to this node too, so wait for them briefly before fetching a snapshot.
 		if n.transition == nil || !n.transition.saving && n.opts.Clock().Sub(n.transition.began) > min(n.slotDuration(), time.Second)/2 {
-			n.catchUp(from, m.epoch)
+			n.catchUp(from, 0) // a new epoch may begin below the idle blocks that end this one
 		}
 	case m.epoch < here:
 		n.sendTo(from, wrapInEpoch(here, nil))

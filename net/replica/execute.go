@@ -356,6 +356,7 @@ func (n *Node) retryLater(b *consensus.Block) {
 		n.retries = map[object.Hash]int{}
 	}
 	n.retries[b.ID]++
+	n.catchUpIfStuck(b)
 	pause := backoff.Delay(firstFetchWait, maxFetchPause, n.retries[b.ID])
 	time.AfterFunc(pause, func() {
 		n.runInLoop(func() {

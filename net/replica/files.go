@@ -43,7 +43,7 @@ func (n *Node) replicateFiles(ctx context.Context, files []object.FileRef) error
 	need, asked := s.Quorum, 0
 	answers := make(chan error, len(s.Seats))
 	for _, seat := range s.Seats {
-		if seat.Key == n.delegateKey() {
+		if seat.Key == s.Self {
 			need--
 			continue
 		}

@@ -38,8 +38,14 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 			}
 			// If the check fails for any other reason, this change has raced with another change, and the
 			// loop will sign it again.
-			if err := n.checkChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || governance.IsFeeRefusal(err) {
+			err = n.checkChange(ctx, s)
+			if errors.Is(err, governance.ErrOpenGovernor) || errors.Is(err, governance.ErrNeedsVote) || governance.IsFeeRefusal(err) {
 				return repo.DirectoryChangeResult{}, err
+			}
+			if err == nil {
+				if err := n.admit(ctx, s); err != nil {
+					return repo.DirectoryChangeResult{}, err
+				}
 			}
 			signed = append(signed, s)
 		}
@@ -56,18 +62,32 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 	if err := n.awaitReady(ctx); err != nil {
 		return repo.DirectoryChangeResult{}, err
 	}
-	for {
+	for isSent := false; ; isSent = true {
 		moved := n.directoryChanged.changed()
 		if out, done, err := n.opts.Repo.DirectoryDecided(ctx, s); err != nil || done {
 			return out, err
 		}
-		if err := n.checkChange(ctx, s); err != nil {
+		err := n.checkChange(ctx, s)
+		if err == nil && !isSent {
+			err = n.admit(ctx, s)
+		}
+		if err != nil {
+			if out, done, _ := n.opts.Repo.DirectoryDecided(ctx, s); done { // a block has just included it
+				return out, nil
+			}
 			return repo.DirectoryChangeResult{}, err
 		}
 		if err := n.broadcastAndWait(ctx, moved, s); err != nil {
 			return repo.DirectoryChangeResult{}, err
 		}
 	}
+}
+
+func (n *Node) admit(ctx context.Context, s repo.Submission) error {
+	if n.opts.Admit == nil {
+		return nil
+	}
+	return n.opts.Admit(ctx, s)
 }
 
 // sign signs a change of the Directory. If the change proposes an amendment, and the delegates were elected

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/internal/backoff"
 	"aergo/net/peer"
+	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -61,12 +62,16 @@ func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
 }
 
 // join fetches a snapshot of the network's state from a peer, and the blocks that its Tree of Life names. It
-// tries all peers repeatedly until an attempt succeeds.
+// tries all peers repeatedly until an attempt succeeds, or until the restored delegates have opened an epoch.
 func (n *Node) join(ctx context.Context) (*startingPoint, error) {
-	lastError := map[peer.ID]string{}
+	lastError, restored := map[peer.ID]string{}, &recovery{began: n.opts.Clock()}
 	for attempt := 0; ; attempt++ {
+		saved, err := n.opts.Repo.Finality(ctx)
+		if err != nil {
+			return nil, err
+		}
 		for _, id := range n.opts.Others() {
-			s, err := n.joinFrom(ctx, id)
+			s, err := n.joinFrom(ctx, id, heightOf(saved))
 			if err == nil || errors.Is(err, errLaterRules) {
 				return s, err
 			}
@@ -75,18 +80,28 @@ func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 				n.log.Info("cannot fetch a snapshot", "peer", string(id), "error", err)
 			}
 		}
+		if n.opts.IsRestored {
+			if s, err := n.recover(ctx, restored); s != nil || err != nil {
+				return s, err
+			}
+		}
 		if err := backOff(ctx, attempt); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// joinFrom fetches and verifies one peer's snapshot, and the blocks that the snapshot's Tree of Life refers
-// to.
-func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error) {
+var errNotAhead = errors.New("its snapshot is older than this node's state")
+
+// joinFrom fetches and verifies one peer's snapshot, which must prove at least the given height, and the
+// blocks that the snapshot's Tree of Life refers to.
+func (n *Node) joinFrom(ctx context.Context, id peer.ID, least uint64) (*startingPoint, error) {
 	s, err := n.fetchSnapshot(ctx, id)
 	if err != nil {
 		return nil, err
+	}
+	if s.height() < least {
+		return nil, errNotAhead
 	}
 	out := &startingPoint{snapshot: s}
 	out.blocks, err = n.fetchBlockIDs(ctx, id, s.history)
@@ -94,7 +109,10 @@ func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error)
 		return nil, err
 	}
 
-	err = n.fetchTree(ctx, s.tree, id, true)
+	err = n.fetchTree(ctx, s.tree, id, keepHistory)
+	if errors.Is(err, repo.ErrRemotePartial) {
+		err = n.fetchMissing(ctx, s.tree, skipPruned)
+	}
 	if errors.Is(err, object.ErrLater) && errors.Is(err, directory.ErrInvalid) {
 		err = fmt.Errorf("%w: %w", errLaterRules, err)
 	}
@@ -166,16 +184,23 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 	return ids, nil
 }
 
-// fetchTree fetches from one peer the blocks that a Tree of Life refers to. If the tree is final, the
-// delegates vouch for its history, so a shallow node can skip the blocks that the peer has pruned.
-func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID, isFinal bool) error {
+// fetchMode says what to do about blocks that a peer has pruned.
+type fetchMode int
+
+const (
+	keepHistory fetchMode = iota // fail
+	skipPruned                   // do without them; only for a final tree, whose history the delegates vouch for
+)
+
+// fetchTree fetches from one peer the blocks that a Tree of Life refers to.
+func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID, mode fetchMode) error {
 	other, err := n.opts.Remote(ctx, from)
 	if err != nil {
 		return err
 	}
 	_, err = n.opts.Repo.FollowErasures(ctx, other) // no peer can serve erased values any more
 	var floor []object.Hash
-	if err == nil && isFinal && n.opts.Repo.Inside().Boundary() != nil {
+	if err == nil && mode == skipPruned {
 		refs, _ := other.Refs(ctx) // on error, the peer is asked for all blocks
 		floor = refs.Boundary
 	}

@@ -22,7 +22,7 @@ import (
 
 // ErrDamaged is returned when a node's journal is corrupt.
 var ErrDamaged = problem.Explain(errors.New("damaged journal"), "this node's record of the network's blocks is damaged",
-	"stop the daemon, and join again in a new folder: aergo network join ADDRESS")
+	"stop the daemon, and run aergo network recover")
 
 const (
 	journalFile      = "journal"
@@ -221,18 +221,28 @@ func openJournal(fs billy.Filesystem) (*journal, *journalBase, []journalEntry, e
 	return j, base, entries, nil
 }
 
-func (j *journal) read() (*journalBase, []journalEntry, error) {
+// read returns the journal's contents, and cuts off a torn frame at its end.
+func (j *journal) read() (base *journalBase, entries []journalEntry, err error) {
 	data, err := crypt.SalvageFile(j.fs, journalFile)
-	if err != nil {
-		return nil, nil, err
+	if err == nil {
+		base, entries, j.sizeBytes, err = decodeJournal(data)
 	}
-	var base *journalBase
-	var entries []journalEntry
+	if err == nil {
+		err = j.file.Truncate(j.sizeBytes)
+	}
+	if err == nil {
+		_, err = j.file.Seek(j.sizeBytes, io.SeekStart)
+	}
+	return base, entries, err
+}
+
+// decodeJournal returns the contents of a journal, and its size without a torn frame at the end.
+func decodeJournal(data []byte) (base *journalBase, entries []journalEntry, sizeBytes int64, err error) {
 	for {
-		rest := data[j.sizeBytes:]
+		rest := data[sizeBytes:]
 		payload, intact := nextFrame(rest)
 		if !intact && hasIntactTail(rest) {
-			return nil, nil, fmt.Errorf("%w at byte %d, before its end", ErrDamaged, j.sizeBytes)
+			return nil, nil, 0, fmt.Errorf("%w at byte %d, before its end", ErrDamaged, sizeBytes)
 		}
 		if !intact {
 			break
@@ -245,21 +255,17 @@ func (j *journal) read() (*journalBase, []journalEntry, error) {
 			entries = append(entries, more...)
 		}
 		if errors.Is(err, object.ErrLater) {
-			return nil, nil, fmt.Errorf("at byte %d: %w", j.sizeBytes, err)
+			return nil, nil, 0, fmt.Errorf("at byte %d: %w", sizeBytes, err)
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w at byte %d: %w", ErrDamaged, j.sizeBytes, err)
+			return nil, nil, 0, fmt.Errorf("%w at byte %d: %w", ErrDamaged, sizeBytes, err)
 		}
-		j.sizeBytes += frameHeaderBytes + int64(len(payload))
+		sizeBytes += frameHeaderBytes + int64(len(payload))
 	}
 	if base == nil {
-		return nil, nil, fmt.Errorf("%w: its first record is missing", ErrDamaged) // replace writes the base atomically
+		return nil, nil, 0, fmt.Errorf("%w: its first record is missing", ErrDamaged) // replace writes the base atomically
 	}
-	if err := j.file.Truncate(j.sizeBytes); err != nil {
-		return nil, nil, err
-	}
-	_, err = j.file.Seek(j.sizeBytes, io.SeekStart)
-	return base, entries, err
+	return base, entries, sizeBytes, nil
 }
 
 // nextFrame returns the payload of the first frame of data, and false if it is incomplete or corrupt.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,8 +49,16 @@ type Options struct {
 	// starts. It is needed only by a node without a journal, if the network was founded in this repository
 	// and has no final block yet. Otherwise it is nil.
 	First *directorytree.Tree
-	// Signer signs for this node's delegate; nil for a node that only follows.
-	Signer consensus.Signer
+	// IsRestored is set if the operator has restored the node from a backup. If all delegates are, they
+	// continue from the newest backup.
+	IsRestored bool
+	// Signers returns the keys of this node's delegate, the newest first. It returns none for a node that
+	// only follows.
+	Signers func() []consensus.Signer
+	// HasKey answers AskKey of other nodes. It may be nil.
+	HasKey func(ctx context.Context, k key.Public, anchor object.Hash) bool
+	// Admit may refuse a signed change of the Directory before this node passes it on. It may be nil.
+	Admit func(ctx context.Context, s repo.Submission) error
 	// Renew registers the anchor, the publicly known end, of a new chain of hashes that the delegate reveals
 	// one by one. The node calls it when the current chain is nearly used up. If Renew is nil, no new chain
 	// is registered.
@@ -60,8 +69,8 @@ type Options struct {
 	Others func() []peer.ID
 	// Remote opens another node's copy of the repository. The Node closes it.
 	Remote func(ctx context.Context, at peer.ID) (repo.Remote, error)
-	// Governed is called after the final Directory has changed, or after the governor contract has changed
-	// the set of servers that it excludes. It may be nil.
+	// Governed is called after a change of the final Directory, of the servers that the governor contract
+	// excludes, or of Voters. It may be nil.
 	Governed func(ctx context.Context) error
 	// Clock returns the time; nil for the system's clock.
 	Clock func() time.Time
@@ -83,22 +92,27 @@ type Node struct {
 	tune  func(consensus.Protocol)   // lets tests adjust the protocol of a later epoch; may be nil
 
 	// The following fields are accessed only by the goroutine that runs the node's main loop.
-	genesis     consensus.Genesis // genesis of the current epoch
-	transition  *epochTransition  // nil unless the last block of the epoch is final
-	engine      consensus.Engine
-	journal     *journal
-	states      map[object.Hash]*blockState // by block ID: the last final block and its descendants
-	final       *blockState
-	recentFinal []*blockState // the newest final blocks, lowest first
-	contents    *contentCache
-	sources     blockSources
-	peerNumbers map[peer.ID]consensus.Peer
-	peerIDs     []peer.ID // indexed by peer number - 1
-	head        *blockState
-	pending     []consensus.Input // inputs queued while the engine's outputs are handled
-	pacemaker   pacemaker
-	turnSlot    uint64    // slot of the last Produce with work
-	busySentAt  time.Time // time of the last busy message
+	genesis    consensus.Genesis // genesis of the current epoch
+	transition *epochTransition  // nil unless the last block of the epoch is final
+	engine     consensus.Engine
+	signer     consensus.Signer // the key with which the engine signs; nil if it only follows
+	handover   handover
+	// followsUntil is the final height below which a node that has no record of its votes signs nothing. It
+	// knows that blocks up to there exist, and must not help to replace them.
+	followsUntil uint64
+	journal      *journal
+	states       map[object.Hash]*blockState // by block ID: the last final block and its descendants
+	final        *blockState
+	recentFinal  []*blockState // the newest final blocks, lowest first
+	contents     *contentCache
+	sources      blockSources
+	peerNumbers  map[peer.ID]consensus.Peer
+	peerIDs      []peer.ID // indexed by peer number - 1
+	head         *blockState
+	pending      []consensus.Input // inputs queued while the engine's outputs are handled
+	pacemaker    pacemaker
+	turnSlot     uint64    // slot of the last Produce with work
+	busySentAt   time.Time // time of the last busy message
 	// silentUntil is the last slot in which this node produces no block, after a start without a journal. The
 	// journal may have been lost, so the node first has to learn of its earlier blocks from peers.
 	silentUntil     uint64
@@ -135,21 +149,27 @@ type Node struct {
 
 	directoryChanged   notifier
 	seated             atomic.Bool
-	headRoll           atomic.Pointer[term.Roll] // roll after the head
-	hasOpenSubmissions atomic.Bool               // a submission accepted here may not be final yet
+	voters             atomic.Pointer[[]key.Public]
+	offer              atomic.Pointer[[]byte]       // the encoded offer of a restored node that waits
+	awaited            atomic.Pointer[[]key.Public] // see Awaited
+	headRoll           atomic.Pointer[term.Roll]    // roll after the head
+	hasOpenSubmissions atomic.Bool                  // a submission accepted here may not be final yet
 }
 
 // blockState is the state of the repository after a block of the delegates' chain.
 type blockState struct {
-	id             object.Hash
-	height         uint64
-	parent         *blockState // nil for the last final block
-	tree           *directorytree.Tree
-	history        directorytree.History // history including the block
-	raw            []byte                // encoded header of the block; nil for the base of the journal
-	idle           bool
-	content        []byte    // content of the block; nil if it is idle
-	parentSnapshot *snapshot // snapshot after the parent; nil if the block is idle
+	id      object.Hash
+	height  uint64
+	parent  *blockState // nil for the last final block
+	tree    *directorytree.Tree
+	history directorytree.History // history including the block
+	raw     []byte                // encoded header of the block; nil for the base of the journal
+	idle    bool
+	// changesDelegates is set if other delegates decide the next block. isUnproven is set from such a block
+	// on, until a block has content: only then do nodes save the change with a proof of finality.
+	changesDelegates, isUnproven bool
+	content                      []byte    // content of the block; nil if it is idle
+	parentSnapshot               *snapshot // snapshot after the parent; nil if the block is idle
 
 	charter *governance.Charter // governs the next block; nil for blocks that were already final at startup
 	roll    *term.Roll          // terms and seats after the block; nil if the chain has no terms
@@ -167,7 +187,7 @@ var (
 
 // New returns a node. Call Run to start it.
 func New(o Options) (*Node, error) {
-	if o.Repo.Repo == nil || o.Folder == nil || o.Protocol == nil || o.Peers == nil || o.Remote == nil {
+	if o.Repo.Repo == nil || o.Folder == nil || o.Protocol == nil || o.Peers == nil || o.Remote == nil || o.Signers == nil {
 		return nil, errors.New("replica: incomplete options")
 	}
 	if o.Clock == nil {
@@ -183,7 +203,7 @@ func New(o Options) (*Node, error) {
 		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
 		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit},
 	}
-	n.rules.Store(firstEpochRules(o.Protocol))
+	n.rules.Store(newEpochRules(o.Protocol))
 	return n, nil
 }
 
@@ -330,9 +350,10 @@ func (n *Node) start(ctx context.Context) error {
 		if err := j.replace(base, entries); err != nil {
 			return err
 		}
+		n.offer.Store(nil)
 	}
 
-	earlier, err := n.loadSnapshot()
+	earlier, err := loadSnapshot(n.opts.Folder)
 	if errors.Is(err, ErrDamaged) { // the next final block replaces the damaged snapshot
 		n.log.Warn("cannot load the snapshot for joining nodes", "error", err)
 	} else if err != nil {
@@ -348,16 +369,16 @@ func (n *Node) start(ctx context.Context) error {
 
 // resume restores the engine from journal entries, and recomputes the states after their blocks.
 func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalEntry) error {
-	records := make([]consensus.Record, len(entries))
-	for i, e := range entries {
-		records[i] = e.Record
-	}
-
+	records := recordsOf(entries)
 	rules, err := n.rulesAt(ctx, base)
 	if err != nil {
 		return err
 	}
-	engine, err := rules.NewEngine(n.opts.Signer, records)
+	n.signer = nil
+	if all := n.opts.Signers(); len(all) > 0 {
+		n.signer = all[0]
+	}
+	engine, err := rules.NewEngine(n.signer, records)
 	if err != nil {
 		return fmt.Errorf("%s: %w", journalFile, err)
 	}
@@ -385,8 +406,18 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 		return fmt.Errorf("%w: it lacks blocks that the consensus engine needs", ErrDamaged)
 	}
 	n.headRoll.Store(n.head.roll)
+	n.handover, n.followsUntil = handover{}, 0
 	n.recentFinal = n.finalize(n.states[s.Final])
-	n.seated.Store(n.hasSeat())
+	if n.genesis.Prompt && !slices.ContainsFunc(records, func(r consensus.Record) bool { return r.Kind == consensus.RecordVoteState }) {
+		n.followsUntil = n.proofs.restored.height()
+	}
+	if signer := n.chooseSigner(); publicOf(signer) != publicOf(n.signer) {
+		n.signer = signer
+		if n.engine, err = rules.NewEngine(signer, records); err != nil {
+			return fmt.Errorf("%s: %w", journalFile, err)
+		}
+	}
+	n.updateSeats()
 	n.log.Info("network", "height", s.HeadHeight, "final", s.FinalHeight, "epoch", rules.height)
 
 	if err := n.moveRefs(ctx, n.head.tree, n.final.tree); err != nil {
@@ -396,6 +427,14 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 		return err
 	}
 	return n.final.checkDueAmendment()
+}
+
+func recordsOf(entries []journalEntry) []consensus.Record {
+	records := make([]consensus.Record, len(entries))
+	for i, e := range entries {
+		records[i] = e.Record
+	}
+	return records
 }
 
 // relayAccepted sends the submissions accepted by this node to its peers as they arrive.

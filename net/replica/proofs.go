@@ -79,6 +79,11 @@ func (p *proofStore) addChange(c lightclient.CertifiedHeader) {
 	}
 }
 
+// covers reports whether the store has the certificate of the change of delegates at a height.
+func (p *proofStore) covers(height uint64) bool {
+	return height <= p.savedHeight || len(p.changes) > 0 && p.changes[len(p.changes)-1].Certificate.Height >= height
+}
+
 // finality returns the proof of the last certified tree, and nil if there is none yet.
 func (p *proofStore) finality() *lightclient.Finality {
 	if p.last == nil {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
@@ -120,8 +122,8 @@ func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree
 			return err
 		}
 		n.log.Warn("blocks are missing", "error", err)
-		if err = n.fetchMissing(ctx, final, true); err == nil {
-			err = n.fetchMissing(ctx, accepted, false)
+		if err = n.fetchMissing(ctx, final, skipPruned); err == nil {
+			err = n.fetchMissing(ctx, accepted, keepHistory)
 		}
 		if err == nil {
 			continue
@@ -133,12 +135,15 @@ func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree
 	}
 }
 
-// fetchMissing fetches the blocks that a tree refers to from the first peer that has them.
-func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree, isFinal bool) error {
+// fetchMissing fetches the blocks that a tree refers to from the first peer that has them. It skips pruned
+// blocks only if no peer has them.
+func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree, mode fetchMode) error {
 	err := errNoPeers
-	for _, id := range n.opts.Others() {
-		if err = n.fetchTree(ctx, tree, id, isFinal); err == nil || ctx.Err() != nil {
-			return err
+	for try := keepHistory; try <= mode; try++ {
+		for _, id := range n.opts.Others() {
+			if err = n.fetchTree(ctx, tree, id, try); err == nil || ctx.Err() != nil {
+				return err
+			}
 		}
 	}
 	return err
@@ -167,6 +172,9 @@ func (n *Node) handleCertified(out consensus.CertificateEvent) {
 	}
 	m := n.recentFinal[i]
 	n.proofs.add(m, lightclient.CertifiedHeader{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
+	if m.changesDelegates {
+		n.updateSeats()
+	}
 	n.scheduleSave()
 }
 
@@ -270,8 +278,8 @@ func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Ha
 }
 
 // loadSnapshot returns the saved snapshot, and nil if there is none.
-func (n *Node) loadSnapshot() (*snapshot, error) {
-	f, err := n.opts.Folder.Open(snapshotFile)
+func loadSnapshot(folder billy.Filesystem) (*snapshot, error) {
+	f, err := folder.Open(snapshotFile)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -299,14 +307,22 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+	switch q.kind {
+	case reqBlocks:
+		ids, err := n.opts.Repo.FinalBlocksFrom(ctx, q.height, maxBlockIDs)
+		return blocksAnswer(ids), err
+	case reqKey:
+		return n.answerKey(ctx, q), nil
+	case reqOffer:
+		if offer := n.offer.Load(); offer != nil {
+			return *offer, nil
+		}
+		return nil, errNoOffer
+	}
 	select {
 	case <-n.ready:
 	default:
 		return nil, errNotReady
-	}
-	if q.kind == reqBlocks {
-		ids, err := n.opts.Repo.FinalBlocksFrom(ctx, q.height, maxBlockIDs)
-		return blocksAnswer(ids), err
 	}
 
 	var answer []byte
@@ -329,5 +345,7 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	}
 	return answer, nil
 }
+
+var errNoOffer = errors.New("this node is not waiting after a restore")
 
 var errNotReady = hint.With(errors.New("this node is still starting"), "try again in a moment")

@@ -14,8 +14,9 @@ import (
 type Status struct {
 	consensus.Status
 	consensus.View
-	Self   key.Public   // key of this node's delegate; zero if the node only follows
-	Coming []key.Public // producers of the slots of one round, from View.Now on
+	Self     key.Public   // key with which this node signs; zero if it has none
+	IsSeated bool         // see Node.Seated
+	Coming   []key.Public // producers of the slots of one round, from View.Now on
 
 	SlotLength time.Duration
 	SlotBegan  time.Time // start of slot View.Now; zero before the first slot
@@ -59,7 +60,11 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 
 // status implements Status. It must be called in the node's event loop.
 func (n *Node) status() Status {
-	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: n.delegateKey(), Reorganisations: n.reorganisations}
+	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: publicOf(n.signer), Reorganisations: n.reorganisations}
+	s.IsSeated = n.Seated()
+	if own := n.opts.Signers(); n.signer == nil && len(own) > 0 { // it signs once it has caught up
+		s.Self = own[0].Public()
+	}
 	s.Coming = n.engine.Producers(s.Now, int(n.genesis.RoundSlots))
 	s.SlotLength = n.slotDuration()
 	if s.Now > 0 {
@@ -151,31 +156,4 @@ func (w *worker) len() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.queue)
-}
-
-// Seated reports whether this node's delegate is elected, or will be after the next change of delegates.
-func (n *Node) Seated() bool { return n.seated.Load() }
-
-func (n *Node) hasSeat() bool {
-	v := n.engine.View()
-	return n.opts.Signer != nil && v.HasSeat(n.delegateKey())
-}
-
-// renewPause is the minimum time between attempts to register a new hash chain for this node's delegate. The
-// consensus engine repeats its request for a new chain until the chain is registered.
-const renewPause = time.Hour
-
-// renewHashChain registers a new hash chain for this node's delegate, at most once per renewPause.
-func (n *Node) renewHashChain(anchor object.Hash) {
-	now := n.opts.Clock()
-	if n.opts.Renew == nil || now.Sub(n.renewedAt) < renewPause {
-		return
-	}
-	n.renewedAt = now
-	n.inBackground(func(ctx context.Context) func() {
-		if err := n.opts.Renew(ctx, anchor); err != nil && ctx.Err() == nil {
-			n.log.Error("cannot register a new hash chain", "error", err)
-		}
-		return nil
-	})
 }

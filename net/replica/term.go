@@ -45,15 +45,17 @@ func (n *Node) countBlock(parent *blockState, h *consensus.Header) (*term.Roll, 
 
 	roll := parent.roll
 	if roll == nil {
-		roll = term.Begin(termSchedule(parent.charter.Directory.Network()), h, n.rules.Load().convicted)
+		settings := parent.charter.Directory.Network()
+		roll = term.Begin(termSchedule(settings), h, n.rules.Load().convicted)
+		roll.Term += settings.PastTerms
 	}
 	return roll.Count(h, turn), nil
 }
 
-// termSchedule returns the length of a network's election terms. The length is counted in slots only for the
-// dpos engine, because only dpos has a block for each slot.
+// termSchedule returns the length of a network's election terms. Only dpos has a block for each slot, so the
+// other engines count blocks, unless the network has timed terms.
 func termSchedule(n *directory.Network) term.Schedule {
-	return term.Schedule{Length: n.TermRounds * uint64(n.Seats+1), BySlot: n.EngineName() == directory.DPoS}
+	return term.Schedule{Length: n.TermRounds * uint64(n.Seats+1), BySlot: n.EngineName() == directory.DPoS || n.TimedTerms}
 }
 
 // blockEffect describes how a block with content changes the network's governance rules, electorate and
@@ -192,18 +194,19 @@ const maxPresentLag = 64
 
 // announcePresence broadcasts, every term.PresenceSlots slots, that this candidate could take a seat.
 func (n *Node) announcePresence(now time.Time) {
-	if n.opts.Signer == nil || n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
+	own := n.opts.Signers()
+	if len(own) == 0 || n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
 		return
 	}
 	if now.Sub(n.elections.announcedAt).Abs() < term.PresenceSlots*n.slotDuration() {
 		return
 	}
 	n.elections.announcedAt = now
-	if !n.head.charter.Election.IsCandidate(n.delegateKey()) || n.finalElsewhere(n.engine.View().Seats) > n.head.height+maxPresentLag {
+	if !n.head.charter.Election.IsCandidate(own[0].Public()) || n.finalElsewhere(n.engine.View().Seats) > n.head.height+maxPresentLag {
 		return
 	}
 
-	presence := term.SignPresence(n.opts.Signer, n.genesis.Lineage, uint64(now.UnixMilli()))
+	presence := term.SignPresence(own[0], n.genesis.Lineage, uint64(now.UnixMilli()))
 	n.broadcast(presenceMessage(presence))
 	n.receivePresence(presence)
 }

@@ -93,7 +93,7 @@ func (m *member) checkTokens() {
 }
 
 // TestLongBackupReplacesAbsentDelegate stops a delegate of the lowest tier. A backup must take its seat
-// within the same term.
+// within the same term, and give it back after the delegate's return.
 func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		t.Run(engine, func(t *testing.T) {
@@ -113,7 +113,8 @@ func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 				}
 
 				w.amend("term_rounds=2") // this ends the current term
-				first.writeUntil("it leaves", func() bool { return first.hasRow("stake_candidates", "d3", "standing", `"absent"`) })
+				w.member("d3").start()
+				first.writeUntilSeated("d0 d1 d2 d3")
 				first.checkTokens()
 			})
 		})

@@ -20,9 +20,10 @@ type turn struct {
 	consensus.Produce
 	parent *blockState
 	roll   *term.Roll // the roll after counting the header; nil if the chain has no terms
-	// isElectionDue is set if a delegate must be convicted, the governor must be told of a conviction, or the
-	// seats must change. The block then needs content even if the Tree of Life stays as it is.
-	isElectionDue bool
+	// needsContent is set if the block needs content even if the Tree of Life stays as it is: a delegate must
+	// be convicted, the governor must be told of that, or the seats must change or have just changed.
+	needsContent bool
+	maySeal      bool // false if the producer's key is rotated or revoked, and waits for its seat to be handed over
 }
 
 // turnResult is the outcome of this node's turn to make a block. The zero value leads to an idle block, a
@@ -61,12 +62,13 @@ func (n *Node) produce(p consensus.Produce) {
 	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, isOnThisFork) {
 		n.queueRefUpdate()
 	}
-	if !n.hasWork() {
+	if !n.hasWork() && !parent.isUnproven {
 		n.buildBlock(t, turnResult{})
 		return
 	}
 
-	t.isElectionDue = n.hasElectionWork(parent, p.Header.TimeMillis)
+	t.needsContent = parent.isUnproven || n.hasElectionWork(parent, p.Header.TimeMillis)
+	t.maySeal = n.maySeal(parent, p.Header.Producer)
 	deadline := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
 	if n.genesis.Prompt {
 		deadline = n.opts.Clock().Add(pauseLimit)
@@ -114,9 +116,12 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 		return result, err // only idle blocks may follow until the erasure is final
 	}
 
-	if parent.hasDueAmendment() {
+	switch {
+	case !t.maySeal:
+		result.tree = parent.tree
+	case parent.hasDueAmendment():
 		result.tree, err = sandbox.Enact(ctx, parent.charter.Due.Number)
-	} else {
+	default:
 		changes, limit := n.changes.take(), n.slotDuration()/turnShare
 		result.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), limit)
 		if err == nil {
@@ -126,7 +131,7 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}
-	if err == nil && (result.tree != parent.tree || t.isElectionDue) {
+	if err == nil && (result.tree != parent.tree || t.needsContent) {
 		result.effect, err = n.effectOf(ctx, parent.tree, result.tree, t.roll)
 	}
 	if err != nil {
@@ -168,7 +173,7 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
 	if errors.Is(err, statemachine.ErrAbsent) {
-		if err = n.fetchMissing(ctx, tree, false); err == nil {
+		if err = n.fetchMissing(ctx, tree, keepHistory); err == nil {
 			err = n.moveSandbox(ctx, tree)
 		}
 	}
@@ -206,6 +211,7 @@ func (n *Node) buildBlock(t *turn, result turnResult) {
 
 	h := t.Header
 	s := &blockState{height: h.Height, parent: parent, tree: parent.tree, idle: idle, charter: parent.charter, roll: t.roll}
+	s.noteDelegates(&h)
 	var rider []byte
 	if !idle {
 		c := directorytree.Content{
@@ -322,12 +328,4 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 		return func() { n.failure = unknown }
 	}
 	return n.reportWork
-}
-
-// delegateKey returns the public key of this node's delegate, or zero if the node only follows.
-func (n *Node) delegateKey() key.Public {
-	if n.opts.Signer == nil {
-		return key.Public{}
-	}
-	return n.opts.Signer.Public()
 }

@@ -29,6 +29,8 @@ const (
 	reqContents = 1 // contents of blocks by their hashes
 	reqSnapshot = 2
 	reqBlocks   = 3 // IDs of final blocks from a given height on
+	reqKey      = 4 // whether the node has a key and a hash chain: see Node.AskKey
+	reqOffer    = 5 // the state of a restored node that waits: see recovery.go
 )
 
 // Bounds of messages.
@@ -219,7 +221,7 @@ func readByteStrings(r *object.Reader, most, maxBytes int) [][]byte {
 // request is a request to another node.
 type request struct {
 	kind   uint64
-	hashes []object.Hash // for reqContents
+	hashes []object.Hash // for reqContents; for reqKey, the key and the anchor
 	height uint64        // for reqBlocks
 }
 
@@ -239,7 +241,7 @@ func readRequest(data []byte) (*request, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	r.Version(wireVersion)
-	q := &request{kind: r.UintMax(reqBlocks)}
+	q := &request{kind: r.UintMax(reqOffer)}
 	for range r.Array(consensus.MaxRun) {
 		q.hashes = append(q.hashes, r.Hash())
 	}

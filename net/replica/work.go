@@ -37,7 +37,8 @@ const fullSweepSlots = 16
 // hasWork reports whether any call, submission, amendment or election may need a block.
 func (n *Node) hasWork() bool {
 	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() ||
-		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment() || n.hasElectionWork(n.head, n.nowMillis())
+		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment() || n.hasElectionWork(n.head, n.nowMillis()) ||
+		n.head != nil && n.head.isUnproven && !n.isClosed(n.head)
 }
 
 // notifyWork makes the loop report new work to the engine. It must not be called from the loop.

@@ -192,8 +192,9 @@ func (m *member) start() {
 		level = slog.LevelDebug
 	}
 	node, err := New(Options{
-		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(), Signer: m.key,
-		Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
+		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(),
+		Signers: func() []consensus.Signer { return []consensus.Signer{m.key} },
+		Peers:   m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)

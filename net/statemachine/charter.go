@@ -146,6 +146,10 @@ func (t *transition) checkCharter(ctx context.Context, change *directorytree.Cha
 		return err
 	}
 
+	if err := t.checkPowers(ctx, c); err != nil {
+		return err
+	}
+
 	governed, _ := t.from.Branch(t.from.Default)
 	for _, b := range t.blocks {
 		if b.Branch != governed.ID || b.isOnlySystem() {

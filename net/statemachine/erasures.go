@@ -68,6 +68,9 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	if err != nil {
 		return err
 	}
+	if err := s.checkErasers(ctx, l, erased); err != nil {
+		return err
+	}
 	heads, err := s.datedHeads(ctx, l)
 	if err != nil {
 		return err

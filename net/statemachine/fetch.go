@@ -25,9 +25,8 @@ var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
 // The refs stay as they are.
 //
 // If the source has pruned its history, the argument floor lists the blocks at which that history is cut off.
-// It may be given only if the delegates have made t final. A shallow node then skips the blocks that precede
-// the listed blocks. A node with the whole history ignores floor, so the fetch fails if it needs a pruned
-// block.
+// It may be given only if the delegates have made t final. The node then skips the blocks that precede the
+// listed blocks, and is shallow if it lacked any.
 func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source, floor ...object.Hash) error {
 	r := m.Inside()
 	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
@@ -35,9 +34,6 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 		return err
 	}
 	return remote.UpdateReceived(ctx, r, "network", func(c *plumbing.Change) error {
-		if r.Boundary() == nil {
-			floor = nil
-		}
 		rc, err := receive(ctx, r, c, from, &all, floor...)
 		if err == nil {
 			_, err = receiveTags(ctx, rc, &all)

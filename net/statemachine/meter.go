@@ -288,7 +288,7 @@ func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*governance.Ex
 	}
 	d, err := l.DirectoryAt(ctx, b.Parent)
 	return &governance.Exemptions{
-		Directory: d, Runtime: l.Runtime, TimeMillis: b.TimeMillis,
+		Directory: d, Tariff: m.tariff, Runtime: l.Runtime, TimeMillis: b.TimeMillis,
 		Before: branch.NewOverlay(ctx, l.Runtime, l.State(parent)), After: branch.NewOverlay(ctx, l.Runtime, l.State(b.Block)),
 	}, err
 }
@@ -318,11 +318,13 @@ func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
 // addOverhead charges the costs of a block that no batch author pays. first is the index in m.items of the
 // block's first charge, and usage is the part of these costs that comes from the block's batches.
 func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage governance.Usage, first int) error {
-	own, err := m.blockBytes(ctx, b.Block)
+	own, err := governance.BlockBytes(ctx, m.ledger, b.Block)
 	if err != nil {
 		return err
 	}
-	pushed, err := m.pushedBytes(ctx, b.Absorbed)
+	pushed, err := governance.PushedBytes(ctx, m.ledger, b.Absorbed, m.seen, func(b branch.Block) (bool, error) {
+		return m.isReachable(ctx, m.from, b)
+	})
 	if err != nil {
 		return err
 	}
@@ -383,56 +385,6 @@ func (m *meter) addSubject(subject object.Hash, usage governance.Usage) int {
 	}
 	m.items = append(m.items, governance.BillItem{Payer: m.tariff.PayerOf(payer), Usage: usage})
 	return len(m.items) - 1
-}
-
-// blockBytes returns the size of a block's header, body and orders.
-func (m *meter) blockBytes(ctx context.Context, b branch.Block) (uint64, error) {
-	body, err := m.ledger.Body(ctx, b)
-	if err != nil {
-		return 0, err
-	}
-	size := governance.SignedBytes(b.Header.Encode()) + uint64(len(body.Encode()))
-	for _, id := range body.Orders {
-		order, err := m.ledger.Objects.Get(ctx, id)
-		if err != nil {
-			return 0, err
-		}
-		size += governance.SignedBytes(order)
-	}
-	return size, nil
-}
-
-// pushedBytes returns the total size of the block source and its ancestors, counting only blocks that the
-// network did not have. It is 0 if source is zero.
-func (m *meter) pushedBytes(ctx context.Context, source object.Hash) (uint64, error) {
-	total := uint64(0)
-	for left := []object.Hash{source}; len(left) > 0; {
-		id := left[len(left)-1]
-		left = left[:len(left)-1]
-		if id.IsZero() || m.seen[id] {
-			continue
-		}
-		m.seen[id] = true
-
-		b, err := m.ledger.Block(ctx, id)
-		if err != nil {
-			return 0, err
-		}
-		isKnown, err := m.isReachable(ctx, m.from, b)
-		if err != nil {
-			return 0, err
-		}
-		if isKnown {
-			continue
-		}
-		size, err := m.blockBytes(ctx, b)
-		if err != nil {
-			return 0, err
-		}
-		total += size
-		left = append(left, b.Parent, b.Absorbed)
-	}
-	return total, nil
 }
 
 // addRefs adds the new branches and tags in change to the usage for which fees are charged. A branch that a

@@ -1,6 +1,7 @@
 package statemachine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,7 +50,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *rep
 	}
 	if refusal == nil {
 		refusal = s.checkProposal(ctx, before, after)
-		if refusal != nil && !errors.Is(refusal, governance.ErrDenied) {
+		if refusal != nil && !errors.Is(refusal, governance.ErrDenied) && !errors.Is(refusal, governance.ErrNeedsVote) {
 			refusal = fmt.Errorf("%w, who would refuse the change: %w", plumbing.ErrDelegated, refusal)
 		}
 	}
@@ -111,7 +112,7 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	}
 	erased, err := erasuresIn(ctx, l.Objects, change.Tags)
 	if err == nil {
-		err = checkErasureAlone(&change, erased)
+		err = cmp.Or(checkErasureAlone(&change, erased), s.checkErasers(ctx, l, erased))
 	}
 	if err != nil {
 		return err
@@ -406,9 +407,17 @@ func (e *earlyCalls) mustWait(a *branch.AcceptedBatch) bool {
 
 // sealDirectory adds a block to the Directory. The block holds each signed change in changes that is valid.
 func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) error {
+	d, err := s.repo.CurrentDirectory(ctx)
+	if err != nil {
+		return err
+	}
 	var open []*branch.AcceptedBatch
 	for _, c := range changes {
 		if c.Branch != "" || mayEnact(c) {
+			continue
+		}
+		// See transition.checkPowers. The other changes are sent again when this one is final.
+		if d.Network().Supervised && (len(open) > 0 || admin.CheckSigned(ctx, s.repo, c) != nil) {
 			continue
 		}
 		a, err := mempool.ReadBatch(ctx, s.repo, c)

@@ -159,5 +159,5 @@ func sourceError(err error) error { return errors.New("source: " + err.Error()) 
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) ||
 		branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
-		errors.Is(err, governance.ErrDenied) || governance.IsFeeRefusal(err)
+		errors.Is(err, governance.ErrDenied) || errors.Is(err, governance.ErrNeedsVote) || governance.IsFeeRefusal(err)
 }

@@ -58,7 +58,7 @@ func (m Machine) Sandbox(ctx context.Context, at *directorytree.Tree) (*Sandbox,
 // if the tree names blocks that are not in the repository.
 func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 	// Start afresh periodically, because the in-memory operation log grows with each use.
-	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses {
+	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses || s.repo.Config().Owner != s.home.Config().Owner {
 		if err := s.clear(ctx, to); err != nil {
 			return err
 		}

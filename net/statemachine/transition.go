@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
 	"aergo/merge"
@@ -218,7 +219,8 @@ func (t *transition) addBlock(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// checkRemoved checks that a branch is only deleted if another branch or a tag keeps its blocks.
+// checkRemoved checks that a branch is only deleted if another branch or a tag keeps its blocks, or if an
+// administrator has abandoned them.
 func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	gone, isBranch := t.from.Branch(name)
 	if !isBranch {
@@ -233,8 +235,12 @@ func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	if err != nil || kept {
 		return err
 	}
-	return hint.With(fmt.Errorf("%w: it cannot be deleted, because it is not merged into another branch", directorytree.ErrInvalid),
-		"nothing was changed; a network never drops commits, so merge the branch into another one with aergo merge, and then delete it")
+	d, err := t.ledger.DirectoryAt(ctx, t.from.Service)
+	if err != nil || d.IsAbandoned(gone.Head) && name != t.from.Default {
+		return err
+	}
+	return hint.With(fmt.Errorf("%w: it cannot be deleted, because %w", directorytree.ErrInvalid, directory.ErrNotAbandoned),
+		"nothing was changed; merge it with aergo merge, or have an administrator run aergo branch -D in the folder of a delegate's node")
 }
 
 // isReachable reports whether a block is an ancestor of a branch or tag of a tree, merges included.

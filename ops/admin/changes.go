@@ -108,7 +108,30 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 	if err := checkGovernorVotes(ctx, r, l, a); err != nil {
 		return err
 	}
+	if l.Directory.IsSupervised(a.Batch.Author.Key) {
+		after, err := previewDirectory(ctx, r, l, a)
+		if err == nil {
+			err = governance.CheckDirectoryPowers(l.Directory, a.Batch.Author.Key, &after)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return CheckRules(ctx, r, a)
+}
+
+// PreviewSigned returns the Directory, and its entries as they would be after a signed change.
+func PreviewSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (*directory.Directory, *directory.View, error) {
+	a, err := mempool.ReadBatch(ctx, r, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	after, err := previewDirectory(ctx, r, l, a)
+	return l.Directory, &after, err
 }
 
 // checkGovernorVotes fails with governance.ErrOpenGovernor if a signed change proposes or approves a governor

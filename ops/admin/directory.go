@@ -43,6 +43,8 @@ type DirectoryInfo struct {
 	Candidates []directory.Candidate // sorted by name
 	Votes      []directory.Vote      // sorted by name
 	Names      []directory.Name      // names of other repositories, sorted by identity and name
+	// Elector is the contract that ranks the candidates. While it is set, Tokens and Votes do not count.
+	Elector string `json:",omitempty"`
 
 	Amendments  []directory.Amendment  `json:",omitempty"` // sorted by number
 	Protections []directory.Protection `json:",omitempty"` // sorted by branch
@@ -109,7 +111,24 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	out.Volumes = d.VolumeLister().Volumes()
 	out.Settings = d.Settings
 	out.FoundingFile = d.FoundingFile()
-	return out, nil
+	out.Elector, err = askElector(ctx, r, d)
+	return out, err
+}
+
+// askElector returns the value of [DirectoryInfo.Elector].
+func askElector(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
+	if d.Network() == nil || d.Network().Governor == "" {
+		return "", nil
+	}
+	governed, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return "", plumbing.Ignore(plumbing.Ignore(err, plumbing.ErrDetached), ref.ErrNotFound) // as in a copy of the Directory alone
+	}
+	c, err := governance.CharterAt(ctx, r, d.ID, governed.Head)
+	if err != nil {
+		return "", err
+	}
+	return c.AskElector(ctx)
 }
 
 // formerGrants returns the value of [DirectoryInfo.Former]: the changes that would give d the identities and

@@ -93,7 +93,7 @@ func (f *FoundingFile) callForNetwork(ctx context.Context, r *plumbing.Repositor
 }
 
 func (c call) needsNetwork() bool {
-	return slices.Contains(c.words, founderName) || slices.Contains(c.words, seatsNumber)
+	return c.isDeferred || slices.Contains(c.words, founderName) || slices.Contains(c.words, seatsNumber)
 }
 
 func (c call) run(ctx context.Context, r *plumbing.Repository, founder string, seats int) error {

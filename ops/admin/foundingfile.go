@@ -61,6 +61,7 @@ type contract struct {
 type call struct {
 	contract, function string
 	words              []string
+	isDeferred         bool // it waits for the network even without a placeholder
 }
 
 func (c call) String() string {
@@ -84,8 +85,9 @@ type sections struct {
 	}
 	Contract []contract
 	Call     []struct {
-		Function string
-		Args     []any
+		Function    string
+		Args        []any
+		WithNetwork bool `toml:"with_network"`
 	}
 }
 
@@ -145,13 +147,13 @@ func (f *FoundingFile) addSetting(name string, v any) error {
 		return nil
 	}
 	switch v.(type) {
-	case string, int64:
+	case string, int64, bool:
 		f.Network = append(f.Network, directory.Setting{Name: name, Value: fmt.Sprint(v)})
 		return nil
 	case map[string]any, []map[string]any:
 		return hint.With(fmt.Errorf("unknown section %q", name), "the sections are limits, members, grants, tokens, header, contract and call")
 	}
-	return fmt.Errorf("setting %q is neither a text nor a whole number", name)
+	return fmt.Errorf("setting %q is not a text, a whole number, true or false", name)
 }
 
 func (f *FoundingFile) readMembers(s *sections) error {
@@ -252,6 +254,7 @@ func (f *FoundingFile) readCalls(s *sections) error {
 		if err := f.addCall(c.Function, c.Args); err != nil {
 			return err
 		}
+		f.calls[len(f.calls)-1].isDeferred = c.WithNetwork
 	}
 	return nil
 }

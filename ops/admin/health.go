@@ -53,6 +53,22 @@ const DescribeGovernance = "governance"
 // Green reports whether the network is healthy, so that submissions to the node can become final.
 func (v Health) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == InHandover }
 
+// Warnings about this node that only its own operator can end.
+const (
+	warnNoKey     = "no-key"
+	warnDismissed = "dismissed"
+)
+
+// OwnFault returns the warning that the node of self does not do its work as a delegate, or "".
+func (v Health) OwnFault(self string) string {
+	for _, w := range v.Warnings {
+		if w.Delegate == self && (w.Code == warnNoKey || w.Code == warnDismissed) {
+			return w.Text
+		}
+	}
+	return ""
+}
+
 // Details returns the summary and the warnings on one line.
 func (v Health) Details() string {
 	parts := []string{v.Summary}
@@ -91,6 +107,11 @@ const (
 	behindTime   = 10 * time.Second
 )
 
+// IsBehind reports whether the node has lacked final blocks for longer than a node that keeps up does.
+func (n NetworkInfo) IsBehind() bool {
+	return n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime
+}
+
 // isForked reports whether most writers, and at least two, have signed batches on top of commits that the
 // node lacks. Requiring that many keeps a single writer or a minority from stopping a node by making it
 // appear forked.
@@ -105,6 +126,11 @@ func stateOf(n NetworkInfo) Health {
 			State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure),
 			Hint: "check the daemon's log; the daemon restarts the node every second",
 		}
+	case len(n.Awaited) > 0:
+		return Health{
+			State: Joining, Summary: "This node was restored, and waits for " + words.Clean(strings.Join(n.Awaited, ", ")),
+			Hint: "start or restore their nodes; if they are gone for good, see aergo network recover --help",
+		}
 	case n.Joining:
 		return Health{
 			State: Joining, Summary: "This node is waiting for other nodes to send the state of the network",
@@ -114,7 +140,7 @@ func stateOf(n NetworkInfo) Health {
 		return Health{State: NoDaemon, Summary: "The daemon is not running; this is the last saved state", Hint: "start it with aergo daemon"}
 	case !n.Ready():
 		return noQuorumVerdict(n)
-	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
+	case n.IsBehind():
 		return Health{
 			State: Behind, Summary: "Behind: this node is missing " + words.Count(int64(n.Behind),
 				"block that is", "blocks that are") + " final on other nodes",
@@ -157,7 +183,8 @@ func noQuorumVerdict(n NetworkInfo) Health {
 	return Health{
 		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are online to make blocks final: %d of %d, and %d are needed",
 			online, seats, needed),
-		Hint: "start the other delegates' daemons, or restore the connections to them; final blocks are safe",
+		Hint: "start the other delegates' daemons, or restore the connections to them; final blocks are safe; " +
+			"if they are gone for good, see aergo network recover --help",
 	}
 }
 
@@ -186,11 +213,18 @@ func delegateWarnings(n NetworkInfo) []Warning {
 		case d.Jailed:
 			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " signed contradictory statements, and loses its seat"})
 		case n.Reaches(d):
+		case d.LacksKey:
+			text := fmt.Sprintf("the node of %s lacks the key %x, which has the seat; run aergo network replace", name, d.Key[:4])
+			all = append(all, Warning{Code: warnNoKey, Delegate: name, Text: text})
 		case d.Awaited && !d.Replaced:
 			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not contacted this node yet"})
 		default:
 			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is offline"})
 		}
+	}
+	if self := words.Clean(n.Self); n.IsDismissed {
+		all = append(all, Warning{Code: warnDismissed, Delegate: self, Text: "the governor no longer ranks " + self +
+			"; to run again from the next term on, run aergo call stake.nominate, or else aergo directory resign"})
 	}
 	return all
 }

@@ -45,6 +45,8 @@ func Nodes(n NetworkInfo) []Node {
 			node.Votes = describeRank(d)
 		}
 		switch {
+		case d.LacksKey:
+			node.There, node.Reached = false, "lacks its key"
 		case d.Name == n.Self && n.Self != "":
 			node.There, node.Reached, node.At = true, "this node", ""
 		case d.Awaited:
@@ -92,6 +94,8 @@ func describeSeat(d NetworkDelegate) string {
 		return "lost permanently for double signing"
 	case d.Sits && d.Excluded > 0:
 		return "suspended until round " + formatNumber(d.Excluded)
+	case d.Sits && d.IsOldKey:
+		return "until the next election"
 	case d.Sits && d.Resigned:
 		return "yes, but has resigned"
 	case d.Sits:

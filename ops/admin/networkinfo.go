@@ -23,8 +23,10 @@ type NetworkInfo struct {
 	Notices  []string              // messages about amendments and the governor; see governance.Charter
 	Changes  []directory.Amendment // amendments that are open, or adopted but not yet in force
 
-	Joining bool   // the local node is waiting for another node's snapshot
-	Failure string // the error that recently stopped the local node, if any
+	Joining bool // the local node is waiting for another node's snapshot
+	// Awaited names the delegates without whom a restored node cannot start, if no other node runs.
+	Awaited []string `json:",omitempty"`
+	Failure string   // the error that recently stopped the local node, if any
 
 	// Only a running node knows the fields below.
 
@@ -34,7 +36,7 @@ type NetworkInfo struct {
 	Slot      uint64    // present slot
 	SlotBegan time.Time // time at which the slot began
 	Round     uint64
-	Term      uint64
+	Term      uint64 // as the governor counts, if it does
 	Height    uint64 // height of the newest accepted block
 	Final     uint64 // height of the newest final block
 	Rests     bool   // no blocks are made, since there is nothing to do
@@ -53,6 +55,9 @@ type NetworkInfo struct {
 	Producers []string      // the governor's choice for the default branch's next block; nil for all
 
 	Election *NetworkElection `json:",omitempty"` // nil unless the network counts terms for a governor
+	// IsDismissed is set if Self has had a seat and is still a candidate, but the governor no longer ranks
+	// it.
+	IsDismissed bool `json:",omitempty"`
 
 	// ForeignSigners are the writers whose latest submission was signed on a commit that this node lacks.
 	ForeignSigners []string `json:",omitempty"`
@@ -105,13 +110,15 @@ type NetworkDelegate struct {
 	Resigned bool
 	Jailed   bool // convicted by evidence
 	Awaited  bool // the node has never been in touch with it
-	Replaced bool // the identity has a new key, so its node does not vote with Key
+	Replaced bool // the identity has a new key, and its node does not vote with Key
+	IsOldKey bool `json:",omitempty"` // the identity has a new key
+	LacksKey bool `json:",omitempty"` // its node runs, but does not have Key
 	Rank     int  `json:",omitempty"` // position in the governor's ranking, from 1; 0 if unranked
 }
 
 // Label returns the delegate's name or, if the delegate has no name, the first digits of its key.
 func (d NetworkDelegate) Label() string {
-	if d.Replaced {
+	if d.Replaced || d.IsOldKey {
 		return d.Name + " (old key)"
 	}
 	return cmp.Or(d.Name, hex.EncodeToString(d.Key[:4]))
@@ -147,10 +154,10 @@ func (n NetworkInfo) Presence() (reachable, seats, needed int) {
 	return reachable, seats, cmp.Or(n.Quorum, 2*seats/3+1)
 }
 
-// Reaches reports whether the node belongs to delegate d, or is connected to one of d's nodes.
+// Reaches reports whether the node is, or is connected to, a node that can sign for delegate d.
 func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
 	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
-	return d.Name != "" && !d.Replaced && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
+	return d.Name != "" && !d.Replaced && !d.LacksKey && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
 }
 
 // Network returns the state of the repository's network that is recorded in the repository's files. A daemon
@@ -171,7 +178,7 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 		return out, err
 	}
 	out.Settings, out.Genesis, out.Trust = *n, protocol.Genesis().ID, protocol.Genesis().Delegates
-	if out.Notices, err = charterNotices(ctx, r, l.Directory); err != nil {
+	if out.Notices, out.Term, err = askCharter(ctx, r, l.Directory); err != nil {
 		return out, err
 	}
 	for _, a := range l.Directory.Amendments() {
@@ -200,20 +207,23 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	return out, nil
 }
 
-// charterNotices returns the warnings about the network's governance as of the last final block, such as that
-// the governing contract does not answer; see [governance.Charter].
-func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
+// askCharter returns the warnings about the network's governance as of the last final block, such as that the
+// governing contract does not answer, and the governor's number for the term; see [governance.Charter].
+func askCharter(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (notices []string, term uint64, err error) {
 	if !d.MayBeGoverned() {
-		return nil, nil
+		return nil, 0, nil
 	}
 	governed, err := r.CurrentBranch(ctx)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	c, err := governance.CharterAt(ctx, r, d.ID, governed.Head)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	_, ignored, err := c.AskElection(ctx)
-	return slices.Concat(c.Notices, ignored), err
+	if err == nil {
+		term, err = c.AskTerm(ctx)
+	}
+	return slices.Concat(c.Notices, ignored), term, err
 }

@@ -2,11 +2,16 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"aergo/branch"
 	"aergo/ops/edit"
+	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // PriceRequest asks for the fee of a batch.
@@ -20,7 +25,7 @@ type PriceRequest struct {
 // Price returns the fee that a network would charge for a batch now. It changes nothing.
 func Price(ctx context.Context, r *plumbing.Repository, req PriceRequest) (mempool.Price, error) {
 	if req.Signed != nil {
-		return mempool.PriceOf(ctx, r, *req.Signed)
+		return mempool.PriceOf(ctx, r, *req.Signed, governance.Usage{})
 	}
 
 	b, err := r.CurrentBranch(ctx)
@@ -39,5 +44,47 @@ func Price(ctx context.Context, r *plumbing.Repository, req PriceRequest) (mempo
 	if err != nil {
 		return mempool.Price{}, err
 	}
-	return mempool.PriceOf(ctx, r, s)
+	overhead, err := measurePush(ctx, r, b, p)
+	if err != nil {
+		return mempool.Price{}, err
+	}
+	return mempool.PriceOf(ctx, r, s, overhead)
+}
+
+// measurePush returns the overhead of pushing b once p is committed, or nothing unless r is a clone of a
+// network. It makes the commit in memory.
+func measurePush(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.PendingBatch) (none governance.Usage, _ error) {
+	l := *r.Loaded()
+	network := l.Directory
+	for network != nil && network.Network() == nil {
+		network = network.Source()
+	}
+	tracked, err := r.Refs.AllRemoteBranches(ctx)
+	if err != nil || network == nil || network == l.Directory || len(tracked) == 0 {
+		return none, err
+	}
+
+	c := branch.CommitRequest{Branch: b.ID, Now: r.Now(), Authored: r.Now()}
+	scratch, scratchErr := store.NewScratch(ctx, l.Objects)
+	var headErr, authorErr error
+	c.Head, headErr = l.Block(ctx, b.Head)
+	c.Author, authorErr = r.Signer(ctx, r.Opts.Identity)
+	c.Sealer, err = r.Sealer(ctx, &l)
+	if err := errors.Join(scratchErr, headErr, authorErr, err); err != nil {
+		return none, err
+	}
+	commit, _, err := l.Commit(ctx, scratch, p, c)
+	if err != nil {
+		return none, err
+	}
+
+	l.Chain = branch.Chain{Objects: scratch}
+	return governance.PushOverhead(ctx, &l, network, b.Name, commit, func(block branch.Block) (bool, error) {
+		for _, t := range tracked {
+			if has, err := r.IsAncestor(ctx, block.ID, t.Head); err != nil || has {
+				return has, err
+			}
+		}
+		return false, nil
+	})
 }

@@ -128,6 +128,23 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	return durable.Folder(fs, path.Dir(BlocksFile))
 }
 
+// Rewind returns the stored proof, or nil if there is none, and removes the IDs of the blocks above it.
+func Rewind(ctx context.Context, r *plumbing.Repository) (_ *lightclient.Finality, err error) {
+	proof, err := Newest(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	f, err := r.FS.OpenFile(BlocksFile, os.O_RDWR, 0)
+	if err != nil {
+		return proof, plumbing.Ignore(err, os.ErrNotExist)
+	}
+	size := int64(0)
+	if proof != nil {
+		size = int64(proof.Height()) * object.HashSize
+	}
+	return proof, durable.Close(f, f.Truncate(size))
+}
+
 // encodeIDs returns ids in the format of BlocksFile.
 func encodeIDs(ids []object.Hash) []byte {
 	out := make([]byte, 0, len(ids)*object.HashSize)

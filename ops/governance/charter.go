@@ -48,6 +48,7 @@ type Charter struct {
 	governor *governor             // nil if there is no governor
 	seated   []*directory.Identity // delegates elected now or at the next election; set only with a governor
 	inputs   []input               // inputs of the governor and of the proposed governors
+	used     dependencies
 }
 
 // CharterAt returns the [Charter], the rules that govern a network, as of two blocks: the argument service is
@@ -205,7 +206,7 @@ func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (stri
 	}
 
 	for _, s := range a.Settings {
-		if s.Name == directory.SettingGovernor {
+		if s.Name == directory.SettingGovernor || s.Name == directory.SettingAllow {
 			continue
 		}
 		may, err := c.governor.callBool(ctx, mayChange, encodeText(s.Name), encodeText(s.Value))

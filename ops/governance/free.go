@@ -27,8 +27,12 @@ const (
 // unaffordable. But that must not allow unlimited writes. So a free batch must be small, and must change each
 // row that it writes. A voter can change a ballot twice, and a proposer can have only a few recent
 // amendments, so the free batches of a day are bounded. Other batches are paid for as usual.
+//
+// A stolen key must not stay valid for lack of tokens either, so an administrator who is short of them
+// revokes keys for free. Each key is revoked only once.
 type Exemptions struct {
 	Directory  *directory.Directory // the Directory before the block
+	Tariff     *Tariff
 	Runtime    branch.Runtime
 	TimeMillis uint64
 	// Before and After read the rows before and after the block.
@@ -44,9 +48,16 @@ func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.B
 	if !e.Directory.MayAmend(b.Author.Key) || b.NamesValues() {
 		return false, nil
 	}
-	written, err := e.listWrites(ctx, objects, b)
+	written, sizeBytes, err := e.listWrites(ctx, objects, b)
 	if err != nil {
 		return false, err
+	}
+	isRevocation, err := e.onlyRevokes(written)
+	if err != nil {
+		return false, err
+	}
+	if isRevocation {
+		return e.isShort(ctx, b.Author.Key, sizeBytes)
 	}
 	if e.taken == nil {
 		e.taken, e.proposed = map[string]bool{}, map[string]int{}
@@ -60,15 +71,41 @@ func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.B
 	return len(written) > 0, nil
 }
 
-// listWrites returns the state keys that a batch may write, ascending. It returns none if the batch is too
-// large, or has a transaction that may write anything.
-func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b branch.Batch) (keys [][]byte, err error) {
+// onlyRevokes reports whether the given rows have changed, and now all are revoked keys or their identities.
+func (e *Exemptions) onlyRevokes(written [][]byte) (bool, error) {
+	for _, k := range written {
+		was, _, err := e.Before.Row(k)
+		if err != nil {
+			return false, err
+		}
+		is, _, err := e.After.Row(k)
+		if err != nil || was == nil || bytes.Equal(was, is) || !directory.IsRevokedRow(k, is) {
+			return false, err
+		}
+	}
+	return len(written) > 0, nil
+}
+
+// isShort reports whether an author may be unable to pay for a batch of the given size. Others pay, as they
+// do in aergo 0.4, so that the nodes of both releases agree on their blocks.
+func (e *Exemptions) isShort(ctx context.Context, author directory.Key, sizeBytes uint64) (bool, error) {
+	price, err := e.Tariff.Price(ctx, Usage{Steps: sizeBytes, Stored: sizeBytes, Sent: sizeBytes})
+	if err != nil {
+		return false, err
+	}
+	funds, err := e.Tariff.Funds(ctx, e.Tariff.PayerOf(author))
+	return err == nil && funds < price, err
+}
+
+// listWrites returns the state keys that a batch may write, ascending, and the batch's size. It returns no
+// keys if the batch is too large, or has a transaction that may write anything.
+func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b branch.Batch) (keys [][]byte, total uint64, err error) {
 	total, writesAnything := SignedBytes(b.Encode()), false
 	for _, ref := range b.Chunks {
 		size, chunk, err := readChunk(ctx, objects, ref)
 		total += size
 		if err != nil || total > maxFreeBytes {
-			return nil, err
+			return nil, total, err
 		}
 
 		dict := e.Runtime.Prepare(chunk.Names)
@@ -82,10 +119,10 @@ func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b br
 		}
 	}
 	if writesAnything {
-		return nil, nil
+		return nil, total, nil
 	}
 	slices.SortFunc(keys, bytes.Compare)
-	return slices.CompactFunc(keys, bytes.Equal), nil
+	return slices.CompactFunc(keys, bytes.Equal), total, nil
 }
 
 // takeRow reports whether the row with the state key k may be written free of fees, and counts the write.

@@ -209,11 +209,16 @@ func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Ro
 // governor's input: a contract or table on which the governor's answers depend. The argument from is the head
 // at which c was read, and to is the new head. l must be able to read the blocks between them.
 //
+// It begins with CheckPowers.
+//
 // Closed inputs, which writers normally cannot change, are checked too if the blocks contain a batch of an
 // administrator: one merge can bring an administrator's transaction that opens a contract, and a writer's
 // transaction that replaces it. Without such a batch, a change of a closed input is no reason to read the
 // transactions. That matters because fees change a closed table in every block.
 func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to branch.Block, nowMillis uint64) error {
+	if err := c.CheckPowers(ctx, l, from, to); err != nil {
+		return err
+	}
 	modified, err := c.findModified(ctx, l.CachedState(from), l.CachedState(to), nowMillis)
 	if err != nil || len(modified) == 0 {
 		return err

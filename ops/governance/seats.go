@@ -20,6 +20,7 @@ import (
 const (
 	askDelegates = "delegates" // () RETURNS LIST
 	askSeats     = "seats"     // () RETURNS INTEGER
+	askTerm      = "term"      // () RETURNS INTEGER
 	askUnseat    = "unseat"    // (report LIST) RETURNS LIST
 	hookEndTerm  = "end_term"  // (term INTEGER, report LIST, seed BYTES)
 	hookConvict  = "convict"   // (name TEXT)
@@ -89,6 +90,36 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 		}
 	}
 	return &answered, notices, nil
+}
+
+// StakeContract is the name under which the governor of the templates keeps its stakes.
+const StakeContract = "stake"
+
+// AskElector returns the contract whose ranking replaces the Directory's votes: StakeContract if the governor
+// uses it, and otherwise the governor. It is empty if the votes count.
+func (c *Charter) AskElector(ctx context.Context) (string, error) {
+	if !c.HasHook(askDelegates) {
+		return "", nil
+	}
+	e, _, err := c.AskElection(ctx)
+	switch {
+	case err != nil || len(e.Ranking) == 0:
+		return "", err
+	case slices.ContainsFunc(c.inputs, func(in input) bool { return in.amendment == nil && !in.IsTable && in.Name == StakeContract }):
+		return StakeContract, nil
+	}
+	return c.Directory.Network().Governor, nil
+}
+
+// AskTerm returns the governor's own number for the current term, or 0 if it has none. It is only for
+// display, so that people see one numbering.
+func (c *Charter) AskTerm(ctx context.Context) (uint64, error) {
+	if !c.HasHook(askTerm) {
+		return 0, nil
+	}
+	answer, err := c.governor.call(ctx, askTerm)
+	number, _ := value.AsUint(answer)
+	return number, plumbing.Ignore(err, ErrNoAnswer)
 }
 
 // Unseated returns the delegates that the governor wants to replace by backup candidates, given the records

@@ -383,6 +383,9 @@ func (f *fsck) checkFinality() {
 		if err == nil && (uint64(len(ids)) < own.Height() || ids[own.Height()-1] != own.ID()) {
 			err = fmt.Errorf("%w: the final blocks do not reach height %d", object.ErrMalformed, own.Height())
 		}
+		if err == nil && !own.HasHistory(ids) {
+			err = fmt.Errorf("%w: the final blocks are not the certified ones", object.ErrMalformed)
+		}
 		if err != nil {
 			f.report(finality.BlocksFile, err)
 		}

@@ -331,6 +331,9 @@ func accept(
 	}
 	var before *dirtyrows.Rows
 	if charter != nil {
+		if err := charter.CheckSubmission(ctx, q.ledger, re.Head(), a); err != nil {
+			return nil, err
+		}
 		before = re.Changes()
 	}
 

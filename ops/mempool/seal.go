@@ -112,6 +112,7 @@ func Seal(
 		out, settled, err := sealAllOf(ctx, c, name, open[:count], frame)
 		var tooManySteps *branch.StepsError
 		var retry *RetryError
+		isGuarded := errors.Is(err, governance.ErrGovernorInput) || errors.Is(err, governance.ErrNeedsVote)
 		switch {
 		case errors.As(err, &retry):
 			open = slices.DeleteFunc(slices.Clone(open), func(a *branch.AcceptedBatch) bool {
@@ -122,9 +123,9 @@ func Seal(
 				return why != nil
 			})
 			count -= len(retry.Refusals)
-		case errors.Is(err, governance.ErrGovernorInput) && count > 1:
+		case isGuarded && count > 1:
 			count /= 2 // bisect until the offending batch is alone or postponed
-		case errors.Is(err, governance.ErrGovernorInput):
+		case isGuarded:
 			refused = append(refused, inbox.Outcome{Receipt: open[0].Receipt, Refusal: err.Error()})
 			open = open[1:]
 			count = len(open)

@@ -68,6 +68,16 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 	if err != nil {
 		return Block{}, err
 	}
+	if b.Absorbed.IsZero() && !described.StandsFor.IsZero() {
+		shown, err := FindCommit(ctx, r, b)
+		if err != nil {
+			return Block{}, err
+		}
+		described.StandsFor = shown.ID
+		if shown.ID == b.ID {
+			described.StandsFor = object.Hash{}
+		}
+	}
 	if described.Final, err = finalityOf(ctx, r, b); err != nil {
 		return Block{}, err
 	}
@@ -75,12 +85,21 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 	return described, err
 }
 
+// describeBlock lets a block of bookkeeping stand for its parent, which may be another such block. Following
+// a run of them from each would make a log quadratic.
 func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
 	out, err := describeBody(ctx, r.Loaded(), b)
 	if plumbing.IsLacking(err) {
 		return Block{}, r.BeyondError(b)
 	}
-	if err != nil || b.Absorbed.IsZero() {
+	if err != nil {
+		return out, err
+	}
+	if b.Absorbed.IsZero() {
+		is, err := isBookkeeping(ctx, r.Loaded(), b)
+		if is {
+			out.StandsFor = b.Parent
+		}
 		return out, err
 	}
 	shown, err := FindCommit(ctx, r, b)

@@ -16,12 +16,13 @@ import (
 	"aergo/repo/words"
 )
 
-// People read a history of commits, while a branch is a chain of blocks. The two differ in three ways:
+// People read a history of commits, while a branch is a chain of blocks. The two differ in four ways:
 //
 //   - The commits that a merge has brought are not on the chain, but behind its second parent.
 //   - A repository seals its own chain, so it makes a merge even where git would fast-forward: for a push, or
 //     for a pull from a colleague. Such a merge is a forward. A history skips it.
 //   - A block may hold the commits of several people, which are then named by the hashes of their batches.
+//   - A history skips the blocks that have only a network's bookkeeping.
 
 // SubmissionsMessage is the message of the order by which a block admits submitted batches.
 const SubmissionsMessage = "Submissions"
@@ -79,18 +80,30 @@ func (b Block) IsRoutineMerge() bool {
 	return isDefault && into != "" && (isSameName || plumbing.IsPrintedHash(from))
 }
 
-// FindCommit returns the block that a history shows in place of b. That is b itself, unless b is a forward: a
-// routine merge that has the state of one parent, whose history has all commits of the other.
+// FindCommit returns the block that a history shows in place of b. That is b itself, unless b has only
+// bookkeeping or is a forward: a routine merge that has the state of one parent, apart from bookkeeping,
+// whose history has all commits of the other.
 func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (branch.Block, error) {
-	if b.Absorbed.IsZero() {
-		return b, nil
+	for b.Absorbed.IsZero() {
+		isSkipped, err := isBookkeeping(ctx, r.Loaded(), b)
+		if err != nil || !isSkipped {
+			return b, err
+		}
+		parent, err := r.Loaded().Block(ctx, b.Parent)
+		if err != nil {
+			return b, ignoreLacking(err)
+		}
+		if lacks, err := lacksBody(ctx, r.Loaded(), parent.ID); err != nil || lacks {
+			return b, err
+		}
+		b = parent
 	}
 	for _, ids := range [...][2]object.Hash{{b.Absorbed, b.Parent}, {b.Parent, b.Absorbed}} {
 		parent, err := r.Loaded().Block(ctx, ids[0])
 		if err != nil {
 			return b, err
 		}
-		if parent.Header.State != b.Header.State {
+		if parent.Header.State != b.Header.State && !isGoverned(r.Loaded()) {
 			continue
 		}
 		is, err := isForward(ctx, r, b, ids[0], ids[1])
@@ -104,7 +117,7 @@ func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (br
 	return b, nil
 }
 
-// isForward reports whether the merge b is a forward to one of its parents, whose state it has.
+// isForward reports whether the merge b is a forward to one of its parents.
 func isForward(ctx context.Context, r *plumbing.Repository, b branch.Block, to, other object.Hash) (bool, error) {
 	if isMissing, err := lacksBody(ctx, r.Loaded(), to); err != nil || isMissing {
 		return false, err

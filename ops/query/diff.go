@@ -40,6 +40,12 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 	if err != nil {
 		return err
 	}
+	var authored authoredTables
+	if tableName == "" && a.isCommitted() && b.isCommitted() {
+		if authored, err = findAuthoredTables(ctx, b.Ledger, *a.Next.Parent, *b.Next.Parent); err != nil {
+			return err
+		}
+	}
 	spans := r.Partial().Rows()
 	if spans == nil {
 		spans = []state.Span{{}}
@@ -53,7 +59,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 			if err != nil || only != "" && d.Table != only || r.CheckCanRead(d.Table) != nil || d.Kind == "" {
 				return err
 			}
-			d.Table = cmp.Or(tableName, schemas.TableName(d.Table))
+			d.Table, d.IsBookkeeping = cmp.Or(tableName, schemas.TableName(d.Table)), !authored.has(d.Table)
 			return fn(d)
 		})
 		if err != nil {
@@ -69,10 +75,15 @@ const MaxCountedRows = 10_000
 // CountRows counts the rows of users' tables that differ between two blocks. It fails with
 // plumbing.ErrTooLarge after MaxCountedRows.
 func CountRows(ctx context.Context, l *branch.Ledger, from, to branch.Block) (n exchange.RowCounts, err error) {
+	authored, err := findAuthoredTables(ctx, l, from, to)
+	if err != nil {
+		return n, err
+	}
 	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(to)))
 	err = state.Diff(ctx, l.State(from), l.State(to), func(k, old, new []byte) error {
 		kind, name, _, err := rowkey.Split(k)
-		if err != nil || kind != rowkey.KindRow && kind != rowkey.KindSchema || IsHidden(name) || name == TrackedFilesTable {
+		if err != nil || kind != rowkey.KindRow && kind != rowkey.KindSchema || IsHidden(name) || name == TrackedFilesTable ||
+			!authored.has(name) {
 			return nil
 		}
 		switch d, err := DifferenceOf(schemas, k, old, new); {

@@ -16,6 +16,9 @@ type Difference struct {
 	Schema bool // the table's schema differs, not a row
 	Kind   DifferenceKind
 	Fields []FieldDifference // sorted by name
+	// IsBookkeeping is set in a comparison of all tables, if only a network's fees, rewards and terms have
+	// changed this one.
+	IsBookkeeping bool `json:",omitzero"`
 }
 
 // FieldDifference has the old and the new value of a field.

@@ -44,6 +44,11 @@ type Snapshot struct {
 	Next   branch.NextBlock // the block in which a call on this state would run; see StateNow
 }
 
+// isCommitted reports whether s is the state of the block s.Next.Parent, without uncommitted changes.
+func (s Snapshot) isCommitted() bool {
+	return s.Next.Parent != nil && s.Tree.Root() == s.Next.Parent.Header.State
+}
+
 // currentStateKey is the context key under which WithCurrentState stores its function.
 type currentStateKey struct{}
 

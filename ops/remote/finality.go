@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -105,9 +106,14 @@ func updateFinality(
 		return nil, fmt.Errorf("remote %s: %w: %s was final, but the remote now reports no final block",
 			remote, lightclient.ErrRolledBack, was)
 	}
+	if isRefounded(saved, got.Finality) {
+		return nil, hint.With(fmt.Errorf("remote %s: %w: another network runs it now, which the old delegates have not signed for",
+			remote, lightclient.ErrSplit), hintTrustAgain(remote))
+	}
 	now := got.Finality.Log()
 	if now.Size < was.Size { // a shorter log is a rollback, whatever it contains
-		return nil, fmt.Errorf("remote %s: %w", remote, lightclient.Compare(was, now, lightclient.Consistency{}))
+		err := fmt.Errorf("remote %s: %w", remote, lightclient.Compare(was, now, lightclient.Consistency{}))
+		return nil, hint.With(err, "try again when the node has caught up; "+hintTrustAgain(remote))
 	}
 	out, err := verifyFinality(remote, got.Finality, trust)
 	if err != nil {
@@ -117,12 +123,22 @@ func updateFinality(
 	err = lightclient.Compare(was, now, got.Then)
 	if errors.Is(err, lightclient.ErrSplit) {
 		evidence := &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}
-		err = errors.Join(err, saveEvidence(r, remote, evidence))
+		err = hint.With(errors.Join(err, saveEvidence(r, remote, evidence)), "keep the files in .aergo/evidence; "+hintTrustAgain(remote))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("remote %s: %w", remote, err)
 	}
 	return out, nil
+}
+
+// isRefounded reports whether two proofs are of different networks.
+func isRefounded(old, now *lightclient.Finality) bool {
+	return len(old.Genesis) > 0 && len(now.Genesis) > 0 && !bytes.Equal(old.Genesis, now.Genesis)
+}
+
+func hintTrustAgain(remote ref.Name) string {
+	return fmt.Sprintf("only if its operators confirm that they have recovered from a disaster, "+
+		"run aergo remote remove %[1]s and aergo remote add %[1]s ADDRESS", remote)
 }
 
 // saveEvidence stores evidence of a split history, which the user can show to others.

@@ -143,7 +143,7 @@ func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.
 		return nil, "", err
 	}
 
-	opened, err := openRemote(ctx, r.Opts, url)
+	opened, err := openNode(ctx, r, name, url)
 	if string(name) != remote && errors.Is(err, ErrNoRemote) {
 		// %.0w keeps the cause for errors.Is, and leaves out its text, which speaks only of a path.
 		err = fmt.Errorf("%q: %w: no remote has this name, and no repository is at this path%.0w", remote, ErrNoRemote, err)

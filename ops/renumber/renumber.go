@@ -47,7 +47,8 @@ type Error struct {
 const afterCommit = ", made after commit "
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%v: %s.%d%s%s, %s", ErrOtherRow, cmp.Or(e.commit, e.Tx.Batch).Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
+	return fmt.Sprintf("%v: %s.%d%s%s, %s",
+		ErrOtherRow, cmp.Or(e.commit, e.Tx.Batch).Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
 }
 
 func (e *Error) Unwrap() error { return ErrOtherRow }

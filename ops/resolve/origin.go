@@ -50,7 +50,8 @@ func (d *decisionBuilder) checkKeepsOriginsCalls(ctx context.Context, before bra
 			return err
 		}
 		if verdict, has := runset.VerdictOf(runs, tx.Index); has && verdict.Applied() {
-			return hint.With(fmt.Errorf("cannot discard the call %s: %w: origin has run it", d.nameOf(ctx, exchange.TxID(tx)), plumbing.ErrPublished),
+			return hint.With(fmt.Errorf("cannot discard the call %s: %w: origin has run it",
+				d.nameOf(ctx, exchange.TxID(tx)), plumbing.ErrPublished),
 				"run aergo sync "+string(remote)+" to take its order of calls; to reverse this one, make another call")
 		}
 	}

@@ -71,11 +71,14 @@ func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
 }
 
 // NewestRetained returns, for each branch or tag name, the newest block that a network node keeps because the
-// delegates may yet agree on it. It omits blocks that are not stored.
+// delegates may yet agree on it. It omits blocks that are not stored, and branches that were deleted.
 func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]object.Hash, error) {
 	byName := map[ref.Name]object.Hash{}
 	for t := range retainedRefs(r) {
 		byName[t.Name] = t.Block
+	}
+	for _, name := range retainedBy(r).deletedBranches() {
+		delete(byName, name)
 	}
 	for name, id := range byName {
 		has, err := r.Store.Has(ctx, id)
@@ -87,6 +90,20 @@ func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]o
 		}
 	}
 	return byName, nil
+}
+
+// deletedBranches returns the branches that some tree has, and the newest lacks.
+func (h *retainedTrees) deletedBranches() (names []ref.Name) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, t := range h.trees {
+		for b := range t.Branches() {
+			if _, exists := h.trees[len(h.trees)-1].Branch(b.Name); !exists {
+				names = append(names, b.Name)
+			}
+		}
+	}
+	return names
 }
 
 // walkRetained visits the objects of the recent snapshots of the network's refs that [Retain] protects, and

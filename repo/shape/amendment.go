@@ -16,11 +16,15 @@ type Settings struct {
 	TermRounds      uint64 `json:"term_rounds"`
 	WindowRounds    uint64 `json:"window_rounds"`
 	Governor        string `json:"governor"` // a contract; empty for none
+	AdminsUnderVote bool   `json:"admins_under_vote,omitempty"`
+	TimedTerms      bool   `json:"timed_terms,omitempty"`
 }
 
 // OfSettings returns the JSON form of a network's settings.
 func OfSettings(n directory.Network) Settings {
-	return Settings{n.EngineName(), n.SlotMillis, n.ToleranceMillis, n.Seats, n.TermRounds, n.WindowRounds, n.Governor}
+	return Settings{
+		n.EngineName(), n.SlotMillis, n.ToleranceMillis, n.Seats, n.TermRounds, n.WindowRounds, n.Governor, n.Supervised, n.TimedTerms,
+	}
 }
 
 // Amendment is a proposed change of a network's settings.

@@ -211,12 +211,6 @@ func (d *delegatedRepo) FoundBranch(ctx context.Context, name ref.Name, at, logi
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
 }
 
-// DeleteBranch implements repo.API. The delegates refuse to delete a branch with blocks that no other branch
-// or tag contains.
-func (d *delegatedRepo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
-	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
-}
-
 // CreateTag implements repo.API.
 func (d *delegatedRepo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, at, message) })

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"aergo/consensus/directory"
+	"aergo/consensus"
 	"aergo/internal/backoff"
 	"aergo/net/gossip"
 	"aergo/net/monitor"
@@ -19,10 +19,8 @@ import (
 	"aergo/net/statemachine"
 	"aergo/net/transfer"
 	"aergo/ops/backup"
-	"aergo/ops/governance"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/object"
 	"aergo/server/jobs"
 )
 
@@ -57,17 +55,10 @@ type membership struct {
 	mu        sync.Mutex
 	members   map[peer.ID]peerLocation
 	peerByKey map[key.Public]peer.ID
+	signers   []consensus.Signer // see loadKeys
 
 	changed chan struct{} // signaled when the Directory changes
-}
-
-// peerLocation is the address at which a server of the network has the repository.
-type peerLocation struct {
-	address    peer.Address
-	endpoints  []string // where the server is dialed; see peer.Address.Place
-	identity   string
-	key        key.Public // the identity's key
-	repository string
+	matched key.Public    // the last key for which matchHashChain has succeeded
 }
 
 // restartPause is the delay before a node that has ended is started again.
@@ -161,7 +152,9 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	}
 	defer func() { _ = m.net.Close() }()
 	defer statemachine.Machine{Repo: r}.SuspendSealing()() // callers can submit as soon as the node is visible, before it runs
-	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
+	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{
+		Repo: r, Status: m.node.Status, Peers: m.peers, AskKey: m.askKey, Awaited: m.node.Awaited,
+	})
 	if err != nil {
 		return err
 	}
@@ -170,17 +163,27 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	defer n.setMember(name, nil)
 	ctx, cancel := context.WithCancel(n.ctx)
 	var announcer sync.WaitGroup
-	announcer.Go(func() { m.announceEdition(ctx) })
+	announcer.Go(func() { m.announce(ctx) })
 	defer announcer.Wait()
 	defer cancel()
 	return m.node.Run(n.ctx)
 }
 
-// announceEdition announces in the Directory, whenever needed, which edition (version of the ledger's rules)
-// this delegate supports. It announces the network's current edition and the edition that networks adopt
-// automatically. Only the delegate's owner can vote for a later edition.
-func (m *membership) announceEdition(ctx context.Context) {
+// announce announces in the Directory, whenever needed, this delegate's hash chain and which edition (version
+// of the ledger's rules) it supports. It announces the network's current edition and the edition that
+// networks adopt automatically. Only the delegate's owner can vote for a later edition.
+func (m *membership) announce(ctx context.Context) {
+	if _, err := m.node.Status(ctx); err != nil { // waits until the node runs
+		return
+	}
+	if err := backup.RemoveRestoreMark(m.repo.Inside()); err != nil {
+		m.log.Warn("cannot record that the restored node runs", "error", err)
+	}
+
 	for {
+		if err := m.matchHashChain(ctx); err != nil && ctx.Err() == nil {
+			m.log.Warn("cannot register a hash chain of the new key", "error", err)
+		}
 		req, needed, err := m.repo.EditionToAnnounce(ctx)
 		if err == nil && needed {
 			_, err = m.node.Govern(ctx, m.repo, req)
@@ -284,124 +287,15 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	o = replica.Options{
 		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m,
 		Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
-		Log: m.log,
+		Signers: m.currentSigners, HasKey: m.hasKey, Renew: m.renewHashChain, Admit: m.admitChange, Log: m.log,
 	}
-	if o.First, err = o.Repo.FirstTree(ctx); err != nil {
-		return o, err
+	if made := backup.RestoreMark(m.repo.Inside()); made != "" {
+		m.log.Warn("starting a node from a backup", "made", made, "risk", backup.DelegateWarning)
+		o.IsRestored = true // even the founder's backup may predate blocks that others have
+		return o, nil
 	}
-	who, err := m.repo.Delegate(ctx)
-	switch {
-	case err == nil:
-		if made := backup.TakeRestoreMark(m.repo.Inside()); made != "" {
-			m.log.Warn("starting a delegate from a backup", "made", made, "risk", backup.DelegateWarning)
-		}
-		o.Signer = who.Private
-		o.Renew = func(ctx context.Context, anchor object.Hash) error {
-			return m.renewHashChain(ctx, who.Identity.Name, anchor)
-		}
-	case !errors.Is(err, key.ErrNoKey):
-		return o, err
-	}
-	return o, nil
-}
-
-// renewHashChain registers the anchor of a new hash chain for a delegate whose current chain is nearly used
-// up.
-func (m *membership) renewHashChain(ctx context.Context, delegate string, anchor object.Hash) error {
-	_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{
-		As: delegate, Message: "Another hash chain", Changes: []directory.Change{{Candidate: &directory.Candidate{Anchor: anchor}}},
-	})
-	return err
-}
-
-// loadMembers reads the members of the network from the Directory. It omits servers that the governor does
-// not allow to receive blocks.
-func (m *membership) loadMembers(ctx context.Context) error {
-	servers, err := m.repo.Servers(ctx)
-	if err != nil {
-		return err
-	}
-	d, err := m.repo.Inside().CurrentDirectory(ctx)
-	if err != nil {
-		return err
-	}
-	members, owners := map[peer.ID]peerLocation{}, map[key.Public]peer.ID{}
-	for _, s := range servers {
-		mayReceive, err := governance.MayReceiveBlocks(ctx, m.repo.Inside(), d, s.Key)
-		if err != nil {
-			return err
-		}
-		if !mayReceive {
-			continue
-		}
-		for _, typed := range s.Addresses {
-			at, err := peer.ParseAddress(typed)
-			if err != nil || at.Peer == "" {
-				continue // not a peer address; it is meant for other readers
-			}
-			name := at.Repository
-			if name == "" {
-				name = m.name
-			}
-			places := members[at.Peer].endpoints
-			if at.HostPort != "" {
-				places = append(places, at.Place())
-			}
-			members[at.Peer] = peerLocation{address: at, endpoints: places, identity: s.Name, key: s.Key, repository: name}
-			owners[key.Public(s.Key)] = at.Peer
-		}
-	}
-	m.mu.Lock()
-	m.members, m.peerByKey = members, owners
-	m.mu.Unlock()
-	if m.net != nil {
-		m.net.SetMembers(m.gossipMembers())
-	}
-	select {
-	case m.changed <- struct{}{}:
-	default: // a signal is already pending
-	}
-	return nil
-}
-
-func (m *membership) gossipMembers() []gossip.Member {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var all []gossip.Member
-	for id, at := range m.members {
-		all = append(all, gossip.Member{ID: id, Addresses: at.endpoints})
-	}
-	return all
-}
-
-// isMember reports whether a peer is a node of the network.
-func (m *membership) isMember(id peer.ID) bool {
-	if m == nil {
-		return false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	_, known := m.members[id]
-	return known
-}
-
-func (m *membership) peerIDOf(k key.Public) (peer.ID, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	id, known := m.peerByKey[k]
-	return id, known
-}
-
-func (m *membership) otherPeers() []peer.ID {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var all []peer.ID
-	for id := range m.members {
-		if id != m.d.peers.ID() {
-			all = append(all, id)
-		}
-	}
-	return all
+	o.First, err = o.Repo.FirstTree(ctx)
+	return o, err
 }
 
 // openRemote opens another node's copy of the repository.

@@ -267,8 +267,14 @@ func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.
 	return out, explainNodeError(err)
 }
 
-// Attest implements repo.Attester.
+// Attest implements repo.Attester. Every clone and pull asks it first, so a node that knows that it is behind
+// refuses here, and the clone turns to another one.
 func (s servedRepo) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
+	if m := s.d.networks.monitorOf(s.name); m != nil {
+		if why := m.WhyBehind(); why != "" {
+			return repo.Attestation{}, fmt.Errorf("%w: %s", transfer.ErrBusy, why)
+		}
+	}
 	return withRepo(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
 }
 

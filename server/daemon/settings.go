@@ -39,8 +39,8 @@ type Settings struct {
 
 	Ethereum, EthereumDev string
 
-	Relays, RelayFor, Neighbours []string
-	HolePunching, MDNS           bool
+	Relays, RelayFor, Neighbours, Nodes []string
+	HolePunching, MDNS                  bool
 
 	Workers WorkerSettings
 

@@ -18,6 +18,7 @@ type topology struct {
 	relays     []peer.Address
 	relayFor   []peer.ID
 	neighbours []peer.Address
+	nodes      []peer.Address
 }
 
 func (s *Settings) topologySettings() []setting.Setting {
@@ -26,6 +27,7 @@ func (s *Settings) topologySettings() []setting.Setting {
 		{Name: "relay_for", Help: "act as a relay for the daemon with the ID `PEER`; may be repeated", Into: &s.RelayFor},
 		{Name: "hole_punching", Help: "replace relayed connections to a network's nodes with direct ones, if possible", Into: &s.HolePunching},
 		{Name: "mdns", Help: "announce this daemon on the LAN, and look there for other daemons", Into: &s.MDNS},
+		{Name: "node", Help: "also look for a node of a network at `ADDRESS`, aergo://PEER@HOST:PORT; may be repeated", Into: &s.Nodes},
 		{
 			Name: "neighbours", Into: &s.Neighbours,
 			Help: "let links, mirrors and merges contact only the daemon at `ADDRESS`; may be repeated (default: any)",
@@ -60,7 +62,24 @@ func (s Settings) topology() (t topology, err error) {
 		}
 		t.neighbours = append(t.neighbours, at)
 	}
+	for _, typed := range s.Nodes {
+		at, err := peer.ParseAddress(typed)
+		if err != nil || at.Peer == "" || at.HostPort == "" {
+			return t, setting.Invalidf("node", "%q is not a daemon's address with its key, as in aergo://PEER@HOST:PORT", typed)
+		}
+		t.nodes = append(t.nodes, at)
+	}
 	return t, nil
+}
+
+// placesOf returns the places at which the operator says that a node is, whatever the Directory says.
+func (t topology) placesOf(id peer.ID) (places []string) {
+	for _, at := range t.nodes {
+		if at.Peer == id {
+			places = append(places, at.Place())
+		}
+	}
+	return places
 }
 
 // dialFunc is the type of repo.Options.Dial.

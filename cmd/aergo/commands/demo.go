@@ -179,7 +179,7 @@ func playStakes(ctx context.Context, p demoPlayer) error {
 		return err
 	}
 	path := filepath.Join(p.dir, "founding.toml")
-	if err := os.WriteFile(path, []byte(preset.Text+demo.StakesAddition), 0o666); err != nil {
+	if err := os.WriteFile(path, []byte(demo.StakesFounding(preset.Text)), 0o666); err != nil {
 		return err
 	}
 	file, err := p.LoadFoundingFile(path)

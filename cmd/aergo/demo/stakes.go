@@ -1,5 +1,7 @@
 package demo
 
+import "regexp"
+
 // StakesIntro is the text that is printed before the scenes of Stakes.
 const StakesIntro = `Four delegates, d1 to d4, run a ledger that Ann has founded from the preset
 public. They are elected by locked stakes, and every change costs a fee.
@@ -8,13 +10,22 @@ public. They are elected by locked stakes, and every change costs a fee.
 // StakesPreset names the built-in founding file from which the ledger of the [Stakes] demo is created.
 const StakesPreset = "public"
 
-// StakesAddition is text that is appended to the founding file that [StakesPreset] names.
-const StakesAddition = `
+const stakesAddition = `
 # On one busy machine a delegate can miss its turns, and the demo is not about that.
 [[call]]
 function = "treasury.configure"
 args = ["absence_slots", 0]
+
+# Later this would take a vote of the delegates.
+[[call]]
+function = "treasury.trust"
+args = ["shop", 0, 0]
 `
+
+// StakesFounding returns the demo's founding file, given the text of [StakesPreset]. Its terms last seconds.
+func StakesFounding(preset string) string {
+	return regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(preset, "term_rounds = 10") + stakesAddition
+}
 
 // Stakes returns a demo in which a user backs a delegate, earns a first reward, and moves tokens to a linked
 // ledger.
@@ -51,7 +62,6 @@ func Stakes() []Scene {
 			ann("link", "add", "shop", "../../../../shop"),
 		}},
 		{`She moves tokens there. Relays carry the message and its answer.`, []Command{
-			ann("call", "treasury.trust", "shop", "0", "0"),
 			ann("call", "treasury.move", "shop", "ann", "5000"),
 			ann("commit", "-m", "Tokens for the shop"),
 			shop("relay"),

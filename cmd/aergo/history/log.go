@@ -229,6 +229,7 @@ const noteNoRows = "this shallow clone lacks the rows before this commit; to see
 
 func (a Commands) printChanges(ctx context.Context, r repo.API, b repo.Block, o logOptions) error {
 	before, after := b.Parents[0].String(), b.ID.String()
+	r = tables.New(a.App).HideBookkeeping(r)
 	if o.stat {
 		_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
 		return err

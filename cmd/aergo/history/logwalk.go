@@ -38,7 +38,8 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 	search, listed := o.search, 0
 	search.Limit = 0 // skipped merges do not count
 	err := r.SearchLog(ctx, search, func(b repo.Block) error {
-		if o.skipsForwards && !b.StandsFor.IsZero() {
+		isAskedFor := len(b.Parents) == 1 && search.Table != "" // a network's bookkeeping in this table
+		if o.skipsForwards && !b.StandsFor.IsZero() && !isAskedFor {
 			if labels := o.labels[b.ID]; labels != nil {
 				o.labels[b.StandsFor] = append(labels, o.labels[b.StandsFor]...)
 			}

@@ -61,7 +61,11 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 		if !a.UI.JSON {
 			a.UI.Printf("\n")
 		}
-		_, err = tables.New(a.App).PrintChanges(ctx, r, tables.Comparison{From: b.Parents[0].String(), To: b.ID.String()}, view)
+		printer := tables.New(a.App)
+		if b.StandsFor.IsZero() { // otherwise its hash was typed, and it may have nothing else
+			r = printer.HideBookkeeping(r)
+		}
+		_, err = printer.PrintChanges(ctx, r, tables.Comparison{From: b.Parents[0].String(), To: b.ID.String()}, view)
 		if errors.Is(err, repo.ErrBeyond) && !a.UI.JSON {
 			a.UI.Note(noteNoRows)
 			return nil

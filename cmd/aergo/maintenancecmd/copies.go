@@ -25,10 +25,11 @@ func (a Commands) withWorkingFiles(r repo.API, fn func(*worktree.Tree) error) er
 	return errors.Join(fn(t), t.Close())
 }
 
-// fsckWithCopies is Fsck that also checks the saved copies of working files.
+// fsckWithCopies is Fsck that also checks a node's journal and the saved copies of working files.
 func (a Commands) fsckWithCopies(ctx context.Context, r repo.API) (repo.FsckReport, error) {
 	f, err := r.Fsck(ctx)
 	if err == nil {
+		a.addNodeDamage(&f)
 		err = a.withWorkingFiles(r, func(t *worktree.Tree) error { return addDamagedCopies(ctx, t, &f) })
 	}
 	return f, err
@@ -46,6 +47,7 @@ func addDamagedCopies(ctx context.Context, t *worktree.Tree, f *repo.FsckReport)
 // file. The argument left lists the damage that remains in the repository. If damage remains, files cannot be
 // rewritten from their tables, so repairCopies only adds the damaged copies to left.
 func (a Commands) repairCopies(ctx context.Context, r repo.API, left *repo.FsckReport) (lines []string, err error) {
+	defer a.addNodeDamage(left)
 	err = a.withWorkingFiles(r, func(t *worktree.Tree) error {
 		if len(left.Problems) > 0 {
 			return addDamagedCopies(ctx, t, left)

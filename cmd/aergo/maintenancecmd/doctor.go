@@ -135,9 +135,13 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 	f = FindingJSON{Check: name, Sound: v.Green(), Hint: v.Hint}
 	if !f.Sound {
 		f.What = v.Summary
+	} else if f.What = v.OwnFault(n.Self); f.What != "" {
+		f.Sound = false
 	}
 	for _, w := range v.Warnings {
-		f.Warnings = append(f.Warnings, w.Text)
+		if w.Text != f.What {
+			f.Warnings = append(f.Warnings, w.Text)
+		}
 	}
 	return f, true
 }

@@ -114,7 +114,8 @@ func namesChange(args []string, req repo.ResolveRequest) bool {
 	commit, number, _ := strings.Cut(args[0], ".")
 	_, err := strconv.ParseUint(number, 10, 40)
 	isValue := len(args) > 1 && strings.Contains(args[1], "=")
-	return err == nil && plumbing.IsHashPrefix(commit) && (len(args) == 1 && req.Side != object.ModeExclude || isValue && req.Side == object.ModeExclude)
+	return err == nil && plumbing.IsHashPrefix(commit) &&
+		(len(args) == 1 && req.Side != object.ModeExclude || isValue && req.Side == object.ModeExclude)
 }
 
 // resolveChange discards a change, or applies it as it is or with the values in set.

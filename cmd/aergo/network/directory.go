@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/consensus/hashchain"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -151,7 +153,8 @@ stays revoked. The new key gets everything that the name owns in contracts, so
 use this only for the same person.
 
 With --to, the new key is that of one of your identities, which is created if
-needed. If NAME is the owner, that identity signs the commits here from then on.`,
+needed. If NAME is the owner, that identity signs the commits here from then on.
+A delegate's node hands its seat over by itself if it has the new key.`,
 		Example: "  aergo directory rotate ben --key 77d1...\n  aergo directory rotate ada --to ada-2027",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -292,9 +295,12 @@ func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req rep
 
 func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace time.Duration, message string) error {
 	r := directory.Rotation{Name: name}
+	var private key.Private
 	var err error
 	if to != "" {
-		r.Key, err = a.ownKey(ctx, to)
+		if _, private, err = a.ownIdentity(ctx, to); err == nil {
+			r.Key = private.Public()
+		}
 	} else {
 		r.Key, err = a.publicKey(publicKey)
 	}
@@ -308,7 +314,12 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 			return err
 		}
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
-		if name == d.Owner.Name {
+		if i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name }); i >= 0 && to != "" {
+			candidate := d.Candidates[i] // its hash chain derives from its key
+			candidate.Anchor = hashchain.AnchorOf(private, d.Lineage, 0)
+			req.Changes = append(req.Changes, directory.Change{Candidate: &candidate})
+		}
+		if name == d.Owner.Name && d.Network == nil { // a node finds its new key by itself
 			if to == "" {
 				return cli.Usagef("run aergo directory rotate "+name+" --to IDENTITY",
 					"--to is missing: the owner signs the commits here, so the new key must belong to one of your identities")

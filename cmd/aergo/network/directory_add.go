@@ -30,11 +30,6 @@ setting, as in --until= or --role=.`,
 			if server {
 				i.Kind = directory.Server
 			}
-			for _, at := range i.Addresses {
-				if _, err := peer.ParseAddress(at); err != nil {
-					return err
-				}
-			}
 			var err error
 			if i.Key, err = a.publicKey(publicKey); err != nil {
 				return err
@@ -63,7 +58,7 @@ setting, as in --until= or --role=.`,
 	f.StringVar(&publicKey, "key", "", "the public `KEY`, from aergo directory key; optional for a known identity")
 	f.BoolVar(&server, "server", false, "register a server instead of a client")
 	f.StringSliceVar(&i.Roles, "role", nil, "assign `ROLE` (repeatable)")
-	f.StringSliceVar(&i.Addresses, "address", nil, "register a server's `ADDRESS` (repeatable)")
+	f.StringSliceVar(&i.Addresses, "address", nil, "register a server's `ADDRESS`, or a known one's new HOST:PORT (repeatable)")
 	f.StringVar(&since, "since", "", "make the identity valid from `DATE`")
 	f.StringVar(&until, "until", "", "make the identity valid until `DATE`")
 	f.StringVar(&may, "grant", "", "grant `PERMISSION` on all branches: read, propose, write or admin")
@@ -90,6 +85,23 @@ func keepOmitted(i *directory.Identity, known directory.Identity, isGiven func(o
 	}
 }
 
+// completeAddresses checks the typed addresses. It gives each HOST:PORT the daemon's key and the repository
+// of the first known address, so that a daemon can move without them being typed again.
+func completeAddresses(typed, known []string) error {
+	for i, text := range typed {
+		if len(known) > 0 && !strings.Contains(text, "/") {
+			if was, err := peer.ParseAddress(known[0]); err == nil {
+				was.Relay, was.HostPort = "", text
+				typed[i] = was.String()
+			}
+		}
+		if _, err := peer.ParseAddress(typed[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // describeUpdate names the effects of an update that its options do not show.
 func describeUpdate(before, after directory.Identity) (text string) {
 	lost := slices.DeleteFunc(slices.Clone(before.Roles), func(role string) bool { return slices.Contains(after.Roles, role) })
@@ -110,6 +122,13 @@ func (a Commands) addIdentity(c *cobra.Command, r directoryAPI, req repo.Directo
 	}
 	i := req.Changes[0].Add
 	at := slices.IndexFunc(d.Identities, func(known directory.Identity) bool { return known.Name == i.Name })
+	var known []string
+	if at >= 0 {
+		known = d.Identities[at].Addresses
+	}
+	if err := completeAddresses(i.Addresses, known); err != nil {
+		return err
+	}
 	if at < 0 {
 		return a.changeDirectoryOf(c.Context(), r, req, "Added "+i.Name+access)
 	}

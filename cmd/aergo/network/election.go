@@ -1,7 +1,9 @@
 package network
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/governance"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -25,9 +28,9 @@ func newDirectoryAllot(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{
-				Changes: []directory.Change{{Allot: &directory.Allotment{Name: args[0], Amount: n}}}, Message: message,
-			}, args[0]+" has "+cli.Count(n, "token", "")+" to stake")
+			return a.changeElection(c.Context(), directory.Change{Allot: &directory.Allotment{Name: args[0], Amount: n}}, message,
+				args[0]+" has "+cli.Count(n, "token", "")+" to stake",
+				"these tokens do not count", fmt.Sprintf("treasury.transfer %s %d", args[0], n))
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
@@ -74,8 +77,8 @@ func newDirectoryCandidate(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "candidate", Short: "Stand for election as a delegate", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}},
-				"You stand for election")
+			return a.changeElection(c.Context(), directory.Change{Candidate: &directory.Candidate{}}, "", "You stand for election",
+				"this is not enough", callNominate)
 		},
 	}
 }
@@ -84,11 +87,39 @@ func newDirectoryResign(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "resign", Short: "Withdraw your candidacy", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.changeDirectory(c.Context(),
-				repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
-				"You will not be elected again")
+			return a.changeElection(c.Context(), directory.Change{Candidate: &directory.Candidate{Resigned: true}}, "",
+				"You will not be elected again", "your stake stays locked", "stake.resign")
 		},
 	}
+}
+
+const callNominate = "stake.nominate AMOUNT COMMISSION"
+
+// changeElection changes the Directory's part of the election. If a contract elects, it notes the
+// consequence, and the call that counts there.
+func (a Commands) changeElection(ctx context.Context, change directory.Change, message, done, consequence, call string) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
+		d, err := r.Directory(ctx)
+		if err != nil {
+			return err
+		}
+		if err := a.changeDirectoryOf(ctx, r, repo.DirectoryChange{Changes: []directory.Change{change}, Message: message}, done); err != nil {
+			return err
+		}
+		if d.Elector != "" {
+			a.UI.Note("%s while the contract %s elects the delegates; run %s", consequence, d.Elector, electorCommand(d.Elector, call))
+		}
+		return nil
+	})
+}
+
+// electorCommand returns the command for a call of the templates' contracts or, if another contract elects,
+// the command that lists its functions.
+func electorCommand(elector, call string) string {
+	if elector == governance.StakeContract {
+		return "aergo call " + call + ", and commit"
+	}
+	return "aergo contract show " + elector
 }
 
 func newDirectoryName(a Commands) *cobra.Command {
@@ -184,11 +215,15 @@ func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, token
 		if v.For != "" {
 			done += " for " + v.For
 		}
-		if tokens == 0 {
+		if a.DirectoryOf != "" { // only a node can ask the governor whether it elects
+			d.Elector = d.Network.Governor
+		}
+		if tokens == 0 && d.Elector == "" {
 			a.UI.Note("you have no tokens to stake; an administrator can give you some with aergo directory allot")
 		}
-		if governor := d.Network.Governor; governor != "" {
-			a.UI.Note("this vote does not count while the contract %s elects the delegates; aergo network status shows whether it does", governor)
+		if d.Elector != "" {
+			a.UI.Note("this vote does not count while the contract %s elects the delegates; run %s",
+				d.Elector, electorCommand(d.Elector, "stake.back "+cmp.Or(v.For, "CANDIDATE")+" AMOUNT TERMS"))
 		}
 		return a.changeDirectoryOf(ctx, r, repo.DirectoryChange{Changes: []directory.Change{{Vote: &v}}}, done)
 	})
@@ -204,13 +239,20 @@ func (a Commands) printNetwork(d repo.DirectoryInfo) {
 	slot := time.Duration(n.SlotMillis) * time.Millisecond
 	a.UI.Printf("\nRun by a network of delegates since Directory commit #%s: %s, at most one block every %s\n\n",
 		cli.Number(n.Founded), cli.Count(n.Seats, "seat", ""), slot)
+	if d.Elector != "" {
+		n.Stakes = nil // they do not count
+	}
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, c := range n.Candidates {
 		state := "candidate"
 		if c.Resigned {
 			state = "has resigned"
 		}
-		t.Row(ui.Clean(c.Name), state, "with "+cli.Count(c.Votes, "token", "")+" in votes")
+		backing := "with " + cli.Count(c.Votes, "token", "") + " in votes"
+		if d.Elector != "" {
+			backing = "as ranked by the contract " + d.Elector
+		}
+		t.Row(ui.Clean(c.Name), state, backing)
 	}
 	for _, s := range n.Stakes {
 		behind := "for no candidate"

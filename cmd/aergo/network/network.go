@@ -25,7 +25,7 @@ any of them.
 To try it on this machine, run aergo demo network or aergo network local DIR.`,
 		newNetworkInit(a), newNetworkTicket(a), newNetworkJoin(a), newNetworkStatus(a), newNetworkLocal(a), newNetworkKnown(a),
 		newNetworkAdmit(a), newNetworkReplace(a), newNetworkSettings(a), newNetworkChange(a),
-		newNetworkChanges(a), newNetworkApprove(a), newNetworkReject(a), newNetworkSolve(a))
+		newNetworkChanges(a), newNetworkApprove(a), newNetworkReject(a), newNetworkRecover(a), newNetworkSolve(a))
 
 	for _, sub := range c.Commands() {
 		switch sub.Name() {

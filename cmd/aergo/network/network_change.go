@@ -45,7 +45,11 @@ A governor is a contract on the default branch that decides who produces blocks,
 whose submissions come first, and which settings may change. aergo contract new
 NAME --template council writes one. It must be closed, as must the contracts
 that it calls and the tables that it reads. To remove the governor, give
---governor "".`,
+--governor "".
+
+With the setting admins_under_vote, an administrator's change to the governor,
+the delegates or the administrators is refused with a permit. Once the delegates
+have adopted --allow PERMIT, it goes through. Only the newest permit counts.`,
 		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -68,6 +72,7 @@ that it calls and the tables that it reads. To remove the governor, give
 	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates")
 	f.StringVar(&options.governor, "governor", "", "let `CONTRACT` govern the network")
+	f.StringVar(&options.allow, "allow", "", "allow an administrator the change that `PERMIT` stands for")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.Uint64Var(&at, "at", 0, "take effect once the default branch reaches height `N`")
 	f.DurationVar(&within, "within", voteWithin, "give the delegates `TIME` to approve")

@@ -58,7 +58,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	var made repo.CloneResult
 	var self member
 	var trust object.Hash
-	var governor string
+	var elector string
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, out, err := repo.Replicate(ctx, cli.OpenFolder(path), opts, from, depth)
 		if errors.Is(err, directory.ErrNoNetwork) {
@@ -74,11 +74,11 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 			return err
 		}
 		trust = n.Trust
-		governor = n.Settings.Governor
 		d, err := r.Directory(ctx)
 		if err != nil {
 			return err
 		}
+		elector = d.Elector
 		private, err := opts.Keys.Load(ctx, opts.Identity)
 		if err == nil {
 			self = memberOf(d, opts.Identity, private.Public())
@@ -96,12 +96,14 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if err := a.printJoined(path, self); err != nil {
 		return err
 	}
-	if !self.isCandidate {
+	switch {
+	case self.isCandidate:
+	case elector == "":
 		a.UI.Printf("To become a delegate, stand for election and ask others to vote for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
 			self.name)
-	}
-	if !self.isCandidate && governor != "" {
-		a.UI.Printf("The contract %[1]s governs this network, and may elect by other rules:\n  aergo contract show %[1]s\n", governor)
+	default:
+		a.UI.Printf("To become a delegate, stand for election, and get a rank from the contract %s:\n  aergo directory candidate\n  %s\n",
+			elector, electorCommand(elector, callNominate))
 	}
 	a.UI.Printf("%s", describeTrust(trust))
 	return nil

@@ -28,10 +28,10 @@ func engineHelp() string {
 
 // settingOptions are the options of a command that name settings of a network.
 type settingOptions struct {
-	engine, governor, file string
-	slot                   time.Duration
-	seats                  int
-	base                   []directory.Setting // the founding file's settings; --settings and the options override them
+	engine, governor, file, allow string
+	slot                          time.Duration
+	seats                         int
+	base                          []directory.Setting // the founding file's settings; --settings and the options override them
 }
 
 // settings merges the founding file's settings, the --settings file and the options, and returns them sorted
@@ -63,6 +63,10 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 	}
 	if typed("governor") {
 		values[directory.SettingGovernor] = o.governor
+	}
+
+	if typed("allow") {
+		values[directory.SettingAllow] = o.allow
 	}
 
 	var all []directory.Setting
@@ -144,6 +148,8 @@ func (a Commands) printSettings(all []directory.Setting) {
 		if s.Name == directory.SettingEngine || s.Name == directory.SettingGovernor {
 			s.Value = strconv.Quote(s.Value)
 		}
-		a.UI.Printf("%s = %s\n", s.Name, s.Value)
+		if s.Value != "false" { // aergo 0.4 can then read the file
+			a.UI.Printf("%s = %s\n", s.Name, s.Value)
+		}
 	}
 }

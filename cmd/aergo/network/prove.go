@@ -20,6 +20,7 @@ import (
 	"aergo/format"
 	"aergo/internal/backoff"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -351,6 +352,9 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	}
 	t.Row("at block", at)
 	t.Row("of", time.UnixMilli(int64(shown.TimeMillis)).UTC().Format(time.RFC3339))
+	if next := shown.Next; next != nil {
+		t.Row("next block", fmt.Sprintf("%s, made by %s", object.Sum(next.Encode()), cli.FormatIdentity(next.Producer)))
+	}
 	t.Row("lineage", shown.Lineage.String())
 	if f := shown.Final; f != nil {
 		t.Row("proven by", fmt.Sprintf("%d of %s, who certified it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
@@ -432,6 +436,10 @@ func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON
 	}
 	if shown.Final == nil {
 		out.Owner = &shape.Person{Name: shown.Owner.Name, Key: shape.PublicKey(shown.Owner)}
+	}
+	if next := shown.Next; next != nil {
+		producer := shape.Person{Name: next.Producer.Name, Key: shape.PublicKey(next.Producer)}
+		out.Next = &NextBlockJSON{Block: object.Sum(next.Encode()), Producer: producer}
 	}
 	if shown.Call != nil {
 		output := shape.OfCallOutput(shown.Call)

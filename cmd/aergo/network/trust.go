@@ -121,6 +121,13 @@ type ProvenJSON struct {
 	Time       time.Time         `json:"time"`
 	Owner      *shape.Person     `json:"owner,omitempty"`
 	Finality   *FinalJSON        `json:"finality,omitempty"`
+	Next       *NextBlockJSON    `json:"next,omitempty"`
+}
+
+// NextBlockJSON is the block that was made on a proven block.
+type NextBlockJSON struct {
+	Block    object.Hash  `json:"block"`
+	Producer shape.Person `json:"producer"`
 }
 
 // EvidenceJSON is two blocks that contradict each other.

@@ -60,11 +60,15 @@ func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 	if err != nil {
 		return err
 	}
-	differ := false
+	differ, shown := false, a.HideBookkeeping(r)
 	err = a.Paged(ctx, func() error {
-		differ, err = a.PrintChanges(ctx, r, Comparison{From: from, To: to, Table: o.table, WithEdits: to == "" && !o.cached}, o.view)
+		differ, err = a.PrintChanges(ctx, shown, Comparison{From: from, To: to, Table: o.table, WithEdits: to == "" && !o.cached}, o.view)
 		return err
 	})
+	if f, ok := shown.(*bookkeepingFilter); ok && len(f.hidden) > 0 {
+		differ = true
+		a.UI.Note("the network's fees and rewards have changed %s; name a table to see how", ui.Clean(strings.Join(f.hidden, ", ")))
+	}
 	if err == nil && differ && o.exitCode {
 		return cli.ErrNo
 	}
@@ -193,7 +197,7 @@ func DescribeCommit(ctx context.Context, r repo.API, done repo.CommitResult) str
 	if done.Transactions > MaxCountedChanges {
 		return cli.Changes(done.Transactions)
 	}
-	counts, err := CountChanges(ctx, r, done.Block.String()+"^", done.Block.String(), "")
+	counts, err := CountChanges(ctx, &bookkeepingFilter{API: r}, done.Block.String()+"^", done.Block.String(), "")
 	if err != nil { // the commit is made, whatever its report lacks
 		return cli.Changes(done.Transactions)
 	}

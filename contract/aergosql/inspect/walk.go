@@ -18,6 +18,12 @@ func QueriedTables(s syntax.Statement) []string {
 	return names
 }
 
+// CallsBuiltin reports whether the expressions of a statement call the named built-in function.
+func CallsBuiltin(s syntax.Statement, name string) (found bool) {
+	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { found = found || isBuiltin(x, name) })
+	return found
+}
+
 // eachQuery calls fn for each SELECT in s, including subqueries. It does not descend into nested statements.
 func eachQuery(s syntax.Statement, fn func(*syntax.Query)) {
 	add := func(q *syntax.Query) {

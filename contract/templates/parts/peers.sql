@@ -11,11 +11,13 @@ CREATE TABLE {{table}}_peers (
 
 -- Allows moves to and from the ledger at a route, such as acme or hub/acme. credit is how much more it may send than
 -- it has received, which limits the loss that its minter can cause here. Each hub on the way is offered the fee.
+-- While there is no minter, administrators choose.
 -- case: trust('acme', 10, 2) by ada
 -- has: {{table}}_peers {"route":"acme","most":10,"fee":2}
 -- case: trust('acme', 10, 0) by ben  refuses only the minter
 CREATE FUNCTION trust(ledger TEXT, credit INTEGER, offer INTEGER) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can choose whom to trust';
+  REQUIRE (SELECT minter = caller() OR (minter = '' AND may(caller(), 'admin')) FROM {{table}}_about WHERE id = 1)
+    ELSE 'only the minter can choose whom to trust';
   REQUIRE ledger <> '' AND ledger NOT IN ('contract', 'key') ELSE 'the route to a ledger must be given, and cannot be contract or key';
   REQUIRE credit >= 0 AND offer >= 0 ELSE 'the credit and the fee must be zero or more';
 
@@ -32,7 +34,8 @@ END;
 -- emits: send('market', 'split', 2, 5, 3)
 -- case: split('market', 2, 5, 3) by ben  refuses only the minter
 CREATE FUNCTION split(ledger TEXT, carriers INTEGER, keepers INTEGER, owner INTEGER) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter can choose whom to pay';
+  REQUIRE (SELECT minter = caller() OR (minter = '' AND may(caller(), 'admin')) FROM {{table}}_about WHERE id = 1)
+    ELSE 'only the minter can choose whom to pay';
   REQUIRE ledger <> '' AND carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'a hub needs a route, and amounts of zero or more';
 
   LET offer = coalesce((SELECT max(fee) FROM {{table}}_peers), 0);

@@ -373,7 +373,9 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 	again, err := repo.Open(folder, w.Options("ada"))
 	must.Do(t, err)
 	defer again.Close()
-	if first, second := backup.TakeRestoreMark(again.Inside()), backup.TakeRestoreMark(again.Inside()); first == "" || second != "" {
+	first := backup.RestoreMark(again.Inside())
+	must.Do(t, backup.RemoveRestoreMark(again.Inside()))
+	if second := backup.RestoreMark(again.Inside()); first == "" || second != "" {
 		t.Errorf("the marks are %q and %q", first, second)
 	}
 }

@@ -1,0 +1,376 @@
+//go:build long && unix
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"aergo/cmd/aergo/network"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+)
+
+// TestLongOperatorsYear gives whole nodes every kind of event that their operators meet, in a random order.
+// After each, the network must make a write final, and every node must have all earlier writes and tokens.
+func TestLongOperatorsYear(t *testing.T) {
+	t.Parallel()
+	playYears(t, 1, "dpos", "instant-staked", "raft")
+}
+
+func TestMoreOperatorsYears(t *testing.T) {
+	playYears(t, 2, "dpos", "dpos-staked", "instant", "instant-staked", "raft", "raft-staked")
+}
+
+func playYears(t *testing.T, seeds int, networks ...string) {
+	for _, name := range networks {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			random.Each(t, seeds, func(t *testing.T, seed uint64) {
+				engine, isStaked := strings.CutSuffix(name, "-staked")
+				y := &year{t: t, rand: rand.New(rand.NewPCG(seed, uint64(len(name)))), isStaked: isStaked}
+				y.found(engine)
+				y.play()
+			})
+		})
+	}
+}
+
+// year is a network and the model of its data. Its first member owns it, and never leaves.
+type year struct {
+	t        *testing.T
+	rand     *rand.Rand
+	isStaked bool // stakes elect the delegates, changes cost fees, and the administrator is under the vote
+	members  []*operator
+	joined   int // members so far
+	rows     int
+	coins    map[string]int
+	supply   string // of the token for fees
+}
+
+const coinSupply = 1_000_000
+
+func (y *year) admin() *operator { return y.members[0] }
+
+func (y *year) anyone() *operator { return y.members[y.rand.IntN(len(y.members))] }
+
+func (y *year) anyoneElse() *operator { return y.members[1+y.rand.IntN(len(y.members)-1)] }
+
+func (y *year) add() *operator {
+	y.joined++
+	o := newOperator(y.t, fmt.Sprint("m", y.joined))
+	y.members = append(y.members, o)
+	return o
+}
+
+func (y *year) found(engine string) {
+	admin, founding := y.add(), ""
+	if y.isStaked { // terms are short, so that a newcomer need not wait for hours
+		founding = regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(admin.run("init", "--settings", "consortium", "--print"), "term_rounds = 2")
+		founding = strings.Replace(founding, `"$seats"`, "7", 1) + "\n[[call]]\nfunction = \"treasury.configure\"\nargs = [\"absence_slots\", 0]\n"
+	}
+	founding += "\n[[contract]]\nname = \"coin\"\ntemplate = \"token\"\n"
+	founding += fmt.Sprintf("\n[tokens.coin]\n\"$owner\" = %d\n", coinSupply)
+	must.Do(y.t, os.WriteFile(filepath.Join(admin.home, "founding.toml"), []byte(founding), 0o600))
+	admin.run("init", "--settings", "founding.toml", nodeFolder)
+	y.coins = map[string]int{admin.name: coinSupply}
+
+	args := []string{"network", "init", "--engine", engine, "--slot", "100ms", "--address", admin.address}
+	for range 3 {
+		args = append(args, "--delegate", y.add().ticket())
+	}
+	admin.atNode(args...)
+	for _, o := range y.members[1:] {
+		o.run("network", "join", filepath.Join(admin.home, nodeFolder), nodeFolder)
+	}
+	y.startAll()
+	admin.run("clone", admin.url(), "desk")
+	if y.isStaked {
+		y.supply = admin.atNode("call", "treasury.totalSupply")
+	}
+}
+
+func (y *year) play() {
+	events := map[string]func(){
+		"join": y.join, "leave": y.leave, "new key": y.rotate, "role": y.giveRole, "new address": y.move, "all move": y.moveAll,
+		"crash": y.crash, "blackout": y.blackOut, "restore": y.restore, "disaster": y.restoreAll, "prune": y.prune,
+		"lose the quorum": y.refuseToLoseQuorum,
+	}
+	names := slices.Sorted(maps.Keys(events))
+	y.rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	for _, o := range y.members {
+		o.backUp()
+	}
+	for _, name := range names {
+		y.t.Log(name)
+		events[name]()
+		y.write()
+		y.check()
+		y.anyone().backUp()
+	}
+	for _, o := range y.members {
+		o.stop(syscall.SIGTERM)
+		o.atNode("fsck")
+	}
+}
+
+// write makes a row and a payment final, at the administrator's node or through her clone.
+func (y *year) write() {
+	admin, to, amount := y.admin(), y.anyoneElse().name, 1+y.rand.IntN(100)
+	folder := []string{nodeFolder, "desk"}[y.rand.IntN(2)]
+	y.rows++
+	y.coins[admin.name] -= amount
+	y.coins[to] += amount
+
+	admin.run("-C", folder, "put", "rows", fmt.Sprint(y.rows), fmt.Sprint("n=", y.rows))
+	admin.run("-C", folder, "call", "coin.transfer", to, fmt.Sprint(amount))
+	admin.run("-C", folder, "commit", "-m", fmt.Sprint("Row ", y.rows))
+	if folder == "desk" {
+		admin.run("-C", folder, "push")
+	}
+}
+
+// check waits until every node has the model's data.
+func (y *year) check() {
+	want := fmt.Sprintf("%d,%d", y.rows, y.rows*(y.rows+1)/2)
+	for _, o := range y.members {
+		o.await("all rows", func() bool {
+			out, _ := o.try("-C", nodeFolder, "sql", "--format", "csv", "SELECT count(*), sum(n) FROM rows")
+			return strings.HasSuffix(out, "\n"+want)
+		})
+	}
+
+	o, balances := y.anyone(), "holder,balance"
+	for _, name := range slices.Sorted(maps.Keys(y.coins)) {
+		balances += fmt.Sprintf("\n%s,%d", name, y.coins[name])
+	}
+	if got := o.atNode("sql", "--format", "csv", "SELECT holder, balance FROM coin_balances ORDER BY holder"); got != balances {
+		o.fail("the balances are\n%s\nwant\n%s", got, balances)
+	}
+	if y.isStaked && (o.atNode("call", "treasury.check_supply") != "true" || o.atNode("call", "treasury.totalSupply") != y.supply) {
+		o.fail("the supply is not %s any more", y.supply)
+	}
+	y.admin().run("-C", "desk", "pull")
+}
+
+var permitPattern = regexp.MustCompile(`--allow (\S+/[0-9a-f]+)`)
+
+// govern changes the Directory at the node of by, after a vote if that needs one.
+func (y *year) govern(by *operator, args ...string) {
+	out, err := by.try(append([]string{"-C", nodeFolder}, args...)...)
+	permit := permitPattern.FindStringSubmatch(out)
+	if err == nil {
+		return
+	}
+	if permit == nil || !y.isStaked {
+		by.fail("aergo %s: %s", strings.Join(args, " "), out)
+	}
+
+	var proposed network.ChangeVotedJSON
+	must.Do(y.t, json.Unmarshal([]byte(by.atNode("network", "change", "--allow", permit[1], "--json")), &proposed))
+	by.await("the permit", func() bool {
+		for _, o := range y.members {
+			o.try("-C", nodeFolder, "network", "approve", fmt.Sprint(proposed.Change.Number)) // refused once it has voted
+		}
+		out, err = by.try(append([]string{"-C", nodeFolder}, args...)...)
+		return !permitPattern.MatchString(out)
+	})
+	if err != nil {
+		by.fail("aergo %s: %s", strings.Join(args, " "), out)
+	}
+}
+
+// awaitSeats keeps the network busy until every node sees the members, and nobody else, on the seats.
+func (y *year) awaitSeats() {
+	var want []string
+	for _, o := range y.members {
+		want = append(want, o.name+" "+o.key())
+	}
+	slices.Sort(want)
+	for _, o := range y.members {
+		o.await("the seats of "+strings.Join(want, ", "), func() bool {
+			isSeated := slices.Equal(o.seated(), want)
+			if !isSeated {
+				y.write()
+			}
+			return isSeated
+		})
+	}
+}
+
+func (y *year) startAll(args ...string) {
+	for _, o := range y.members {
+		o.start(args...)
+	}
+	for _, o := range y.members {
+		o.awaitReady()
+	}
+}
+
+func (y *year) stopAll(how syscall.Signal) {
+	for _, o := range y.members {
+		o.stop(how)
+	}
+}
+
+// nodeOptions returns the options that tell a daemon where all others are.
+func (y *year) nodeOptions() (args []string) {
+	for _, o := range y.members {
+		args = append(args, "--node", "aergo://"+o.peer+"@"+o.address)
+	}
+	return args
+}
+
+func (y *year) join() {
+	admin, o := y.admin(), y.add()
+	y.govern(admin, "network", "admit", o.ticket())
+	o.run("network", "join", admin.url(), nodeFolder, "--snapshot")
+	o.start()
+	o.awaitReady()
+	if y.isStaked {
+		y.govern(admin, "directory", "add", o.name, "--role", "members")
+		admin.atNode("call", "treasury.transfer", o.name, "10000000")
+		admin.atNode("commit", "-m", "Tokens")
+		y.write()
+		y.check()
+		y.govern(o, "directory", "candidate")
+		o.atNode("call", "stake.nominate", "100000", "5")
+		o.atNode("commit", "-m", "Stake")
+	} else {
+		y.govern(o, "directory", "candidate")
+		y.govern(admin, "directory", "allot", o.name, "1000")
+		y.govern(o, "directory", "vote", o.name, "--stake", "1000")
+	}
+	y.awaitSeats()
+	o.backUp()
+}
+
+func (y *year) leave() {
+	o := y.anyoneElse()
+	y.govern(y.admin(), "directory", "revoke", o.name)
+	y.members = slices.DeleteFunc(y.members, func(m *operator) bool { return m == o })
+	y.awaitSeats()
+	o.stop(syscall.SIGTERM)
+}
+
+func (y *year) rotate() {
+	o := y.anyone()
+	next := *o
+	next.identity += "-new"
+	y.govern(y.admin(), "directory", "rotate", o.name, "--key", next.key())
+	o.identity = next.identity
+	y.admin().run("-C", "desk", "pull")
+	y.awaitSeats()
+}
+
+func (y *year) giveRole() {
+	y.govern(y.admin(), "directory", "add", y.anyone().name, "--role", "auditors", "--role", "members")
+}
+
+func (y *year) move() {
+	o := y.anyoneElse()
+	next := freeAddress(y.t)
+	y.govern(y.admin(), "directory", "add", o.name, "--address", o.address, "--address", next)
+	o.stop(syscall.SIGTERM)
+	o.address = next
+	o.start()
+	o.awaitReady()
+	y.govern(y.admin(), "directory", "add", o.name, "--address", next)
+}
+
+func (y *year) moveAll() {
+	y.stopAll(syscall.SIGTERM)
+	for _, o := range y.members {
+		o.address = freeAddress(y.t)
+	}
+	y.startAll(y.nodeOptions()...)
+	for _, o := range y.members {
+		y.govern(y.admin(), "directory", "add", o.name, "--address", o.address)
+	}
+	y.admin().run("-C", "desk", "remote", "remove", "origin")
+	y.admin().run("-C", "desk", "remote", "add", "origin", y.admin().url())
+}
+
+// canLoseOne reports whether the network goes on without one of its delegates under every engine.
+func (y *year) canLoseOne() bool { return len(y.members) >= 4 }
+
+func (y *year) crash() {
+	o := y.anyoneElse()
+	o.stop(syscall.SIGKILL)
+	if y.canLoseOne() {
+		y.write()
+	}
+	o.start()
+	o.awaitReady()
+}
+
+func (y *year) blackOut() {
+	y.stopAll(syscall.SIGKILL)
+	y.startAll()
+}
+
+func (y *year) restore() {
+	o := y.anyone()
+	o.stop(syscall.SIGKILL)
+	o.restore()
+	o.start(y.nodeOptions()...)
+	o.awaitReady()
+}
+
+// restoreAll loses every node. Only one backup is new.
+func (y *year) restoreAll() {
+	y.write()
+	y.check()
+	y.anyone().backUp()
+	y.stopAll(syscall.SIGKILL)
+	for _, o := range y.members {
+		o.restore()
+	}
+	y.startAll(y.nodeOptions()...)
+}
+
+// prune has all nodes prune, and one of them miss what the others prune.
+func (y *year) prune() {
+	away := y.anyoneElse()
+	away.atNode("gc", "--keep", "1")
+	if !y.canLoseOne() {
+		return
+	}
+	away.stop(syscall.SIGTERM)
+	for range 3 {
+		y.write()
+	}
+	y.admin().run("-C", "desk", "pull")
+	for _, o := range y.members {
+		if o != away {
+			o.atNode("gc", "--keep", "1")
+		}
+	}
+	away.start()
+	away.awaitReady()
+}
+
+// refuseToLoseQuorum has a delegate get a key that no node has, while another is away.
+func (y *year) refuseToLoseQuorum() {
+	admin, away, stranger := y.admin(), y.members[1], newOperator(y.t, "stranger")
+	if len(y.members) != 4 {
+		return
+	}
+	away.stop(syscall.SIGTERM)
+	admin.await("an absent delegate", func() bool { return strings.Contains(admin.atNode("network", "status", "--json"), `"absent"`) })
+	out, err := admin.try("-C", nodeFolder, "directory", "rotate", y.members[2].name, "--key", stranger.key())
+	if err == nil {
+		admin.fail("the network has accepted a change that stops it: %s", out)
+	}
+	away.start()
+	away.awaitReady()
+}

@@ -1,0 +1,52 @@
+package replica
+
+import (
+	"context"
+	"time"
+
+	"aergo/net/peer"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// KeyAnswer is a node's answer to the question whether it can sign with a key.
+type KeyAnswer uint8
+
+// The answers.
+const (
+	NoAnswer  KeyAnswer = iota // the node is down, or has not got the network's state
+	LacksKey                   // the node runs without the key
+	HasKey                     // the node has the key
+	OlderNode                  // the node runs aergo 0.4 or earlier, which does not know the question
+)
+
+// keyWait limits the wait for a KeyAnswer.
+const keyWait = 5 * time.Second
+
+// AskKey asks another node whether it has a key and, unless anchor is zero, the hash chain with that anchor.
+func (n *Node) AskKey(ctx context.Context, at peer.ID, k key.Public, anchor object.Hash) KeyAnswer {
+	ctx, cancel := context.WithTimeout(ctx, keyWait)
+	defer cancel()
+
+	ask := func(q request) ([]byte, error) { return n.opts.Peers.Ask(ctx, at, q.encode()) }
+	if _, err := ask(request{kind: reqContents}); err != nil {
+		return NoAnswer
+	}
+	switch answer, err := ask(request{kind: reqKey, hashes: []object.Hash{object.Hash(k), anchor}}); {
+	case ctx.Err() != nil:
+		return NoAnswer
+	case err != nil:
+		return OlderNode
+	case object.NewReader(answer).Uint() == 1:
+		return HasKey
+	}
+	return LacksKey
+}
+
+// answerKey answers the request of AskKey.
+func (n *Node) answerKey(ctx context.Context, q *request) []byte {
+	if len(q.hashes) == 2 && n.opts.HasKey != nil && n.opts.HasKey(ctx, key.Public(q.hashes[0]), q.hashes[1]) {
+		return object.AppendUint(nil, 1)
+	}
+	return object.AppendUint(nil, 0)
+}

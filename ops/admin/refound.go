@@ -1,0 +1,173 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/branch"
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/finality"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+)
+
+// RefoundRequest says how the survivors of a network go on.
+type RefoundRequest struct {
+	Gone      []string // the people who are gone for good
+	PastTerms uint64   // see directory.Network
+}
+
+// Refound replaces the network of a node that is not running by a new one, which has the same branches, tags,
+// people, rights and settings, and only the surviving delegates. This node's delegate owns it. Refound
+// returns the survivors, and refuses if they still have a quorum.
+func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (survivors []string, _ error) {
+	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		old := l.Directory
+		if old.Network() == nil {
+			return directory.ErrNoNetwork
+		}
+		owner, err := r.Delegate(ctx, l)
+		if err != nil {
+			return err
+		}
+		owner.Identity.Name = old.PersonOf(owner.Identity.Key)
+		if survivors, err = findSurvivors(ctx, r, old, owner.Identity.Name, req.Gone); err != nil {
+			return err
+		}
+		changes, err := succession(ctx, r, l, survivors, req)
+		if err != nil {
+			return err
+		}
+
+		nonce, err := r.Nonce()
+		if err != nil {
+			return err
+		}
+		genesis, err := branch.PutGenesis(w, owner, nonce, r.Now(), old)
+		if err != nil {
+			return err
+		}
+		fork := *l
+		fork.Chain = branch.Chain{Objects: w}
+		if fork.Directory, err = r.Directories.At(ctx, w, genesis.ID); err != nil {
+			return err
+		}
+		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner}
+		change := DirectoryChange{Changes: changes, Message: "Found the network anew without " + strings.Join(req.Gone, ", ")}
+		p, err := prepareChange(ctx, r, &fork, change, &commit)
+		if err != nil {
+			return err
+		}
+		founding, _, err := fork.CommitDirectory(ctx, w, p, commit)
+		if err != nil {
+			return err
+		}
+
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		next.Directory, next.Head = genesis.ID, founding.ID
+		c.Config, c.Delegated = &next, true
+		return forgetNetwork(ctx, c)
+	})
+	return survivors, err
+}
+
+// findSurvivors returns the names of the delegates who are not gone, beginning with self.
+func findSurvivors(ctx context.Context, r *plumbing.Repository, d *directory.Directory, self string, gone []string) ([]string, error) {
+	for _, name := range gone {
+		switch {
+		case d.Identity(name) == nil:
+			return nil, hint.With(fmt.Errorf("%q: %w", name, directory.ErrUnknown), "aergo directory show lists the people")
+		case name == self:
+			return nil, hint.With(fmt.Errorf("%w: this is the node of %s", directory.ErrBadChange, self), "run the command at a survivor's node")
+		}
+	}
+
+	delegates := d.Voters()
+	proof, err := finality.Newest(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if proof != nil && d.Network().Governor != "" {
+		delegates = d.NamesOf(proof.Last.Keys)
+	}
+	survivors := slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
+		return slices.Contains(gone, name) || d.Identity(name).Key == directory.Key{}
+	})
+
+	needed := consensus.Quorum(len(delegates))
+	if d.Network().Engine == directory.Raft {
+		needed = consensus.Majority(len(delegates))
+	}
+	isCertifier := func(name string) bool { return proof != nil && slices.Contains(d.NamesOf(proof.Last.Keys), name) }
+	isChanging := proof != nil && !slices.Equal(d.NamesOf(proof.Last.Keys), delegates) && slices.ContainsFunc(gone, isCertifier)
+	if len(survivors) >= needed && !isChanging && d.Network().Engine != directory.Solo {
+		return nil, hint.With(fmt.Errorf("%w: %s can still make blocks final", directory.ErrBadChange, strings.Join(survivors, ", ")),
+			"start their nodes, and run aergo directory revoke for each delegate that is gone; "+
+				"if they are restored and wait, name one more, who joins again later")
+	}
+	return append([]string{self}, slices.DeleteFunc(survivors, func(name string) bool { return name == self })...), nil
+}
+
+// succession returns the first changes of the Directory that succeeds that of l.
+func succession(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, survivors []string, req RefoundRequest,
+) ([]directory.Change, error) {
+	settings := *l.Directory.Network()
+	settings.Amended, settings.PastTerms = 0, req.PastTerms
+	if settings.Governor != "" && !editions.Of(l.Edition).FoundingFiles {
+		r.Opts.Note("before edition 3 a new network has no governor; run aergo network change --governor " + settings.Governor)
+		settings.Governor = ""
+	}
+
+	changes := l.Directory.Succession(survivors, req.Gone, settings, l.Edition)
+	for _, p := range l.Directory.Protections() {
+		b, err := r.Refs.Branch(ctx, ref.Name(p.Branch))
+		if err != nil {
+			return nil, err
+		}
+		rule := *p
+		rule.Head = b.Head
+		changes = append(changes, directory.Change{Protect: &rule})
+	}
+	return changes, nil
+}
+
+// forgetNetwork removes the node's files, apart from evidence, and has c remove the accepted heads. If c then
+// fails, the node waits for the old network, and Refound can be repeated.
+func forgetNetwork(ctx context.Context, c *plumbing.Change) error {
+	r := c.Repo
+	accepted, err := r.Refs.RemoteBranches(ctx, plumbing.NetworkRemote)
+	if err != nil {
+		return err
+	}
+	for _, b := range accepted {
+		c.SetRemote(b, ref.RemoteBranch{})
+	}
+
+	folder, err := NetworkFolder(r)
+	if err != nil {
+		return err
+	}
+	files, err := folder.ReadDir(".")
+	for _, f := range files {
+		if !f.IsDir() {
+			err = errors.Join(err, util.RemoveAll(folder, f.Name()))
+		}
+	}
+	return err
+}

@@ -1,0 +1,132 @@
+package daemon
+
+import (
+	"context"
+	"slices"
+
+	"aergo/consensus/directory"
+	"aergo/net/gossip"
+	"aergo/net/peer"
+	"aergo/ops/governance"
+	"aergo/repo/key"
+)
+
+// peerLocation is the address at which a server of the network has the repository.
+type peerLocation struct {
+	address    peer.Address
+	endpoints  []string // where the server is dialed; see peer.Address.Place
+	identity   string
+	key        key.Public // the identity's key
+	repository string
+}
+
+// loadMembers reads the members of the network and the node's own keys from the Directory. The members are
+// the valid servers that the governor allows to receive blocks, and all whose votes are still needed.
+func (m *membership) loadMembers(ctx context.Context) error {
+	d, err := m.repo.Inside().CurrentDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	if err := m.loadKeys(ctx, d); err != nil {
+		return err
+	}
+	var voters []string
+	if m.node != nil {
+		voters = d.NamesOf(m.node.Voters())
+	}
+
+	members, owners := map[peer.ID]peerLocation{}, map[key.Public]peer.ID{}
+	for _, s := range d.Identities() {
+		isMember := slices.Contains(voters, s.Name) && d.Holder(s.Key, m.repo.Inside().Now()) == nil
+		if s.Kind == directory.Server && d.Holder(s.Key, m.repo.Inside().Now()) != nil {
+			if isMember, err = governance.MayReceiveBlocks(ctx, m.repo.Inside(), d, s.Key); err != nil {
+				return err
+			}
+		}
+		if !isMember {
+			continue
+		}
+		for _, typed := range s.Addresses {
+			at, err := peer.ParseAddress(typed)
+			if err != nil || at.Peer == "" {
+				continue // not a peer address; it is meant for other readers
+			}
+			name := at.Repository
+			if name == "" {
+				name = m.name
+			}
+			places := members[at.Peer].endpoints
+			if places == nil {
+				places = m.d.topology.placesOf(at.Peer)
+			}
+			if at.HostPort != "" {
+				places = append(places, at.Place())
+			}
+			members[at.Peer] = peerLocation{address: at, endpoints: places, identity: s.Name, key: s.Key, repository: name}
+			for _, k := range d.Keys(s.Name) {
+				owners[k.Key] = at.Peer
+			}
+		}
+	}
+	m.mu.Lock()
+	m.members, m.peerByKey = members, owners
+	m.mu.Unlock()
+	if m.net != nil {
+		m.net.SetMembers(m.gossipMembers())
+	}
+	select {
+	case m.changed <- struct{}{}:
+	default: // a signal is already pending
+	}
+	return nil
+}
+
+func (m *membership) gossipMembers() []gossip.Member {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var all []gossip.Member
+	for id, at := range m.members {
+		all = append(all, gossip.Member{ID: id, Addresses: at.endpoints})
+	}
+	return all
+}
+
+// isMember reports whether a peer is a node of the network.
+func (m *membership) isMember(id peer.ID) bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, known := m.members[id]
+	return known
+}
+
+func (m *membership) peerIDOf(k key.Public) (peer.ID, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	id, known := m.peerByKey[k]
+	return id, known
+}
+
+func (m *membership) otherPeers() []peer.ID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var all []peer.ID
+	for id := range m.members {
+		if id != m.d.peers.ID() {
+			all = append(all, id)
+		}
+	}
+	return all
+}
+
+// peersOf returns the daemons that an identity's addresses name.
+func peersOf(who *directory.Identity) (ids []peer.ID) {
+	for _, typed := range who.Addresses {
+		if at, err := peer.ParseAddress(typed); err == nil && at.Peer != "" && !slices.Contains(ids, at.Peer) {
+			ids = append(ids, at.Peer)
+		}
+	}
+	return ids
+}

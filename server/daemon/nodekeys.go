@@ -1,0 +1,111 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/hashchain"
+	"aergo/net/replica"
+	"aergo/ops/admin"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// loadKeys finds the keys with which the node signs. It takes a new key of its delegate only if the Directory
+// still names this daemon: after aergo network replace, that key belongs to another machine.
+func (m *membership) loadKeys(ctx context.Context, d *directory.Directory) error {
+	own, err := admin.NodeKeys(ctx, m.repo.Inside(), d, func(who *directory.Identity) bool {
+		at := peersOf(who)
+		return len(at) == 0 || slices.Contains(at, m.d.peers.ID())
+	})
+	if err != nil {
+		return err
+	}
+
+	signers := make([]consensus.Signer, len(own))
+	for i, k := range own {
+		signers[i] = k
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.signers = signers
+	return nil
+}
+
+// currentSigners implements replica.Options.Signers.
+func (m *membership) currentSigners() []consensus.Signer {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.signers
+}
+
+// hasKey implements replica.Options.HasKey. A key that the Directory does not know yet counts if the keyring
+// has it.
+func (m *membership) hasKey(ctx context.Context, k key.Public, anchor object.Hash) bool {
+	d, err := m.repo.Inside().CurrentDirectory(ctx)
+	if err != nil {
+		return false
+	}
+
+	own := m.currentSigners()
+	var signer consensus.Signer
+	if i := slices.IndexFunc(own, func(s consensus.Signer) bool { return s.Public() == k }); i >= 0 {
+		signer = own[i]
+	} else if len(own) > 0 && d.KeyState(k) == directory.Unknown {
+		if _, private, err := admin.FindKey(ctx, m.repo.Inside(), k); err == nil {
+			signer = private
+		}
+	}
+	return signer != nil && (anchor.IsZero() || hashchain.IsFirst(signer, d.Lineage, anchor))
+}
+
+// askKey asks the nodes of an identity, which may include this one, whether they have a key. It returns the
+// best answer.
+func (m *membership) askKey(ctx context.Context, who *directory.Identity, k key.Public, anchor object.Hash) (best replica.KeyAnswer) {
+	for _, id := range peersOf(who) {
+		answer := replica.LacksKey
+		if id != m.d.peers.ID() {
+			answer = m.node.AskKey(ctx, id, k, anchor)
+		} else if m.hasKey(ctx, k, anchor) {
+			answer = replica.HasKey
+		}
+		best = max(best, answer)
+	}
+	return best
+}
+
+// renewHashChain registers the anchor of a new hash chain for a delegate whose current chain is nearly used
+// up.
+func (m *membership) renewHashChain(ctx context.Context, anchor object.Hash) error {
+	_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{
+		As: admin.Sealer(m.repo.Inside()), Message: "Another hash chain",
+		Changes: []directory.Change{{Candidate: &directory.Candidate{Anchor: anchor}}},
+	})
+	return err
+}
+
+// matchHashChain registers a hash chain of the delegate's new key, if an administrator has rotated the key
+// without one. Without it the key could not make blocks under dpos.
+func (m *membership) matchHashChain(ctx context.Context) error {
+	d, err := m.repo.Inside().CurrentDirectory(ctx)
+	own := m.currentSigners()
+	if err != nil || len(own) < 2 || m.matched == own[0].Public() {
+		return err
+	}
+	who := d.Holder(own[0].Public(), m.repo.Inside().Now())
+	if who == nil {
+		return nil
+	}
+
+	if c := d.Candidate(who.Name); c != nil && !c.Resigned && hashchain.FindOwner(own, d.Lineage, c.Anchor) != 0 {
+		if err := m.renewHashChain(ctx, hashchain.AnchorOf(own[0], d.Lineage, 0)); err != nil && !errors.Is(err, repo.ErrNothing) {
+			return err
+		}
+	}
+	m.matched = own[0].Public()
+	return nil
+}
