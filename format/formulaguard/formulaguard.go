@@ -28,7 +28,22 @@ func Add(text []byte) []byte { return add(text, isFormulaAt) }
 // call a function or a program, or read another file, and that have no guard yet. So -ing and +3V3 stay.
 func AddToCalls(text []byte) []byte {
 	last := lastCall(text)
-	return add(text, func(text []byte, at int) bool { return at < last && text[at] != '\'' && isFormulaAt(text, at) })
+	return add(text, func(text []byte, at int) bool {
+		return at < last && text[at] != '\'' && isFormulaAt(text, at) && mayCallAt(text, at)
+	})
+}
+
+// mayCallAt reports whether the cell that a spreadsheet may begin at an offset could have a call. That cell
+// ends where the line does, or at the next separator of the kind that began it, unless quotes hide that.
+func mayCallAt(text []byte, at int) bool {
+	if at == 0 {
+		return true
+	}
+	part := text[at:]
+	if end := bytes.IndexAny(part, string(text[at-1])+"\r\n"); end >= 0 {
+		part = part[:end]
+	}
+	return bytes.IndexByte(part, '"') >= 0 || lastCall(part) >= 0
 }
 
 // lastCall returns the offset of the last sign in text that may belong to a call, or -1. Such signs are the

@@ -41,6 +41,7 @@ func TestAddToCallsGuardsOnlyCalls(t *testing.T) {
 		"- used in Nepou (1994)": "- used in Nepou (1994)", "-a SUM(1)": "'-a SUM(1)", "=SUM (1)": "'=SUM (1)", "-a b+SUM (1)": "'-a b+SUM (1)",
 		"-ing": "-ing", "+3V3": "+3V3", "=A1*(2+B1)": "=A1*(2+B1)", "-2 (about)": "-2 (about)", "- done!": "- done!", "f(x);=A1": "f(x);=A1",
 		"'=SUM(A1)": "'=SUM(A1)", "=SUM (A1)": "'=SUM (A1)", "-2+LOG10(A1)": "'-2+LOG10(A1)", "@cmd|x": "'@cmd|x",
+		"a, -ng for me (speaker), f(x)": "a, -ng for me (speaker), f(x)", `a;=1&";"&NOW()`: `a;'=1&";"&NOW()`, "a;=1,NOW()": "a;'=1,NOW()",
 		"a;=NOW()": "a;'=NOW()", "=[b]c!A1": "'=[b]c!A1", "='file:///b'#$c.A1": "'='file:///b'#$c.A1",
 	} {
 		if got := AddToCalls([]byte(text)); string(got) != want {
