@@ -164,29 +164,26 @@ func (y *year) check() {
 
 var permitPattern = regexp.MustCompile(`--allow (\S+/[0-9a-f]+)`)
 
-// govern changes the Directory at the node of by, after a vote if that needs one.
+// govern changes the Directory at the node of by, after a vote if that needs one. A change is also refused
+// while a node is too busy to say that it can sign.
 func (y *year) govern(by *operator, args ...string) {
-	out, err := by.try(append([]string{"-C", nodeFolder}, args...)...)
-	permit := permitPattern.FindStringSubmatch(out)
-	if err == nil {
-		return
-	}
-	if permit == nil || !y.isStaked {
-		by.fail("aergo %s: %s", strings.Join(args, " "), out)
-	}
-
 	var proposed network.ChangeVotedJSON
-	must.Do(y.t, json.Unmarshal([]byte(by.atNode("network", "change", "--allow", permit[1], "--json")), &proposed))
-	by.await("the permit", func() bool {
+	by.await("the change "+strings.Join(args, " "), func() bool {
+		out, err := by.try(append([]string{"-C", nodeFolder}, args...)...)
+		permit := permitPattern.FindStringSubmatch(out)
+		switch {
+		case err == nil || strings.Contains(out, "is not connected"):
+			return err == nil
+		case permit == nil || !y.isStaked:
+			by.fail("aergo %s: %s", strings.Join(args, " "), out)
+		case proposed.Change.Number == 0:
+			must.Do(y.t, json.Unmarshal([]byte(by.atNode("network", "change", "--allow", permit[1], "--json")), &proposed))
+		}
 		for _, o := range y.members {
 			o.try("-C", nodeFolder, "network", "approve", fmt.Sprint(proposed.Change.Number)) // refused once it has voted
 		}
-		out, err = by.try(append([]string{"-C", nodeFolder}, args...)...)
-		return !permitPattern.MatchString(out)
+		return false
 	})
-	if err != nil {
-		by.fail("aergo %s: %s", strings.Join(args, " "), out)
-	}
 }
 
 // awaitSeats keeps the network busy until every node sees the members, and nobody else, on the seats.
