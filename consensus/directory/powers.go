@@ -89,6 +89,9 @@ func (d *Directory) Powers(author Key, after *View) (all []Power) {
 			all = append(all, Power{Verb: "remove", Subject: name})
 		}
 	}
+	if d.limits != after.limits { // a low limit would silence the governor
+		all = append(all, Power{"limit", "steps", fmt.Sprint(after.limits.CallSteps, after.limits.BlockSteps)})
+	}
 	return all
 }
 
