@@ -100,10 +100,13 @@ func (a Commands) refound(ctx context.Context, gone []string) error {
 		if err != nil {
 			return err
 		}
-		d, err := r.Directory(ctx)
 		out.Trust = n.Trust
-		if err != nil || a.UI.JSON {
-			return errors.Join(err, a.UI.PrintJSON(out))
+		if a.UI.JSON {
+			return a.UI.PrintJSON(out)
+		}
+		d, err := r.Directory(ctx)
+		if err != nil {
+			return err
 		}
 
 		a.UI.Printf("Founded a new network of %s\n\nStart your daemon again.\n", ui.Clean(strings.Join(out.Delegates, ", ")))
