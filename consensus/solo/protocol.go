@@ -19,14 +19,14 @@ type Protocol struct {
 // Genesis implements consensus.Protocol.
 func (p *Protocol) Genesis() consensus.Genesis {
 	g := p.Chain
-	g.Delegates, g.RoundSlots = consensus.HashKeys([]key.Public{electLeader(p.Electorate, p.Founder)}), 1
+	g.Delegates, g.RoundSlots = consensus.HashKeys([]key.Public{ElectLeader(p.Electorate, p.Founder)}), 1
 	return g
 }
 
 // NewEngine implements consensus.Protocol.
 func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record) (consensus.Engine, error) {
 	e, err := New(Config{
-		Genesis: p.Chain, Leader: electLeader(p.Electorate, p.Founder), CertifyEvery: p.CertifyEvery,
+		Genesis: p.Chain, Leader: ElectLeader(p.Electorate, p.Founder), CertifyEvery: p.CertifyEvery,
 		Read: consensus.DecodeHeader, Verifier: key.NewCache(1 << 8), Signer: signer,
 	}, records)
 	if err != nil {

@@ -119,7 +119,7 @@ func (e *Engine) State(block object.Hash) ([]byte, bool) {
 // Body returns the encoded key of the next leader if the change c elects a different leader, and nil
 // otherwise. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
-	to := electLeader(c.After, e.head.next)
+	to := ElectLeader(c.After, e.head.next)
 	if len(c.Seated) > 0 {
 		to = c.Seated[0]
 	}

@@ -68,9 +68,9 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 // encodeBody returns the body of a block that elects another leader.
 func encodeBody(to key.Public) []byte { return consensus.AppendKeys(nil, []key.Public{to}) }
 
-// electLeader returns the candidate with the most votes. In a tie the current leader, now, stays if it is
+// ElectLeader returns the candidate with the most votes. In a tie the current leader, now, stays if it is
 // among the best; otherwise the lowest key wins. If no candidate has votes, the current leader stays.
-func electLeader(e consensus.Electorate, now key.Public) key.Public {
+func ElectLeader(e consensus.Electorate, now key.Public) key.Public {
 	weight := map[key.Public]uint64{}
 	for _, a := range e.Accounts {
 		weight[a.For] += a.Stake

@@ -25,7 +25,7 @@ func TestLeader(t *testing.T) {
 		{"votes for a candidate that has resigned", []consensus.Account{{Key: a, Stake: 1, For: a}, {Key: c, Stake: 5, For: c}}, c, a},
 		{"votes for nobody", []consensus.Account{{Key: voter, Stake: 9}}, a, a},
 	} {
-		if got := electLeader(consensus.Electorate{Candidates: candidates, Accounts: test.accounts}, test.now); got != test.want {
+		if got := ElectLeader(consensus.Electorate{Candidates: candidates, Accounts: test.accounts}, test.now); got != test.want {
 			t.Errorf("%s: %s leads, want %s", test.name, got.Short(), test.want.Short())
 		}
 	}

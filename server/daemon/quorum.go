@@ -12,6 +12,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
+	"aergo/consensus/solo"
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/replica"
@@ -55,7 +56,11 @@ func (m *membership) admitChange(ctx context.Context, s repo.Submission) error {
 	for _, seat := range status.Seats {
 		sitting.keys = append(sitting.keys, seat.Key)
 	}
-	was, next := nextCouncil(&before.View, sitting.keys, &status), nextCouncil(after, sitting.keys, &status)
+	favourite := before.Owner.Key
+	if sitting.engine == directory.Solo && len(sitting.keys) == 1 {
+		favourite = sitting.keys[0]
+	}
+	was, next := nextCouncil(&before.View, sitting.keys, favourite, &status), nextCouncil(after, sitting.keys, favourite, &status)
 	if err := checkValidity(was, next); status.Election == nil && err != nil {
 		return err
 	}
@@ -71,7 +76,8 @@ func (m *membership) admitChange(ctx context.Context, s repo.Submission) error {
 }
 
 // nextCouncil returns the delegates that a Directory leads to, once its adopted amendments are in force.
-func nextCouncil(v *directory.View, sitting []key.Public, status *replica.Status) council {
+// With the engine solo, favourite wins a tie.
+func nextCouncil(v *directory.View, sitting []key.Public, favourite key.Public, status *replica.Status) council {
 	settings := *v.Network()
 	for _, a := range v.Amendments() {
 		if amended, err := settings.With(a.Settings...); err == nil && a.Stage(0) == directory.Adopted {
@@ -79,20 +85,21 @@ func nextCouncil(v *directory.View, sitting []key.Public, status *replica.Status
 		}
 	}
 	c := council{view: v, engine: settings.EngineName()}
-	if c.engine == directory.Solo {
-		settings.Seats = 1
-	}
 
-	if status.Election == nil {
-		var convicted []key.Public
-		for _, candidate := range status.Candidates {
-			if candidate.Jailed {
-				convicted = append(convicted, candidate.Key)
-			}
+	var convicted []key.Public
+	for _, candidate := range status.Candidates {
+		if candidate.Jailed {
+			convicted = append(convicted, candidate.Key)
 		}
-		c.keys = epoch.ExcludeCandidates(v.Electorate(), convicted).Elect(settings.Seats)
-	} else { // a governor's elections give new seats only to running nodes
+	}
+	electorate := epoch.ExcludeCandidates(v.Electorate(), convicted)
+	switch {
+	case status.Election != nil: // a governor's elections give new seats only to running nodes
 		c.keys = slices.DeleteFunc(slices.Clone(sitting), func(k key.Public) bool { return v.KeyState(k) != directory.Current })
+	case c.engine == directory.Solo && len(electorate.Elect(1)) > 0:
+		c.keys = []key.Public{solo.ElectLeader(electorate, favourite)}
+	default:
+		c.keys = electorate.Elect(settings.Seats)
 	}
 	if len(c.keys) > 0 {
 		return c
