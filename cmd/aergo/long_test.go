@@ -82,10 +82,11 @@ func TestLongFoundingExamples(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Founding from a file", 7)
 }
 
-// Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked.
+// Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked. So are the counts
+// of rows, since a term can end in the block of a commit.
 func TestLongEconomyGuide(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Stakes and fees", 20, func(r *tour) {
-		r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`)
+		r.varying = regexp.MustCompile(`: \d+ rows? (added|changed).*| *\b[1-9][\d,]*\b`)
 	})
 }
 
