@@ -241,9 +241,14 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	// The branch normally shows its own side. But a later rename can hide the name in its definition, and a
 	// conflict stays open when its column is dropped.
 	t := v.table(originalName(c.Table))
-	isInDroppedColumn := len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(c.Field)] == ""
-	if isInDroppedColumn || table.IsColumnField(c.Field) && len(c.Key) == 0 {
+	isDropped := func(column string) bool { return len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(column)] == "" }
+	if isDropped(c.Field) || table.IsColumnField(c.Field) && len(c.Key) == 0 {
 		v.addListed(c.Ours.Value)
+	}
+	for _, field := range c.Ours.Fields {
+		if isDropped(field.Name) {
+			v.addListed(field.Enc)
+		}
 	}
 	for _, claim := range c.Others {
 		v.addListed(claim.Value)
