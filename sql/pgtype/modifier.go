@@ -217,8 +217,8 @@ func (t Type) modConversion(mod Mod, c Context) conversion {
 			if _, last := mod.fields(); last != "second" {
 				return v.Trunc(last)
 			}
-			v.Micros = datetime.RoundMicros(v.Micros, int(mod&allDigits))
-			return v
+			rounding := datetime.RoundMicros(v.Micros%datetime.Second, int(mod&allDigits)) - v.Micros%datetime.Second
+			return v.Add(datetime.Interval{Micros: rounding}) // fails where Postgres 15 wraps around
 		})
 	}
 	return nil

@@ -18,7 +18,10 @@ func makeInterval(months, days, micros int64) Interval {
 
 // MakeInterval builds an interval from its parts, and panics if they are out of range.
 func MakeInterval(months, days, minutes int64, seconds float64) Interval {
-	return makeInterval(months, days, addMicros(toMicros(float64(minutes)*Minute), toMicros(seconds*Second), "interval"))
+	if max(minutes, -minutes) > math.MaxInt64/Minute {
+		panic(outOfRange("interval"))
+	}
+	return makeInterval(months, days, addMicros(minutes*Minute, toMicros(seconds*Second), "interval"))
 }
 
 func toMicros(f float64) int64 {

@@ -150,6 +150,9 @@ func (r *intervalReader) readTokens(tokens []token, unit string) {
 	if len(r.seen) == 0 {
 		panic(r.invalid())
 	}
+	if isAgo && r.micros == math.MinInt64 {
+		panic(r.overflow())
+	}
 	if isAgo {
 		r.months, r.days, r.micros = -r.months, -r.days, -r.micros
 	}
@@ -225,11 +228,11 @@ func (r *intervalReader) add(number, unit string) {
 
 	length := unitLength(unit)
 	size := int64(length.Months+length.Days) + length.Micros
-	limit := float64(math.MaxInt32)
-	if length.Micros != 0 {
-		limit = (math.MaxInt64 - math.Abs(float64(r.micros))) / float64(size)
+	scaled := whole * size
+	if length.Months > 1 { // Postgres counts years apart from months
+		scaled /= 12
 	}
-	if err != nil || math.Abs(float64(whole)) > limit {
+	if err != nil || whole*size/size != whole || length.Micros == 0 && scaled != int64(int32(scaled)) {
 		panic(r.overflow())
 	}
 
@@ -244,16 +247,23 @@ func (r *intervalReader) add(number, unit string) {
 	case length.Days != 0:
 		r.days += whole * size
 	default:
-		r.micros += whole * size
+		r.addMicros(whole * size)
 	}
 	if length.Micros == 0 {
 		r.days += int64(fraction)
 		fraction = (fraction - math.Trunc(fraction)) * Day
 	}
-	r.micros += int64(fraction)
+	r.addMicros(int64(fraction))
 	if math.Abs(fraction-math.Trunc(fraction)) > 0.5 {
-		r.micros += int64(math.Copysign(1, fraction))
+		r.addMicros(int64(math.Copysign(1, fraction)))
 	}
+}
+
+func (r *intervalReader) addMicros(n int64) {
+	if sum := r.micros + n; (sum > r.micros) != (n > 0) {
+		panic(r.overflow())
+	}
+	r.micros += n
 }
 
 // readISO reads an ISO 8601 interval such as P1Y2M3DT4H5M6S, without the leading P.
