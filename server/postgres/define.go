@@ -13,20 +13,11 @@ import (
 // verbCreateAs is the verb of CREATE TABLE AS. Its completion tag is SELECT with the number of rows.
 const verbCreateAs = "CREATE TABLE AS"
 
-// describeDefinition describes a DDL statement. For a CREATE VIEW that uses words of aergo's own SQL dialect,
-// it also compiles the view's query as Postgres SQL, so that the caller can fall back to aergo's dialect on
-// an error.
-func (s *session) describeDefinition(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+// describeDefinition describes a DDL statement.
+func (st *statement) describeDefinition() error {
 	d, err := pgparse.ParseDefinition(st.sql)
 	if err != nil {
 		return err
-	}
-	if view, ok := d.Command.(*pgparse.CreateView); ok && isNative(st.sql) {
-		db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
-		defer db.Close()
-		if _, err := db.Compile(&pgparse.Statement{Query: view.Query}, nil); err != nil {
-			return err
-		}
 	}
 	st.verb, st.changes, st.isDefinition, st.batches = d.Tag, true, true, nil
 	return nil

@@ -49,9 +49,6 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	if p.isDefinition {
 		return s.runDefinition(ctx, p.statement)
 	}
-	if p.isNative {
-		return s.runNative(ctx, p, fn)
-	}
 
 	st, values := p.statement, p.values
 	first := func(ctx context.Context, w *sqledit.Workspace) (err error) {

@@ -12,6 +12,9 @@ import (
 	"aergo/sql/procedure"
 )
 
+// maxParameters is the largest number of parameters that the protocol can bind.
+const maxParameters = 1<<16 - 1
+
 // describeCall sets the columns and parameters of a call of a procedure.
 func describeCall(st *statement, c *procedure.Call) error {
 	for _, column := range c.Columns {

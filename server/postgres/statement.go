@@ -43,7 +43,6 @@ type statement struct {
 	changes      bool
 	lock         *pgparse.Lock // FOR UPDATE or FOR SHARE
 	isTracked    bool          // the statement reads the repository, so the transaction depends on its result
-	isNative     bool          // the statement is in aergo's own SQL
 	isDefinition bool
 	isInner      bool // the statement is part of a command
 }
@@ -112,17 +111,13 @@ func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	st.tokens, st.batches = outline.Tokens, outline.Batches
 
 	return st.addPosition(s.withTokens(ctx, st.tokens, func() error {
-		err := tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) error { return s.describeTree(ctx, w, st) })
-		if errors.As(err, new(*pgparse.Error)) && isNative(st.sql) {
-			return s.describeNative(ctx, st)
-		}
-		return err
+		return tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) error { return s.describeTree(ctx, w, st) })
 	}))
 }
 
 func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *statement) error {
 	if !st.isInner && pgparse.IsDefinition(st.sql) {
-		return s.describeDefinition(ctx, w, st)
+		return st.describeDefinition()
 	}
 	db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
 	defer db.Close()

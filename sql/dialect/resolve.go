@@ -15,8 +15,8 @@ type Table struct {
 	Takes   bool   // it takes arguments, or a revision that can differ from row to row
 	Part    bool   // it has more columns than Columns lists, so * is refused
 	View    string // the query of a view, for which Columns is not set
-	// Fallback, if not nil, returns an alternative query for a view whose own query is not valid in this
-	// dialect, or "" if there is none.
+	// Fallback is set only for a view that does not record its dialect. It returns a query to use if View is
+	// not valid in this dialect, or "" if there is none.
 	Fallback func() (string, error)
 
 	// The remaining fields are set only for a table of the repository.

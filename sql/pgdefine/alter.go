@@ -311,7 +311,9 @@ func (r *runner) rename(c *pgparse.Rename) {
 		}
 		e.save()
 	case viewKind:
-		r.writeView(storedName(to), r.view(from).Query)
+		renamed := r.view(from)
+		renamed.Name = storedName(to)
+		r.storeView(renamed)
 		r.writeView(from, "")
 		r.moveComment(pgschema.ViewObject, from, storedName(to))
 	case sequenceKind:

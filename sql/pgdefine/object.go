@@ -32,8 +32,17 @@ func (r *runner) writeObject(kind pgschema.ObjectKind, name, definition string) 
 	r.writeRecord(pgschema.ObjectTable, pgschema.ObjectField, definition, rowkey.Text(string(kind)), rowkey.Text(name))
 }
 
+// writeView gives a view another query in the same dialect, or removes it if query is empty.
 func (r *runner) writeView(name, query string) {
-	r.writeRecord(sqlquery.ViewTable, sqlquery.ViewField, query, rowkey.Text(name))
+	v := pgschema.View{Name: name, Query: query}
+	if query != "" {
+		v.Dialect = r.view(name).Dialect
+	}
+	r.storeView(v)
+}
+
+func (r *runner) storeView(v pgschema.View) {
+	r.writeRecord(sqlquery.ViewTable, sqlquery.ViewField, sqlquery.StoredView(v).Definition(), rowkey.Text(v.Name))
 }
 
 func (r *runner) setComment(kind pgschema.ObjectKind, name, text string) {
@@ -180,7 +189,7 @@ func (r *runner) createView(c *pgparse.CreateView) {
 	r.withRows(func(db *pgtable.Database) {
 		columns = renameColumns(must(db.Compile(&pgparse.Statement{Query: c.Query}, nil)).Columns, c.Columns)
 	})
-	if c.Columns != nil { // in a form that aergo sql reads too
+	if c.Columns != nil {
 		query = "WITH aergo_view(" + nameList(columns) + ") AS (" + query + ") SELECT * FROM aergo_view"
 	}
 	if replaces {
@@ -188,7 +197,7 @@ func (r *runner) createView(c *pgparse.CreateView) {
 			fail(codeBadTable, "cannot drop or change the columns of view %q", c.Name.Name)
 		}
 	}
-	r.writeView(name, query)
+	r.storeView(pgschema.View{Name: name, Query: query, Dialect: sqlquery.PostgresDialect})
 }
 
 func (r *runner) dropView(name string, cascades bool) {

@@ -6,7 +6,9 @@ import (
 	"aergo/sql/lexer"
 )
 
-func (p *parser) isChange() bool { return p.Is("insert", "update", "delete") }
+func (p *parser) isChange() bool {
+	return p.Is("insert", "update", "delete") || p.Has("replace", "into")
+}
 
 // change reads an INSERT, an UPDATE or a DELETE after its WITH.
 func (p *parser) change(common []*CommonTable) *Change {
@@ -16,7 +18,14 @@ func (p *parser) change(common []*CommonTable) *Change {
 	c := &Change{With: common, Verb: p.text()}
 	p.result.Writes = true
 	switch c.Verb {
-	case "insert":
+	case "insert", "replace":
+		if c.Verb == "replace" || p.Accept("or", "replace") {
+			c.Verb, c.OnKey = "insert", "replace"
+		} else if p.Accept("or", "ignore") {
+			c.OnKey = "ignore"
+		} else { // any error ends the statement, as these ask
+			_ = p.Accept("or", "abort") || p.Accept("or", "fail") || p.Accept("or", "rollback")
+		}
 		p.expect("into")
 		c.Table = p.changedTable(false)
 		p.insert(c)
@@ -94,7 +103,7 @@ func (p *parser) insert(c *Change) {
 	if !p.Accept("default", "values") {
 		c.Query = p.query()
 	}
-	if !p.Accept("on", "conflict") {
+	if c.OnKey != "" || !p.Accept("on", "conflict") {
 		return
 	}
 

@@ -38,8 +38,12 @@ func (p *parser) level() int {
 		return levelCompare
 	case "between", "in", "like", "ilike", "similar", "overlaps":
 		return levelLike
+	case "match", "glob":
+		if p.isSearchOperator(0) {
+			return levelLike
+		}
 	case "not":
-		if slices.Contains([]string{"between", "in", "like", "ilike", "similar"}, after) {
+		if slices.Contains([]string{"between", "in", "like", "ilike", "similar"}, after) || p.isSearchOperator(1) {
 			return levelLike
 		}
 	case "operator":
@@ -63,6 +67,17 @@ func (p *parser) level() int {
 		return levelOther
 	}
 	return 0
+}
+
+// isSearchOperator reports whether the nth next token is aergo's operator MATCH or GLOB. Without an operand
+// after it, the word is a column's alias, as in Postgres.
+func (p *parser) isSearchOperator(n int) bool {
+	if word := p.Peek(n).Word; word != "match" && word != "glob" {
+		return false
+	}
+	t := p.Peek(n + 1)
+	return t.Kind == lexer.String || t.Kind == lexer.Parameter || t.Kind == lexer.Name || t.Word == "(" ||
+		t.Kind == lexer.Word && !isReserved(t.Word)
 }
 
 // value reads a whole expression.
@@ -188,6 +203,10 @@ func (p *parser) infix(left *Expr) *Expr {
 			pattern.Args = append(pattern.Args, p.expression(level))
 		}
 		return operation(canonicalOperator("~", not), left, pattern)
+	case "match":
+		return negateIf(not, callOf("matches", left, p.expression(level)))
+	case "glob":
+		return negateIf(not, callOf("glob", p.expression(level), left))
 	case "overlaps":
 		right := p.expression(level)
 		if left.Op != Row || right.Op != Row || len(left.Args) != 2 || len(right.Args) != 2 {
@@ -310,6 +329,8 @@ func (p *parser) primary() *Expr {
 	switch t := p.Next(); {
 	case t.Kind == lexer.Number:
 		return &Expr{Op: Number, Text: p.text()}
+	case t.Kind == lexer.String && strings.EqualFold(t.Text[:1], "n"): // short for NCHAR 'text'
+		return &Expr{Op: Cast, Args: []*Expr{{Op: String, Text: p.quoted()}}, Type: &Type{Name: "bpchar"}}
 	case t.Kind == lexer.String:
 		return &Expr{Op: String, Text: p.quoted()}
 	case t.Kind == lexer.Bytes:

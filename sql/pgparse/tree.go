@@ -30,11 +30,12 @@ type Change struct {
 	Verb  string // insert, update or delete
 	Table *Source
 
-	// The next four fields are for an INSERT.
+	// The next five fields are for an INSERT.
 	Columns    []string
 	Overriding string // system, user or empty
 	Query      *Query // nil for DEFAULT VALUES
 	Conflict   *Conflict
+	OnKey      string // replace or ignore, for aergo's INSERT OR REPLACE and INSERT OR IGNORE
 
 	Set       []Assignment // the SET of an UPDATE, or of ON CONFLICT DO UPDATE
 	From      []*Source    // the FROM of an UPDATE, or the USING of a DELETE

@@ -10,6 +10,7 @@ import (
 
 // call compiles a call of any kind of function.
 func (c *compiler) call(e *pgparse.Expr, sc *scope) *expr {
+	c.refuseStoredAddition(e)
 	switch {
 	case e.Call.Over != nil:
 		return c.windowCall(e, sc)
@@ -150,6 +151,7 @@ func (c *compiler) apply(call *pgtype.Call, args []*expr) *expr {
 		return v
 	}, args...)
 	x.isVolatile = x.isVolatile || call.Function.IsVolatile
+	x.isLoose = call.Result == pgtype.Unknown
 	if call.Result == pgtype.RecordType {
 		x.fields = call.Function.Columns
 	}
@@ -162,6 +164,8 @@ func (c *compiler) specialCall(e *pgparse.Expr, sc *scope) *expr {
 	case len(e.Names) > 0 || n == 0:
 	case e.Text == "coalesce":
 		return c.coalesce(e, sc.withoutSets("COALESCE"))
+	case e.Text == "ifnull" && n == 2, e.Text == "iif" && n >= 2:
+		return c.looseChoice(e, sc.withoutSets(e.Text))
 	case e.Text == "greatest", e.Text == "least":
 		return c.extreme(e.Text, c.exprs(e.Args, sc))
 	case e.Text == "nullif" && n == 2:

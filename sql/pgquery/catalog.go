@@ -14,7 +14,8 @@ type Column struct {
 	IsHidden    bool // the column can be named, but * omits it
 	IgnoresCase bool // the name is matched case-insensitively if no column matches exactly
 
-	fields []pgtype.Field // the fields of a record column, if known
+	fields  []pgtype.Field // the fields of a record column, if known
+	isLoose bool           // see expr.isLoose
 }
 
 // Relation is a table or view that FROM can name. Exactly one of Rows, Each, Table and View is set.
@@ -32,7 +33,8 @@ type Relation struct {
 type View struct {
 	Name, Query string
 	Revision    string // the revision at which the query reads its tables
-	// Fallback returns the view's rows if Query is not valid in the dialect of Postgres. It may be nil.
+	// Fallback is set only for a view that does not record its dialect. It returns the view's rows if Query
+	// is not valid in the dialect of Postgres.
 	Fallback func() (*Relation, error)
 }
 
@@ -57,6 +59,12 @@ type Store interface {
 	// Target returns a table to change. columns lists the columns that the statement writes; a table that
 	// declares no columns accepts any name.
 	Target(schema, name string, columns []string) (*Target, error)
+}
+
+// Renamer is a Store that knows the former names of its tables.
+type Renamer interface {
+	// NewName returns the present name of a table that was renamed, or "".
+	NewName(schema, name, revision string) string
 }
 
 // Table is a stored table, whose rows can be searched.
@@ -168,7 +176,8 @@ type ColumnRule struct {
 	Default     string // an expression; empty for NULL
 	Generated   string // an expression over the row; empty for an ordinary column
 	NeverRounds bool   // a fraction for a column of integers is an error
-	IsIdentity  bool   // GENERATED ALWAYS AS IDENTITY
+	IsIdentity  bool   // GENERATED ... AS IDENTITY
+	IsAlways    bool   // GENERATED ALWAYS AS IDENTITY
 }
 
 // Writer changes the rows of a table. Rows are laid out as in a Table.

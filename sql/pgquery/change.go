@@ -165,7 +165,7 @@ func (ch *change) assign(x *expr, column int) *expr {
 
 // checkWritable refuses a value for a column that only the server may set.
 func (ch *change) checkWritable(column int, overrides bool) {
-	if rule := ch.target.Rules[column]; rule.Generated != "" || rule.IsIdentity && !overrides {
+	if rule := ch.target.Rules[column]; rule.Generated != "" || rule.IsAlways && !overrides {
 		panic(errorf(codeGenerated, "column %q can only be set to DEFAULT", ch.target.Columns[column].Name))
 	}
 }

@@ -24,7 +24,7 @@ func (c *compiler) convert(x *expr, t pgtype.Type, mod pgtype.Mod, context pgtyp
 	cast := must(pgtype.FindCast(x.typ, t, mod, context))
 	if cast == nil {
 		same := *x
-		same.typ, same.mod = t, mod
+		same.typ, same.mod, same.isLoose = t, mod, false
 		return &same
 	}
 	var out *expr
@@ -60,7 +60,9 @@ func (c *compiler) resolveUnknown(x *expr) *expr {
 	if x.typ != pgtype.Unknown {
 		return x
 	}
-	return c.implicit(x, pgtype.Text)
+	text := c.implicit(x, pgtype.Text)
+	text.isLoose = x.isLoose
+	return text
 }
 
 // assign applies an assignment cast to the type of the column that will store the value.

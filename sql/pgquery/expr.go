@@ -20,6 +20,7 @@ type expr struct {
 	size        int    // the number of operations per evaluation, excluding subqueries
 	isVolatile  bool   // each evaluation may give a different value
 	isLiteral   bool   // the expression consists only of literals
+	isLoose     bool   // a computed text that takes its type from its context; see additions.go
 	ignoresCase bool   // see Column.IgnoresCase
 	param       int    // n for a parameter $n whose type is unknown; otherwise 0
 
@@ -70,7 +71,7 @@ func (x *expr) isStable() bool { return len(x.uses) == 0 && !x.isVolatile }
 
 // column returns the description of a column that has the values of an expression.
 func (x *expr) column(name string) Column {
-	return Column{Name: name, Type: x.typ, Mod: x.mod, fields: x.fields, IgnoresCase: x.ignoresCase}
+	return Column{Name: name, Type: x.typ, Mod: x.mod, fields: x.fields, IgnoresCase: x.ignoresCase, isLoose: x.isLoose}
 }
 
 // fold makes a computed expression charge its results to the memory budget. If the expression is stable, its

@@ -112,7 +112,13 @@ func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 	if c.Store == nil {
 		return nil
 	}
-	return must(c.Store.Relation(s.Schema, s.Name, revision))
+	found := must(c.Store.Relation(s.Schema, s.Name, revision))
+	if store, ok := c.Store.(Renamer); ok && found == nil && len(c.views) > 0 { // the view may be older than a rename
+		if name := store.NewName(s.Schema, s.Name, revision); name != "" {
+			return must(c.Store.Relation("", name, revision))
+		}
+	}
+	return found
 }
 
 // builtinTable returns the rows of a built-in table such as aergo_log, which the [Store] supplies as a

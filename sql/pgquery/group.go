@@ -269,7 +269,7 @@ func (c *compiler) newAggregate(e *pgparse.Expr, rows, group *scope) *aggregate 
 		}
 	}
 	a.args = append(a.args, c.exprs(sources[a.direct:], rows)...)
-	a.call = must(pgtype.FindFunction(e.Text, typesOf(a.args)))
+	a.call = must(pgtype.FindFunction(c.looseAggregate(e.Text, a.args), typesOf(a.args)))
 	if a.call.Function.NewState == nil || a.call.Function.IsOrderedSet != (e.Call.Within != nil) || len(sources) == 0 && !e.Call.Star {
 		panic(errorf(codeWrongObject, "the aggregate function %s cannot be called in this way", e.Text))
 	}
@@ -285,11 +285,11 @@ func (c *compiler) newAggregate(e *pgparse.Expr, rows, group *scope) *aggregate 
 		default:
 			at, a.args = len(a.args), append(a.args, c.resolveUnknown(c.expr(term.Value, rows)))
 		}
-		a.order = append(a.order, newSortKey(at, a.args[at].typ, term))
+		a.order = append(a.order, newSortKey(at, a.args[at].column(""), term))
 	}
 	if a.distinct { // Postgres finds duplicates by sorting, which shows in the order of array_agg
 		for i, x := range a.args {
-			a.order = append(a.order, newSortKey(i, x.typ, pgparse.Term{}))
+			a.order = append(a.order, newSortKey(i, x.column(""), pgparse.Term{}))
 		}
 	}
 	if e.Call.Filter != nil {

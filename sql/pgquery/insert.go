@@ -24,6 +24,9 @@ func (ch *change) insert(st *pgparse.Change, outer *scope) (loop, *scope) {
 	if st.Conflict != nil {
 		write = ch.upsert(st, sc)
 	}
+	if st.OnKey != "" {
+		write = ch.onExistingKey(st.OnKey == "replace", write)
+	}
 
 	return func(yield func() bool) bool {
 		return source.run(func(values []value) bool { return !write(complete(values)) || yield() })

@@ -178,6 +178,9 @@ func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses
 		conditions = slices.DeleteFunc(slices.Clone(conditions), func(x *expr) bool { return canEvaluate(x, unset) })
 		steps, accesses = append(steps, s), append(accesses, best)
 		cost += best.cost
+		if len(steps) > 1 && s.rows != nil && s.rows.isRecursive { // an inner loop reads all rows, and they may never end
+			cost += unknownRows * unknownRows
+		}
 		rows = max(rows*best.rowsEach, 1)
 	}
 

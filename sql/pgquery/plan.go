@@ -62,12 +62,13 @@ type compiler struct {
 	Options
 	ctx context.Context
 
-	revision string   // the revision for tables without AS OF
-	views    []string // the views being expanded
-	used     []*frame // the frames read by the query being compiled; see trackFrames
-	volatile int      // the number of volatile function calls compiled so far
-	guarded  int      // depth of constructs such as CASE, which may skip their operands
-	nodes    int      // the number of expressions and tables compiled so far
+	isStatement bool     // false for a lone expression, such as a default or a check
+	revision    string   // the revision for tables without AS OF
+	views       []string // the views being expanded
+	used        []*frame // the frames read by the query being compiled; see trackFrames
+	volatile    int      // the number of volatile function calls compiled so far
+	guarded     int      // depth of constructs such as CASE, which may skip their operands
+	nodes       int      // the number of expressions and tables compiled so far
 
 	bound     map[*pgparse.Expr]binding // the columns that stars have been expanded to
 	common    map[*pgparse.CommonTable]*commonTable
@@ -75,6 +76,7 @@ type compiler struct {
 	changes   []*change // the data-modifying queries of WITH
 	joins     []*join   // for Explain
 	written   map[rowID]bool
+	stops     []func() // end the WITH queries that were read in part
 
 	memory memory
 	ticks  uint
@@ -128,6 +130,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 	defer catch(&err)
 
 	c := newCompiler(ctx, opts)
+	c.isStatement = true
 	for len(c.Params) < st.Params {
 		c.Params = append(c.Params, 0)
 	}
@@ -159,6 +162,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
 	c := p.compiler
 	defer c.memory.close()
+	defer c.stopQueries()
 	defer catch(&err)
 
 	if len(params) < len(c.Params) {

@@ -73,8 +73,11 @@ func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 
 // operator applies an operator to two operands.
 func (c *compiler) operator(name string, left, right *expr) *expr {
-	args := []*expr{left, right}
-	x := c.apply(must(pgtype.FindOperator(name, left.typ, right.typ)), args)
+	if left.isLoose && right.isLoose && name != "=" && mirrored(name) != "" {
+		left, right = looseOrder(left, right), constant(pgtype.Int4, int64(0))
+	}
+	args := []*expr{c.typeOperand(name, left, right), c.typeOperand(name, right, left)}
+	x := c.apply(must(pgtype.FindOperator(name, args[0].typ, args[1].typ)), args)
 	x.operator = name
 	if mirrored(name) != "" || name == "<>" {
 		x.comparison = &comparison{operator: name, left: args[0], right: args[1]}
@@ -290,7 +293,7 @@ func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 	}
 
 	left, items := c.expr(e.Args[0], sc), c.exprs(e.Args[1:], sc)
-	isFixed := func(x *expr) bool { return len(x.uses) == 0 }
+	isFixed := func(x *expr) bool { return len(x.uses) == 0 && !left.isLoose }
 	fixed := slices.DeleteFunc(slices.Clone(items), func(x *expr) bool { return !isFixed(x) })
 	t, err := pgtype.CommonType("IN", append([]pgtype.Type{left.typ}, typesOf(fixed)...)...)
 	isConvertible := func(x *expr) bool { return x.typ == pgtype.Unknown || pgtype.CanCast(x.typ, t, pgtype.Implicit) }

@@ -19,6 +19,7 @@ type relation struct {
 	run            func(yield func(row []value) bool) bool
 	uses           frames // the frames read from enclosing queries and, if lateral, from preceding tables
 	isVolatile     bool
+	isRecursive    bool
 	isWorkingTable bool // the relation is a recursive query's reference to itself
 
 	outputs []*expr    // a SELECT's outputs, possibly still untyped; see resolveUnknownColumns
@@ -261,7 +262,7 @@ func (c *compiler) orderRows(r *relation, q *pgparse.Query, outer *scope) *relat
 		if at < 0 {
 			panic(errorf(pgparse.CodeUnsupported, "only the names and numbers of result columns can be used in this ORDER BY"))
 		}
-		keys = append(keys, newSortKey(at, r.columns[at].Type, term))
+		keys = append(keys, newSortKey(at, r.columns[at], term))
 	}
 
 	window := c.rowLimit(q, outer, keys)

@@ -28,9 +28,14 @@ func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
 		s.grouping = &grouping{frame: newFrame(0), expanded: newSetCalls()}
 		s.windows = &windows{frame: newFrame(0), named: q.Select.Windows}
 		r = c.project(s, q, outer)
-		return append(s.from.frames(), s.grouping.frame, s.grouping.expanded.frame, s.windows.frame, s.sets.frame)
+		return s.frames()
 	})
 	return r
+}
+
+// frames returns every [frame] that the SELECT sets.
+func (s *selection) frames() frames {
+	return append(s.from.frames(), s.grouping.frame, s.grouping.expanded.frame, s.windows.frame, s.sets.frame)
 }
 
 // project compiles every clause except FROM. As in Postgres, the select list is compiled before WHERE; this
@@ -82,6 +87,10 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	window := c.rowLimit(q, outer, keys)
 	s.grouping.refusePlanDependent(q)
 	isPlain := !s.grouping.isGrouped() && s.windows.calls == nil && s.sets.count() == 0
+	complete := func(run rowFunc) rowFunc { return run }
+	if keys != nil && !q.Select.Distinct {
+		complete = c.postponeVolatile(s, keys)
+	}
 	r.run = c.outputRows(s)
 	if q.Select.Distinct {
 		r.run = c.distinct(r.run, typesOf(s.outputs))
@@ -94,6 +103,7 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	case keys != nil:
 		r.run = c.sortOutputs(s, r.run, keys, window, isPlain)
 	}
+	r.run = complete(r.run)
 	if lock != nil {
 		r.run = filterRows(r.run, lock)
 	}
@@ -120,6 +130,39 @@ func (c *compiler) outputRows(s *selection) rowFunc {
 		return rows(func() bool {
 			values = evalAll(values, s.outputs)
 			return yield(values)
+		})
+	}
+}
+
+// postponeVolatile moves volatile outputs behind the sort, unless they are its keys. As in Postgres, nextval
+// then numbers the sorted rows, and stops at the LIMIT. While a row is sorted, it holds the inputs of such an
+// output in its place. The returned function wraps the sorted rows to compute the outputs.
+func (c *compiler) postponeVolatile(s *selection, keys []sortKey) func(sorted rowFunc) rowFunc {
+	var completions []func(row []value)
+	for i, x := range s.outputs {
+		if !x.isVolatile || x.typ == pgtype.Unknown || slices.ContainsFunc(keys, func(k sortKey) bool { return k.at == i }) {
+			continue
+		}
+		inputs, kept := x.uses.without(x.uses.without(s.frames())), c.newAccount()
+		s.outputs[i] = derive(x.typ, func() value {
+			defer kept.release() // the sort charges for the rows that it keeps
+			return pgtype.Array{Elements: inputs.save(kept)}
+		}, x)
+		completions = append(completions, func(row []value) {
+			inputs.restore(row[i].(pgtype.Array).Elements)
+			row[i] = x.eval()
+		})
+	}
+
+	return func(sorted rowFunc) rowFunc {
+		if completions == nil {
+			return sorted
+		}
+		return filterRows(sorted, func(row []value) bool {
+			for _, complete := range completions {
+				complete(row)
+			}
+			return true
 		})
 	}
 }
@@ -166,7 +209,7 @@ func (c *compiler) sortKeys(s *selection, terms []pgparse.Term, sc *scope, claus
 		at = slices.IndexFunc(s.sources, func(e *pgparse.Expr) bool { return c.isSame(e, s.sources[at], sc) })
 		s.outputs[at] = c.resolveUnknown(s.outputs[at])
 		if !slices.ContainsFunc(keys, func(k sortKey) bool { return k.at == at }) {
-			keys = append(keys, newSortKey(at, s.outputs[at].typ, term))
+			keys = append(keys, newSortKey(at, s.outputs[at].column(""), term))
 		}
 	}
 	return keys

@@ -19,10 +19,15 @@ type sortKey struct {
 	compare                  func(a, b value) int
 	isDescending, nullsFirst bool
 	isPadded                 bool // trailing spaces are ignored
+	isLoose                  bool
 }
 
-func newSortKey(at int, t pgtype.Type, term pgparse.Term) sortKey {
-	return sortKey{at, must(pgtype.Comparer(t)), term.Descending, term.NullsFirst, t == pgtype.BPChar}
+func newSortKey(at int, of Column, term pgparse.Term) sortKey {
+	k := sortKey{at, must(pgtype.Comparer(of.Type)), term.Descending, term.NullsFirst, of.Type == pgtype.BPChar, of.isLoose}
+	if k.isLoose {
+		k.compare = pgtype.CompareLoosely
+	}
+	return k
 }
 
 func (k *sortKey) order(a, b value) int {
@@ -59,6 +64,9 @@ func (k *sortKey) abbreviate(v value) uint64 {
 	case datetime.Timestamp:
 		n = uint64(v) ^ signBit
 	case string:
+		if k.isLoose {
+			break
+		}
 		if k.isPadded {
 			v = strings.TrimRight(v, " ")
 		}

@@ -111,7 +111,7 @@ func (c *compiler) windowCall(e *pgparse.Expr, outer *scope) *expr {
 	w.partition = len(terms)
 	for _, term := range append(terms, over.Order...) {
 		x := c.resolveUnknown(c.expr(term.Value, sc))
-		w.keys, w.inputs = append(w.keys, newSortKey(len(w.inputs), x.typ, term)), append(w.inputs, x)
+		w.keys, w.inputs = append(w.keys, newSortKey(len(w.inputs), x.column(""), term)), append(w.inputs, x)
 	}
 	w.frame = c.windowFrame(over.Frame, w, sc)
 

@@ -1,6 +1,7 @@
 package pgquery
 
 import (
+	"iter"
 	"slices"
 
 	"aergo/sql/pgparse"
@@ -18,6 +19,7 @@ type commonTable struct {
 	isCached bool
 	cached   [][]value
 	account  *account
+	next     func() ([]value, bool) // reads on, for lazyRows
 }
 
 // correlatedTables lists the shared WITH queries whose rows depend on enclosing queries.
@@ -108,6 +110,9 @@ func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 		t.isReferenced = true
 		return t.rows
 	}
+	if t.rows.isVolatile && named.Change == nil && len(t.rows.uses) == 0 && c.isStatement {
+		return c.lazyRows(t)
+	}
 	return &relation{columns: t.rows.columns, uses: t.rows.uses, run: func(yield func([]value) bool) bool {
 		if !t.isCached {
 			t.cached = collect(t.rows, t.account)
@@ -115,6 +120,35 @@ func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 		}
 		return c.yieldRows(t.cached, yield)
 	}}
+}
+
+// lazyRows returns the rows of a shared WITH query, which runs only as far as a reference has read it. The
+// difference shows if it calls a function such as nextval.
+func (c *compiler) lazyRows(t *commonTable) *relation {
+	return &relation{columns: t.rows.columns, run: func(yield func([]value) bool) bool {
+		if t.next == nil {
+			next, stop := iter.Pull(func(yield func([]value) bool) { t.rows.run(yield) })
+			t.next, c.stops = next, append(c.stops, stop)
+		}
+		for i := 0; ; i++ {
+			if i == len(t.cached) {
+				row, ok := t.next()
+				if !ok {
+					return true
+				}
+				t.cached = append(t.cached, t.account.copyRow(row))
+			}
+			if !c.yieldRows(t.cached[i:i+1], yield) {
+				return false
+			}
+		}
+	}}
+}
+
+func (c *compiler) stopQueries() {
+	for _, stop := range c.stops {
+		stop()
+	}
 }
 
 // checkRecursion fails if r depends on the previous round of a recursive query. It is called for constructs
@@ -164,9 +198,10 @@ func (c *compiler) recursive(named *pgparse.CommonTable, outer *scope) *relation
 	if !q.All {
 		checkEquality(types...)
 	}
-	return &relation{columns: first.columns, uses: uses, isVolatile: c.volatile > volatile, run: func(yield func([]value) bool) bool {
-		return c.recurse(first, next, &last, q.All, yield)
-	}}
+	return &relation{
+		columns: first.columns, uses: uses, isVolatile: c.volatile > volatile, isRecursive: true,
+		run: func(yield func([]value) bool) bool { return c.recurse(first, next, &last, q.All, yield) },
+	}
 }
 
 func (c *compiler) recurse(first, next *relation, last *[][]value, keepsAll bool, yield func([]value) bool) bool {

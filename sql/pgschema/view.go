@@ -16,12 +16,12 @@ import (
 )
 
 // View is a stored query.
-type View struct{ Name, Query string }
+type View sqlquery.StoredView
 
 // Views returns all views, sorted by name.
 func (d *Database) Views() (all []View, err error) {
 	err = d.eachRecord(sqlquery.ViewTable, sqlquery.ViewField, func(key []rowkey.Component, text string) {
-		all = append(all, View{Name: key[0].String(), Query: text})
+		all = append(all, View(sqlquery.ParseView(key[0].String(), text)))
 	})
 	return all, err
 }

@@ -54,7 +54,9 @@ type Database struct {
 	remainingSteps int64          // the step budget for contract functions
 
 	reservedBytes int64
-	isFallback    bool // the statement reads a view on behalf of aergo's own SQL
+	hasSQLite     bool         // memory is reserved for SQLite's functions
+	isFallback    bool         // the statement reads a view that has no dialect, and has failed in aergo's
+	inViews       sqlquery.Row // the warnings of views in aergo's dialect
 }
 
 // Open returns the database that w gives access to. ctx must be the context of the statement ([sqledit.Step])
@@ -165,6 +167,7 @@ func (db *Database) Definition(name string) (*pgschema.Table, error) {
 // their column's type. It also returns the out-of-date formula results in the columns that the statement has
 // read.
 func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.Stale, err error) {
+	exceptions, stale = db.inViews.LeftOut, db.inViews.Stale
 	for _, t := range db.tables {
 		exceptions = append(exceptions, t.exceptions...)
 		if t.read == nil {

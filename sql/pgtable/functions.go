@@ -29,6 +29,8 @@ func (s store) Functions(contract, name, revision string) ([]*pgtype.Function, e
 		return searchFunction(name, pgtype.Bool, func(rank float64) (pgtype.Value, error) { return rank > 0, nil }), nil
 	case name == "match_rank":
 		return searchFunction(name, pgtype.Float8, func(rank float64) (pgtype.Value, error) { return math.Ceil(rank*1e6) / 1e6, nil }), nil
+	case pgtype.SQLiteResult(name) != 0:
+		return []*pgtype.Function{s.sqliteFunction(name)}, nil
 	case strings.HasPrefix(name, "aergo_"):
 		if b := s.builtins().Builtin(name); b != nil {
 			return []*pgtype.Function{s.builtinTable(name, b, revision)}, nil

@@ -59,7 +59,8 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t}
 	for _, c := range t.Columns {
 		out.Rules = append(out.Rules, pgquery.ColumnRule{
-			Default: c.Default, Generated: c.Generated, IsIdentity: c.Identity == pgschema.IdentityAlways,
+			Default: c.Default, Generated: c.Generated,
+			IsIdentity: c.Identity != pgschema.NoIdentity, IsAlways: c.Identity == pgschema.IdentityAlways,
 			NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
 		})
 	}

@@ -1,10 +1,12 @@
 package pgtable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
+	rowkey "aergo/repo/state/key"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
@@ -13,13 +15,14 @@ import (
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
+	"aergo/table"
 	"aergo/table/value"
 )
 
-// NativeQueryBytes is the memory reserved for a query in aergo's own SQL, whose engine does not reserve
+// nativeQueryBytes is the memory reserved for a query in aergo's own SQL, whose engine does not reserve
 // memory as it grows. The reservation limits how many such queries run concurrently; each has its own memory
 // limit.
-const NativeQueryBytes = 32 << 20
+const nativeQueryBytes = 32 << 20
 
 // errStop ends an iteration when the caller wants no more rows.
 var errStop = errors.New("enough rows")
@@ -33,27 +36,48 @@ func ignoreStop(err error) error {
 
 // findView returns a view, or nil if there is none.
 func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
-	stored, definition, err := db.builtins().View(name, revision)
-	if stored == "" {
+	stored, err := db.builtins().View(name, revision)
+	if stored.Name == "" {
 		return nil, err
 	}
-	view := &pgquery.View{Name: stored, Query: definition, Revision: revision}
-	if !db.isFallback {
-		view.Fallback = func() (*pgquery.Relation, error) { return db.nativeView(stored, revision) }
+	if stored.Dialect == sqlquery.AergoDialect {
+		return db.nativeView(stored.Name, revision)
+	}
+	view := &pgquery.View{Name: stored.Name, Query: stored.Query, Revision: revision}
+	if stored.Dialect == "" && !db.isFallback {
+		view.Fallback = func() (*pgquery.Relation, error) { return db.nativeView(stored.Name, revision) }
 	}
 	return &pgquery.Relation{View: view}, nil
 }
 
-// ReadView implements sqlquery.Source.PostgresView. The views that it reads do not fall back to aergo's own
-// SQL, because an invalid view would otherwise bounce between the two dialects forever.
+// NewName implements pgquery.Renamer.
+func (s store) NewName(schema, name, revision string) string {
+	_, err := s.reader.Table(s.ctx, pgschema.StoredName(schema, name), revision)
+	var renamed interface{ NewName() string }
+	if errors.As(err, &renamed) {
+		return renamed.NewName()
+	}
+	return ""
+}
+
+// nestedSource is the source of a view in aergo's dialect. Neither engine sees a cycle that passes through
+// the other, so the source counts the changes of engine.
+type nestedSource struct {
+	sqlquery.Source
+	depth int
+}
+
+const maxNestedEngines = 3
+
+// ReadView implements sqlquery.Source.PostgresView.
 func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
 	now := time.UnixMilli(int64(req.Source.Reader().Repository().Now()))
 	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(ctx, req.Source).Types()}
 	withPlan := func(fn func(plan *Plan) error) error {
 		db := Open(ctx, &sqledit.Workspace{Source: req.Source, MemoryBytes: req.MemoryBytes}, Options{Env: env})
 		defer db.Close()
-		db.isFallback = true
-		st, err := pgparse.Parse(selectAll(req.Name, req.Revision))
+		db.isFallback = req.View.Dialect == ""
+		st, err := pgparse.Parse(selectAll(req.View.Name, req.Revision))
 		if err != nil {
 			return err
 		}
@@ -71,37 +95,49 @@ func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin,
 		}
 		return nil
 	})
-	if errors.As(err, new(*pgparse.Error)) {
-		return nil, nil
-	}
 	if err != nil {
-		return nil, err
+		return nil, inView(req.View.Name, err)
 	}
-
 	b.Rows = func(_ []string, yield func(cells ...any) error) error {
-		err := withPlan(func(plan *Plan) error {
-			_, err := plan.Run(nil, func(row []pgtype.Value) error { return yield(cellsOf(env, plan.Columns, row)...) })
-			return err
-		})
-		if coded := new(pgparse.Error); errors.As(err, &coded) {
-			return dialect.ErrorAt("", 0, coded.Help, "in view %s: %s", req.Name, coded.Message)
-		}
-		return err
+		return inView(req.View.Name, withPlan(func(plan *Plan) error {
+			_, stopped := plan.Run(nil, func(row []pgtype.Value) error { return yield(cellsOf(env, plan.Columns, row)...) })
+			exceptions, stale, err := plan.db.LeftOut()
+			req.Warnings.AddWarnings(sqlquery.Row{LeftOut: exceptions, Stale: stale})
+			return cmp.Or(stopped, err)
+		}))
 	}
 	return b, nil
 }
 
-// cellsOf converts a row to the cells of a sqlquery.Builtin. A value that aergo cannot store becomes text.
+// inView converts the error of a view in Postgres' dialect to an error of aergo's.
+func inView(name string, err error) error {
+	coded := new(pgparse.Error)
+	if !errors.As(err, &coded) {
+		return err
+	}
+	out := dialect.ErrorAt("", 0, coded.Help, "in view %s: %s", name, coded.Message)
+	out.Err = errors.Join(dialect.ErrStatement, coded)
+	return out
+}
+
+// cellsOf converts a row to the cells of a sqlquery.Builtin.
 func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []any {
 	cells := make([]any, len(row))
 	for i, v := range row {
-		enc, err := pgtype.Encode(nil, columns[i].Type, v)
-		cells[i] = enc
-		if err != nil {
-			cells[i] = pgtype.Show(env, columns[i].Type, v)
-		}
+		cells[i] = EncodeResult(nil, env, columns[i].Type, v)
 	}
 	return cells
+}
+
+// EncodeResult appends v as a value of aergo's type t.Storage(). A value that aergo cannot store becomes
+// text.
+func EncodeResult(dst []byte, env *pgtype.Env, t pgtype.Type, v pgtype.Value) []byte {
+	if v == nil || t.Storage() != value.TypeText {
+		if enc, err := pgtype.Encode(dst, t, v); err == nil {
+			return enc
+		}
+	}
+	return value.AppendText(dst, pgtype.Show(env, t, v))
 }
 
 // selectAll returns a query for all rows of a view. It is valid in both dialects.
@@ -114,23 +150,42 @@ func selectAll(name, revision string) string {
 
 // nativeView returns a relation that evaluates a view in aergo's own SQL.
 func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error) {
+	w := *db.workspace
+	outer, _ := w.Source.(nestedSource)
+	if outer.depth == maxNestedEngines {
+		return nil, pgparse.Errorf(pgparse.CodeLimit, "view %q refers to itself, or nested views change their dialect too often", name).
+			WithHint("write the views in one dialect, with CREATE OR REPLACE VIEW")
+	}
+	w.Source = nestedSource{w.Source, outer.depth + 1}
+
 	sql := selectAll(name, revision)
 	r := &pgquery.Relation{}
-	err := db.workspace.Query(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
+	err := w.Query(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
 		r.Columns = append(r.Columns, ColumnsOf(row.Columns)...)
 		return nil
 	})
 
 	r.Each = func(yield func([]pgtype.Value) bool) error {
-		if err := db.reserve(NativeQueryBytes); err != nil {
+		if err := db.reserve(nativeQueryBytes); err != nil {
 			return err
 		}
-		defer func() { _ = db.reserve(-NativeQueryBytes) }() // releasing memory cannot fail
-		return ignoreStop(db.workspace.Query(db.ctx, sql, func(row sqlquery.Row) error {
+		defer func() { _ = db.reserve(-nativeQueryBytes) }() // releasing memory cannot fail
+		var shown []table.Exceptions                         // exceptions that the view returns, and that become NULL here
+		defer func() { db.inViews.AddWarnings(sqlquery.Row{LeftOut: shown}) }()
+		number := int64(0)
+		return ignoreStop(w.Query(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
+				db.inViews.AddWarnings(row)
 				return nil
 			}
 			values, err := ValuesOf(r.Columns, row.Values)
+			number++
+			for i, c := range r.Columns[:len(values)] {
+				if values[i] == nil && value.KindOf(row.Values[i]) == value.KindText {
+					column := &table.Column{Name: c.Name, Type: c.Type.Storage()}
+					shown = table.AddException(shown, name, column, rowkey.Append(nil, rowkey.Int(number)), row.Values[i])
+				}
+			}
 			if err == nil && !yield(values) {
 				return errStop
 			}

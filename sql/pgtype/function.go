@@ -135,6 +135,7 @@ func newLibrary() library {
 	l.addJSON(JSONB)
 	l.addJSONB()
 	l.addAggregates()
+	l.addOwnAggregates()
 	return l
 }
 

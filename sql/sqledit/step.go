@@ -127,20 +127,6 @@ func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
 // made through w so far.
 func (w *Workspace) Latest(ctx context.Context) (context.Context, error) { return w.tx.Context(ctx) }
 
-// Query answers a query in aergo's SQL.
-func (w *Workspace) Query(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
-	st, err := parseOne(sql, nil)
-	if err != nil {
-		return err
-	}
-	if isWrite(st.Statement) {
-		return st.ErrorAt("", "%s is not a query", st.Verb())
-	}
-	return w.tx.opts.Spare.Use(ctx, w.Source, st.names, w.MemoryBytes, func(s *sqlquery.Session) error {
-		return s.Answer(st.Statement, fn)
-	})
-}
-
 // LastKey returns the highest generated key of a table with a hidden key, or "" if there is none.
 func (w *Workspace) LastKey(ctx context.Context, tableID string) (string, error) {
 	now, err := w.Script.State()

@@ -47,7 +47,8 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	}
 
 	effect.Table, effect.Rows = cmp.Or(had, d.Table), 1
-	return x.writeView(table.Put, effect.Table, value.Field{Name: sqlquery.ViewField, Enc: value.AppendText(nil, d.Query)})
+	view := sqlquery.StoredView{Query: d.Query, Dialect: sqlquery.AergoDialect}
+	return x.writeView(table.Put, effect.Table, value.Field{Name: sqlquery.ViewField, Enc: value.AppendText(nil, view.Definition())})
 }
 
 // checkViewName rejects a name that is reserved for aergo or would not be valid for a table.

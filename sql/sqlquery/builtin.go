@@ -34,12 +34,6 @@ func (s *Session) Builtin(name string) *Builtin {
 	return nil
 }
 
-// View returns the stored name and the query of a view, or empty strings if there is none.
-func (s *Session) View(name, revision string) (stored, definition string, err error) {
-	v, err := s.viewAt(name, revision)
-	return v.name, v.definition, err
-}
-
 // InferColumns infers the columns of a table by reading all its rows. The key columns come first in the
 // result.
 func (s *Session) InferColumns(t *query.TableReader) ([]format.Column, error) {

@@ -93,6 +93,19 @@ func (s *Session) skipException(marked []byte) bool {
 // formula results that were read, and the reads of another ledger's tables that lack a proof
 // ([query.UnprovenRead]).
 func (s *Session) ReportLeftOut(fn func(Row) error) error {
+	last, err := s.TakeWarnings()
+	if unproven := s.quotes.Take(); s.ReportsStale {
+		last.Unproven = unproven
+	}
+	if err != nil || !last.HasWarnings() {
+		return err
+	}
+	return fn(last)
+}
+
+// TakeWarnings returns the values that the current statement has left out, and the stale results that it has
+// read.
+func (s *Session) TakeWarnings() (Row, error) {
 	var out []table.Exceptions
 	for _, o := range s.exceptionColumns {
 		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {
@@ -104,14 +117,12 @@ func (s *Session) ReportLeftOut(fn func(Row) error) error {
 		clear(o.leftOut)
 	}
 	stale, err := s.findStale()
-	last := Row{LeftOut: out, Stale: stale}
-	if unproven := s.quotes.Take(); s.ReportsStale {
-		last.Unproven = unproven
+	last := Row{LeftOut: append(out, s.inViews.LeftOut...), Stale: stale}
+	if s.ReportsStale {
+		last.Stale = append(last.Stale, s.inViews.Stale...)
 	}
-	if err != nil || !last.HasWarnings() {
-		return err
-	}
-	return fn(last)
+	s.inViews = Row{}
+	return last, err
 }
 
 // RefuseUnproven fails if the current statement has read a table quoted from another ledger, and the result

@@ -51,7 +51,8 @@ type Session struct {
 	reader  *query.Reader
 	quotes  *query.QuoteLog
 	conn    *sqlite3.Conn
-	vfsName string // the name of the session's scratchVFS
+	calls   map[string]*sqlite3.Stmt // the statements of Call, by their texts
+	vfsName string                   // the name of the session's scratchVFS
 
 	tables    map[tableRef]*rowsTable
 	modules   map[string]*rowsTable     // the tables, by their names in SQLite
@@ -61,6 +62,7 @@ type Session struct {
 	words            map[string]bool // names in the script, in lower case
 	misfits          map[string]bool // the tables and keys with values that do not fit their column's type
 	exceptionColumns []*exceptionColumn
+	inViews          Row           // the warnings of the views in Postgres' dialect that the current statement has read
 	read             []columnsRead // the columns that the current statement has read
 	needsRetry       bool          // the attempt has found an assumption to be false
 	failed           error         // the first error that a callback returned to SQLite
@@ -161,6 +163,9 @@ func (s *Session) Close() {
 		return
 	}
 	defer func() { _ = recover() }() // closing may run out of memory too
+	for _, st := range s.calls {
+		_ = st.Close()
+	}
 	_ = s.conn.Close()
 }
 
@@ -205,7 +210,7 @@ func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error
 	}
 	t, err := s.newTable(ref)
 	if errors.Is(err, query.ErrNoTable) {
-		return s.fallBackToView(ref, err)
+		return s.findView(ref, err)
 	}
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package sqlquery
 
 import (
 	"context"
+	"slices"
 
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -27,16 +28,17 @@ type Source interface {
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)
-	// PostgresView returns the rows of a view as evaluated in Postgres' dialect, or nil if the view is not
-	// valid in that dialect.
+	// PostgresView returns the rows of a view as evaluated in Postgres' dialect.
 	PostgresView(ctx context.Context, req ViewRequest) (*Builtin, error)
 }
 
 // ViewRequest names a view to read.
 type ViewRequest struct {
-	Source         Source // supplies the view's tables, with the limits of the query that reads it
-	Name, Revision string
-	MemoryBytes    int64
+	Source      Source // supplies the view's tables, with the limits of the query that reads it
+	View        StoredView
+	Revision    string
+	MemoryBytes int64
+	Warnings    *Row // collects the warnings about the rows that are read
 }
 
 // MaxBytes bounds the size of a script.
@@ -83,3 +85,17 @@ type Row struct {
 // HasWarnings reports whether r carries warnings about the query's result, in its fields LeftOut, Stale or
 // Unproven.
 func (r Row) HasWarnings() bool { return len(r.LeftOut)+len(r.Stale)+len(r.Unproven) > 0 }
+
+// AddWarnings adds the fields LeftOut and Stale of other to r, except for columns that r has already.
+func (r *Row) AddWarnings(other Row) {
+	for _, e := range other.LeftOut {
+		if !slices.ContainsFunc(r.LeftOut, func(o table.Exceptions) bool { return o.Table == e.Table && o.Column == e.Column }) {
+			r.LeftOut = append(r.LeftOut, e)
+		}
+	}
+	for _, e := range other.Stale {
+		if !slices.ContainsFunc(r.Stale, func(o derived.Stale) bool { return o.Table == e.Table && o.Column == e.Column }) {
+			r.Stale = append(r.Stale, e)
+		}
+	}
+}

@@ -23,11 +23,35 @@ const (
 	ViewField = "definition"
 )
 
-// storedView is a row of ViewTable.
-type storedView struct{ name, definition string }
+// StoredView is a row of ViewTable.
+type StoredView struct {
+	Name, Query string
+	// Dialect is empty for a view from aergo 0.4 or earlier. Each reader tries such a view in its own dialect
+	// first, and then in the other.
+	Dialect string
+}
+
+// Definition returns the text for ViewField. The dialect is a comment before the query and not a field of its
+// own, so that neither a merge nor an earlier release can pair a query with another query's dialect.
+func (v StoredView) Definition() string {
+	if v.Dialect == "" {
+		return v.Query
+	}
+	return "/* dialect: " + v.Dialect + " */ " + v.Query
+}
+
+// ParseView reverses Definition.
+func ParseView(name, definition string) StoredView {
+	for _, each := range [...]string{AergoDialect, PostgresDialect} {
+		if text, ok := strings.CutPrefix(definition, StoredView{Dialect: each}.Definition()); ok && text != "" {
+			return StoredView{name, text, each}
+		}
+	}
+	return StoredView{Name: name, Query: definition}
+}
 
 // viewsAt returns the views at a revision, sorted by name.
-func (s *Session) viewsAt(revision string) (all []storedView, err error) {
+func (s *Session) viewsAt(revision string) (all []StoredView, err error) {
 	t, err := s.reader.Table(s.ctx, ViewTable, revision)
 	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().CheckCanRead(ViewTable) != nil {
 		return nil, nil // a filtered clone may lack the table of views
@@ -47,54 +71,67 @@ func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 			return nil, err
 		}
 		if text, _ := value.AsText(enc); len(text) > 0 && len(name) == 1 && name[0].Type() == key.TypeText {
-			all = append(all, storedView{name[0].String(), string(text)})
+			all = append(all, ParseView(name[0].String(), string(text)))
 		}
 	}
 	return all, rows.Err()
 }
 
-// viewAt returns the view of a name, ignoring case, or the zero view if there is none.
-func (s *Session) viewAt(name, revision string) (storedView, error) {
+// View returns the view of a name, ignoring case, or the zero view if there is none.
+func (s *Session) View(name, revision string) (StoredView, error) {
 	all, err := s.viewsAt(revision)
-	at := slices.IndexFunc(all, func(v storedView) bool { return v.name == name })
+	at := slices.IndexFunc(all, func(v StoredView) bool { return v.Name == name })
 	if at < 0 {
-		at = slices.IndexFunc(all, func(v storedView) bool { return strings.EqualFold(v.name, name) })
+		at = slices.IndexFunc(all, func(v StoredView) bool { return strings.EqualFold(v.Name, name) })
 	}
 	if at < 0 {
-		return storedView{}, err
+		return StoredView{}, err
 	}
 	return all[at], nil
 }
 
 // ViewName returns the stored name of the view that a statement names, or "" if there is none.
 func (s *Session) ViewName(name string) (string, error) {
-	v, err := s.viewAt(name, "")
-	return v.name, err
+	v, err := s.View(name, "")
+	return v.Name, err
 }
 
-// fallBackToView is called for a table that does not exist. It returns the view with the same name. If there
+// findView is called for a table that does not exist. It returns the view with the same name. If there
 // is no such view, it returns the error that the caller has passed as missing.
-func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, error) {
-	v, err := s.viewAt(ref.name, ref.revision)
+func (s *Session) findView(ref tableRef, missing error) (*dialect.Table, error) {
+	v, err := s.View(ref.name, ref.revision)
 	switch {
 	case err != nil:
 		return nil, err
-	case v.name == "":
+	case v.Name == "":
 		return nil, missing
 	}
 
-	if _, names, err := dialect.Parse(v.definition); err == nil {
+	t := &dialect.Table{Name: v.Name, View: v.Query, Takes: ref.revisionVaries}
+	switch v.Dialect {
+	case PostgresDialect:
+		t.View, err = s.declarePostgresView(v, ref.revision)
+		return t, err
+	case "":
+		t.Fallback = func() (string, error) {
+			text, err := s.declarePostgresView(v, ref.revision)
+			if errors.As(err, new(*dialect.Error)) { // the error in the reader's dialect says more
+				return "", nil
+			}
+			return text, err
+		}
+	}
+	if _, names, err := dialect.Parse(v.Query); err == nil {
 		maps.Copy(s.words, names)
 	}
-	fallback := func() (string, error) { return s.declarePostgresView(v.name, ref.revision) }
-	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.revisionVaries, Fallback: fallback}, nil
+	return t, nil
 }
 
 // declarePostgresView declares a table for a view evaluated in Postgres' dialect, and returns a query for its
-// rows. It returns "" if the view is not valid in that dialect.
-func (s *Session) declarePostgresView(name, revision string) (string, error) {
-	b, err := s.source.PostgresView(s.ctx, ViewRequest{Source: s.source, Name: name, Revision: revision, MemoryBytes: s.memoryBytes})
-	if b == nil {
+// rows.
+func (s *Session) declarePostgresView(v StoredView, revision string) (string, error) {
+	b, err := s.source.PostgresView(s.ctx, ViewRequest{Source: s.source, View: v, Revision: revision, MemoryBytes: s.memoryBytes, Warnings: &s.inViews})
+	if err != nil {
 		return "", err
 	}
 
@@ -110,7 +147,7 @@ func (s *Session) declarePostgresView(name, revision string) (string, error) {
 func (s *Session) viewRows(arguments []string, yield func(...any) error) error {
 	all, err := s.viewsAt(s.revision(arguments[0]))
 	for _, v := range all {
-		if err := yield(v.name, v.definition); err != nil {
+		if err := yield(v.Name, v.Query); err != nil {
 			return err
 		}
 	}
@@ -127,7 +164,7 @@ func (s *Session) viewColumnRows(revision string, yield func(...any) error) erro
 	defer other.Close()
 
 	for _, v := range all {
-		script, _, err := dialect.Parse("SELECT * FROM " + lexer.Quote(v.name))
+		script, _, err := dialect.Parse("SELECT * FROM " + lexer.Quote(v.Name))
 		if err != nil {
 			return err
 		}
@@ -136,7 +173,7 @@ func (s *Session) viewColumnRows(revision string, yield func(...any) error) erro
 			return err
 		}
 		for _, c := range columns {
-			if err := yield(v.name, c.Name, c.Type.String(), false); err != nil {
+			if err := yield(v.Name, c.Name, c.Type.String(), false); err != nil {
 				return err
 			}
 		}

@@ -12,9 +12,8 @@ import (
 )
 
 // Cut returns the first statement of a script at or after the offset from, and the statement's offset. It
-// skips empty statements, and returns "" at the end. It accepts any text, since the statements may be in
-// aergo's SQL too. A statement that is a small part of the script is copied, so that it does not retain the
-// whole script.
+// skips empty statements, and returns "" at the end. A statement that is a small part of the script is
+// copied, so that it does not retain the whole script.
 func Cut(script string, from int) (sql string, at int) {
 	for from < len(script) {
 		o := lexer.Postgres.Outline(script, from)
