@@ -44,6 +44,9 @@ func (d *Overlay) WithRows(c *dirtyrows.Rows) *Overlay {
 	return d
 }
 
+// RecordIn makes the overlay add the rows that subsequent transactions change to c, which may be nil.
+func (d *Overlay) RecordIn(c *dirtyrows.Rows) { d.changed = c }
+
 // WithAuthor sets the signer of subsequent transactions, zero if not known yet, and the Directory that
 // identifies the signer.
 func (d *Overlay) WithAuthor(author [object.PublicSize]byte, dir *directory.Directory) *Overlay {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -230,6 +231,8 @@ func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow
 
 // querySource adapts a Repo to sqlquery.Source.
 type querySource struct{ *Repo }
+
+func sourceOf(in *plumbing.Repository) sqlquery.Source { return querySource{Over(in)} }
 
 // Reader implements sqlquery.Source.
 func (s querySource) Reader() *query.Reader { return query.NewReader(s.in) }

@@ -25,6 +25,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/store"
+	"aergo/sql/pgcheck"
 )
 
 // Repo is an open repository as one caller sees it. It is safe for concurrent use; changes are serialized.
@@ -135,7 +136,7 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
-		Actor: access.LocalUser(), Forms: display.DescribeFormConflict,
+		Actor: access.LocalUser(), Forms: display.DescribeFormConflict, Constraints: pgcheck.Constraints{Source: sourceOf},
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

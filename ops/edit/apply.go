@@ -135,7 +135,9 @@ func UpdatePending(
 		}
 	}
 	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: contents, Pending: p})
-	return nil
+	err = EnforceOnPending(ctx, c, Base{Ledger: l, Head: head, Pending: p}, plumbing.PendingOrNew(contents, head))
+	out.Pending += p.Count() - before - out.Transactions // the corrections of generated columns
+	return err
 }
 
 // checkMixedRules refuses, in edition 1, a transaction that changes both a table with rules and a table
@@ -173,6 +175,7 @@ func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transacti
 		if err != nil {
 			return err
 		}
+		a.normalizer.ComputeColumns(ctx, r, l, tree, "")
 		return a.addAll(transactions, r.Workers.Workers())
 	}
 
@@ -191,6 +194,7 @@ func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transacti
 		return err
 	}
 	a.writer.ahead = ahead
+	a.normalizer.ComputeColumns(ctx, r, l, ahead.State(), "")
 	if err := a.addAll(transactions, r.Workers.Workers()); err != nil {
 		return err
 	}

@@ -131,6 +131,9 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		return CommitResult{}, err
 	}
 
+	if err := CheckBlock(ctx, c.Repo, WithWriter(c.Ledger, c.Writer), on.Head, block); err != nil {
+		return CommitResult{}, err
+	}
 	if err := warnOfRefusal(ctx, c, on.Head, block, batch.Actor()); err != nil {
 		return CommitResult{}, err
 	}

@@ -2,6 +2,7 @@ package edit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -182,7 +183,7 @@ func MergeBlock(
 	if err := m.run(ctx); err != nil {
 		return out, err
 	}
-	if err := m.checkNoCallRepeats(ctx); err != nil {
+	if err := cmp.Or(m.checkNoCallRepeats(ctx), m.enforceConstraints(ctx)); err != nil {
 		out.Block, out.Height = target.Head, m.plan.Target.Height
 		return out, err
 	}

@@ -58,7 +58,7 @@ func rebasePending(
 	if pool.Pending, err = MaterialisePending(ctx, l, w, pool.Pending, head); err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
-	return pool, nil
+	return pool, enforceOnRebased(ctx, c.Repo, w, Base{Ledger: l, Head: head, Pending: pool.Pending})
 }
 
 // currentPool returns the pending transactions of b as a [plumbing.PoolEdit]. If c already holds an edit that

@@ -28,7 +28,8 @@ type Normalizer struct {
 	keys    *query.KeyFinder
 	schemas *query.Schemas
 	view    *branch.Overlay
-	defines []table.Spec // schema changes that must precede the current transaction
+	defines []table.Spec                                                   // schema changes that must precede the current transaction
+	fill    func(spec *table.Spec, schema *table.Schema, row []byte) error // see ComputeColumns
 
 	grown      []WidenedColumn
 	exceptions []table.Exceptions
@@ -79,7 +80,7 @@ type touchedRow struct {
 }
 
 // normalizeDefine maps the column names in a Define operation to the existing columns, preserving the
-// attributes that the author does not write, such as column IDs.
+// attributes that the author does not write, such as column IDs. If Whole is set, the author has.
 func (s *Normalizer) normalizeDefine(spec *table.Spec) error {
 	if rowkey.CheckTable(spec.Table) != nil {
 		return nil // the invalid name is refused later
@@ -89,7 +90,7 @@ func (s *Normalizer) normalizeDefine(spec *table.Spec) error {
 		return err
 	}
 	s.schemas.Invalidate(spec.Table)
-	if schema == nil || !editions.Of(s.edition).ColumnMetadata {
+	if schema == nil || spec.Whole || !editions.Of(s.edition).ColumnMetadata {
 		return nil
 	}
 	spec.Fields = slices.Clone(spec.Fields)
@@ -160,10 +161,19 @@ func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow
 		}
 	}
 	err = s.normalizeFields(spec, current)
-	if isNew && !spec.Whole && (spec.Code == table.Put || spec.Code == table.Insert || spec.Code == table.Replace) {
+	if err != nil || spec.Code != table.Put && spec.Code != table.Insert && spec.Code != table.Replace {
+		return err
+	}
+	if isNew && !spec.Whole {
 		addDefaults(spec, schema)
 	}
-	return err
+	switch {
+	case s.fill != nil && isNew:
+		return s.fill(spec, schema, nil)
+	case s.fill != nil && current != nil:
+		return s.fill(spec, schema, current)
+	}
+	return nil
 }
 
 // replaceDroppedTable queues an operation that starts a new table, if spec writes a row of a dropped table.

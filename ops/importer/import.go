@@ -269,6 +269,7 @@ func (im *importer) addRow(c *format.Change) error {
 	if err != nil {
 		return err
 	}
+	spec.KeepsUnits = im.req.Format != jsonName // tells a plumbing.Filler that empty cells are ambiguous
 	return im.ingest.addRow(spec, c.Added)
 }
 

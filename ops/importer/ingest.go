@@ -94,6 +94,8 @@ type ingest struct {
 	asStored    bool                    // the file's rows need no conversion of field names or values
 	isMixed     bool                    // the table has keys of other types than the file
 	largeValues edit.LargeValueWriter
+	schema      *table.Schema
+	filler      plumbing.Filler // nil if the table has no computed columns
 
 	tx object.Transaction
 	// author and template are reset to nil for each [object.Chunk] of transactions, because each chunk has
@@ -124,6 +126,11 @@ func (im *importer) newIngest(
 		}
 	}
 	in.defaults = slices.DeleteFunc(edit.DefaultsOf(before.Name, schema), func(f value.Field) bool { return byField[f.Name] })
+	if constraints := im.repo.Opts.Constraints; constraints != nil {
+		if filler := constraints.NewFiller(ctx, im.repo, before.Ledger, before.Tree, ""); filler.Computes(schema) {
+			in.schema, in.filler, in.asStored = schema, filler, false
+		}
+	}
 	want, _ := table.ComponentType(columns[0].Type)
 	in.isMixed = before.texts && want != key.TypeText || before.integers && want != key.TypeInt
 
@@ -152,6 +159,11 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	}
 	if isNew && in.isMixed { // spell the new key like the existing keys
 		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)
+	}
+	if err == nil && in.filler != nil && spec.Code != table.Del {
+		if err := in.filler.Fill(&spec, in.schema, old); err != nil {
+			return err
+		}
 	}
 	if err == nil {
 		err = in.largeValues.Shorten(&spec, old)

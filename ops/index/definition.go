@@ -35,6 +35,7 @@ type Definition struct {
 
 	fields    []columnar.Field
 	isOfWords bool
+	function  Function // nil for an index of columns or words
 }
 
 // Of returns the indexes of a table: first the declared indexes, then the indexes of its rules. An index
@@ -84,6 +85,16 @@ func OfKey(name string, s *table.Schema) Definition {
 	return d
 }
 
+// A Function returns the sort key for a row of a batch, or nil if the row has no entry. All keys have the same
+// length, and none begins with 0xff. If ok is false, every search finds the row.
+type Function func(b *columnar.Batch, row int) (sortKey []byte, ok bool)
+
+// OfFunction returns an index on a function of some fields. Functions with the same name must give the same
+// results. The first search builds the index.
+func OfFunction(tableName, name string, fields []columnar.Field, f Function) Definition {
+	return Definition{Table: tableName, Name: name, fields: fields, function: f}
+}
+
 // version must change whenever the format of files or entries does. It is part of an index's ID, so files of
 // other versions are never opened.
 const version = 1
@@ -98,6 +109,9 @@ func (d *Definition) id(tableID string, erased object.Hash) object.Hash {
 	}
 	if d.isOfWords {
 		b = append(b, " words "+fulltext.Version...)
+	}
+	if d.function != nil {
+		b = fmt.Appendf(b, " function %q", d.Name)
 	}
 	return object.Sum(b)
 }
@@ -114,6 +128,15 @@ const (
 // appendEntry appends the entry for a row of b, a batch of the index's fields. It appends nothing if the row
 // has no entry.
 func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte {
+	if d.function != nil {
+		switch sortKey, ok := d.function(b, row); {
+		case !ok:
+			return appendTuple(append(dst, irregularMark), b.Keys.At(row))
+		case sortKey != nil:
+			return appendTuple(append(dst, sortKey...), b.Keys.At(row))
+		}
+		return dst
+	}
 	if columnar.IsNull(b.Columns[0].At(row)) {
 		return dst
 	}
@@ -128,7 +151,10 @@ func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte 
 		dst = d.fields[i].AppendKey(dst, b.Columns[i].At(row))
 		dst = dst[:min(len(dst), most)]
 	}
-	tuple := b.Keys.At(row)
+	return appendTuple(dst, b.Keys.At(row))
+}
+
+func appendTuple(dst, tuple []byte) []byte {
 	return binary.BigEndian.AppendUint16(append(dst, tuple...), uint16(len(tuple)))
 }
 

@@ -80,6 +80,9 @@ func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line
 		if err == nil && len(specs) > 0 {
 			err = w.write(specs)
 		}
+		if err == nil {
+			err = w.enforceConstraints(ctx)
+		}
 
 		switch {
 		case err == nil:

@@ -103,7 +103,7 @@ func (e *RetryError) Error() string {
 // Seal makes a block of the accepted batches in open, and adds it to c, a change of the repository. It
 // returns the outcome of each batch, which is valid once c is committed. The block ends before the batch that
 // would exceed the block's step limit. A batch that exceeds the limit by itself is refused, as is a writer's
-// batch that changes the governor. The [Frame] may be nil.
+// batch that changes the governor, and one that breaks a constraint. The [Frame] may be nil.
 func Seal(
 	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
@@ -112,7 +112,8 @@ func Seal(
 		out, settled, err := sealAllOf(ctx, c, name, open[:count], frame)
 		var tooManySteps *branch.StepsError
 		var retry *RetryError
-		isGuarded := errors.Is(err, governance.ErrGovernorInput) || errors.Is(err, governance.ErrNeedsVote)
+		isGuarded := errors.Is(err, governance.ErrGovernorInput) || errors.Is(err, governance.ErrNeedsVote) ||
+			edit.IsViolation(err) && count > 0
 		switch {
 		case errors.As(err, &retry):
 			open = slices.DeleteFunc(slices.Clone(open), func(a *branch.AcceptedBatch) bool {
@@ -194,6 +195,9 @@ func sealAllOf(
 		err = charter.CheckBlocks(ctx, edit.WithWriter(l, w), head, block, now)
 	}
 	if err != nil {
+		return out, nil, err
+	}
+	if err := edit.CheckBlock(ctx, r, edit.WithWriter(l, w), head, block); err != nil {
 		return out, nil, err
 	}
 	moved := b

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/dirtyrows"
 	"aergo/format/oplines"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
@@ -132,10 +133,13 @@ func SignLines(
 		err = w.writeAll(in)
 		out.IsLarge = w.takeIsLarge()
 	}
-	if err == nil {
-		err = w.pending.CloseChunk(w.scratch, true)
-	}
 	if err != nil {
+		return s, out, err
+	}
+	if err := w.enforceConstraints(ctx); err != nil {
+		return s, out, err
+	}
+	if err := w.pending.CloseChunk(w.scratch, true); err != nil {
 		return s, out, err
 	}
 
@@ -194,6 +198,10 @@ type lineWriter struct {
 	meters     []*amountMeter
 	sizeBytes  int
 	unchanged  uint64
+
+	branch    ref.Name
+	checked   state.Tree      // the last state that has met the constraints
+	unchecked *dirtyrows.Rows // the changes since; nil if there are no constraints
 }
 
 // lineCacheBytes bounds the tree nodes that a lineWriter keeps, if its ledger has no cache. Every line looks
@@ -218,7 +226,10 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	overlay := branch.NewOverlay(ctx, renumber.GuardSubmission(l.Runtime), tree).WithRows(on.Changes).WithBlock(p.Next(on.Head))
 	w := &lineWriter{
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
-		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
+		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As}, branch: req.Branch,
+	}
+	if err := w.watchConstraints(ctx, on); err != nil {
+		return nil, err
 	}
 	w.dropCaches(ctx)
 
@@ -242,6 +253,7 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 func (w *lineWriter) dropCaches(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
 	w.normalizer = edit.NewNormalizer(ctx, w.ledger.Edition, w.state, w.overlay)
+	w.normalizer.ComputeColumns(ctx, w.calls.Repo, w.ledger, w.state, w.branch)
 	w.counter = edit.NewCounterWriter(ctx, w.normalizer, w.state)
 }
 

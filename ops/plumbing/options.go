@@ -59,6 +59,8 @@ type Options struct {
 	DerivedPath string
 	// Indexes, if not nil, returns the indexes by which contracts search tables. Repository.As ignores it.
 	Indexes func(r *Repository) vm.Indexes
+	// Constraints, if not nil, enforces the SQL definitions that blocks ignore.
+	Constraints Constraints
 	// Forms, if not nil, describes conflicts about the forms of tracked files.
 	Forms exchange.FormDescriber
 	// OpenPath opens another repository on this machine, given its folder or its working folder. The caller

@@ -247,6 +247,9 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 	if errors.Is(err, edit.ErrNeedsSteps) {
 		return refusedf(p.Number, "%v; %s must first propose a branch that ends with that call", err, p.Author)
 	}
+	if edit.IsViolation(err) {
+		return refusedf(p.Number, "%v; %s must merge %s into it and propose again", err, p.Author, p.Into)
+	}
 	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
 		return refusedf(p.Number, "it conflicts with %s; %s must merge %s into it, resolve the conflicts and propose again", p.Into, p.Author, p.Into)
 	}

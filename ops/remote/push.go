@@ -342,6 +342,8 @@ func adviseOnEditions(err error, needsUpgrade bool) error {
 	switch {
 	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText):
 		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
+	case errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ViolationText):
+		return hint.With(err, "change the rows or the definition here, run aergo commit, then push again")
 	case errors.Is(err, branch.ErrUpgrade), needsUpgrade && branch.FaultOf(err) == branch.FaultLater:
 		return hint.With(err, hintNotUpgraded)
 	case errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), unknownVersionText):

@@ -173,6 +173,9 @@ func amendKeepingBatches(
 	if len(res.Excluded) > 0 {
 		return edit.CommitResult{}, &branch.ExcludedError{Exclusions: []object.Exclusion{res.Excluded[0].Exclusion}}
 	}
+	if err := edit.CheckBlock(ctx, c.Repo, edit.WithWriter(c.Ledger, c.Writer), on.Head, res.Block); err != nil {
+		return edit.CommitResult{}, err
+	}
 
 	moved := on.Branch
 	moved.Head = res.Block.ID

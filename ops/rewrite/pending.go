@@ -64,5 +64,5 @@ func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *bra
 		return setPending(ctx, c, on, nil, head)
 	}
 	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from, Pending: p})
-	return nil
+	return edit.EnforceOnPending(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, nil)
 }

@@ -168,10 +168,11 @@ func TestPrimaryKeysMergeWithRows(t *testing.T) {
 	}
 }
 
-func TestValidateFindsWhatAMergeHasBroken(t *testing.T) {
-	c := newWorld(t).connect("shop")
-	c.do("CREATE TABLE t (owner text REFERENCES accounts (owner), code text)")
-	c.merge("DELETE FROM accounts; ALTER TABLE t ADD CHECK (code ~ '^a')", "INSERT INTO t VALUES ('Ada', 'b')")
+func TestValidateFindsWhatAnEarlierReleaseHasBroken(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	c.do("CREATE TABLE t (id int PRIMARY KEY, owner text REFERENCES accounts (owner), code text CHECK (code ~ '^a'))")
+	repotest.Apply(t, w.unchecked(), putLine(1, `"owner":"Cy","code":"b"`))
 	const validate = "ALTER TABLE t VALIDATE CONSTRAINT "
 	c.check(validate+"t_owner_fkey", "23503", validate+"t_code_check", "23514", "DELETE FROM t", "DELETE 1",
 		validate+"t_owner_fkey; "+validate+"t_code_check", "ALTER TABLE; ALTER TABLE")

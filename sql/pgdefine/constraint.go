@@ -130,7 +130,7 @@ func (e *tableEdit) checkRows(c *pgschema.Constraint) {
 }
 
 // validate fails if an existing row breaks the constraint c. That can happen if no rule of the table enforces
-// c, because merges and other writers then do not check it.
+// c, because release 0.4 checked it only in the port.
 func (e *tableEdit) validate(c *pgschema.Constraint) {
 	switch {
 	case c.IsUnique():

@@ -42,7 +42,7 @@ type Constraint struct {
 	Name    string
 	Kind    Kind
 	Columns []int
-	Rule    string // the ID of the rule that enforces it; empty if only the Postgres port does
+	Rule    string // the ID of the rule that enforces it; empty if none does
 	Check   string // the condition of a check
 	IsIndex bool   // the constraint was made by CREATE UNIQUE INDEX
 	Comment string

@@ -96,6 +96,9 @@ func (d *Database) Branch() (string, error) {
 	return d.branch, nil
 }
 
+// SetBranch sets the result of Branch. The empty name is the source's current branch.
+func (d *Database) SetBranch(name string) { d.branch = name }
+
 // Table returns the named table, or nil if there is none. If the table's schema declares no columns or no
 // key, Columns is empty.
 func (d *Database) Table(name string) (*Table, error) {
@@ -131,7 +134,11 @@ func (d *Database) TableByID(id string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.Table(state.Schemas(d.ctx).TableName(id))
+	t, err := d.Table(state.Schemas(d.ctx).TableName(id))
+	if t == nil || t.ID != id { // another table may have taken the name of a dropped one
+		return nil, err
+	}
+	return t, nil
 }
 
 // Tables returns all tables that the caller may read, sorted by name. It omits internal tables such as

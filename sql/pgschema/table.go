@@ -3,8 +3,8 @@
 //
 // Everything that blocks can enforce is part of the schema itself: the key, the storage types, and the rules
 // for NOT NULL, UNIQUE, references, constant defaults and simple checks. These therefore hold for every
-// writer and after every merge. The rest is stored in the schema's notes (see notes.go), and is enforced over
-// the Postgres port.
+// writer and after every merge. The rest is stored in the schema's notes (see notes.go), and is enforced by
+// the Postgres port and by package pgcheck.
 //
 // The package only reads. Package pgdefine changes definitions.
 package pgschema

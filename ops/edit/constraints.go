@@ -1,0 +1,237 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+)
+
+// Blocks know nothing of [plumbing.Constraints], so no block can exclude a transaction for their sake. An
+// operation checks the state that it has made instead, and fails as a whole. Operations that return to an
+// existing state, such as undo, check nothing.
+
+// A ConstraintError is a violation of [plumbing.Constraints]. It matches ErrRefused and ErrBreaksRule.
+type ConstraintError struct {
+	Text, Advice string
+	Code         string // the SQLSTATE
+}
+
+func (e *ConstraintError) Error() string { return e.Text }
+
+// Hint says how to avoid the error.
+func (e *ConstraintError) Hint() string { return e.Advice }
+
+// SQLState returns the code that Postgres has for the violation.
+func (e *ConstraintError) SQLState() string { return e.Code }
+
+// Is matches the errors of a broken rule.
+func (e *ConstraintError) Is(target error) bool {
+	return target == ErrRefused || target == ErrBreaksRule
+}
+
+// IsViolation reports whether err wraps a *ConstraintError.
+func IsViolation(err error) bool { return errors.As(err, new(*ConstraintError)) }
+
+func canHaveConstraints(r *plumbing.Repository, l *branch.Ledger) bool {
+	return r.Opts.Constraints != nil && editions.Of(l.Edition).SchemaNotes && !r.IsFiltered()
+}
+
+// HasConstraints reports whether a state has definitions for [plumbing.Constraints]. It parses no schema.
+func HasConstraints(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree) (bool, error) {
+	if !canHaveConstraints(r, l) {
+		return false, nil
+	}
+	schemas := tree.Cursor(ctx)
+	for ok := schemas.Seek([]byte{byte(rowkey.KindSchema)}); ok && schemas.Key()[0] == byte(rowkey.KindSchema); ok = schemas.Next() {
+		for field := range table.Fields(schemas.Value()) {
+			if r.Opts.Constraints.IsDefinition(field) {
+				return true, nil
+			}
+		}
+	}
+	return false, schemas.Err()
+}
+
+// CheckBlock fails if moving a branch between two blocks of l breaks a constraint.
+func CheckBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to branch.Block) error {
+	if has, err := HasConstraints(ctx, r, l, l.State(to)); !has {
+		return err
+	}
+	return r.Opts.Constraints.Check(ctx, r, plumbing.Transition{Ledger: l, Before: l.State(from), After: l.State(to)})
+}
+
+// Enforce checks t. If generated columns are out of date, it passes their corrections to write, which
+// updates t.After, and checks again.
+func Enforce(ctx context.Context, r *plumbing.Repository, t *plumbing.Transition, write func([][]table.Spec) error) error {
+	violation := r.Opts.Constraints.Check(ctx, r, *t)
+	if !IsViolation(violation) {
+		return violation
+	}
+	corrections, err := r.Opts.Constraints.Regenerate(ctx, r, *t)
+	if err != nil {
+		return err
+	}
+	if corrections == nil {
+		return violation
+	}
+
+	err = write(corrections)
+	if errors.Is(err, ErrRefused) {
+		return fmt.Errorf("%w; %s", violation, err.Error())
+	}
+	if err != nil {
+		return err
+	}
+	return r.Opts.Constraints.Check(ctx, r, *t)
+}
+
+// EnforceOnHead calls Enforce for the move of b to a block that c has made. It returns that block, or a
+// commit on top of it that corrects generated columns.
+func EnforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block) (branch.Block, error) {
+	return enforceOnHead(ctx, c, b, head, plumbing.Transition{Combines: true})
+}
+
+// enforceOnHead implements EnforceOnHead. It sets the ledger and the states of t.
+func enforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block, t plumbing.Transition) (branch.Block, error) {
+	r, l := c.Repo, WithWriter(c.Ledger, c.Writer)
+	if has, err := HasConstraints(ctx, r, l, l.State(head)); !has {
+		return head, err
+	}
+	old, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return head, err
+	}
+
+	t.Ledger, t.Before, t.After = l, l.State(old), l.State(head)
+	err = Enforce(ctx, r, &t, func(corrections [][]table.Spec) error {
+		signer, err := r.Sealer(ctx, l)
+		if err != nil {
+			return err
+		}
+		on := Base{Ledger: l, Head: head, Pending: branch.NewPendingBatch(head)}
+		if err := AddTransactions(ctx, c, on, corrections, new(PendingSummary)); err != nil {
+			return err
+		}
+		now := r.Now()
+		made, _, err := l.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
+			Branch: b.ID, Head: head, Author: signer, Sealer: signer, Message: "Compute generated columns", Authored: now, Now: now,
+		})
+		if err == nil {
+			head, t.After = made, l.State(made)
+		}
+		return err
+	})
+	return head, err
+}
+
+// EnforceOnPending calls Enforce for on.Pending, and appends the corrections to it. edited is the pool before
+// an edit, or nil if all its transactions have moved to on.Head.
+func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *branch.PendingBatch) (err error) {
+	readOwnWrites := func() {
+		if c.Writer != nil {
+			on.Ledger = WithWriter(on.Ledger, c.Writer)
+		}
+	}
+	readOwnWrites()
+	if has, err := mayHaveConstraints(ctx, c.Repo, on); !has {
+		return err
+	}
+
+	t := plumbing.Transition{Ledger: on.Ledger, Before: on.Ledger.State(on.Head), IsEdit: edited != nil}
+	if edited != nil {
+		if t.Before, err = on.Ledger.PendingState(ctx, edited, on.Head); err != nil {
+			return err
+		}
+	}
+	if t.After, err = on.Ledger.PendingState(ctx, on.Pending, on.Head); err != nil {
+		return err
+	}
+	return Enforce(ctx, c.Repo, &t, func(corrections [][]table.Spec) error {
+		if err := AddTransactions(ctx, c, on, corrections, new(PendingSummary)); err != nil {
+			return err
+		}
+		if _, _, err := c.Begin(ctx); err != nil {
+			return err
+		}
+		readOwnWrites()
+		if err := on.Ledger.Materialise(ctx, c.Writer, on.Pending, on.Head); err != nil {
+			return err
+		}
+		t.Ledger = on.Ledger
+		t.After, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
+		return err
+	})
+}
+
+// mayHaveConstraints is like HasConstraints for the state after on.Pending, which it does not execute.
+func mayHaveConstraints(ctx context.Context, r *plumbing.Repository, on Base) (bool, error) {
+	if !canHaveConstraints(r, on.Ledger) {
+		return false, nil
+	}
+	p, executed, tree := on.Pending, uint64(0), on.Ledger.State(on.Head)
+	if p.Base == on.Head.ID && p.Done.Count > 0 {
+		executed, tree = p.Done.Count, state.New(on.Ledger.Objects, p.Done.State)
+	}
+	isDefinition := func(name string) bool { return r.Opts.Constraints.IsDefinition([]byte(name)) }
+	if p.Count()-executed > uint64(p.Open.Count()) || slices.ContainsFunc(p.Open.Names(), isDefinition) {
+		return true, nil
+	}
+	return HasConstraints(ctx, r, on.Ledger, tree)
+}
+
+// enforceOnRebased calls EnforceOnPending for a pool whose branch moves. A violation wraps branch.ErrStale.
+func enforceOnRebased(ctx context.Context, r *plumbing.Repository, w store.Writer, on Base) error {
+	err := EnforceOnPending(ctx, &plumbing.Change{Repo: r, Ledger: on.Ledger, Writer: w}, on, nil)
+	if IsViolation(err) {
+		return hint.With(fmt.Errorf("%w: %w", branch.ErrStale, err), "change or discard the uncommitted rows; aergo diff shows them")
+	}
+	return err
+}
+
+// ViolationText begins the reason of a merge that would break a constraint. The transfer protocol has no code
+// for that error, so the pusher knows it by this text.
+const ViolationText = "the result would break a constraint"
+
+// enforceConstraints checks the result of a merge, and corrects its generated columns.
+func (m *mergeJob) enforceConstraints(ctx context.Context) error {
+	if m.out.UpToDate || m.out.FastForward && !m.IsPushed || !canHaveConstraints(m.repo, m.ledger) {
+		return nil
+	}
+	l := WithWriter(m.ledger, m.writer)
+	merged, err := l.Block(ctx, m.out.Block)
+	if err != nil {
+		return err
+	}
+
+	head := merged
+	if len(m.Approvals) > 0 || m.out.FastForward { // no block may follow
+		err = CheckBlock(ctx, m.repo, l, m.plan.Target, merged)
+	} else {
+		c := &plumbing.Change{Repo: m.repo, Ledger: l, Writer: m.writer}
+		head, err = enforceOnHead(ctx, c, m.target, merged, plumbing.Transition{Combines: !m.plan.FastForward})
+	}
+	// An earlier release may have left a violation at the remote. It can be mended only after a pull.
+	if IsViolation(err) && m.IsSameBranch && !m.IsPushed && CheckBlock(ctx, m.repo, l, m.plan.Source, head) == nil {
+		err = nil
+	}
+	if IsViolation(err) {
+		return hint.With(fmt.Errorf("merge: %w: %s: %w", ErrConflict, ViolationText, err),
+			"change the rows or the definition on one side, commit, and try again; aergo diff HEAD "+m.plan.Source.ID.Short()+" compares the sides")
+	}
+	if err == nil && head.ID != merged.ID && !m.DryRun {
+		m.repo.Opts.Note("generated columns were computed again from the merged rows")
+	}
+	m.out.Block, m.out.Height = head.ID, head.Height
+	return err
+}

@@ -1,0 +1,56 @@
+package mempool
+
+import (
+	"context"
+
+	"aergo/branch/dirtyrows"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/state"
+	"aergo/repo/store"
+	"aergo/table"
+)
+
+// enforceConstraints calls [edit.Enforce] for the transactions that were written since its last call. Seal
+// checks again, since a batch may run on another state; this check gives its author the error at once.
+func (w *lineWriter) enforceConstraints(ctx context.Context) (err error) {
+	if w.unchecked == nil {
+		return nil
+	}
+	t := plumbing.Transition{Ledger: edit.WithWriter(w.ledger, w.scratch), Before: w.checked, IsEdit: true}
+	if t.After, err = applyRows(ctx, w.scratch, w.checked, w.unchecked); err != nil {
+		return err
+	}
+	err = edit.Enforce(ctx, w.calls.Repo, &t, func(corrections [][]table.Spec) (err error) {
+		for _, specs := range corrections {
+			if err := w.write(specs); err != nil {
+				return err
+			}
+		}
+		t.After, err = applyRows(ctx, w.scratch, w.checked, w.unchecked)
+		return err
+	})
+	w.checked, *w.unchecked = t.After, dirtyrows.Rows{}
+	return err
+}
+
+// watchConstraints prepares enforceConstraints, if the branch has constraints.
+func (w *lineWriter) watchConstraints(ctx context.Context, on BaseState) error {
+	has, err := edit.HasConstraints(ctx, w.calls.Repo, w.ledger, w.state)
+	if !has {
+		return err
+	}
+	w.unchecked = new(dirtyrows.Rows)
+	w.overlay.RecordIn(w.unchecked)
+	w.checked, err = applyRows(ctx, w.scratch, w.state, on.Changes)
+	return err
+}
+
+// applyRows returns tree with some changed rows, and puts its new nodes into w.
+func applyRows(ctx context.Context, w store.Writer, tree state.Tree, rows *dirtyrows.Rows) (state.Tree, error) {
+	var edits []state.Edit
+	for _, e := range rows.Below(nil, nil) {
+		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
+	}
+	return state.New(w, tree.Root()).Update(ctx, w, edits, 1)
+}

@@ -1,0 +1,44 @@
+package plumbing
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	"aergo/table"
+)
+
+// Constraints interprets the SQL definitions in the notes of schemas, such as a unique index on an
+// expression. Blocks ignore notes, so the operations that make a new state ask before they keep it.
+type Constraints interface {
+	// IsDefinition reports whether a field of a schema row holds such a definition.
+	IsDefinition(field []byte) bool
+	// Check fails if t breaks a constraint. It ignores violations among the cells that t leaves unchanged.
+	Check(ctx context.Context, r *Repository, t Transition) error
+	// Regenerate returns the transactions that correct the generated columns which t leaves out of date.
+	Regenerate(ctx context.Context, r *Repository, t Transition) ([][]table.Spec, error)
+	// NewFiller returns a Filler that takes enum types and sequences from tree, a state of the named branch.
+	// The empty name is the checked-out branch.
+	NewFiller(ctx context.Context, r *Repository, l *branch.Ledger, tree state.Tree, name ref.Name) Filler
+}
+
+// A Transition leads from a state to the state that is to replace it.
+type Transition struct {
+	Ledger        *branch.Ledger // reads the objects of both states
+	Before, After state.Tree
+	// IsEdit is set if the rows are being written now. Only then do checks apply that read the clock.
+	IsEdit bool
+	// Combines is set if After joins work whose authors have not seen each other's. Only then must views keep
+	// their tables and columns, since aergo's own commands may drop these.
+	Combines bool
+}
+
+// A Filler computes defaults and generated columns. It is not safe for concurrent use.
+type Filler interface {
+	// Computes reports whether Fill has anything to do for a table. The schema may be nil.
+	Computes(s *table.Schema) bool
+	// Fill completes a put, an insert or a replace, which names its table and columns by their IDs. row is
+	// the stored row, or nil for a new row.
+	Fill(spec *table.Spec, s *table.Schema, row []byte) error
+}

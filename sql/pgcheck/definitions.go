@@ -1,0 +1,174 @@
+package pgcheck
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/sqlquery"
+)
+
+// checkDefinitions fails if definitions no longer fit together, as when one branch drops a sequence from which
+// a new default of the other draws.
+func (x *comparison) checkDefinitions() error {
+	if !x.redefines {
+		return nil
+	}
+	now, err := x.after.findFlaws(x.transition)
+	if err != nil || now == nil {
+		return err
+	}
+	old, err := x.before.findFlaws(x.transition)
+	if err != nil {
+		return err
+	}
+	for _, flaw := range now {
+		if !slices.Contains(old, flaw) {
+			return &flaw
+		}
+	}
+	return nil
+}
+
+// A survey collects the definitions of a snapshot that Postgres would refuse.
+type survey struct {
+	*snapshot
+	flaws  []edit.ConstraintError
+	owners map[string]string // describes the relation that has each stored name
+	err    error             // the first failure to read
+}
+
+func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, error) {
+	v := &survey{snapshot: s, owners: map[string]string{}}
+	tables, err := s.definitions.Tables()
+	v.note("", err)
+	for _, each := range tables {
+		t, err := s.table(each.ID)
+		v.note("", err)
+		if t != nil {
+			v.inspectTable(t)
+			v.claimNames(t)
+		}
+	}
+
+	sequences, err := s.definitions.Sequences()
+	v.note("", err)
+	for _, each := range sequences {
+		v.claim(each.Name, "sequence "+each.Name)
+	}
+	if !in.Combines {
+		return v.flaws, v.err
+	}
+	views, err := s.definitions.Views()
+	v.note("", err)
+	for _, view := range views {
+		v.inspectView(view)
+	}
+	return v.flaws, v.err
+}
+
+// note records the error, if any, of a definition.
+func (v *survey) note(subject string, err error) {
+	const advice = "change or drop that definition first, with a Postgres client: aergo sql --serve"
+	if coded := new(pgparse.Error); errors.As(err, &coded) {
+		v.flaws = append(v.flaws, edit.ConstraintError{Text: subject + ": " + coded.Message, Code: coded.Code, Advice: advice})
+	} else if v.err == nil {
+		v.err = err
+	}
+}
+
+func (v *survey) claim(name, owner string) {
+	if other := v.owners[name]; other != "" {
+		v.note(owner, pgparse.Errorf("42P07", "%s has the same name", other))
+	}
+	v.owners[name] = owner
+}
+
+// claimNames claims the names of a table and of its indexes, if it was defined in Postgres' dialect.
+func (v *survey) claimNames(t *relation) {
+	if !slices.ContainsFunc(t.Columns, func(c pgschema.Column) bool { return c.IsDeclared }) {
+		return
+	}
+	v.claim(t.Name, "table "+t.Name)
+	schema, _, err := v.definitions.SplitName(t.Name)
+	v.note("", err)
+	claimIndex := func(name string) {
+		v.claim(pgschema.StoredName(schema, name), fmt.Sprintf("index %s of table %s", name, t.Name))
+	}
+	for _, c := range t.Constraints {
+		if c.IsUnique() {
+			claimIndex(c.Name)
+		}
+	}
+	for _, x := range t.Indexes {
+		claimIndex(x.Name)
+	}
+}
+
+func (v *survey) inspectTable(t *relation) {
+	prefix := "table " + t.Name + ": "
+	for _, c := range slices.Concat(t.generated(), t.checks(), t.uniques()) {
+		if isRepeatable(c.expression.text) {
+			v.note(prefix+c.label, c.expression.compile())
+		}
+	}
+	for _, c := range t.Constraints {
+		if isLooseReference(c) {
+			_, _, err := t.referenceKeys(c)
+			v.note(prefix+"foreign key "+c.Name, err)
+		}
+	}
+	for at, c := range t.Columns {
+		if c.Default != "" && c.IsDeclared {
+			v.note(prefix+"default of "+c.Name, t.inspectDefault(at))
+		}
+	}
+}
+
+func (t *relation) inspectDefault(at int) error {
+	text := t.Columns[at].Default
+	if isRepeatable(text) {
+		return t.newExpression(text, t.columns[at]).compile()
+	}
+	tree, err := pgparse.ParseExpr(text)
+	if err != nil {
+		return err
+	}
+	for _, name := range takeSequences(tree) {
+		s, err := t.in.definitions.Sequence(name)
+		if err != nil {
+			return err
+		}
+		if s.Sequence == nil {
+			return pgquery.MissingRelation("", name, 0)
+		}
+	}
+	return nil
+}
+
+// inspectView looks for the tables and columns of a view. Other errors, and missing system tables, may only
+// mean that the view needs the catalog of a connection.
+func (v *survey) inspectView(view pgschema.View) {
+	if view.Dialect != sqlquery.PostgresDialect {
+		return
+	}
+	v.claim(view.Name, "view "+view.Name)
+	st, err := pgparse.Parse("SELECT * FROM " + lexer.Quote(view.Name))
+	if err == nil {
+		_, err = v.engine.Compile(st, nil)
+	}
+	coded := new(pgparse.Error)
+	if !errors.As(err, &coded) || strings.Contains(coded.Message, `"pg_`) || strings.Contains(coded.Message, "information_schema") {
+		return
+	}
+	if slices.Contains([]string{pgparse.CodeUndefinedTable, pgparse.CodeUndefinedColumn, "42702"}, coded.Code) {
+		v.note("view "+view.Name, err)
+	}
+}
