@@ -11,6 +11,7 @@ import (
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -19,10 +20,10 @@ import (
 type target struct {
 	*storedTable
 	checks  []rowCheck
-	nextKey func() string // generates hidden keys; nil until it is needed
-	uniques []*uniqueRows // lookups for unique constraints, updated on each write
-	indexed []*indexRows  // lookups for unique indexes, updated on each write
-	keyRows *uniqueRows   // one of uniques; nil unless hasLooseKey
+	keys    *sqledit.HiddenKeys // nil until it is needed
+	uniques []*uniqueRows       // lookups for unique constraints, updated on each write
+	indexed []*indexRows        // lookups for unique indexes, updated on each write
+	keyRows *uniqueRows         // one of uniques; nil unless hasLooseKey
 
 	outgoing, incoming []*keyChanges // see findKeys
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time

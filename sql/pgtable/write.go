@@ -20,22 +20,11 @@ func (t *target) Insert(row []pgtype.Value) error {
 	if err != nil {
 		return err
 	}
-	if first := t.Table.Key[0]; t.hasGeneratedKey() && row[first] == nil {
-		if row[first], err = t.newKey(tableID); err != nil {
-			return err
-		}
-	}
 	if err := t.checkRow(row); err != nil {
 		return err
 	}
 
 	spec := table.Spec{Code: table.Insert, Table: tableID, Whole: true}
-	if spec.Key, err = t.keyOf(row); err != nil {
-		return err
-	}
-	if err := t.checkKeyFree(row, nil); err != nil {
-		return err
-	}
 	for column, c := range t.columns {
 		if row[column] == nil || slices.Contains(t.Table.Key, column) {
 			continue
@@ -46,6 +35,17 @@ func (t *target) Insert(row []pgtype.Value) error {
 		}
 		spec.Fields = append(spec.Fields, value.Field{Name: c.Name, Enc: enc})
 	}
+	if first := t.Table.Key[0]; t.hasGeneratedKey() && row[first] == nil {
+		if row[first], err = t.newKey(tableID, spec.Fields); err != nil {
+			return err
+		}
+	}
+	if spec.Key, err = t.keyOf(row); err != nil {
+		return err
+	}
+	if err := t.checkKeyFree(row, nil); err != nil {
+		return err
+	}
 	row[len(row)-1] = idOf(spec.Key)
 	return t.write(nil, row, spec)
 }
@@ -55,15 +55,13 @@ func (t *target) hasGeneratedKey() bool {
 }
 
 // newKey generates a key for a new row. The key sorts after all existing keys of the table.
-func (t *target) newKey(tableID string) (pgtype.Value, error) {
-	if t.nextKey == nil {
-		last, err := t.db.workspace.LastKey(t.db.ctx, tableID)
-		if err != nil {
+func (t *target) newKey(tableID string, fields []value.Field) (_ pgtype.Value, err error) {
+	if t.keys == nil {
+		if t.keys, err = t.db.workspace.HiddenKeys(t.db.ctx, tableID); err != nil {
 			return nil, err
 		}
-		t.nextKey = hiddenkey.KeysAfter(last)
 	}
-	return t.nextKey(), nil
+	return t.keys.Next(fields)
 }
 
 // Delete implements pgquery.Writer.

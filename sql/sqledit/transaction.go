@@ -51,6 +51,8 @@ type Transaction struct {
 	history history
 	share   *memoryShare
 
+	replaced map[string]*replacedRows // by table ID; see HiddenKeys
+
 	deferred    Check // nil if no check is deferred until the commit
 	checksReads bool  // see Workspace.DependOnReads
 }
