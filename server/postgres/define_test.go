@@ -134,13 +134,6 @@ func TestSetvalKeepsAwayFromTheKeysOfClones(t *testing.T) {
 	c.check("SELECT setval('t_id_seq', 6000000000000000); SELECT nextval('t_id_seq')", "6000000000000000; 6000000000000001")
 }
 
-func TestFirstNamesStayReserved(t *testing.T) {
-	c := newWorld(t).connect("shop")
-	c.run("ALTER TABLE accounts RENAME TO old", "CREATE TABLE next (id int)")
-	c.check("ALTER TABLE next RENAME TO accounts", "0A000", "CREATE TABLE accounts (id int)", "0A000")
-	c.run("ALTER TABLE old RENAME TO accounts")
-}
-
 // pg_dump creates tables without keys, copies their rows, and adds the constraints last.
 func TestReferencesCanBeAddedAfterTheRows(t *testing.T) {
 	c := newWorld(t).connect("shop")

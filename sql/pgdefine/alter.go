@@ -99,7 +99,7 @@ func (e *tableEdit) alterColumn(at int, a *pgparse.Action) {
 
 func (e *tableEdit) addColumn(a *pgparse.Action) {
 	views, name := e.viewsOn(e.t.Name), lexer.Quote(a.Column.Name)
-	at := e.declareColumn(a.Column)
+	at := e.declare(e.definedColumn(a.Column))
 	e.describeColumn(at, a.Column)
 	c := e.t.Columns[at]
 	isFilled := e.rules().SchemaCells && slices.ContainsFunc(e.req.Rules, func(r edit.Rule) bool { return r.Kind == "default" })
@@ -292,13 +292,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 	views := r.viewsOn(from)
 	switch kind {
 	case tableKind:
-		r.checkFirstName(storedName(to), from)
-		e := r.edit(from)
-		if e.t.HasPrimaryKey() {
-			e.optionalNote(pgschema.KeyNote, e.t.Constraints[0].Name)
-		}
-		e.req.RenameTo = storedName(to)
-		check(r.w.ChangeSchema(e.req))
+		r.renameTable(from, storedName(to))
 	case indexKind:
 		e := r.edit(r.relations()[from].table.Name)
 		if k := e.t.Constraint(c.Name.Name); k != nil {

@@ -15,11 +15,6 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// contains reports whether any node of x satisfies test.
-func contains(x *pgparse.Expr, test func(*pgparse.Expr) bool) bool {
-	return x != nil && (test(x) || slices.ContainsFunc(x.Args, func(arg *pgparse.Expr) bool { return contains(arg, test) }))
-}
-
 // isConstant reports whether an expression is a literal, perhaps with signs and casts.
 func isConstant(x *pgparse.Expr) bool {
 	switch x.Op {
@@ -72,35 +67,15 @@ func showNumber(v pgtype.Value, t pgtype.Type) string {
 }
 
 func checkImmutable(x *pgparse.Expr, what string) {
-	changing := strings.Fields(`now random nextval currval lastval setval gen_random_uuid clock_timestamp statement_timestamp
-		transaction_timestamp localtime localtimestamp session_user`)
-	if contains(x, func(n *pgparse.Expr) bool {
-		return n.Op == pgparse.Call && (slices.Contains(changing, n.Text) || strings.HasPrefix(n.Text, "current_"))
-	}) {
+	if !pgschema.IsImmutable(x) {
 		fail(codeBadDefinition, "%s is not immutable", what)
 	}
-}
-
-// nextvalSequence returns the name of the sequence if x is just a call of nextval, and otherwise nil.
-func nextvalSequence(x *pgparse.Expr) *pgparse.ObjectName {
-	if x.Op != pgparse.Call || x.Text != "nextval" || len(x.Args) != 1 {
-		return nil
-	}
-	for x = x.Args[0]; x.Op == pgparse.Cast; {
-		x = x.Args[0]
-	}
-	if x.Op != pgparse.String {
-		return nil
-	}
-	names := must(pgparse.ParseName(x.Text))
-	last := len(names) - 1
-	return &pgparse.ObjectName{Schema: strings.Join(names[:last], "."), Name: names[last]}
 }
 
 // compile fails unless x is a valid expression over the table's columns whose value can be assigned to the
 // column as.
 func (e *tableEdit) compile(x *pgparse.Expr, as pgquery.Column) {
-	if contains(x, func(n *pgparse.Expr) bool { return n.Query != nil }) {
+	if pgschema.Contains(x, func(n *pgparse.Expr) bool { return n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a subquery in the definition of a table")
 	}
 	var columns []pgquery.Column

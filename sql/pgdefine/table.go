@@ -90,22 +90,13 @@ func columnsOf(t *pgschema.Table, names ...string) (columns []int) {
 	return columns
 }
 
-// checkFirstName fails if a table other than owner was created under name and has since been renamed. A
-// renamed table keeps its original name as its ID.
-func (r *runner) checkFirstName(name, owner string) {
-	if now := must(r.w.Script.Schemas()).TableName(name); now != name && now != owner {
-		check(pgparse.Unsupported("reusing %q, the first name of table %q", name, now).
-			WithHint("choose another name, or copy that table with CREATE TABLE ... AS and drop it"))
-	}
-}
-
 func (r *runner) createTable(c *pgparse.CreateTable) {
 	if !r.checkNameIsFree(c.Name, c.IfNotExists) {
 		return
 	}
 	name := storedName(c.Name)
+	r.vacate(name, name)
 	schemas := must(r.w.Script.Schemas())
-	r.checkFirstName(name, name)
 	t := &pgschema.Table{Name: name, ID: name, Schema: must(schemas.Of(name)).Copy()}
 	e := &tableEdit{runner: r, t: t, req: edit.SchemaChange{Table: name}, isNew: true}
 	if !r.rules().SchemaNotes {
@@ -113,18 +104,19 @@ func (r *runner) createTable(c *pgparse.CreateTable) {
 	}
 
 	isPrimary := func(k *pgparse.Constraint) bool { return pgschema.Kind(k.Kind) == pgschema.PrimaryKey }
-	if !slices.ContainsFunc(c.Constraints, isPrimary) {
-		t.Key = []int{e.declare(hiddenKey())}
-	}
 	if c.Query != nil {
-		e.req.Key = t.Names(t.Key)
 		e.fillFromQuery(c)
 		return
 	}
 
-	for _, d := range c.Columns {
-		e.declareColumn(d)
+	var columns []pgschema.Column
+	if !slices.ContainsFunc(c.Constraints, isPrimary) {
+		columns = append(columns, hiddenKey())
 	}
+	for _, d := range c.Columns {
+		columns = append(columns, e.definedColumn(d))
+	}
+	e.declareAll(columns)
 	for _, k := range c.Constraints {
 		if isPrimary(k) {
 			e.addConstraint(k)
@@ -155,9 +147,12 @@ func hiddenKey() pgschema.Column {
 func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 	e.withRows(func(source *pgtable.Database) {
 		plan := must(source.Compile(&pgparse.Statement{Query: c.Query}, nil))
+		columns := []pgschema.Column{hiddenKey()}
 		for _, col := range renameColumns(plan.Columns, c.ColumnNames) {
-			e.declare(e.newColumn(col.Name, col.Type, col.Mod))
+			columns = append(columns, e.newColumn(col.Name, col.Type, col.Mod))
 		}
+		e.declareAll(columns)
+		e.req.Key = e.t.Names(e.t.Key)
 		e.save()
 		if c.HasNoData {
 			return
@@ -250,15 +245,26 @@ func (r *runner) columnOf(name string, t *pgparse.Type) pgschema.Column {
 	return r.newColumn(name, typ, mod)
 }
 
-// declareColumn adds a column with only its name and type, and returns its position.
-func (e *tableEdit) declareColumn(d *pgparse.ColumnDefinition) int {
+// declareAll adds the columns of a new table.
+func (e *tableEdit) declareAll(columns []pgschema.Column) {
+	e.reviveColumns(columns)
+	for _, c := range columns {
+		at := e.declare(c)
+		if c.IsHidden {
+			e.t.Key = []int{at}
+		}
+	}
+}
+
+// definedColumn returns a column with only its name and type.
+func (e *tableEdit) definedColumn(d *pgparse.ColumnDefinition) pgschema.Column {
 	if d.Name == hiddenkey.Column {
 		fail(codeDuplicateColumn, "column name %q conflicts with a system column name", d.Name)
 	}
 	if serial := serialType(d.Type); serial != 0 {
-		return e.declare(e.newColumn(d.Name, serial, pgtype.NoMod))
+		return e.newColumn(d.Name, serial, pgtype.NoMod)
 	}
-	return e.declare(e.columnOf(d.Name, d.Type))
+	return e.columnOf(d.Name, d.Type)
 }
 
 func (e *tableEdit) declare(c pgschema.Column) int {
@@ -266,6 +272,9 @@ func (e *tableEdit) declare(c pgschema.Column) int {
 		fail(codeDuplicateColumn, "column %q of relation %q already exists", c.Name, e.t.Name)
 	}
 	stored := table.Column{Name: c.Name, ID: e.t.Schema.NewID(c.Name), Type: c.Storage}
+	if revived, ok := e.t.Schema.Column(c.Name); ok && e.isNew {
+		stored = revived
+	}
 	c.ID = stored.Field()
 	e.t.Schema = e.t.Schema.With(stored)
 	e.t.Columns = append(e.t.Columns, c)
@@ -276,16 +285,23 @@ func (e *tableEdit) declare(c pgschema.Column) int {
 // maxStoredDigits is the precision of the longest stored number.
 const maxStoredDigits = 76
 
+// storedDigits returns the precision and the scale of a numeric column, or zeros if no rule can bound them.
+func storedDigits(c *pgschema.Column) (precision, scale int) {
+	precision, scale = int(c.Mod-4)>>16, int(c.Mod-4)&0x7ff
+	if c.Type != pgtype.Numeric || c.Mod <= 0 || scale > precision || precision > maxStoredDigits {
+		return 0, 0
+	}
+	return precision, scale
+}
+
 // declareType records the storage type and the declared type of a column.
 func (e *tableEdit) declareType(c *pgschema.Column) {
 	stored := table.Column{Name: c.Name, Type: c.Storage, Found: c.Storage.IsDate() && !e.rules().ExtendedTypes}
 	e.optionalNote(pgschema.NoteName(pgschema.TypeNote, c.ID), c.TypeNoteText())
 
-	if precision, scale := int(c.Mod-4)>>16, int(c.Mod-4)&0x7ff; c.Type == pgtype.Numeric && c.Mod > 0 && scale <= precision {
-		if precision <= maxStoredDigits {
-			stored.Digits = uint64(scale)
-			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "check", Check: pgschema.PrecisionCheck(ruleName(c.Name), precision, scale)})
-		}
+	if precision, scale := storedDigits(c); precision > 0 {
+		stored.Digits = uint64(scale)
+		e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "check", Check: pgschema.PrecisionCheck(ruleName(c.Name), precision, scale)})
 	}
 	e.req.Columns = append(e.req.Columns, stored)
 }
@@ -337,13 +353,13 @@ func (e *tableEdit) replaceDefault(at int, x *pgparse.Expression) {
 // all writes, not only to Postgres statements.
 func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 	c := &e.t.Columns[at]
-	if contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
+	if pgschema.Contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a column or a subquery in a DEFAULT expression")
 	}
 	as := queryColumn(*c)
 	e.compile(x.Expr, as)
 	c.Default = e.showDefault(c, x)
-	if name := nextvalSequence(x.Expr); name != nil {
+	if name := must(pgschema.DrawnSequence(x.Expr)); name != nil {
 		c.Default = pgschema.NextValueCall(e.find(sequenceKind, *name, false))
 	}
 
