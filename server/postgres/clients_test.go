@@ -58,7 +58,7 @@ func TestClients(t *testing.T) {
 // serveShop serves a repository with the tables of the catalog package's tests, and returns its URL.
 func serveShop(t *testing.T) *url.URL {
 	w := newWorld(t)
-	script, err := os.ReadFile("catalog/testdata/shop.sql")
+	script, err := os.ReadFile("../../sql/pgcatalog/testdata/shop.sql")
 	must.Do(t, err)
 	_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "DROP TABLE accounts;" + string(script)}, nil)
 	must.Do(t, err)

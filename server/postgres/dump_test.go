@@ -74,7 +74,7 @@ func TestDumps(t *testing.T) {
 	t.Run("tables of aergo sql", func(t *testing.T) {
 		t.Parallel()
 		w, copied := newWorld(t), newDatabase(t, "shop")
-		script, err := os.ReadFile("catalog/testdata/shop.sql")
+		script, err := os.ReadFile("../../sql/pgcatalog/testdata/shop.sql")
 		must.Do(t, err)
 		const more = `CREATE TABLE Stock (Item TEXT PRIMARY KEY, Price INT CHECK (Price > 0)); INSERT INTO Stock VALUES ('nut', 2);
 			CREATE VIEW doubled AS SELECT price * 2 AS twice FROM stock`

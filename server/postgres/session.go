@@ -12,10 +12,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
+	"aergo/sql/pgcatalog"
 )
 
 // session is the state of one connection. All its methods except interrupt run on the connection's goroutine.
@@ -38,7 +38,7 @@ type session struct {
 
 	dbName   string // as the client wrote it
 	db       *database.Database
-	catalog  *catalog.Catalog
+	catalog  *pgcatalog.Catalog
 	settings settings
 	block    txBlock
 	locks    []locks.Request // advisory locks that outlast transactions
@@ -61,8 +61,8 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 }
 
 // newCatalog returns the session's pg_catalog and information_schema.
-func (s *session) newCatalog() *catalog.Catalog {
-	return catalog.New(catalog.Session{
+func (s *session) newCatalog() *pgcatalog.Catalog {
+	return pgcatalog.New(pgcatalog.Session{
 		User: s.db.User, Database: s.dbName, PID: s.id, ReadOnly: s.settings.isReadOnly, Databases: s.db.Others,
 		Setting: s.settings.get, Settings: s.settings.all,
 		SetSetting: func(name, value string, local bool) error {

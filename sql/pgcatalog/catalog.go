@@ -1,10 +1,10 @@
-// Package catalog supplies pg_catalog and information_schema to the queries of a Postgres client, with the
+// Package pgcatalog supplies pg_catalog and information_schema to the queries of a Postgres client, with the
 // functions that describe the session and its tables, and those of sequences.
 //
 // The catalog is that of Postgres 15 with one role, the user. It shows the tables that the connection may
 // read. It is built anew for each statement, and only as far as the statement needs it. It stores nothing in
 // a repository and is read-only. No query is recognized by its text.
-package catalog
+package pgcatalog
 
 import (
 	"cmp"

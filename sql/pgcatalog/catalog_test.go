@@ -1,4 +1,4 @@
-package catalog_test
+package pgcatalog_test
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
-	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/database"
+	"aergo/sql/pgcatalog"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtable"
@@ -24,7 +24,7 @@ import (
 
 // client runs statements on a repository as a Postgres session does.
 type client struct {
-	catalog.Session
+	pgcatalog.Session
 	repo *repo.Repo
 	plan *pgtable.Plan // plan of the last statement
 }
@@ -38,7 +38,7 @@ func newShopClient(t testing.TB) *client {
 	must.Do(t, err)
 
 	settings := map[string]string{"server_version": "15.0", "server_version_num": "150000", "search_path": `"$user", public`}
-	return &client{repo: r, Session: catalog.Session{
+	return &client{repo: r, Session: pgcatalog.Session{
 		User: "ada", Database: "shop",
 		Setting:    func(name string) (string, bool) { text, ok := settings[name]; return text, ok },
 		Settings:   func() map[string]string { return settings },
@@ -65,7 +65,7 @@ func (c *client) query(ctx context.Context, sql string, params ...string) (lines
 	defer tx.Close()
 
 	err = tx.RunStep(ctx, sqledit.Step{Changes: st.Writes, Run: func(ctx context.Context, w *sqledit.Workspace) (err error) {
-		system := catalog.New(c.Session).Open(ctx, w)
+		system := pgcatalog.New(c.Session).Open(ctx, w)
 		env := &pgtype.Env{Catalog: system, Transaction: time.Now(), Statement: time.Now()}
 		tables := pgtable.Open(ctx, w, pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system}})
 		defer tables.Close()

@@ -1,4 +1,4 @@
-package catalog
+package pgcatalog
 
 import "aergo/sql/pgschema"
 

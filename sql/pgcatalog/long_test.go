@@ -1,6 +1,6 @@
 //go:build long
 
-package catalog_test
+package pgcatalog_test
 
 import (
 	"strings"
