@@ -8,6 +8,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/pgscript"
 	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
@@ -211,21 +212,30 @@ func (r *Repo) Schedule(ctx context.Context, rev string) (Schedule, error) {
 
 // Query answers SELECT statements about tables at any revision, and about their history.
 func (r *Repo) Query(ctx context.Context, req QueryRequest, fn func(QueryRow) error) error {
+	if req.Dialect == sqlquery.PostgresDialect {
+		return pgscript.Query(ctx, querySource{r}, req, fn)
+	}
 	return sqlquery.Query(ctx, querySource{r}, req, fn)
 }
 
 // QueryWithin answers one SELECT statement about a part of the repository.
 func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest, fn func(QueryRow) error) error {
+	if req.Dialect == sqlquery.PostgresDialect {
+		return pgscript.QueryView(ctx, querySource{r}, view, req, fn)
+	}
 	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
 }
 
-// IsQuery reports whether an SQL script is read-only or invalid. Such a script can be passed to Query, which
-// waits for no lock.
+// IsQuery reports whether a script in aergo's dialect is read-only or invalid. Such a script can be passed to
+// Query, which waits for no lock.
 func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
 
 // Execute runs SQL statements. It answers the queries, and records the changes as uncommitted transactions.
 // Either all changes are recorded or none.
 func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error) {
+	if req.Dialect == sqlquery.PostgresDialect {
+		return pgscript.Execute(ctx, r.in, querySource{r}, req, fn)
+	}
 	return sqledit.Execute(ctx, r.in, querySource{r}, req, fn)
 }
 

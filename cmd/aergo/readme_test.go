@@ -157,11 +157,12 @@ func runTour(t *testing.T, name string, minCommands int, prepare ...func(*tour))
 
 // tour is a shell session that keeps its working folder between commands.
 type tour struct {
-	t      *testing.T
-	home   string
-	folder string
-	ports  map[string]string // real addresses, by the address on the page
-	killed bool              // the page has stopped its daemons
+	t        *testing.T
+	home     string
+	folder   string
+	ports    map[string]string // real addresses, by the address on the page
+	exported []string          // the variables that the page has exported, as NAME=VALUE
+	killed   bool              // the page has stopped its daemons
 
 	varying *regexp.Regexp // masks further output that varies between runs; may be nil
 }
@@ -256,6 +257,10 @@ func (r *tour) run(line string) string {
 		"PATH=" + r.programs() + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + r.home, "XDG_CONFIG_HOME=" + filepath.Join(r.home, ".config"), "AERGO_IDENTITY=ada", "TZ=UTC", "LC_ALL=C",
 	}
+	if setting, ok := strings.CutPrefix(line, "export "); ok && !strings.ContainsAny(setting, " $") {
+		r.exported = append(r.exported, setting)
+	}
+	cmd.Env = append(cmd.Env, r.exported...)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Run(); err != nil {

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
+	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -23,6 +25,7 @@ import (
 // queryView is the Query page.
 type queryView struct {
 	SQL         string
+	Dialect     string
 	At          string
 	OverHistory bool
 	Tables      []repo.Table
@@ -69,7 +72,7 @@ const maxChartBytes = 1 << 20
 // queryPage has a field for a query, and shows its result as a table and a chart. Only query.js reads the
 // parameters chart, x and y.
 func (v *visit) queryPage() (answer, error) {
-	m := queryView{SQL: v.query["sql"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
+	m := queryView{SQL: v.query["sql"], Dialect: v.query["dialect"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
 	if !m.OverHistory && v.query["over"] != "" {
 		return answer{}, usageError("the parameter over must be history")
 	}
@@ -85,6 +88,7 @@ func (v *visit) queryPage() (answer, error) {
 
 	switch {
 	case m.SQL == "":
+		m.Dialect = cmp.Or(m.Dialect, sqlquery.PostgresDialect) // a saved link without a dialect keeps its answer
 		m.Examples = v.queryExamples(m.Tables, at)
 	case m.OverHistory:
 		err = v.answerOverHistory(&m, at)
@@ -140,6 +144,9 @@ func (v *visit) answerQuery(m *queryView) error {
 	m.setWarnings(q.Warnings)
 
 	params := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}}
+	if m.Dialect != "" {
+		params.Set("dialect", m.Dialect)
+	}
 	if m.At != "" {
 		params.Set("at", m.At)
 	}
@@ -189,7 +196,7 @@ func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
 	number := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type.IsNumber() && !slices.Contains(schema.Key, c.Name) })
 	if label >= 0 && number >= 0 {
 		x, y := schema.Columns[label].Name, schema.Columns[number].Name
-		sql := fmt.Sprintf("SELECT %s, %s FROM %s ORDER BY 2 DESC LIMIT 10", quoteSQL(x), quoteSQL(y), quoteSQL(name))
+		sql := fmt.Sprintf("SELECT %s, %s FROM %s ORDER BY 2 DESC NULLS LAST LIMIT 10", quoteSQL(x), quoteSQL(y), quoteSQL(name))
 		examples = append(examples, queryExample{Title: "Top 10 by " + y, SQL: sql})
 	}
 	return append(examples, byAuthor)

@@ -100,7 +100,7 @@ func (v *visit) addPoint(ctx context.Context, m *queryView, t *trend, b repo.Blo
 // commit.
 func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (resultSample, error) {
 	var s resultSample
-	req := repo.QueryRequest{SQL: m.SQL, LeftOut: true, Stale: true}
+	req := repo.QueryRequest{SQL: m.SQL, Dialect: m.Dialect, LeftOut: true, Stale: true}
 	err := v.repo.QueryWithin(ctx, v.readableView(at.String()), req, func(row repo.QueryRow) error {
 		if s.columns == nil {
 			for _, c := range row.Columns {

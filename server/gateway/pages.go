@@ -84,7 +84,7 @@ func pageRoutes() []route {
 		{name: "try", page: true, repository: true, post: true, handle: (*visit).previewCallPage},
 		{name: "call", page: true, repository: true, post: true, handle: (*visit).postCall},
 		page("search", withCaching((*visit).searchPage), "q", "at"),
-		page("query", (*visit).queryPage, "sql", "at", "over", "chart", "x", "y"),
+		page("query", (*visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y"),
 	}
 }
 

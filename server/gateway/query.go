@@ -32,7 +32,7 @@ func (v *visit) beginQuery(sql string, maxRows int) (*results.Answer, error) {
 
 	view := v.readableView(v.query["at"])
 	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
-		req := repo.QueryRequest{SQL: sql, Params: params, LeftOut: true, Stale: true}
+		req := repo.QueryRequest{SQL: sql, Dialect: v.query["dialect"], Params: params, LeftOut: true, Stale: true}
 		err := v.repo.QueryWithin(ctx, view, req, func(row repo.QueryRow) error {
 			if !yield(row, nil) {
 				return errFull

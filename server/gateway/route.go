@@ -78,7 +78,7 @@ func apiRoutes() []route {
 		about("files", (*visit).listFiles, "path", "table", "at", "limit", "cursor"),
 		about("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
 		about("blame", (*visit).blameRow, "table", "key", "at").requiring("table", "key"),
-		about("query", (*visit).runQuery, "sql", "params", "at", "format", "limit").requiring("sql"),
+		about("query", (*visit).runQuery, "sql", "dialect", "params", "at", "format", "limit").requiring("sql"),
 		about("excluded", (*visit).listExcluded, "rev", "limit", "cursor"),
 		about("conflicts", (*visit).listConflicts, "rev", "limit", "cursor"),
 		about("transaction", (*visit).showTransaction, "tx").requiring("tx"),

@@ -11,6 +11,7 @@ import (
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
+	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
 )
@@ -42,7 +43,7 @@ func (s *session) describeCommand(st *statement) error {
 			names = []string{"name", "setting", "description"}
 		}
 		for _, name := range names {
-			st.columns = append(st.columns, textColumns(name)...)
+			st.columns = append(st.columns, pgtable.TextColumns(name)...)
 		}
 	case command.Execute:
 		prepared, err := s.statement(c.Name)

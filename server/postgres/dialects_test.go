@@ -115,3 +115,14 @@ func TestOverridingUserValueAppliesToEveryIdentity(t *testing.T) {
 	c.check("INSERT INTO t OVERRIDING USER VALUE VALUES (7, 7, 7) RETURNING *", "1|1|7",
 		"INSERT INTO t OVERRIDING USER VALUE SELECT 8, '8', 8 RETURNING *", "2|2|8")
 }
+
+func TestOpenTransactionOfPromptShowsNoGeneratedValues(t *testing.T) {
+	w := newWorld(t)
+	w.connect("shop").do("CREATE TABLE t (id serial PRIMARY KEY)")
+	for row, isRefused := range map[string]bool{"(DEFAULT)": true, "(7)": false} {
+		req := repo.ExecuteRequest{Dialect: "postgres", Before: "BEGIN; INSERT INTO t VALUES " + row, SQL: "TABLE t", DryRun: true}
+		if _, err := w.repo.Execute(t.Context(), req, func(repo.QueryRow) error { return nil }); (err != nil) != isRefused {
+			t.Errorf("%s: %v", row, err)
+		}
+	}
+}

@@ -77,6 +77,10 @@ func errReadOnlyTransaction() error {
 	return database.ReadOnlyError("use BEGIN READ WRITE", "the transaction is READ ONLY")
 }
 
+func isExplainedChange(st *statement) bool {
+	return st.verb == verbExplain && st.columns[0].Type == pgtype.Int8
+}
+
 func valuesBytes(values []pgtype.Value) (n int) {
 	for _, v := range values {
 		n += valueBytes + pgtype.Size(v)
@@ -91,7 +95,7 @@ func (s *session) runTrees(
 	opts.Values = values
 	opts.IsLocked = func(key []byte) bool { return s.isRowLocked(ctx, key, st.lock) }
 	if isExplainedChange(st) {
-		opts.Explain = explainOperations(fn)
+		opts.Explain = pgtable.ExplainOperations(fn)
 	}
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()
@@ -133,10 +137,8 @@ func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, value
 	switch {
 	case err != nil:
 		return 0, err
-	case tree.Explains && tree.Writes:
-		return plan.Run(values, func([]pgtype.Value) error { return nil })
 	case tree.Explains:
-		return 0, explainReads(plan, values, fn)
+		return 0, plan.RunExplain(values, fn)
 	}
 	if err := st.checkColumns(plan.Columns); err != nil {
 		return 0, err

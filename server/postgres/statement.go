@@ -143,7 +143,7 @@ func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
 		st.verb = strings.ToUpper(tree.Change.Verb)
 	}
 	if tree.Explains {
-		st.verb, st.columns = verbExplain, explainColumns(tree)
+		st.verb, st.columns = verbExplain, pgtable.ExplainColumns(tree)
 		st.changes, st.lock = false, nil
 	}
 	if st.batches == nil {
@@ -151,8 +151,7 @@ func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
 	}
 }
 
-// trees returns the parse trees of the statement. A long INSERT yields a separate INSERT for each batch of
-// its rows, so that a tree with all rows is never in memory.
+// trees returns the parse trees of the statement.
 func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
 	return func(yield func(*pgparse.Statement, error) bool) {
 		if tree := st.tree; tree != nil {
@@ -160,16 +159,7 @@ func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
 			yield(tree, nil)
 			return
 		}
-		if st.batches == nil {
-			yield(pgparse.Parse(st.sql))
-			return
-		}
-		head, tail := st.sql[:st.batches[0].From], st.sql[st.batches[len(st.batches)-1].To:]
-		for _, batch := range st.batches {
-			if !yield(pgparse.Parse(head + st.sql[batch.From:batch.To] + tail)) {
-				return
-			}
-		}
+		pgparse.ParseBatches(st.sql, st.batches)(yield)
 	}
 }
 

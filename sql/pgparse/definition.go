@@ -7,6 +7,38 @@ type Definition struct {
 	Command any    // nil for a statement that has no effect here, such as OWNER TO
 }
 
+// Subjects returns the names of the objects that the statement creates, changes or drops. For CREATE INDEX,
+// that is the table.
+func (d *Definition) Subjects() (names []*ObjectName) {
+	var list []ObjectName
+	switch c := d.Command.(type) {
+	case *CreateTable:
+		return []*ObjectName{&c.Name}
+	case *AlterTable:
+		return []*ObjectName{&c.Name}
+	case *CreateView:
+		return []*ObjectName{&c.Name}
+	case *DefineSequence:
+		return []*ObjectName{&c.Name}
+	case *CreateEnum:
+		return []*ObjectName{&c.Name}
+	case *Rename:
+		return []*ObjectName{&c.Name}
+	case *Comment:
+		return []*ObjectName{&c.Name}
+	case *CreateIndex:
+		return []*ObjectName{&c.Table}
+	case *Drop:
+		list = c.Names
+	case *Truncate:
+		list = c.Names
+	}
+	for i := range list {
+		names = append(names, &list[i])
+	}
+	return names
+}
+
 // ObjectName is the name of a table or of another object. Schema is empty if none is written.
 type ObjectName struct{ Schema, Name string }
 

@@ -1,6 +1,7 @@
 package pgparse
 
 import (
+	"iter"
 	"strconv"
 	"strings"
 
@@ -29,6 +30,23 @@ func Parse(source string) (st *Statement, err error) {
 	p.Accept(";")
 	p.finish()
 	return p.result, nil
+}
+
+// ParseBatches is like Parse, but yields a separate INSERT for each batch of the rows of a long one (see
+// lexer.Outline), so that a tree with all rows is never in memory.
+func ParseBatches(source string, batches []lexer.Span) iter.Seq2[*Statement, error] {
+	return func(yield func(*Statement, error) bool) {
+		if batches == nil {
+			yield(Parse(source))
+			return
+		}
+		head, tail := source[:batches[0].From], source[batches[len(batches)-1].To:]
+		for _, batch := range batches {
+			if !yield(Parse(head + source[batch.From:batch.To] + tail)) {
+				return
+			}
+		}
+	}
 }
 
 // ParseExpr reads one expression.

@@ -157,6 +157,9 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 	return p, nil
 }
 
+// IsVolatile reports whether the plan calls a function such as nextval or random.
+func (p *Plan) IsVolatile() bool { return p.compiler.volatile > 0 }
+
 // Run executes the plan, and calls fn with each result row, which is valid until fn returns. It returns the
 // number of rows that a query returned or that a change affected.
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {

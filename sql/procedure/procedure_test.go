@@ -66,7 +66,7 @@ func TestScriptsAreRefusedBeforeTheyRun(t *testing.T) {
 		{sql: `CALL aergo_tag(?)`, want: "two values", params: append(one, one...)},
 		{sql: `CALL aergo_tag('a')`, want: "no statement uses", params: one},
 	} {
-		_, err := Split(c.sql, c.params)
+		_, err := Split(lexer.SQLite, c.sql, c.params)
 		if !errors.Is(err, dialect.ErrStatement) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.sql, err)
 		}

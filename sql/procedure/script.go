@@ -9,10 +9,11 @@ import (
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/sql/param"
+	"aergo/sql/pgscript"
 	"aergo/table/value"
 )
 
-// Part is a piece of a script in aergo's SQL: one call, or the statements between two calls.
+// Part is a piece of a script: one call, or the statements between two calls.
 type Part struct {
 	Call   *Call
 	Params []param.Param // the parameters that the part uses
@@ -41,27 +42,27 @@ func (p Part) Texts() map[string]string {
 
 // Split divides a script at its calls. It returns nil if there are none. Because the parts take effect one by
 // one, Split reports every error that can be found without running them.
-func Split(script string, params []param.Param) ([]Part, error) {
+func Split(syntax lexer.Syntax, script string, params []param.Param) ([]Part, error) {
 	if len(script) > dialect.MaxScriptBytes { // the engine rejects such a script
 		return nil, nil
 	}
-	if _, found := findMention(lexer.SQLite, script, 0); !found {
+	if _, found := findMention(syntax, script, 0); !found {
 		return nil, nil
 	}
 
-	s := &splitter{script: numberParameters(script), params: params, used: map[string]bool{}}
+	s := &splitter{syntax: syntax, script: numberParameters(syntax, script), params: params, used: map[string]bool{}}
 	inTransaction := false
 	for at := 0; at < len(s.script); {
-		o := lexer.SQLite.Outline(s.script, at)
+		o := syntax.Outline(s.script, at)
 		at = o.Next
-		switch lexer.SQLite.Scan(s.script, o.From).Word {
+		switch syntax.Scan(s.script, o.From).Word {
 		case "begin", "start":
 			inTransaction = true
-		case "commit", "end", "rollback":
+		case "commit", "end", "rollback", "abort":
 			inTransaction = false
 		}
 
-		call, err := Parse(lexer.SQLite, s.script, o.Span)
+		call, err := Parse(syntax, s.script, o.Span)
 		switch {
 		case err != nil:
 			return nil, err
@@ -97,10 +98,10 @@ func InTransactionError(script string, at int, c *Call) error {
 
 // numberParameters gives each bare ? an explicit number, because the parts of the script are parsed
 // separately, and each part would number its parameters from 1.
-func numberParameters(script string) string {
+func numberParameters(syntax lexer.Syntax, script string) string {
 	var out strings.Builder
 	copied, highest := 0, 0
-	for t := range lexer.SQLite.Tokens(script) {
+	for t := range syntax.Tokens(script) {
 		if t.Kind != lexer.Parameter {
 			continue
 		}
@@ -117,6 +118,7 @@ func numberParameters(script string) string {
 }
 
 type splitter struct {
+	syntax lexer.Syntax
 	script string
 	params []param.Param
 	used   map[string]bool
@@ -131,7 +133,7 @@ func (s *splitter) addPart(to int, call *Call) error {
 	part := Part{Call: call, sql: s.script[s.from:to], line: s.line, column: s.column}
 	isEmpty := true
 	named := map[string]bool{}
-	for t := range lexer.SQLite.Tokens(part.sql) {
+	for t := range s.syntax.Tokens(part.sql) {
 		isEmpty = isEmpty && t.Word == ";"
 		if t.Kind != lexer.Parameter || named[parameterName(t)] {
 			continue
@@ -149,7 +151,7 @@ func (s *splitter) addPart(to int, call *Call) error {
 	}
 
 	if call == nil && !isEmpty {
-		if _, _, err := dialect.Parse(part.SQL()); err != nil {
+		if err := s.check(part.SQL()); err != nil {
 			return err
 		}
 	}
@@ -165,4 +167,13 @@ func (s *splitter) addPart(to int, call *Call) error {
 	s.line += strings.Count(part.sql, "\n")
 	s.column += utf8.RuneCountInString(part.sql[lastLine:])
 	return nil
+}
+
+// check returns the first syntax error of some statements.
+func (s *splitter) check(sql string) error {
+	if s.syntax == lexer.Postgres {
+		return pgscript.Check(sql)
+	}
+	_, _, err := dialect.Parse(sql)
+	return err
 }

@@ -34,7 +34,8 @@ type Effect struct {
 	Unchanged uint64   // how many of Rows were left unchanged
 	Lost      []string `json:",omitempty"` // descriptions of the values lost with a column
 
-	Rewritten uint64 `json:",omitempty"` // how many of Unchanged an upsert in a Transaction rewrote
+	Notices   []string `json:",omitempty"` // of a definition in Postgres' dialect, such as that IF EXISTS found nothing
+	Rewritten uint64   `json:",omitempty"` // how many of Unchanged an upsert in a Transaction rewrote
 }
 
 // Affected returns the row count that other databases report: an INSERT does not count rows that it has
@@ -50,6 +51,8 @@ func (e Effect) Affected() uint64 {
 type Request struct {
 	SQL string
 	At  string // the revision for tables without AS OF; only for queries
+	// Dialect is "postgres" or "aergo". The default is "aergo".
+	Dialect string `json:",omitempty"`
 	// Params holds the values of :id, $1 and ? in Before and SQL. Every parameter must be used.
 	Params []param.Param `json:",omitempty"`
 	// Before runs before SQL, and its results and effects are not reported. It lets a caller continue an open
@@ -75,6 +78,9 @@ func isWrite(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 func Execute(
 	ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error,
 ) (Result, error) {
+	if err := sqlquery.CheckDialect(req.Dialect); err != nil {
+		return Result{}, err
+	}
 	before, names, err := dialect.Parse(req.Before)
 	if err != nil {
 		return Result{}, err

@@ -24,6 +24,9 @@ func Query(ctx context.Context, source Source, req Request, fn func(Row) error) 
 }
 
 func queryWithLimits(ctx context.Context, lim limits, source Source, req Request, fn func(Row) error) error {
+	if err := CheckDialect(req.Dialect); err != nil {
+		return err
+	}
 	script, words, err := dialect.Parse(req.SQL)
 	if err != nil {
 		return err

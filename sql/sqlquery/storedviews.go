@@ -130,7 +130,8 @@ func (s *Session) findView(ref tableRef, missing error) (*dialect.Table, error) 
 // declarePostgresView declares a table for a view evaluated in Postgres' dialect, and returns a query for its
 // rows.
 func (s *Session) declarePostgresView(v StoredView, revision string) (string, error) {
-	b, err := s.source.PostgresView(s.ctx, ViewRequest{Source: s.source, View: v, Revision: revision, MemoryBytes: s.memoryBytes, Warnings: &s.inViews})
+	req := ViewRequest{Source: s.source, View: v, Revision: revision, MemoryBytes: s.memoryBytes, Warnings: &s.inViews}
+	b, err := s.source.PostgresView(s.ctx, req)
 	if err != nil {
 		return "", err
 	}

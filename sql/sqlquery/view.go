@@ -31,7 +31,12 @@ func QueryView(ctx context.Context, source Source, view View, req Request, fn fu
 	if len(script) != 1 {
 		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
 	}
-	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), viewSource{WithResolver(source, view.Resolve, view.Resolve), view}, req, fn)
+	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), Confine(source, view), req, fn)
+}
+
+// Confine returns the part of a source that a view includes.
+func Confine(source Source, view View) Source {
+	return viewSource{WithResolver(source, view.Resolve, view.Resolve), view}
 }
 
 // viewSource is a [Source] that lists only the branches and tags that a [View] includes.

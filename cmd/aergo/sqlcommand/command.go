@@ -1,6 +1,7 @@
 package sqlcommand
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -8,21 +9,16 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
 	"aergo/sql/param"
+	"aergo/sql/sqlquery"
 )
 
-// Command returns aergo sql.
-func Command(a *cli.App) *cobra.Command {
-	var req repo.ExecuteRequest
-	var format string
-	var params []string
-	var serves bool
-	c := &cobra.Command{
-		Use:   "sql [STATEMENT]",
-		Short: "Query or change tables with SQL",
-		Long: `Run SQL statements, separated by semicolons. Without STATEMENT, read them from
+const about = `Run SQL statements, separated by semicolons. Without STATEMENT, read them from
 standard input, or show a prompt on a terminal. Arithmetic is exact. TABLE AS OF
 'REV' reads an earlier revision, and aergo_log, aergo_diff, aergo_history and
 aergo_blame hold the history.
+
+--dialect postgres, or AERGO_SQL_DIALECT=postgres, gives the SQL and the answers
+of PostgreSQL. The default dialect, aergo, is based on SQLite's.
 
 INSERT, UPDATE and DELETE make uncommitted changes, which aergo commit records.
 Each row is one transaction, unless BEGIN and COMMIT group them. EXPLAIN shows
@@ -34,26 +30,42 @@ aergo_tag, aergo_revert, aergo_resolve and aergo_propose are called in the same
 way, and aergo_status and aergo_conflicts are tables. A call takes effect at
 once, so a later failure rolls the script back only as far as the last call.
 
---param id=5 sets :id, and --param 1=5 sets $1 or the first ?. A parameter takes
-the type of the value that it is compared with or stored in; id:=JSON gives it
-an explicit type.
+--param 1=5 sets $1. In aergo's dialect it also sets the first ?, and --param
+id=5 sets :id. A parameter takes the type of the value that it is compared with
+or stored in; 1:=JSON gives it an explicit type.
 
 --serve [ADDRESS] accepts psql, JDBC and other Postgres clients on this machine.
-It prints their connection URL, with a password, and runs until Ctrl-C.`,
+It prints their connection URL, with a password, and runs until Ctrl-C.`
+
+// Command returns aergo sql.
+func Command(a *cli.App) *cobra.Command {
+	var req repo.ExecuteRequest
+	var format string
+	var params []string
+	var serves bool
+	c := &cobra.Command{
+		Use:   "sql [STATEMENT]",
+		Short: "Query or change tables with SQL",
+		Long:  about,
 		Example: `  aergo sql "SELECT owner, sum(balance) FROM accounts GROUP BY owner"
   aergo sql "SELECT id, a.balance - b.balance FROM accounts a JOIN accounts AS OF 'v1' b USING (id)"
   aergo sql "UPDATE accounts SET balance = balance + 5 WHERE owner = 'Ada'"
   aergo sql "SELECT * FROM accounts WHERE owner = :who" --param who="O'Neil"
+  aergo sql --dialect postgres "SELECT now()::date, id FROM accounts WHERE owner ILIKE 'a%'"
   aergo sql --at v1 --format csv < report.sql
   aergo sql --serve 5432`,
 		Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if serves {
-				if req.At != "" || req.DryRun || format != "" || params != nil {
+				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != sqlquery.PostgresDialect {
 					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV",
 						"--serve cannot be combined with other options of aergo sql")
 				}
 				return serve(c.Context(), a, cli.Arg(args, 0))
+			}
+			req.Dialect = cmp.Or(req.Dialect, a.Env.Getenv("AERGO_SQL_DIALECT"))
+			if err := sqlquery.CheckDialect(req.Dialect); err != nil {
+				return cli.Usagef("set --dialect or AERGO_SQL_DIALECT to postgres or aergo", "%v", err)
 			}
 			for _, arg := range params {
 				p, err := param.ParseArgument(arg)
@@ -68,7 +80,7 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`,
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				a.Interactive = true
-				return a.WithRepository(c.Context(), func(r repo.API) error { return runShell(c.Context(), a, r) })
+				return a.WithRepository(c.Context(), func(r repo.API) error { return runShell(c.Context(), a, r, req.Dialect) })
 			}
 			text, err := a.ReadInput("-", repo.MaxQueryBytes)
 			if err != nil {
@@ -81,6 +93,7 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`,
 	f := c.Flags()
 	a.RevisionFlag(c, &req.At, "query the tables at `REV` (default: with uncommitted changes)")
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
+	f.StringVar(&req.Dialect, "dialect", "", "read the SQL of `NAME`: postgres or aergo (default: aergo)")
 	f.StringArrayVar(&params, "param", nil, "set a parameter: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")
 	f.BoolVar(&req.DryRun, "dry-run", false, "show what would change, and change nothing")

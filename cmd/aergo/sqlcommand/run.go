@@ -7,12 +7,16 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/sql/lexer"
+	"aergo/sql/pgscript"
 	"aergo/sql/procedure"
+	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -23,7 +27,7 @@ import (
 // Procedures are called from here rather than by Execute, so that they use the same code path as the commands
 // of the same names. On a delegate, that path goes through the network.
 func run(ctx context.Context, r committer, to *ui.Streams, format string, req repo.ExecuteRequest) error {
-	parts, err := procedure.Split(req.SQL, req.Params)
+	parts, err := procedure.Split(syntaxOf(req.Dialect), req.SQL, req.Params)
 	if err != nil {
 		return err
 	}
@@ -42,7 +46,7 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 		if part.Call != nil {
 			err = runCall(ctx, r, to, format, part)
 		} else {
-			err = runStatements(ctx, r.API, to, format, repo.ExecuteRequest{SQL: part.SQL(), Params: part.Params})
+			err = runStatements(ctx, r.API, to, format, repo.ExecuteRequest{SQL: part.SQL(), Dialect: req.Dialect, Params: part.Params})
 		}
 		if err != nil {
 			return err
@@ -53,8 +57,22 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 
 // onlyReads reports whether a script is known, before it runs, to change nothing.
 func onlyReads(req repo.ExecuteRequest) bool {
-	parts, _ := procedure.Split(req.SQL, req.Params) // run reports the error
-	return parts == nil && repo.IsQuery(req.SQL)
+	parts, _ := procedure.Split(syntaxOf(req.Dialect), req.SQL, req.Params) // run reports the error
+	return parts == nil && isQuery(req)
+}
+
+func isQuery(req repo.ExecuteRequest) bool {
+	if req.Dialect == sqlquery.PostgresDialect {
+		return pgscript.IsQuery(req.SQL)
+	}
+	return repo.IsQuery(req.SQL)
+}
+
+func syntaxOf(name string) lexer.Syntax {
+	if name == sqlquery.PostgresDialect {
+		return lexer.Postgres
+	}
+	return lexer.SQLite
 }
 
 func openResults(to *ui.Streams, format string) (*ui.Results, error) {
@@ -89,8 +107,8 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	var found warnings
 	defer found.print(to) // after the results
 	req.LeftOut, req.Stale = true, true
-	if req.Before == "" && repo.IsQuery(req.SQL) {
-		query := repo.QueryRequest{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: true, Stale: true}
+	if req.Before == "" && isQuery(req) {
+		query := repo.QueryRequest{SQL: req.SQL, Dialect: req.Dialect, At: req.At, Params: req.Params, LeftOut: true, Stale: true}
 		err := r.Query(ctx, query, printer(out, &found))
 		out.Close()
 		return err
@@ -112,7 +130,7 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	if format == "csv" {
 		return nil // CSV output must contain only rows
 	}
-	printEffects(to, done, req.DryRun)
+	printEffects(to, done, req)
 	return nil
 }
 
@@ -167,13 +185,13 @@ func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) 
 
 // printEffects prints a line for each statement's changes. The last line also says that they are
 // uncommitted.
-func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
+func printEffects(to *ui.Streams, done repo.ExecuteResult, req repo.ExecuteRequest) {
 	if to.Quiet {
 		return
 	}
 	cli.NoteWidened(to, done.Grown)
 	end := ""
-	if !dryRun && done.Branch != "" {
+	if !req.DryRun && done.Branch != "" {
 		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.Uncommitted(done.Pending))
 	}
 	if len(done.Effects) == 0 && done.Transactions > 0 {
@@ -182,10 +200,13 @@ func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	}
 	effects := mergeEffects(done.Effects)
 	for i, e := range effects {
-		for _, lost := range e.Lost {
-			to.Note("%s", lost)
+		for _, note := range slices.Concat(e.Lost, e.Notices) {
+			to.Note("%s", ui.Clean(note))
 		}
 		line := describeEffect(e)
+		if req.Dialect == sqlquery.PostgresDialect {
+			line = cmp.Or(describeDefinition(e), line)
+		}
 		if i == len(effects)-1 {
 			line += end
 		}
@@ -200,7 +221,8 @@ func mergeEffects(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {
 		last := len(out) - 1
-		if last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && out[last].Index == e.Index && len(e.Lost) == 0 {
+		hasNotes := len(e.Lost)+len(e.Notices) > 0
+		if last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && out[last].Index == e.Index && !hasNotes {
 			out[last].Rows += e.Rows
 			out[last].Unchanged += e.Unchanged
 			continue
@@ -208,6 +230,21 @@ func mergeEffects(all []repo.Effect) []repo.Effect {
 		out = append(out, e)
 	}
 	return out
+}
+
+// describeDefinition describes a definition in Postgres' dialect, and returns "" for a change of rows.
+func describeDefinition(e repo.Effect) string {
+	verb, kind, _ := strings.Cut(e.Statement, " ")
+	done := map[string]string{"CREATE": "Created", "ALTER": "Altered", "DROP": "Dropped", "TRUNCATE": "Emptied"}[verb]
+	switch {
+	case verb == "INSERT", verb == "UPDATE", verb == "DELETE":
+		return ""
+	case done == "", e.Notices != nil: // it may have been skipped
+		return "Ran " + e.Statement
+	case e.Statement == "CREATE INDEX":
+		kind = "an index of"
+	}
+	return strings.TrimSpace(done + " " + strings.ToLower(kind) + " " + ui.Clean(e.Table))
 }
 
 func describeEffect(e repo.Effect) string {

@@ -17,10 +17,12 @@ import (
 	"aergo/cmd/aergo/sqlshell"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/sql/lexer"
+	"aergo/sql/sqlquery"
 )
 
 // runShell runs the interactive prompt on the terminal until the user quits.
-func runShell(ctx context.Context, a *cli.App, r repo.API) error {
+func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error {
 	if err := a.UI.Flush(); err != nil {
 		return err
 	}
@@ -36,10 +38,13 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 
 	at := *a.UI
 	o := sqlshell.Options{
-		In: at.In, Out: flushWriter{&at}, HistoryFile: history,
+		In: at.In, Out: flushWriter{&at}, HistoryFile: history, Syntax: syntaxOf(dialect),
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
+			if dialect == sqlquery.PostgresDialect && lexer.Postgres.Scan(s.SQL, 0).Word == "set" {
+				return cli.Usagef("use AT TIME ZONE, or run aergo sql --serve and connect with psql", "the prompt keeps no settings")
+			}
 			to := streamsTo(&at, out)
-			req := repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}
+			req := repo.ExecuteRequest{SQL: s.SQL, Dialect: dialect, Before: s.Before, DryRun: s.Open}
 			err := cmp.Or(run(ctx, committer{r, a}, to, "", req), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !onlyReads(req) {
 				a.After(ctx, r)

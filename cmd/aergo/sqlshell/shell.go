@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"aergo/sql/lexer"
 )
 
 // Options configures a shell.
@@ -30,6 +32,7 @@ type Options struct {
 	Tables func(ctx context.Context) ([]Table, error)
 	// HistoryFile is the file that stores past statements. If it is empty, they are not saved.
 	HistoryFile string
+	Syntax      lexer.Syntax
 }
 
 // Statement is a statement that the shell passes to Options.Run.
@@ -147,13 +150,13 @@ func (s *shell) handleLine(line string) (quit bool) {
 		}
 	}
 	s.text += line + "\n"
-	statements, rest := splitStatements(s.text)
+	statements, rest := splitStatements(s.Syntax, s.text)
 	s.text = rest
 	if strings.TrimSpace(rest) == "" {
 		s.text = ""
 	}
 	for _, statement := range statements {
-		s.history.remember(oneLine(statement))
+		s.history.remember(oneLine(s.Syntax, statement))
 		if !s.run(statement) {
 			s.text = "" // later statements may depend on the failed one
 			break
@@ -168,7 +171,7 @@ func (s *shell) run(statement string) bool {
 	word := firstWord(statement)
 	if len(s.open) > 0 {
 		out.Before = strings.Join(s.open, "\n")
-		if word == "rollback" {
+		if word == "rollback" || word == "abort" {
 			s.open = nil
 			return true
 		}

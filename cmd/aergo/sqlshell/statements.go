@@ -7,9 +7,9 @@ import (
 )
 
 // splitStatements cuts a text into the statements that a semicolon has ended, and the rest.
-func splitStatements(text string) (statements []string, rest string) {
+func splitStatements(syntax lexer.Syntax, text string) (statements []string, rest string) {
 	from, isEmpty := 0, true
-	for t := range lexer.SQLite.Tokens(text) {
+	for t := range syntax.Tokens(text) {
 		if t.Word != ";" {
 			isEmpty = false
 			continue
@@ -26,10 +26,10 @@ func splitStatements(text string) (statements []string, rest string) {
 }
 
 // oneLine returns a statement without comments, on one line unless a string literal in it contains a newline.
-func oneLine(statement string) string {
+func oneLine(syntax lexer.Syntax, statement string) string {
 	var out strings.Builder
 	after := 0
-	for t := range lexer.SQLite.Tokens(statement) {
+	for t := range syntax.Tokens(statement) {
 		if out.Len() > 0 && t.At > after {
 			out.WriteByte(' ')
 		}

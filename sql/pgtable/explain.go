@@ -1,4 +1,4 @@
-package postgres
+package pgtable
 
 import (
 	"slices"
@@ -6,7 +6,6 @@ import (
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
-	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/table"
 	"aergo/table/keytext"
@@ -16,28 +15,31 @@ import (
 // EXPLAIN answers as it does in aergo sql: with the tables that a query reads, or with the operations that a
 // change would make.
 
-func textColumns(names ...string) (columns []pgquery.Column) {
+// TextColumns returns columns of the type text.
+func TextColumns(names ...string) (columns []pgquery.Column) {
 	for _, name := range names {
 		columns = append(columns, pgquery.Column{Name: name, Type: pgtype.Text, Mod: pgtype.NoMod})
 	}
 	return columns
 }
 
-func explainColumns(tree *pgparse.Statement) []pgquery.Column {
+// ExplainColumns returns the columns of the answer to an EXPLAIN.
+func ExplainColumns(tree *pgparse.Statement) []pgquery.Column {
 	if !tree.Writes {
-		return textColumns("table", "read", "conditions", "columns", "sums")
+		return TextColumns("table", "read", "conditions", "columns", "sums")
 	}
-	columns := textColumns("transaction", "operation", "table", "key", "fields")
+	columns := TextColumns("transaction", "operation", "table", "key", "fields")
 	columns[0].Type = pgtype.Int8
 	return columns
 }
 
-func isExplainedChange(st *statement) bool {
-	return st.verb == verbExplain && st.columns[0].Type == pgtype.Int8
-}
-
-func explainReads(plan *pgtable.Plan, values []pgtype.Value, fn rowFunc) error {
-	reads, err := plan.Explain(values)
+// RunExplain answers an EXPLAIN. The rows of a change go to Options.Explain instead of fn.
+func (p *Plan) RunExplain(values []pgtype.Value, fn func(row []pgtype.Value) error) error {
+	if p.writes {
+		_, err := p.Run(values, func([]pgtype.Value) error { return nil })
+		return err
+	}
+	reads, err := p.Explain(values)
 	for _, r := range reads {
 		if err := fn([]pgtype.Value{r.Table, r.Method, strings.Join(r.Conditions, ", "), strings.Join(r.Columns, ", "), ""}); err != nil {
 			return err
@@ -46,8 +48,8 @@ func explainReads(plan *pgtable.Plan, values []pgtype.Value, fn rowFunc) error {
 	return err
 }
 
-// explainOperations returns the function for pgtable.Options.Explain.
-func explainOperations(fn rowFunc) func(specs []table.Spec) error {
+// ExplainOperations returns the function for Options.Explain.
+func ExplainOperations(fn func(row []pgtype.Value) error) func(specs []table.Spec) error {
 	transaction := int64(0)
 	return func(specs []table.Spec) error {
 		transaction++

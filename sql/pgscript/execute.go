@@ -1,0 +1,123 @@
+package pgscript
+
+import (
+	"context"
+	"slices"
+
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+)
+
+// writeBytes bounds the changes that a script keeps in memory.
+const writeBytes = 256 << 20
+
+// Execute is like sqledit.Execute.
+func Execute(
+	ctx context.Context, in *plumbing.Repository, source sqlquery.Source, req sqledit.Request, fn func(sqlquery.Row) error,
+) (out sqledit.Result, err error) {
+	before, err := parse(req.Before)
+	if err != nil {
+		return out, err
+	}
+	for _, st := range before {
+		st.isRepeated = true
+	}
+	script, err := parse(req.SQL)
+	if err != nil {
+		return out, err
+	}
+	script = append(before, script...)
+
+	read := sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
+	switch first := slices.IndexFunc(script, (*statement).isWrite); {
+	case first < 0:
+		return out, answer(ctx, &sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, in.Opts.Identity, script, read, fn)
+	case req.At != "":
+		st := script[first]
+		return out, st.refuse("write AS OF '"+req.At+"' after the tables that you read", st.verb()+" cannot change an earlier revision")
+	}
+	groups, err := groupStatements(script, req.DryRun)
+	if err != nil {
+		return out, err
+	}
+	r, err := newRunner(source, in.Opts.Identity, script, read, fn)
+	if err != nil {
+		return out, err
+	}
+	r.isDryRun, r.willRepeat = req.DryRun, req.DryRun && before != nil
+
+	opts := sqledit.Options{
+		Repo: in, Source: source, MayWrite: func(context.Context) error { return nil }, MemoryBytes: memoryBytes, WriteBytes: writeBytes,
+	}
+	out.Prepared, err = edit.RunScript(ctx, in, "sql", req.DryRun, func(s *edit.Script) error {
+		for _, group := range groups {
+			if err := r.runGroup(ctx, s, opts, group); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	out.Effects = r.effects
+	return out, err
+}
+
+// groupStatements cuts a script before each BEGIN, and after each COMMIT or ROLLBACK.
+func groupStatements(script []*statement, mayStayOpen bool) (groups [][]*statement, err error) {
+	isOpen, hasEnded := false, true
+	for _, st := range script {
+		ends := st.kind == commits || st.kind == rollsBack
+		switch {
+		case st.kind == begins && isOpen:
+			return nil, st.refuse("write COMMIT before it", "a transaction is already in progress")
+		case ends && !isOpen:
+			return nil, st.refuse("start a transaction with BEGIN; to commit uncommitted changes to the branch, run aergo commit",
+				"there is no transaction for "+st.verb()+" to end")
+		case st.kind == begins, hasEnded:
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], st)
+		isOpen, hasEnded = (isOpen || st.kind == begins) && !ends, ends
+	}
+	if isOpen && !mayStayOpen {
+		return nil, script[len(script)-1].refuse("end it with COMMIT or ROLLBACK", "the transaction was left open")
+	}
+	return groups, nil
+}
+
+// runGroup runs statements as one transaction of Postgres, and adds their changes to s.
+func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Options, group []*statement) error {
+	opts.Base = s.Base()
+	tx, err := sqledit.Begin(ctx, opts)
+	if err != nil {
+		return err
+	}
+	defer tx.Close()
+
+	effects, zone := len(r.effects), r.zone
+	for _, st := range group {
+		step := sqledit.Step{Changes: st.kind == changes, Defines: st.kind == defines}
+		step.Run = func(ctx context.Context, w *sqledit.Workspace) error { return r.run(ctx, w, st) }
+		if err := tx.RunStep(ctx, step); err != nil {
+			return err
+		}
+	}
+
+	isExplicit, last := group[0].kind == begins, group[len(group)-1]
+	if last.kind == rollsBack {
+		r.effects, r.zone = r.effects[:effects], zone
+	}
+	if !tx.HasChanges() || isExplicit && last.kind != commits {
+		return nil
+	}
+	isSplit, err := tx.WriteTo(ctx, s, sqledit.WriteOptions{AsOne: isExplicit})
+	if err != nil {
+		return last.explain(err)
+	}
+	if isSplit && isExplicit {
+		return last.refuse("without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing",
+			"the changes are too large for one transaction")
+	}
+	return nil
+}

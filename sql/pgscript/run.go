@@ -1,0 +1,214 @@
+package pgscript
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/sql/param"
+	"aergo/sql/pgcatalog"
+	"aergo/sql/pgdefine"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+)
+
+// runner runs the statements of one script.
+type runner struct {
+	req     sqlquery.Request
+	fn      func(sqlquery.Row) error
+	params  map[int]param.Param
+	catalog *pgcatalog.Catalog
+	now     time.Time
+	zone    *time.Location
+	effects []sqledit.Effect
+
+	isDryRun bool
+	// willRepeat is set in an open transaction of the prompt, whose statements run again with each later one.
+	willRepeat bool
+	hasDrawn   bool // a change has used a function such as nextval, so it will write other values next time
+}
+
+func newRunner(
+	source sqlquery.Source, user string, script []*statement, req sqlquery.Request, fn func(sqlquery.Row) error,
+) (_ *runner, err error) {
+	r := &runner{req: req, fn: fn, now: time.UnixMilli(int64(source.Reader().Repository().Now())), zone: time.UTC}
+	r.catalog = pgcatalog.New(pgcatalog.Session{
+		User: user, Database: "aergo", ReadOnly: !slices.ContainsFunc(script, (*statement).isWrite), Settings: r.settings,
+		Setting: func(name string) (string, bool) {
+			text, ok := r.settings()[strings.ToLower(name)]
+			return text, ok
+		},
+		SetSetting: func(_, _ string, _ bool) error {
+			return pgparse.Unsupported("set_config without a connection").WithHint(serveHint)
+		},
+	})
+	r.params, err = bind(script, req.Params)
+	return r, err
+}
+
+func (r *runner) settings() map[string]string {
+	return map[string]string{"server_version": "15.0", "timezone": r.zone.String(), "search_path": pgschema.Public}
+}
+
+func (r *runner) options(ctx context.Context, w *sqledit.Workspace) pgtable.Options {
+	system := r.catalog.Open(ctx, w)
+	env := &pgtype.Env{Transaction: r.now, Statement: r.now, Zone: r.zone, Catalog: system}
+	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system}}
+}
+
+func (r *runner) run(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+	w.IsReplay = r.isDryRun // a replay does not set sequences, which no rollback would restore
+	fn := r.fn
+	if st.isRepeated {
+		fn = func(sqlquery.Row) error { return nil }
+	}
+	return sqlquery.NoteCut(fn, func(fn func(sqlquery.Row) error) (err error) {
+		var effect sqledit.Effect
+		switch st.kind {
+		case reads, changes:
+			effect, err = r.runRows(ctx, w, st, fn)
+		case defines:
+			effect, err = r.define(ctx, w, st)
+		case setsZone:
+			r.zone, err = pgtype.LoadZone(st.zone)
+		}
+		if err != nil {
+			return st.explain(err)
+		}
+		if effect.Statement != "" && !st.isRepeated {
+			r.effects = append(r.effects, effect)
+		}
+		return nil
+	})
+}
+
+func (r *runner) define(ctx context.Context, w *sqledit.Workspace, st *statement) (effect sqledit.Effect, err error) {
+	d, err := pgparse.ParseDefinition(st.sql)
+	if err != nil {
+		return effect, err
+	}
+	var names []string
+	for _, n := range d.Subjects() {
+		names = append(names, pgschema.StoredName(n.Schema, n.Name))
+	}
+	effect.Statement, effect.Table = strings.TrimSuffix(d.Tag, " AS"), strings.Join(names, ", ")
+	run := &pgdefine.Statement{Definition: d, Options: r.options, Notice: func(text string) { effect.Notices = append(effect.Notices, text) }}
+	effect.Rows, err = run.Run(ctx, w)
+	return effect, err
+}
+
+// runRows runs a query or a change.
+func (r *runner) runRows(
+	ctx context.Context, w *sqledit.Workspace, st *statement, fn func(sqlquery.Row) error,
+) (effect sqledit.Effect, err error) {
+	opts := r.options(ctx, w)
+	out := &result{env: opts.Env, fn: fn}
+	var db *pgtable.Database
+	var types []pgtype.Type
+	for tree, err := range pgparse.ParseBatches(st.sql, st.batches) {
+		if err != nil {
+			return effect, err
+		}
+		if db == nil {
+			if types, opts.Values, err = r.arguments(ctx, w, st, tree); err != nil {
+				return effect, err
+			}
+			if tree.Explains {
+				opts.Explain = pgtable.ExplainOperations(out.add)
+			} else if c := tree.Change; c != nil {
+				effect.Statement, effect.Table = strings.ToUpper(c.Verb), pgschema.StoredName(c.Table.Schema, c.Table.Name)
+			}
+			db = pgtable.Open(ctx, w, opts)
+			defer db.Close()
+		}
+		plan, err := db.Compile(tree, types)
+		if err != nil {
+			return effect, err
+		}
+		count, err := r.runPlan(plan, tree, opts.Values, out)
+		if err != nil {
+			return effect, err
+		}
+		effect.Rows += count
+	}
+	if err := out.begin(); err != nil {
+		return effect, err
+	}
+	return effect, r.warn(db, fn)
+}
+
+func (r *runner) runPlan(plan *pgtable.Plan, tree *pgparse.Statement, values []pgtype.Value, out *result) (uint64, error) {
+	if tree.Explains {
+		out.columns = pgtable.ExplainColumns(tree)
+		return 0, plan.RunExplain(values, out.add)
+	}
+	r.hasDrawn = r.hasDrawn || tree.Writes && plan.IsVolatile()
+	if r.hasDrawn && r.willRepeat && plan.Columns != nil {
+		return 0, pgparse.Unsupported("showing rows at the prompt while a transaction has generated values, which COMMIT generates again").
+			WithHint("run COMMIT first, or " + serveHint)
+	}
+	out.columns = plan.Columns
+	return plan.Run(values, out.add)
+}
+
+// warn sends the row of warnings, if the request asks for it.
+func (r *runner) warn(db *pgtable.Database, fn func(sqlquery.Row) error) error {
+	if !r.req.LeftOut {
+		return nil
+	}
+	exceptions, stale, err := db.LeftOut()
+	row := sqlquery.Row{LeftOut: exceptions}
+	if r.req.Stale {
+		row.Stale, row.Unproven = stale, db.Quotes().Take()
+	}
+	if err != nil || !row.HasWarnings() {
+		return err
+	}
+	return fn(row)
+}
+
+// result encodes the rows of a statement. It sends the columns with the first row, so that a statement that
+// fails before it has sent nothing.
+type result struct {
+	env     *pgtype.Env
+	fn      func(sqlquery.Row) error
+	columns []pgquery.Column // nil if the statement returns no rows
+	cells   [][]byte         // nil until the columns are sent
+}
+
+func (out *result) begin() error {
+	if out.cells != nil || out.columns == nil {
+		return nil
+	}
+	if len(out.columns) == 0 {
+		return pgparse.Unsupported("a result without columns here").WithHint("write SELECT 1")
+	}
+	out.cells = make([][]byte, len(out.columns))
+	var first sqlquery.Row
+	for _, c := range out.columns {
+		first.Columns = append(first.Columns, sqlquery.Column{Name: c.Name, Type: c.Type.Storage()})
+	}
+	return out.fn(first)
+}
+
+// maxRowBytes bounds a row of a result, which can repeat one long value in each of its columns.
+const maxRowBytes = 80 << 20
+
+func (out *result) add(row []pgtype.Value) error {
+	if pgtype.Size(pgtype.Array{Elements: row}) > maxRowBytes {
+		return pgparse.Errorf(pgparse.CodeLimit, "a row of the result has more than %d MiB", maxRowBytes>>20)
+	}
+	if err := out.begin(); err != nil {
+		return err
+	}
+	for i, v := range row {
+		out.cells[i] = pgtable.EncodeResult(nil, out.env, out.columns[i].Type, v)
+	}
+	return out.fn(sqlquery.Row{Values: out.cells})
+}
