@@ -9,6 +9,7 @@ import (
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
+	"aergo/sql/pgtemp"
 	"aergo/sql/sqledit"
 )
 
@@ -40,6 +41,7 @@ type txBlock struct {
 type savepoint struct {
 	name     string
 	at       sqledit.Savepoint
+	tables   pgtemp.Tables
 	settings settingValues
 	portals  uint64 // number of portals opened before the savepoint
 	locks    int    // number of locks taken before the savepoint
@@ -134,6 +136,7 @@ func (s *session) commit(ctx context.Context) error {
 		return err
 	}
 	s.settings.commit()
+	s.temporary.committed = s.temporary.now.Commit()
 	return nil
 }
 
@@ -203,6 +206,7 @@ func (s *session) rollback() {
 	s.releaseLocks(&s.block.locks, 0)
 	s.held = nil
 	s.block = txBlock{}
+	s.temporary.now = s.temporary.committed
 	s.settings.rollback()
 }
 
@@ -222,6 +226,7 @@ func (s *session) savepoint(name string) error {
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
+	p.tables = s.temporary.now
 	b.savepoints = append(b.savepoints, p)
 	return nil
 }
@@ -263,6 +268,7 @@ func (s *session) rollbackTo(name string) error {
 	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
 	s.releaseLocks(&b.locks, b.savepoints[i].locks)
 	s.settings.settingValues = b.savepoints[i].settings
+	s.temporary.now = b.savepoints[i].tables
 	for name, p := range s.portals {
 		if p.number > b.savepoints[i].portals {
 			s.closePortal(name)

@@ -176,6 +176,9 @@ func (s *session) discard(ctx context.Context, what string) error {
 	if what == "SEQUENCES" {
 		s.catalog.DiscardSequences()
 	}
+	if what == "TEMP" {
+		s.temporary.now = s.temporary.now.Discard()
+	}
 	if what != "ALL" {
 		return nil
 	}
@@ -184,6 +187,7 @@ func (s *session) discard(ctx context.Context, what string) error {
 	}
 
 	s.closePortals()
+	s.temporary = temporaryTables{}
 	s.releaseLocks(&s.locks, 0)
 	s.catalog.DiscardSequences()
 	_, _ = s.deallocateNamed("")

@@ -14,7 +14,6 @@ import (
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/copyformat"
 	"aergo/sql/pgparse"
-	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
@@ -186,7 +185,7 @@ func (b *batch) insert(ctx context.Context) error {
 		return err
 	}
 	names = append([]string{""}, names...)
-	name := pgschema.StoredName(names[len(names)-2], names[len(names)-1])
+	name := s.storedName(names[len(names)-2], names[len(names)-1])
 	var columns []string
 	for _, c := range b.query.columns {
 		columns = append(columns, c.Name)

@@ -29,6 +29,14 @@ func (s *session) runDefinition(ctx context.Context, st *statement) (count uint6
 	if err != nil {
 		return 0, err
 	}
+	isTemporary, err := s.temporary.now.Defines(d)
+	if err != nil {
+		return 0, err
+	}
+	if isTemporary {
+		return s.defineTemporary(ctx, st, d)
+	}
+
 	notice := func(text string) { s.notice(levelNotice, errorf(codeDone, "", "%s", text)) }
 	run := &pgdefine.Statement{Definition: d, Options: s.tableOptions, Notice: notice}
 

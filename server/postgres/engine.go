@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"slices"
 
 	"aergo/repo/shape"
 	"aergo/server/postgres/database"
@@ -32,7 +33,8 @@ func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtabl
 	env, in := s.env(), inputsOf(ctx)
 	system := s.catalog.Open(ctx, w)
 	env.Catalog, env.Statement, env.Random = system, in.began, in.random
-	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system, sessionFunctions{ctx, s}}, Reserve: s.reserveQuery}
+	opts := pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system, sessionFunctions{ctx, s}}, Reserve: s.reserveQuery}
+	return s.temporaryOf(ctx, w).Attach(ctx, opts)
 }
 
 // runSQL runs a query or a change, and calls fn with its rows. It returns the row count for the completion
@@ -43,7 +45,9 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	if err != nil {
 		return 0, err
 	}
-	if (p.changes || p.lock != nil) && s.settings.wantsReadOnly() {
+	s.rewindTemporary(p)
+	writes := s.changesRepository(p.statement) || p.lock != nil
+	if writes && s.settings.wantsReadOnly() {
 		return 0, errReadOnlyTransaction()
 	}
 	if p.isDefinition {
@@ -60,7 +64,7 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 		return count, st.addPosition(err)
 	}
 
-	step := sqledit.Step{Changes: st.changes || st.lock != nil || isExplainedChange(st), SizeBytes: len(st.sql) + valuesBytes(values)}
+	step := sqledit.Step{Changes: writes || isExplainedChange(st), SizeBytes: len(st.sql) + valuesBytes(values)}
 	step.Run = func(ctx context.Context, w *sqledit.Workspace) error {
 		if !w.IsReplay {
 			return first(ctx, w)
@@ -116,6 +120,10 @@ func (s *session) runTrees(
 	for tree, err := range st.trees() {
 		if err != nil {
 			return 0, err
+		}
+		s.temporaryOf(ctx, w).Before.Bind(tree.Tables)
+		if tree.Explains && slices.ContainsFunc(tree.Targets, func(t *pgparse.Source) bool { return t.IsTemporary }) {
+			return 0, pgparse.Unsupported("EXPLAIN of a change to a temporary table")
 		}
 		n, err := runTree(db, st, tree, values, observe)
 		if err != nil {

@@ -132,12 +132,12 @@ func (s *session) reserveKept(moreBytes int) error {
 	if s.held != nil {
 		moreBytes += len(s.out)
 	}
-	want := max(s.statementBytes+s.portalBytes()+moreBytes-freeKeptBytes, 0)
+	want := max(s.statementBytes+s.portalBytes()+s.temporary.now.SizeBytes()+moreBytes-freeKeptBytes, 0)
 	if want <= s.keptBytes {
 		kept.release(s.keptBytes - want)
 	} else if ok, _ := kept.tryAcquire(want - s.keptBytes); !ok {
-		return errorf(codeNoMemory, "close some, or run DEALLOCATE ALL",
-			"the prepared statements and cursors of all connections take more than %d MiB", allKeptBytes>>20)
+		return errorf(codeNoMemory, "close some, or run DISCARD ALL",
+			"the prepared statements, cursors and temporary tables of all connections take more than %d MiB", allKeptBytes>>20)
 	}
 	s.keptBytes = want
 	return nil

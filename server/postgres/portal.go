@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/sql/pgtemp"
 	"aergo/sql/pgtype"
 )
 
@@ -25,6 +26,8 @@ type portal struct {
 	values  []pgtype.Value
 	formats formats
 	cursor
+
+	temporary *pgtemp.Tables // as before its changes; nil until it runs
 
 	number    uint64 // sequence number in the session, from 1
 	heldBytes int    // memory of the statement and values

@@ -36,13 +36,14 @@ type session struct {
 	keptBytes    int                      // taken from memoryLimits.kept
 	work         workReservation          // taken from memoryLimits.work
 
-	dbName   string // as the client wrote it
-	db       *database.Database
-	catalog  *pgcatalog.Catalog
-	settings settings
-	block    txBlock
-	locks    []locks.Request // advisory locks that outlast transactions
-	held     *heldAnswer     // nil if all of out may be sent
+	dbName    string // as the client wrote it
+	db        *database.Database
+	catalog   *pgcatalog.Catalog
+	settings  settings
+	block     txBlock
+	temporary temporaryTables
+	locks     []locks.Request // advisory locks that outlast transactions
+	held      *heldAnswer     // nil if all of out may be sent
 
 	isCommitting bool // other sessions may be waiting for this one
 

@@ -41,8 +41,9 @@ type statement struct {
 	tree *pgparse.Statement
 
 	changes      bool
-	lock         *pgparse.Lock // FOR UPDATE or FOR SHARE
-	isTracked    bool          // the statement reads the repository, so the transaction depends on its result
+	targets      []*pgparse.Source // the tables whose rows it changes
+	lock         *pgparse.Lock     // FOR UPDATE or FOR SHARE
+	isTracked    bool              // the statement reads the repository, so the transaction depends on its result
 	isDefinition bool
 	isInner      bool // the statement is part of a command
 }
@@ -125,12 +126,13 @@ func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *st
 		if err != nil {
 			return err
 		}
+		hasTemporary := s.temporary.now.Bind(tree.Tables)
 		plan, err := db.Compile(tree, st.params)
 		if err != nil {
 			return err
 		}
 		st.describe(tree, plan)
-		st.isTracked = db.IsUsed()
+		st.isTracked = db.IsUsed() || hasTemporary
 		break
 	}
 	return nil
@@ -138,7 +140,7 @@ func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *st
 
 func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
 	st.verb, st.columns, st.params = verbSelect, plan.Columns, plan.Params
-	st.changes, st.lock = tree.Writes, tree.Lock
+	st.changes, st.targets, st.lock = tree.Writes, tree.Targets, tree.Lock
 	if tree.Change != nil {
 		st.verb = strings.ToUpper(tree.Change.Verb)
 	}

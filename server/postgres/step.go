@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"aergo/sql/pgtemp"
 	"aergo/sql/sqledit"
 )
 
@@ -18,6 +19,8 @@ type stepInputs struct {
 	began    time.Time
 	seed     [32]byte
 	random   *rand.ChaCha8 // generator for the current run
+
+	temporary *pgtemp.Statement // for the current run
 
 	lockCalls []lockCall
 	isReplay  bool
@@ -43,7 +46,7 @@ func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 	_, _ = cryptorand.Read(in.seed[:]) // rand.Read never fails
 	step.SizeBytes += in.settings.sizeBytes()
 
-	run := step.Run
+	run := s.withTemporary(step.Run)
 	step.Run = func(ctx context.Context, w *sqledit.Workspace) error {
 		in.random, in.isReplay, in.replayed = rand.NewChaCha8(in.seed), w.IsReplay, 0
 		defer func() { in.random = nil }()

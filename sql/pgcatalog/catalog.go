@@ -46,6 +46,9 @@ type Catalog struct {
 // New returns the catalog of a connection. It reads nothing yet.
 func New(s Session) *Catalog { return &Catalog{session: s, current: map[string]int64{}} }
 
+// NoteDrawn records a value of a sequence for currval and lastval.
+func (c *Catalog) NoteDrawn(counter string, n int64) { c.current[counter], c.lastCounter = n, counter }
+
 // DiscardSequences forgets the values that currval and lastval return.
 func (c *Catalog) DiscardSequences() {
 	clear(c.current)

@@ -210,13 +210,7 @@ func (r *runner) newColumn(name string, t pgtype.Type, mod pgtype.Mod) pgschema.
 
 // serialType returns the integer type of a serial type, or 0 for other types.
 func serialType(t *pgparse.Type) pgtype.Type {
-	if t.IsArray {
-		return 0
-	}
-	return map[string]pgtype.Type{
-		"smallserial": pgtype.Int2, "serial2": pgtype.Int2, "serial": pgtype.Int4, "serial4": pgtype.Int4,
-		"bigserial": pgtype.Int8, "serial8": pgtype.Int8,
-	}[t.Name]
+	return map[string]pgtype.Type{"int2": pgtype.Int2, "int4": pgtype.Int4, "int8": pgtype.Int8}[t.SerialBase()]
 }
 
 // columnOf returns a column of the type that a statement names. A column of one of aergo's own types has no

@@ -61,6 +61,7 @@ func (p *parser) changedTable(allowsBareAlias bool) *Source {
 	for s.Name = p.name(); p.Accept("."); {
 		s.Schema, s.Name = s.Name, p.label()
 	}
+	p.result.Tables, p.result.Targets = append(p.result.Tables, s), append(p.result.Targets, s)
 	if p.Has("as", "of") {
 		panic(Unsupported("changing an earlier revision"))
 	}

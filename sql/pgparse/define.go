@@ -27,7 +27,7 @@ func ParseDefinition(source string) (d *Definition, err error) {
 
 	p := newParser(source)
 	if p.Accept("do") {
-		d = &Definition{"DO", p.block()}
+		d = &Definition{Tag: "DO", Command: p.block()}
 	} else {
 		d = p.definition()
 	}
@@ -36,6 +36,7 @@ func ParseDefinition(source string) (d *Definition, err error) {
 	if p.result.Params > 0 {
 		return nil, Errorf(CodeNoParameter, "there is no parameter $%d", p.result.Params)
 	}
+	d.Tables = p.result.Tables
 	return d, nil
 }
 
@@ -48,9 +49,9 @@ func (p *parser) definition() *Definition {
 	case p.Accept("drop"):
 		return p.drop()
 	case p.Accept("truncate"):
-		return &Definition{"TRUNCATE TABLE", p.truncate()}
+		return &Definition{Tag: "TRUNCATE TABLE", Command: p.truncate()}
 	case p.Accept("comment", "on"):
-		return &Definition{"COMMENT", p.comment()}
+		return &Definition{Tag: "COMMENT", Command: p.comment()}
 	case p.Is("grant", "revoke"):
 		panic(Unsupported("%s", strings.ToUpper(p.text())).
 			WithHint("pg_dump --no-privileges leaves these statements out; to give rights: aergo directory grant --help"))
@@ -174,22 +175,28 @@ func (p *parser) skipStorage() {
 
 func (p *parser) create() *Definition {
 	replaces := p.Accept("or", "replace")
+	if p.Is("local", "global") && strings.HasPrefix(p.Peek(1).Word, "temp") {
+		p.Pos++
+	}
 	switch {
 	case p.Accept("view"):
-		return &Definition{"CREATE VIEW", p.createView(replaces)}
+		return &Definition{Tag: "CREATE VIEW", Command: p.createView(replaces)}
 	case replaces:
 	case p.Accept("table"), p.Accept("unlogged", "table"):
-		return p.createTable()
+		return p.createTable(false)
+	case p.Is("temp", "temporary") && p.Peek(1).Word == "table":
+		p.Pos += 2
+		return p.createTable(true)
 	case p.Is("unique", "index"):
-		return &Definition{"CREATE INDEX", p.createIndex()}
+		return &Definition{Tag: "CREATE INDEX", Command: p.createIndex()}
 	case p.Accept("sequence"):
 		s := &DefineSequence{IsNew: true, IsTolerant: p.Accept("if", "not", "exists"), Name: p.objectName()}
 		s.SequenceOptions = p.sequenceOptions()
-		return &Definition{"CREATE SEQUENCE", s}
+		return &Definition{Tag: "CREATE SEQUENCE", Command: s}
 	case p.Accept("type"):
-		return &Definition{"CREATE TYPE", p.createEnum()}
+		return &Definition{Tag: "CREATE TYPE", Command: p.createEnum()}
 	case p.Is("schema", "extension"):
-		return &Definition{"CREATE " + strings.ToUpper(p.Next().Word), p.createObject()}
+		return &Definition{Tag: "CREATE " + strings.ToUpper(p.Next().Word), Command: p.createObject()}
 	}
 	p.refuseNext("CREATE")
 	return nil
@@ -419,7 +426,7 @@ func (p *parser) drop() *Definition {
 			d.Names[i].Name = truncateName(d.Names[i].Name)
 		}
 	}
-	return &Definition{"DROP " + strings.ToUpper(d.Kind), d}
+	return &Definition{Tag: "DROP " + strings.ToUpper(d.Kind), Command: d}
 }
 
 func (p *parser) truncate() *Truncate {
@@ -482,5 +489,6 @@ func (p *parser) block() *Block {
 	require(body.Accept("end"))
 	body.Accept(";")
 	body.finish()
+	p.result.Tables = body.result.Tables
 	return b
 }

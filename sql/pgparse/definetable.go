@@ -1,6 +1,7 @@
 package pgparse
 
 import (
+	"cmp"
 	"strings"
 
 	"aergo/sql/lexer"
@@ -9,21 +10,31 @@ import (
 // maxTableColumns is the number of columns that a table of Postgres can have.
 const maxTableColumns = 1600
 
-func (p *parser) createTable() *Definition {
+func (p *parser) createTable(isTemporary bool) *Definition {
 	t := &CreateTable{IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName()}
+	if isTemporary && cmp.Or(t.Name.Schema, TemporarySchema) != TemporarySchema {
+		panic(Errorf(codeBadTable, "cannot create temporary relation in non-temporary schema"))
+	} else if isTemporary {
+		t.Name.Schema = TemporarySchema
+	}
 	p.refuseIfNext("partition", "of")
 	p.refuseIfNext("of")
 	if !p.Is("(") || p.Peek(2).Word == "," || p.Peek(2).Word == ")" {
 		t.ColumnNames = p.names()
 		p.skipStorage()
+		p.onCommit(t)
 		p.expect("as")
 		t.Query = p.query()
 		t.HasNoData = !p.Accept("with", "data") && p.Accept("with", "no", "data")
-		return &Definition{"CREATE TABLE AS", t}
+		return &Definition{Tag: "CREATE TABLE AS", Command: t}
 	}
 
 	p.expect("(")
 	for more := !p.Is(")"); more; more = p.Accept(",") {
+		if t.Name.Schema == TemporarySchema && t.Columns == nil && t.Like == nil && p.Accept("like") {
+			t.Like = p.like()
+			continue
+		}
 		p.refuseIfNext("like")
 		if p.isTableConstraint() {
 			t.Constraints = append(t.Constraints, p.tableConstraint())
@@ -41,7 +52,45 @@ func (p *parser) createTable() *Definition {
 	p.refuseIfNext("partition", "by")
 	p.Accept("using", "heap")
 	p.skipStorage()
-	return &Definition{"CREATE TABLE", t}
+	p.onCommit(t)
+	return &Definition{Tag: "CREATE TABLE", Command: t}
+}
+
+const codeBadTable = "42P16"
+
+func (p *parser) onCommit(t *CreateTable) {
+	switch {
+	case !p.Accept("on", "commit"):
+	case t.Name.Schema != TemporarySchema:
+		panic(Errorf(codeBadTable, "ON COMMIT can only be used on temporary tables"))
+	case p.Accept("drop"):
+		t.OnCommit = "drop"
+	case p.Accept("delete", "rows"):
+		t.OnCommit = "delete"
+	default:
+		p.expect("preserve", "rows")
+	}
+}
+
+// like reads the table and the options after LIKE.
+func (p *parser) like() *Like {
+	name := p.objectName()
+	like := &Like{Table: &Source{Schema: name.Schema, Name: name.Name}, Including: map[string]bool{}}
+	p.result.Tables = append(p.result.Tables, like.Table)
+	options := strings.Fields("all comments compression constraints defaults generated identity indexes statistics storage")
+	for p.Is("including", "excluding") {
+		includes := p.text() == "including"
+		if !p.Is(options...) {
+			p.fail("an option of LIKE")
+		}
+		word := p.text()
+		for _, option := range options {
+			if word == option || word == "all" {
+				like.Including[option] = includes
+			}
+		}
+	}
+	return like
 }
 
 func (p *parser) isTableConstraint() bool {

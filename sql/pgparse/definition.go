@@ -3,8 +3,9 @@ package pgparse
 // Definition is a DDL statement, such as CREATE, ALTER or DROP. Its field Command holds one of the statement
 // types that this file declares.
 type Definition struct {
-	Tag     string // the command tag that the server reports, such as CREATE TABLE
-	Command any    // nil for a statement that has no effect here, such as OWNER TO
+	Tag     string    // the command tag that the server reports, such as CREATE TABLE
+	Command any       // nil for a statement that has no effect here, such as OWNER TO
+	Tables  []*Source // the tables that its queries and LIKE name
 }
 
 // Subjects returns the names of the objects that the statement creates, changes or drops. For CREATE INDEX,
@@ -54,11 +55,22 @@ type CreateTable struct {
 	IfNotExists bool
 	Columns     []*ColumnDefinition
 	Constraints []*Constraint // includes the column constraints
+	Like        *Like         // only for a temporary table
+	OnCommit    string        // drop, delete or empty
 
 	// The remaining fields are for CREATE TABLE AS.
 	Query       *Query
 	ColumnNames []string
 	HasNoData   bool
+}
+
+// TemporarySchema is the schema of temporary tables. CREATE TEMP TABLE t creates pg_temp.t.
+const TemporarySchema = "pg_temp"
+
+// Like is the clause LIKE, at the start of a table's columns.
+type Like struct {
+	Table     *Source
+	Including map[string]bool // by the lower-case word after INCLUDING
 }
 
 // ColumnDefinition is a new column.

@@ -420,6 +420,11 @@ func (p *parser) tableOrCall(s *Source) {
 		s.Ordinality = p.Accept("with", "ordinality")
 		return
 	}
+	defer func() {
+		if s.Common == nil {
+			p.result.Tables = append(p.result.Tables, s)
+		}
+	}()
 	if s.Schema != "" {
 		return
 	}

@@ -22,6 +22,9 @@ type Statement struct {
 	Writes   bool  // the statement changes rows, perhaps inside WITH
 	Lock     *Lock // its last FOR UPDATE or FOR SHARE, if it has any
 	Params   int   // the highest n of $n
+
+	Tables  []*Source // the tables and views that it reads or changes, without the queries of WITH
+	Targets []*Source // the tables that it changes
 }
 
 // Change is an INSERT, an UPDATE or a DELETE.
@@ -123,6 +126,7 @@ type Term struct {
 // Source is an element of a FROM clause: a table, a call, a query or a join.
 type Source struct {
 	Schema, Name string
+	IsTemporary  bool         // the name means a temporary table; not set by the parser
 	At           int          // position in the statement, like Error.At
 	Common       *CommonTable // set if Name refers to a common table
 	Revision     *Expr        // AS OF
@@ -276,6 +280,16 @@ type Type struct {
 	Name      string // as in pg_type: int4 for INTEGER
 	Modifiers []int  // the numbers in brackets
 	IsArray   bool
+}
+
+// SerialBase returns the name of the integer type of a serial type, or "" for other types.
+func (t *Type) SerialBase() string {
+	if t.IsArray {
+		return ""
+	}
+	return map[string]string{
+		"smallserial": "int2", "serial2": "int2", "serial": "int4", "serial4": "int4", "bigserial": "int8", "serial8": "int8",
+	}[t.Name]
 }
 
 // unnamed is Postgres' name for a result column that has no other name.

@@ -27,6 +27,8 @@ type Relation struct {
 	Each  func(yield func(row []pgtype.Value) bool) error
 	Table Table
 	View  *View
+	// Target is set if the table of a Catalog can be changed.
+	Target func() (*Target, error)
 }
 
 // View is a stored query.

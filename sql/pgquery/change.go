@@ -40,17 +40,8 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 	for _, set := range st.Set {
 		written = append(written, set.Columns...)
 	}
-	if c.Store == nil {
-		panic(unsupported("changes here"))
-	}
-	for _, catalog := range c.Catalogs {
-		if must(catalog.Relation(st.Table.Schema, st.Table.Name)) != nil {
-			panic(errorf("42501", "permission denied for table %s", st.Table.Name))
-		}
-	}
-
 	ch := &change{compiler: c, relation: &relation{isVolatile: true}, alias: cmp.Or(st.Table.Alias, st.Table.Name)}
-	ch.target = must(c.Store.Target(st.Table.Schema, st.Table.Name, written))
+	ch.target = c.findTarget(st.Table, written)
 	ch.compileGenerated()
 	var rows loop
 	var sc *scope
@@ -84,6 +75,23 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 		return c.yieldRows(returned, yield)
 	}
 	return ch
+}
+
+// findTarget returns the table in which a statement writes the named columns.
+func (c *compiler) findTarget(s *pgparse.Source, columns []string) *Target {
+	if c.Store == nil {
+		panic(unsupported("changes here"))
+	}
+	for _, catalog := range c.Catalogs {
+		switch found := must(catalog.Relation(schemaOf(s), s.Name)); {
+		case found == nil:
+		case found.Target == nil:
+			panic(errorf("42501", "permission denied for table %s", s.Name))
+		default:
+			return must(found.Target())
+		}
+	}
+	return must(c.Store.Target(s.Schema, s.Name, columns))
 }
 
 // finish executes a data-modifying WITH query if nothing has read it yet.

@@ -103,9 +103,19 @@ func (c *compiler) revisionOf(s *pgparse.Source, at fromContext) (revision strin
 	return revision, nil
 }
 
+func schemaOf(s *pgparse.Source) string {
+	if s.IsTemporary {
+		return pgparse.TemporarySchema
+	}
+	return s.Schema
+}
+
 func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 	for _, catalog := range c.Catalogs {
-		if found := must(catalog.Relation(s.Schema, s.Name)); found != nil {
+		if found := must(catalog.Relation(schemaOf(s), s.Name)); found != nil {
+			if s.IsTemporary && s.Revision != nil {
+				panic(unsupported("AS OF for a temporary table"))
+			}
 			return found
 		}
 	}

@@ -137,7 +137,7 @@ func (g *grouping) read(col *column) *expr {
 // determines reports whether each group has only one row of t, because every grouping set includes the
 // table's key.
 func (g *grouping) determines(t *rangeVar) bool {
-	if t == nil || t.frame == nil || t.frame.table == nil || g.sets == nil {
+	if t == nil || t.frame == nil || t.frame.table == nil || g.sets == nil || t.frame.table.Key() == nil {
 		return false
 	}
 	for _, part := range t.frame.table.Key() {

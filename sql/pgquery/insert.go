@@ -184,7 +184,7 @@ func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][
 
 	c := newCompiler(ctx, opts)
 	defer c.memory.close()
-	ch := &change{compiler: c, target: must(c.Store.Target(table.Schema, table.Name, names))}
+	ch := &change{compiler: c, target: c.findTarget(table, names)}
 	ch.compileGenerated()
 	columns := ch.insertedColumns(names)
 	f := newFrame(len(columns))

@@ -265,7 +265,7 @@ func (a *access) addComparison(s *step, x *expr) {
 		a.terms, a.args = append(a.terms, Term{own.at, operator, t}), append(a.args, other)
 		a.sources = append(a.sources, x)
 	}
-	if operator == "=" && !other.isStable() && isHashable(own.typ, other.typ) {
+	if operator == "=" && !other.isStable() && IsHashable(own.typ, other.typ) {
 		a.keys, a.probes = append(a.keys, own), append(a.probes, other)
 	}
 }

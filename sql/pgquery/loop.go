@@ -1,8 +1,6 @@
 package pgquery
 
-import (
-	"slices"
-)
+import "slices"
 
 // cache is the state of one of a join's nested loops ([step]) while the join runs.
 //
@@ -293,7 +291,7 @@ func (j *join) addFull(left, right *join, conditions []*expr) {
 	for _, x := range conditions {
 		s.uses = s.uses.union(x.uses.without(s.frames))
 		k := x.comparison
-		if k == nil || k.operator != "=" || x.isVolatile || !isHashable(k.left.typ, k.right.typ) {
+		if k == nil || k.operator != "=" || x.isVolatile || !IsHashable(k.left.typ, k.right.typ) {
 			continue
 		}
 		for _, pair := range [...][2]*expr{{k.left, k.right}, {k.right, k.left}} {

@@ -152,7 +152,7 @@ func (c *compiler) quantify(operator string, isAll bool, left []*expr, rows *rel
 
 	if operator == "=" && !isAll || operator == "<>" && isAll && len(left) == 1 {
 		for _, part := range appendConjuncts(nil, q.test) {
-			if k := part.comparison; k != nil && isHashable(k.left.typ, k.right.typ) {
+			if k := part.comparison; k != nil && IsHashable(k.left.typ, k.right.typ) {
 				q.left, q.right = append(q.left, k.left), append(q.right, k.right)
 			}
 		}
@@ -175,9 +175,9 @@ func (c *compiler) quantify(operator string, isAll bool, left []*expr, rows *rel
 	return x
 }
 
-// isHashable reports whether values of types a and b are equal exactly when their hash keys, encoded as type
+// IsHashable reports whether values of types a and b are equal exactly when their hash keys, encoded as type
 // a, are equal.
-func isHashable(a, b pgtype.Type) bool {
+func IsHashable(a, b pgtype.Type) bool {
 	return a == b && a != pgtype.RecordType || isInteger(a) && isInteger(b) || isText(a) && isText(b)
 }
 

@@ -93,7 +93,10 @@ func (st *statement) classify() error {
 	}
 	if pgparse.IsDefinition(st.sql) {
 		st.kind = defines
-		_, err := pgparse.ParseDefinition(st.sql)
+		d, err := pgparse.ParseDefinition(st.sql)
+		if err == nil && slices.ContainsFunc(d.Subjects(), func(n *pgparse.ObjectName) bool { return n.Schema == pgparse.TemporarySchema }) {
+			return pgparse.Unsupported("temporary tables without a connection").WithHint("use WITH, or " + serveHint)
+		}
 		return err
 	}
 

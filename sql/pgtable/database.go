@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"aergo/ops/index"
 	"aergo/ops/query"
@@ -148,7 +149,8 @@ func (db *Database) CompileExpr(
 // Insert adds rows that have values for some columns of a table, or for all visible ones if columns is nil.
 // The values have the types of their columns.
 func (db *Database) Insert(tableName string, columns []string, rows [][]pgtype.Value) (count uint64, err error) {
-	if err := pgquery.Insert(db.ctx, &pgparse.Source{Name: tableName}, columns, rows, db.queryOptions(nil)); err != nil {
+	name, isTemporary := strings.CutPrefix(tableName, pgparse.TemporarySchema+".")
+	if err := pgquery.Insert(db.ctx, &pgparse.Source{Name: name, IsTemporary: isTemporary}, columns, rows, db.queryOptions(nil)); err != nil {
 		return 0, err
 	}
 	return uint64(len(rows)), db.finish()

@@ -59,13 +59,18 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 	}
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t}
 	for _, c := range t.Columns {
-		out.Rules = append(out.Rules, pgquery.ColumnRule{
-			Default: c.Default, Generated: c.Generated,
-			IsIdentity: c.Identity != pgschema.NoIdentity, IsAlways: c.Identity == pgschema.IdentityAlways,
-			NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
-		})
+		out.Rules = append(out.Rules, RuleOf(c))
 	}
 	return out, nil
+}
+
+// RuleOf says how a column gets a value that a statement does not give.
+func RuleOf(c pgschema.Column) pgquery.ColumnRule {
+	return pgquery.ColumnRule{
+		Default: c.Default, Generated: c.Generated,
+		IsIdentity: c.Identity != pgschema.NoIdentity, IsAlways: c.Identity == pgschema.IdentityAlways,
+		NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
+	}
 }
 
 // withColumns returns a copy of a table that declares no columns, extended by the named columns, which accept
