@@ -135,6 +135,7 @@ type counter struct {
 	generation uint64 // reservations by this process so far; each is larger than the last
 
 	issued   Position // the last value that this process has issued
+	limit    Position // the last value that this process has reserved
 	reserved int      // number of values after issued that this process has reserved
 }
 
@@ -160,7 +161,7 @@ func Of(r *plumbing.Repository) *Counters {
 }
 
 // A process reserves a range of values with one synced write, and doubles the size of the range each time.
-// After a restart the sequence skips the unused values.
+// After a crash the sequence skips the unused values.
 const (
 	firstReservation = 32
 	maxDoublings     = 9
@@ -224,6 +225,7 @@ func (n *counter) reserve(d Definition, branch string, exists bool) error {
 		n.Position = next
 	}
 	n.generation++
+	n.limit = n.Position
 	if n.reserved == 0 {
 		return ErrExhausted
 	}
@@ -263,6 +265,26 @@ func (c *Counters) SetAfterRow(ctx context.Context, d Definition, to Position) (
 		return err
 	})
 	return isSet, err
+}
+
+// Close gives back the unused values of each reservation that is still the latest, so that successive
+// commands count without gaps. The repository calls it when it is closed.
+func (c *Counters) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id, own := range c.byID {
+		if _, exists, _ := c.read(id); own.reserved == 0 || !exists {
+			continue
+		}
+		_ = c.update(context.Background(), id, func(n *counter, _ bool) error { // a failure only leaves a gap
+			if n.Position == n.limit {
+				n.Position = n.issued
+			}
+			n.reserved = 0
+			return nil
+		})
+	}
+	return nil
 }
 
 // Position returns the current position of a sequence, and false if this folder has no counter for it yet.
