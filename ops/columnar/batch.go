@@ -48,6 +48,19 @@ func (v *Vector) Clone() Vector {
 	return Vector{data: slices.Clone(v.data), ends: slices.Clone(v.ends), irregular: v.irregular}
 }
 
+// pick returns a vector with the values of some rows.
+func (v *Vector) pick(rows []int) Vector {
+	size := 0
+	for _, row := range rows {
+		size += len(v.At(row))
+	}
+	out := Vector{data: make([]byte, 0, size), ends: make([]uint32, 0, len(rows)), irregular: v.irregular && len(rows) > 0}
+	for _, row := range rows {
+		out.Append(v.At(row))
+	}
+	return out
+}
+
 // Batch holds some rows of a table, column by column.
 type Batch struct {
 	Keys    Vector // encoded as tuples

@@ -64,6 +64,7 @@ type filter struct {
 	fields []Field
 	where  []Condition
 	key    []byte
+	kept   []int
 }
 
 // passes reports whether a row satisfies all conditions. A row also passes if any column that is read has an
@@ -76,7 +77,9 @@ func (f *filter) passes(b *Batch, row int) bool {
 	}
 	for i := range f.where {
 		c := &f.where[i]
-		f.key = f.fields[c.Column].AppendKey(f.key[:0], b.Columns[c.Column].At(row))
+		if i == 0 || c.Column != f.where[i-1].Column {
+			f.key = f.fields[c.Column].AppendKey(f.key[:0], b.Columns[c.Column].At(row))
+		}
 		if !c.matches(f.key) {
 			return false
 		}
@@ -98,11 +101,16 @@ func (f *filter) apply(b *Batch, from, to int) *Batch {
 		return b
 	}
 
-	out := newBatch(len(b.Columns))
+	f.kept = f.kept[:0]
 	for row := from; row < to; row++ {
 		if row < first || row > first && f.passes(b, row) {
-			out.add(b, row)
+			f.kept = append(f.kept, row)
 		}
+	}
+	out := newBatch(len(b.Columns))
+	out.Keys = b.Keys.pick(f.kept)
+	for i := range b.Columns {
+		out.Columns[i] = b.Columns[i].pick(f.kept)
 	}
 	return out
 }

@@ -44,6 +44,7 @@ type Reader struct {
 	cursor   *query.RowCursor
 	batch    *Batch
 	read     uint64
+	lookups  lookups
 
 	// State of the current search:
 	size   int      // number of rows in the next batch

@@ -19,7 +19,7 @@ func (c *client) replay(path string) {
 		got := c.query(lines[0])
 		switch {
 		case len(lines) == 1:
-			if len(got) == len(codeDone) {
+			if len(got) == len(codeDone) && got != "BEGIN" {
 				c.t.Errorf("%s: %q", lines[0], c.notices[len(c.notices)-1])
 			}
 			continue
@@ -147,4 +147,30 @@ func TestCatalogQueriesOfFrameworks(t *testing.T) {
 		"1|0|1",
 		"SELECT typname FROM pg_type WHERE typinput = 'array_in(cstring,oid,integer)'::regprocedure AND typelem = 25", "_text",
 	)
+}
+
+func TestManyLookupsFindTheRowsOfAScan(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	c.do(`CREATE TABLE lines (head int, n int, v int, PRIMARY KEY (head, n));
+		INSERT INTO lines SELECT i / 3 * 2, i % 3, i FROM generate_series(0, 14999) i`)
+	for _, change := range []string{"SELECT aergo_commit('rows')", "DELETE FROM lines WHERE v % 1000 = 1"} {
+		c.do(change)
+		want := c.query("SELECT count(*), sum(v) FROM lines")
+		for _, series := range []string{"-5, 10005", "10005, -5, -1"} { // ANY keeps the join from hashing the table
+			c.check("SELECT sum(k), sum(s) FROM generate_series("+series+") i, LATERAL "+
+				"(SELECT count(*) AS k, sum(v) AS s FROM lines WHERE head = ANY(ARRAY[i])) x", want)
+		}
+	}
+}
+
+func TestDateColumnIsComparedWithTimeOfDay(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.do("CREATE TABLE t (day date PRIMARY KEY); INSERT INTO t VALUES ('1999-01-01'), ('1999-01-02'), ('1999-01-03')")
+	for _, operator := range []string{"<", "<=", ">", ">=", "="} {
+		for _, at := range []string{"1999-01-02", "1999-01-02 00:01", "infinity", "-infinity"} {
+			test := operator + " timestamp '" + at + "'"
+			c.check("SELECT day FROM t WHERE day "+test, c.query("SELECT day FROM t WHERE day::timestamp "+test))
+		}
+	}
 }

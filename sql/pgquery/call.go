@@ -139,16 +139,16 @@ func (c *compiler) convertArguments(call *pgtype.Call, args []*expr) {
 // apply returns an expression that calls a scalar function. It converts the arguments in place.
 func (c *compiler) apply(call *pgtype.Call, args []*expr) *expr {
 	c.convertArguments(call, args)
+	call.Env = c.Env
 	values := make([]value, len(args))
 	x := derive(call.Result, func() value {
 		for i, a := range args {
 			values[i] = a.eval()
 		}
-		v, err := call.Eval(c.Env, values)
-		if err != nil {
-			panic(failure{err})
+		if !call.Function.TakesNull && hasNull(values) {
+			return nil
 		}
-		return v
+		return must(call.Function.Eval(call, values)) // unlike call.Eval it may panic, as all closures here do
 	}, args...)
 	x.isVolatile = x.isVolatile || call.Function.IsVolatile
 	x.isLoose = call.Result == pgtype.Unknown

@@ -18,6 +18,7 @@ type expr struct {
 
 	uses        frames // the frames that the expression reads
 	size        int    // the number of operations per evaluation, excluding subqueries
+	subqueries  int    // the number of correlated subqueries
 	isVolatile  bool   // each evaluation may give a different value
 	isLiteral   bool   // the expression consists only of literals
 	isLoose     bool   // a computed text that takes its type from its context; see additions.go
@@ -32,6 +33,7 @@ type expr struct {
 	operator string  // the operator applied to args, or widening; otherwise empty
 
 	conjuncts  []*expr     // the operands, if the expression is an AND
+	disjuncts  []*expr     // the operands, if the expression is an OR
 	comparison *comparison // set if the expression can drive a search or a hash join
 }
 
@@ -43,6 +45,7 @@ type comparison struct {
 	operator    string // as in Term.Operator
 	left, right *expr
 	element     pgtype.Type // the element type of right, for "in"
+	hasLiterals bool        // right is a list of literals
 	isImplied   bool        // the comparison follows from the condition, which may be stricter
 }
 
@@ -59,6 +62,7 @@ func derive(t pgtype.Type, eval func() value, args ...*expr) *expr {
 		x.isVolatile = x.isVolatile || a.isVolatile
 		x.isLiteral = x.isLiteral && a.isLiteral
 		x.size += 1 + a.size
+		x.subqueries += a.subqueries
 	}
 	if x.size > maxNodes { // an operand that is used twice can double the size at each level
 		panic(errorf(pgparse.CodeLimit, "an expression has more than %d operations", maxNodes))

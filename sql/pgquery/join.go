@@ -1,7 +1,6 @@
 package pgquery
 
 import (
-	"math"
 	"slices"
 
 	"aergo/sql/pgparse"
@@ -63,6 +62,9 @@ type access struct {
 	// of this loop of the join, and the expressions in probes read the rows of the outer loops.
 	keys, probes []*expr
 
+	keyTests    []*expr // the tests that the keys come from
+	prefersHash bool    // a hash table is expected to cost less than the lookups
+
 	rowsEach, cost float64 // the estimated rows per outer row, and the estimated total cost
 }
 
@@ -98,16 +100,7 @@ func (j *join) addOptional(side *join, conditions []*expr) {
 	j.steps = append(j.steps, &step{frames: side.frames(), uses: side.uses(), optional: side})
 }
 
-// Planner costs and limits. The unit of cost is reading one row sequentially.
-const (
-	searchCost     = 8
-	foundRowCost   = 2
-	indexedRowCost = 64
-	hashedRowCost  = 3
-	unknownRows    = 100 // the assumed size of a relation that is not a table
-	maxStartTrials = 6   // in joins of up to this many tables, each is tried as the first
-	maxJoinTables  = 256
-)
+const maxJoinTables = 256
 
 // plan chooses the order of the join's nested loops ([step]), and assigns each condition to the first loop
 // that can evaluate it.
@@ -122,6 +115,7 @@ func (j *join) plan() {
 
 	own := j.frames()
 	var conditions []*expr
+	j.conditions = j.withImplied(j.conditions)
 	for _, x := range j.conditions {
 		if x.uses.intersects(own) || x.isVolatile && len(own) > 0 {
 			conditions = append(conditions, x)
@@ -130,116 +124,14 @@ func (j *join) plan() {
 		}
 	}
 
-	steps, accesses, cost := j.arrange(nil, conditions)
-	if len(j.steps) > 1 && len(j.steps) <= maxStartTrials {
-		for _, first := range j.steps {
-			if first == steps[0] || first.uses.intersects(own) {
-				continue
-			}
-			if s, a, other := j.arrange(first, conditions); other < cost {
-				steps, accesses, cost = s, a, other
-			}
-		}
-	}
-
+	steps := j.arrange(conditions)
 	j.steps = steps
 	for i, s := range steps {
-		s.access = accesses[i]
 		s.setCacheBudget(j, own.union(j.varying), i == 0)
 	}
 	if len(steps) > 0 {
 		j.isOrdered, steps[0].isBackwards = steps[0].yieldsOrder(&steps[0].access, j.order)
 	}
-}
-
-// arrange greedily chooses the order of the join's nested loops, and estimates the cost of that order. If the
-// argument first is not nil, it becomes the outermost loop.
-func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses []access, cost float64) {
-	unset, waiting := j.frames(), slices.Clone(j.steps)
-	rows := 1.0
-	for len(waiting) > 0 {
-		var best access
-		at := -1
-		for i, s := range waiting {
-			if s.uses.intersects(unset) || steps == nil && first != nil && s != first {
-				continue
-			}
-			a := j.estimate(s, conditions, unset.without(s.frames), rows)
-			if at < 0 || a.cost+rows*a.rowsEach < best.cost+rows*best.rowsEach {
-				at, best = i, a
-			}
-		}
-		if at < 0 {
-			panic(errorf(codeColumnReference, "a lateral reference in an outer join is not valid here"))
-		}
-
-		s := waiting[at]
-		waiting, unset = slices.Delete(waiting, at, at+1), unset.without(s.frames)
-		conditions = slices.DeleteFunc(slices.Clone(conditions), func(x *expr) bool { return canEvaluate(x, unset) })
-		steps, accesses = append(steps, s), append(accesses, best)
-		cost += best.cost
-		if len(steps) > 1 && s.rows != nil && s.rows.isRecursive { // an inner loop reads all rows, and they may never end
-			cost += unknownRows * unknownRows
-		}
-		rows = max(rows*best.rowsEach, 1)
-	}
-
-	if len(steps) > 0 && j.order != nil {
-		if ok, _ := steps[0].yieldsOrder(&accesses[0], j.order); !ok {
-			cost += rows * math.Log2(rows+1)
-		}
-	}
-	return steps, accesses, cost
-}
-
-// canEvaluate reports whether the condition x can be evaluated while the tables in unset have no current row
-// yet (see [frame]). A volatile condition must wait until every table has a current row.
-func canEvaluate(x *expr, unset frames) bool {
-	return !x.uses.intersects(unset) && (!x.isVolatile || len(unset) == 0)
-}
-
-// estimate returns how the join step s would find its rows, and the cost of that. It assumes that the
-// preceding steps produce rowsBefore rows, and that the tables in unset have no current row yet.
-func (j *join) estimate(s *step, conditions []*expr, unset frames, rowsBefore float64) (a access) {
-	for _, x := range conditions {
-		j.compiler.tick()
-		if canEvaluate(x, unset) {
-			a.tests = append(a.tests, x)
-			a.addComparison(s, x)
-		}
-	}
-	if s.frame == nil { // an outer join never removes rows, so it should come late
-		a.rowsEach, a.cost = 1, rowsBefore*unknownRows
-		return a
-	}
-
-	all := float64(unknownRows)
-	a.Rows = all
-	if s.table != nil {
-		all = float64(must(s.table.Count()))
-		a.Access = s.table.Estimate(a.terms)
-		a.isLookup = slices.ContainsFunc(a.Terms, func(i int) bool { return !a.args[i].isStable() })
-	}
-
-	a.rowsEach = a.Rows * math.Pow(0.25, float64(max(len(a.tests)-len(a.Terms), 0)))
-	if len(a.keys) > 0 && !a.isLookup {
-		a.rowsEach = min(a.rowsEach, max(a.rowsEach/rowsBefore, 1))
-	}
-	a.cost = rowsBefore * (searchCost + a.Rows*a.rowCost())
-	if len(a.keys) > 0 && len(s.uses) == 0 {
-		a.cost = min(a.cost, all*hashedRowCost+rowsBefore*(1+a.rowsEach))
-	}
-	return a
-}
-
-func (a *access) rowCost() float64 {
-	switch {
-	case len(a.Terms) == 0:
-		return 1
-	case a.Method == "key":
-		return foundRowCost
-	}
-	return indexedRowCost
 }
 
 // addComparison records the condition x as a search term or hash key, if x compares the current row of the
@@ -266,7 +158,7 @@ func (a *access) addComparison(s *step, x *expr) {
 		a.sources = append(a.sources, x)
 	}
 	if operator == "=" && !other.isStable() && IsHashable(own.typ, other.typ) {
-		a.keys, a.probes = append(a.keys, own), append(a.probes, other)
+		a.keys, a.probes, a.keyTests = append(a.keys, own), append(a.probes, other), append(a.keyTests, x)
 	}
 }
 

@@ -1,6 +1,9 @@
 package pgquery
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // cache is the state of one of a join's nested loops ([step]) while the join runs.
 //
@@ -100,6 +103,11 @@ func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 		if s.isLookup {
 			s.budget = rows * hashedRowCost
 		}
+		if s.isLookup && s.prefersHash { // a few lookups first, in case a LIMIT ends the query early
+			s.budget /= 16
+		} else if s.isLookup {
+			s.budget *= 2
+		}
 		if s.isLookup && (len(s.keys) == 0 || isTooLarge) || len(s.keys) == 0 && isTooLarge {
 			s.budget = -1
 		}
@@ -171,7 +179,7 @@ func (j *join) runFrom(i int, yield func() bool) bool {
 	}
 	if s.search == nil && s.table != nil {
 		r := s.request(s.terms)
-		r.Sieve = j.sieve()
+		r.Sieve = cmp.Or(j.sieve(), j.partnerSieve(i))
 		s.search = s.table.Open(r)
 	}
 	s.spent += searchCost + s.Rows*s.rowCost()
@@ -196,6 +204,23 @@ func (j *join) sieve() *Sieve {
 		}
 	}
 	return &Sieve{Column: j.order[0].at, Admits: j.cutoff.admits}
+}
+
+// partnerSieve returns a filter that lets the ith loop skip the rows for which the next loop's hash table has
+// no partner, or nil.
+func (j *join) partnerSieve(i int) *Sieve {
+	if i+1 == len(j.steps) {
+		return nil
+	}
+	s, next := j.steps[i], j.steps[i+1]
+	if len(next.probes) != 1 || next.probes[0].frame != s.frame || next.probes[0].at >= len(s.columns) {
+		return nil
+	}
+	key := make([]value, 1)
+	return &Sieve{Column: next.probes[0].at, Admits: func(v value) bool {
+		key[0] = v
+		return !next.isCached || next.cached.find(key) >= 0
+	}}
 }
 
 // read runs one loop of a join. It makes each row of the loop's source the current row (s.frame) in turn, and
@@ -233,7 +258,7 @@ func (s *step) fillCache(c *compiler) {
 	for _, x := range s.tests {
 		if len(x.uses.without(s.frames)) == 0 && !x.isVolatile {
 			own = append(own, x)
-		} else {
+		} else if !slices.Contains(s.keyTests, x) {
 			s.remainingTests = append(s.remainingTests, x)
 		}
 	}

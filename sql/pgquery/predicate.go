@@ -76,6 +76,7 @@ func (c *compiler) operator(name string, left, right *expr) *expr {
 	if left.isLoose && right.isLoose && name != "=" && mirrored(name) != "" {
 		left, right = looseOrder(left, right), constant(pgtype.Int4, int64(0))
 	}
+	right = c.dateBound(name, left, right)
 	args := []*expr{c.typeOperand(name, left, right), c.typeOperand(name, right, left)}
 	x := c.apply(must(pgtype.FindOperator(name, args[0].typ, args[1].typ)), args)
 	x.operator = name
@@ -112,7 +113,7 @@ func combineConditions(word string, all ...*expr) *expr {
 		return result
 	}, all...)
 	if decisive {
-		x.comparison = impliedList(all)
+		x.comparison, x.disjuncts = impliedList(all), all
 	} else {
 		x.conjuncts = all
 	}
@@ -304,6 +305,9 @@ func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 		}
 		list := c.fold(derive(t.Array(), func() value { return pgtype.Array{Lower: 1, Elements: evalAll(nil, fixed)} }, fixed...))
 		tests = append(tests, c.quantifiedArray("=", false, left, list))
+		if k := tests[0].comparison; k != nil {
+			k.hasLiterals = !slices.ContainsFunc(fixed, func(x *expr) bool { return !isPlainLiteral(x) })
+		}
 		items = slices.DeleteFunc(items, isFixed)
 	}
 	for _, item := range items {

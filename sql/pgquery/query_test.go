@@ -100,6 +100,7 @@ func TestCostFollowsTheQuery(t *testing.T) {
 		{"SELECT count(*) FROM big a JOIN big b ON a.other = b.other + 1", "999", 3000},
 		{"SELECT count(*) FROM big a WHERE EXISTS (SELECT FROM big b WHERE b.other = a.id)", "1000", 3000},
 		{"SELECT count(*) FROM big WHERE other NOT IN (SELECT id + 1 FROM big)", "1", 2000},
+		{"SELECT count(*) FROM big b, people p WHERE b.id = p.id AND p.id = 1 OR b.id = p.id AND b.other IN (999, 5)", "2", 8},
 		{"SELECT count(*) FROM big a FULL JOIN big b ON a.other = b.other + 1", "1001", 2000},
 	} {
 		s.read = 0

@@ -17,7 +17,7 @@ func (c *compiler) subquery(q *pgparse.Query, sc *scope) *relation {
 func (c *compiler) overRows(t pgtype.Type, r *relation, eval func() value) *expr {
 	checkRecursion(r, "a subquery")
 	x := derive(t, eval)
-	x.uses = r.uses
+	x.uses, x.subqueries = r.uses, min(len(r.uses), 1)
 	x.isVolatile = r.isVolatile && len(r.uses) > 0
 	return c.fold(x)
 }
@@ -119,7 +119,9 @@ func (c *compiler) quantifiedSubquery(operator string, isAll bool, e *pgparse.Ex
 		panic(errorf(pgparse.CodeSyntax, "subquery has %d columns, but is compared with %d", len(r.columns), len(left)))
 	}
 	r.isVolatile = r.isVolatile && len(r.uses) > 0 // an uncorrelated subquery runs only once
-	return c.quantify(operator, isAll, left, &r)
+	x := c.quantify(operator, isAll, left, &r)
+	x.subqueries += min(len(r.uses), 1)
+	return x
 }
 
 // quantifier evaluates ANY or ALL by comparing values with each row of a relation. ANY looks for a row for

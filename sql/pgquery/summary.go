@@ -56,7 +56,8 @@ func (g *grouping) summarize(c *compiler, from *join) *summary {
 	by.addSteps(from.steps[1:])
 
 	isUnique := !slices.ContainsFunc(table.Key(), func(column int) bool { return !slices.Contains(by.columns, column) })
-	if by.isUnknown || isUnique || slices.Contains(g.saved, first.frame) {
+	isFine := len(from.steps) > 1 && len(s.tests) > 0 && len(by.columns) > 2 // few rows would be alike
+	if by.isUnknown || isUnique || isFine || slices.Contains(g.saved, first.frame) {
 		return nil
 	}
 	s.request.By = by.columns

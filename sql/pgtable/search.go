@@ -110,6 +110,12 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 
 	operands := s.encodeOperands(values)
 	ranges, arePoints := s.keyRanges(operands)
+	if len(ranges) == 1 && len(s.key.equal) > 0 && s.index == nil && s.words < 0 && !s.IsBackwards {
+		if b, first, end := s.reader.Cached(ranges[0].from, ranges[0].to); b != nil {
+			_, err := s.yieldRows(b, first, end, yield)
+			return err
+		}
+	}
 	if arePoints {
 		tuples := make([][]byte, len(ranges))
 		for i, r := range ranges {
@@ -308,18 +314,26 @@ func (s *search) readRows(yield func([]pgtype.Value) bool) (more bool, err error
 		if err != nil || b == nil {
 			return err == nil, err
 		}
-		for i := range b.Len() {
-			if s.Sieve != nil && !s.isAdmitted(b, i) {
-				continue
-			}
-			if err := s.decodeRow(b, i); err != nil {
-				return false, err
-			}
-			if !yield(s.row) {
-				return false, nil
-			}
+		if more, err := s.yieldRows(b, 0, b.Len(), yield); !more {
+			return false, err
 		}
 	}
+}
+
+// yieldRows is like readRows, for the rows from first to end in b.
+func (s *search) yieldRows(b *columnar.Batch, first, end int, yield func([]pgtype.Value) bool) (more bool, err error) {
+	for i := first; i < end; i++ {
+		if s.Sieve != nil && !s.isAdmitted(b, i) {
+			continue
+		}
+		if err := s.decodeRow(b, i); err != nil {
+			return false, err
+		}
+		if !yield(s.row) {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // isAdmitted reports whether row i of b passes the search's [pgquery.Sieve]. Long values, which are stored

@@ -98,6 +98,7 @@ func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at ne
 	}
 	a.UI.Note("changes stay uncommitted until you run aergo commit; Ctrl-C stops the server")
 
+	a.CollectSteadily()
 	server.Serve(ctx, l)
 	return nil
 }
