@@ -14,6 +14,7 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
+	"aergo/sql/pgschema"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -470,6 +471,7 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
 	p.Renamed, p.DeletedColumns, p.Transactions = e.Renamed, e.Lacking, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+len(e.Damage())+p.Dropped > 0 || results.IsBehind
+	p.isBehind = p.isBehind || p.Added+p.Changed > 0 && pgschema.FillsCells(e.Table.Schema, p.Added > 0)
 	return nil
 }
 

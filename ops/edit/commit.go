@@ -121,6 +121,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
 func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (_ CommitResult, err error) {
+	needsCheck := !isChecked(c.Repo, on.Pending, on.Head)
 	if req.Squashes && !isOneImport(ctx, c.Repo, on) {
 		if on.Pending, err = Squash(ctx, c.Repo, c.Ledger, c.Writer, on.Head, on.Pending); err != nil {
 			return CommitResult{}, err
@@ -131,8 +132,10 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		return CommitResult{}, err
 	}
 
-	if err := CheckBlock(ctx, c.Repo, WithWriter(c.Ledger, c.Writer), on.Head, block); err != nil {
-		return CommitResult{}, err
+	if needsCheck {
+		if err := CheckBlock(ctx, c.Repo, WithWriter(c.Ledger, c.Writer), on.Head, block); err != nil {
+			return CommitResult{}, err
+		}
 	}
 	if err := warnOfRefusal(ctx, c, on.Head, block, batch.Actor()); err != nil {
 		return CommitResult{}, err

@@ -157,7 +157,7 @@ func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *
 	if t.After, err = on.Ledger.PendingState(ctx, on.Pending, on.Head); err != nil {
 		return err
 	}
-	return Enforce(ctx, c.Repo, &t, func(corrections [][]table.Spec) error {
+	err = Enforce(ctx, c.Repo, &t, func(corrections [][]table.Spec) error {
 		if err := AddTransactions(ctx, c, on, corrections, new(PendingSummary)); err != nil {
 			return err
 		}
@@ -172,6 +172,10 @@ func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *
 		t.After, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
 		return err
 	})
+	if err == nil && edited != nil {
+		noteChecked(c.Repo, edited, on)
+	}
+	return err
 }
 
 // mayHaveConstraints is like HasConstraints for the state after on.Pending, which it does not execute.

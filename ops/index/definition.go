@@ -85,7 +85,7 @@ func OfKey(name string, s *table.Schema) Definition {
 	return d
 }
 
-// A Function returns the sort key for a row of a batch, or nil if the row has no entry. All keys have the same
+// A Function returns the sort key for a row of a batch, or nil if the row has no entry. All keys have one
 // length, and none begins with 0xff. If ok is false, every search finds the row.
 type Function func(b *columnar.Batch, row int) (sortKey []byte, ok bool)
 

@@ -263,6 +263,12 @@ func TestPostgresInANetwork(t *testing.T) {
 	c.check(t, "CALL aergo_branch('more'); CALL aergo_switch('more'); INSERT INTO notes VALUES (3, 3); CALL aergo_tag('v1'); "+sum, "[5]")
 	c.check(t, "CALL aergo_revert('HEAD'); CALL aergo_switch('master'); CALL aergo_merge('v1'); "+sum, "[5]")
 	must.Become(t, "the merge at the founder", func() bool { return other.query(sum) == "[5]" })
+
+	// The delegates accept the commit that computes a generated column after a merge.
+	c.check(t, "CREATE TABLE lines (id int PRIMARY KEY, a int, b int, total int GENERATED ALWAYS AS (a * b) STORED)", "CREATE TABLE")
+	c.check(t, "INSERT INTO lines VALUES (1, 1, 1)", "INSERT 0 1")
+	c.check(t, "CALL aergo_branch('side'); CALL aergo_switch('side'); UPDATE lines SET a = 2", "UPDATE 1")
+	c.check(t, "CALL aergo_switch('master'); UPDATE lines SET b = 3; CALL aergo_merge('side'); SELECT total FROM lines", "[6]")
 }
 
 // TestPostgresMeetsAnotherSubmitter lets another batch arrive between the signing of a transaction and its

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"aergo/internal/test/faultfs"
@@ -12,6 +13,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -274,4 +276,53 @@ func TestResolveComputesGeneratedColumns(t *testing.T) {
 		must.Do(t, errorOf(w.repo.Decide(t.Context(), repo.ResolveRequest{Table: "t", Key: "1", Field: k[2], Side: object.ModeTheirs})))
 		w.want("TABLE t", "1|4|10|40", "SELECT count(*) FROM aergo_conflicts", "0")
 	}
+}
+
+func TestChecksFindColumnsOfAnySpelling(t *testing.T) {
+	w := newWorld(t)
+	w.checkNative("CREATE TABLE t (id INT PRIMARY KEY, Code TEXT)", "")
+	w.sql("ALTER TABLE t ADD time text CHECK (time ~ '^a'), ADD CHECK (code ~ '^a')")
+	for _, fields := range []string{`"Code":"b"`, `"time":"b"`} {
+		wantViolation(t, "23514", errorOf(w.repo.ApplyLines(t.Context(), repotest.Lines(putLine(1, fields)))))
+	}
+}
+
+func TestChangeSchemaRefusesInvalidDefinitions(t *testing.T) {
+	w := newWorld(t)
+	for text, code := range map[string]string{"'open": "42601", "1 +": "42601", "(SELECT true)": "0A000", "missing": "42703"} {
+		notes := map[string]string{"constraint.c": fmt.Sprintf(`{"kind":"c","check":%q}`, text)}
+		wantViolation(t, code, errorOf(w.repo.ChangeSchema(t.Context(), repo.SchemaChange{Table: "accounts", Notes: notes})))
+	}
+}
+
+// countedChecks counts the states that are checked.
+type countedChecks struct {
+	plumbing.Constraints
+	count atomic.Int64
+}
+
+func (c *countedChecks) Check(ctx context.Context, r *plumbing.Repository, t plumbing.Transition) error {
+	c.count.Add(1)
+	return c.Constraints.Check(ctx, r, t)
+}
+
+func TestConstraintsAreCheckedOnlyWhenNeeded(t *testing.T) {
+	w := newWorld(t)
+	checks := &countedChecks{Constraints: w.repo.Inside().Opts.Constraints}
+	w.repo.Inside().Opts.Constraints = checks
+	wantChecks := func(after string, want int64) {
+		if got := checks.count.Swap(0); got != want {
+			t.Errorf("%d checks for %s, want %d", got, after, want)
+		}
+	}
+	w.checkNative("INSERT INTO accounts VALUES (9, 'Di', 1)", "")
+	w.diverge("UPDATE accounts SET balance = 1", "DELETE FROM accounts WHERE id = 1", "DELETE FROM accounts WHERE id = 2")
+	must.Do(t, w.mergeSide())
+	wantChecks("tables with rules only", 0)
+
+	w.sql(people)
+	checks.count.Store(0)
+	repotest.Apply(t, w.repo, putLine(1, `"s":"a"`))
+	w.commit()
+	wantChecks("a put and its commit", 1)
 }

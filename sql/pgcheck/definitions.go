@@ -15,8 +15,8 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// checkDefinitions fails if definitions no longer fit together, as when one branch drops a sequence from which
-// a new default of the other draws.
+// checkDefinitions fails if definitions no longer fit together, as when one branch drops a sequence from
+// which a new default of the other draws.
 func (x *comparison) checkDefinitions() error {
 	if !x.redefines {
 		return nil

@@ -25,6 +25,15 @@ type expression struct {
 func (t *relation) newExpression(text string, as pgquery.Column) *expression {
 	e := &expression{table: t, text: text, as: as}
 	e.stored, e.inputs = t.StoreExpression(text)
+	tree, _ := pgparse.ParseExpr(text)                   // compile reports the error
+	pgschema.Contains(tree, func(n *pgparse.Expr) bool { // StoreExpression misses keywords, and other cases
+		for at, c := range t.Columns {
+			if n.Op == pgparse.Column && strings.EqualFold(n.Names[len(n.Names)-1], c.Name) && !slices.Contains(e.inputs, at) {
+				e.inputs = append(e.inputs, at)
+			}
+		}
+		return false
+	})
 	return e
 }
 
@@ -35,6 +44,9 @@ func (e *expression) compile() error {
 	tree, err := pgparse.ParseExpr(e.text)
 	if err != nil {
 		return err
+	}
+	if pgschema.Contains(tree, func(n *pgparse.Expr) bool { return n.Query != nil }) { // any writer can set a note
+		return pgparse.Unsupported("a subquery in the definition of a table")
 	}
 	takeSequences(tree)
 	e.values = make([]pgtype.Value, len(e.table.columns))

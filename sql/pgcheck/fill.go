@@ -54,7 +54,7 @@ func (f *filler) Computes(s *table.Schema) bool {
 	computes, isKnown := f.computes[s]
 	if !isKnown {
 		t := newComputedTable(nil, pgschema.Of("", s))
-		computes = t.generated != nil || t.nullIfBlank != nil || slices.ContainsFunc(t.defaults, func(e *expression) bool { return e != nil })
+		computes = t.nullIfBlank != nil || t.hasExpressions()
 		f.computes[s] = computes
 	}
 	return computes
@@ -102,6 +102,10 @@ func newComputedTable(in *snapshot, definition *pgschema.Table) *computedTable {
 	return t
 }
 
+func (t *computedTable) hasExpressions() bool {
+	return t.generated != nil || slices.ContainsFunc(t.defaults, func(e *expression) bool { return e != nil })
+}
+
 // release closes the snapshot if a function has opened a session, because nobody closes a filler.
 func (f *filler) release() {
 	if f.in.engine.IsUsed() {
@@ -123,6 +127,10 @@ func (f *filler) Fill(spec *table.Spec, s *table.Schema, stored []byte) error {
 			spec.Fields[given].Enc = value.AppendNull(nil)
 		}
 	}
+	if !t.hasExpressions() {
+		return nil
+	}
+
 	isNew := stored == nil
 	if isNew {
 		stored, _ = table.AppendRow(nil, nil) // a row without fields is valid

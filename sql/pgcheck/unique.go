@@ -54,10 +54,12 @@ func (t *relation) uniques() (all []*constraint) {
 func (x *comparison) checkUnique(t *relation) error {
 	var due []*constraint
 	claims := map[*constraint]map[digest]string{} // the tuple of a changed row for each digest
+	tested := map[*constraint]uint64{}
 	err := x.eachDue(t, (*relation).uniques, func(c *constraint, r *row) error {
 		if c.test != nil {
 			return c.test(r)
 		}
+		tested[c]++
 		d, ok, err := c.expression.digest(r)
 		if !ok {
 			return err
@@ -65,26 +67,39 @@ func (x *comparison) checkUnique(t *relation) error {
 		if claims[c] == nil {
 			due, claims[c] = append(due, c), map[digest]string{}
 		}
+		if other, isTaken := claims[c][d]; isTaken {
+			return c.duplicateError([]byte(other), r)
+		}
 		claims[c][d] = string(r.tuple)
 		return nil
 	})
-	if err != nil {
+	if err != nil || due == nil {
 		return err
 	}
 
+	count, err := t.in.tree.CountRange(t.in.ctx, t.span().From, t.span().To)
+	if err != nil {
+		return err
+	}
 	for _, c := range due {
+		if tested[c] == count {
+			continue
+		}
 		err := x.find(c.expression, claims[c], func(d digest, other *row) error {
 			if claims[c][d] == string(other.tuple) {
 				return nil
 			}
-			duplicate := pgparse.Errorf(pgschema.CodeUnique, "row %s has %s already", showKey(other.tuple), c.expression.show(other))
-			return t.refuse([]byte(claims[c][d]), c.label, duplicate)
+			return t.refuse([]byte(claims[c][d]), c.label, c.duplicateError(other.tuple, other))
 		})
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (c *constraint) duplicateError(holder []byte, values *row) error {
+	return pgparse.Errorf(pgschema.CodeUnique, "row %s has %s already", showKey(holder), c.expression.show(values))
 }
 
 // show returns the key of a row whose digest is known.

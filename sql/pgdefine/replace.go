@@ -32,7 +32,7 @@ func (e *tableEdit) reviveColumns(columns []pgschema.Column) {
 
 // defineByIDs gives a schema, with its column IDs, to a table that is new or dropped.
 func (r *runner) defineByIDs(id string, s *table.Schema) {
-	// The writes between two schema changes may become one transaction, whose names are all resolved in advance.
+	// The writes between two schema changes may become one transaction, whose names are resolved first.
 	check(r.w.ChangeSchema(edit.SchemaChange{Table: id}))
 	check(r.w.Write(table.Spec{Code: table.Define, Table: id, Fields: s.Fields(), Whole: true}))
 	check(r.w.ChangeSchema(edit.SchemaChange{Table: id}))

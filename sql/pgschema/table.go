@@ -106,6 +106,15 @@ func OfColumns(name string, s *table.Schema, columns []format.Column) *Table {
 	return t
 }
 
+// FillsCells reports whether a changed row, or a new row, may get values that its author has not written.
+func FillsCells(s *table.Schema, isNew bool) bool {
+	if s == nil || len(s.Notes) == 0 {
+		return false
+	}
+	t := Of("", s)
+	return t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Generated != "" || isNew && c.Default != "" })
+}
+
 // Column returns the position of a column, or -1 if there is none of that name.
 func (t *Table) Column(name string) int {
 	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })

@@ -18,14 +18,14 @@ import (
 	"aergo/table/value"
 )
 
-// Tools such as pandas replace a table by dropping it, creating it and inserting all rows. The new table takes
-// the identities of the old one's columns and rows where it can, so that a diff shows only what has changed.
+// Tools such as pandas replace a table by dropping it, creating it and inserting all rows. The new table
+// takes the identities of the old columns and rows where it can, so that a diff shows only what has changed.
 
 // maxReplacingCommits bounds the search for the old table. A daemon commits each step of a replacement.
 const maxReplacingCommits = 4
 
-// FindReplaced returns the schema and the state that an empty or missing table had in the last commit, or just
-// before a recent drop. The schema is nil if there is no such table.
+// FindReplaced returns the schema and the state that an empty or missing table had in the last commit, or
+// just before a recent drop. The schema is nil if there is no such table.
 func (w *Workspace) FindReplaced(ctx context.Context, id string) (*table.Schema, state.Tree, error) {
 	on, prefix := w.tx.opts.Base, rowkey.TablePrefix(id)
 	var empty *table.Schema // of the last commit, if the table has no rows there
