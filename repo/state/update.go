@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"aergo/internal/hint"
 	"aergo/internal/parallel"
@@ -225,9 +226,19 @@ func (r *region) isWholeLevel() bool {
 
 func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*region, error) {
 	chunks := make([][]*region, (hi-lo+u.chunkEdits-1)/u.chunkEdits)
+	// A region grows over a whole run of deleted rows. Later tasks skip the edits that it has reached, or
+	// each would walk the run again.
+	reached := make([]atomic.Int64, len(chunks))
 	err := parallel.For(ctx, u.workers, len(chunks), func(_, i int) (err error) {
-		from := lo + i*u.chunkEdits
-		chunks[i], err = p.plan(ctx, from, min(from+u.chunkEdits, hi))
+		from, to := lo+i*u.chunkEdits, min(lo+(i+1)*u.chunkEdits, hi)
+		for earlier := range i {
+			if int(reached[earlier].Load()) >= to {
+				return nil
+			}
+		}
+		if chunks[i], err = p.plan(ctx, from, to); len(chunks[i]) > 0 {
+			reached[i].Store(int64(chunks[i][len(chunks[i])-1].hi))
+		}
 		return err
 	})
 	if err != nil {
