@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch/accesslist"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // MaterialiseTransactions is the largest number of pending transactions that are executed again for every
@@ -60,6 +62,10 @@ type PendingResult struct {
 	Runs     []object.Run
 	Receipts object.Receipts
 	IsOpaque bool // see the function IsOpaque
+
+	// dependencies is Executor.dependencies, which is not stored. If it is nil, an executor that needs it
+	// reads the transactions again.
+	dependencies map[string]execution.Dependency
 }
 
 // NewPendingBatch returns an empty PendingBatch on the head base.
@@ -93,6 +99,14 @@ func (p *PendingBatch) atTime(now uint64) *PendingBatch {
 // Next describes the provisional block on top of head in which the pending transactions run until they are
 // committed.
 func (p *PendingBatch) Next(head Block) NextBlock { return After(head, p.TimeMillis) }
+
+// StoredState returns the root of the last stored state on the way from head through the transactions.
+func (p *PendingBatch) StoredState(head Block) object.Hash {
+	if p.Base == head.ID && p.Done.Count > 0 {
+		return p.Done.State
+	}
+	return head.Header.State
+}
 
 // Count returns the number of pending transactions.
 func (p *PendingBatch) Count() uint64 {
@@ -252,6 +266,9 @@ func (x *Executor) pendingResult() PendingResult {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)
 	}
 	d.Runs = runset.Join(d.Runs)
+	if x.resumed.unseen.Count == 0 {
+		d.dependencies = maps.Clone(x.dependencies)
+	}
 	return d
 }
 
@@ -300,6 +317,10 @@ func (x *Executor) resume(d PendingResult, batch Batch) {
 	if d.Count == 0 {
 		return
 	}
+	if d.dependencies != nil {
+		maps.Copy(x.dependencies, d.dependencies)
+		x.resumed.unseen = Span{}
+	}
 	x.tree = state.New(x.nodes, d.State)
 	x.resumed.stored = x.tree
 	x.count = int(d.Count)
@@ -325,17 +346,22 @@ func (x *Executor) setBatchID(batch Batch, order uint64) {
 
 // PendingState returns the state with all pending transactions applied. It stores nothing.
 func (l *Ledger) PendingState(ctx context.Context, p *PendingBatch, head Block) (state.Tree, error) {
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return state.Tree{}, err
+	}
+	return l.WritePendingState(ctx, scratch, p, head)
+}
+
+// WritePendingState is like PendingState, but puts the state's new nodes into w.
+func (l *Ledger) WritePendingState(ctx context.Context, w store.Writer, p *PendingBatch, head Block) (state.Tree, error) {
 	if p.Count() == 0 {
 		return l.State(head), nil
 	}
 	if p.Base == head.ID && p.Done.Count == p.Count() {
 		return state.New(l.Objects, p.Done.State), nil
 	}
-	scratch, err := store.NewScratch(ctx, l.Objects)
-	if err != nil {
-		return state.Tree{}, err
-	}
-	x, err := l.runPending(ctx, p, head, scratch, object.Identity{})
+	x, err := l.runPending(ctx, p, head, w, object.Identity{})
 	if err != nil {
 		return state.Tree{}, err
 	}

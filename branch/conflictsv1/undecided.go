@@ -26,6 +26,9 @@ func NewDecisionFinder(ctx context.Context, declarer Declarer, tree state.Tree) 
 	return &DecisionFinder{declarer: declarer, disputes: disputes}, err
 }
 
+// HasConflicts reports whether any cell is still in conflict.
+func (u *DecisionFinder) HasConflicts() bool { return u.disputes.Count() > 0 }
+
 // Decides reports whether tx writes a cell that is in conflict, even if it writes the cell's current value.
 // Later calls of Decides then treat that conflict as resolved.
 func (u *DecisionFinder) Decides(tx *object.Transaction, dict any) bool {

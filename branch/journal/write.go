@@ -52,6 +52,20 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 	return j.write(c.Position, fresh, records)
 }
 
+// After returns the contents that Load would return once Update has turned c into p, and has ended at the
+// given position.
+func (c Contents) After(p *branch.PendingBatch, end wal.Position) Contents {
+	next := Contents{Pending: p, Position: end}
+	if end.File != c.Position.File {
+		return next
+	}
+	next.staleBytes = c.staleBytes
+	if p.Done.Count != c.Pending.Done.Count { // the replaced result was about as large as the new one
+		next.staleBytes += end.LengthBytes - c.Position.LengthBytes
+	}
+	return next
+}
+
 // minStaleBytes is how many bytes of superseded result records a file may hold, however small the file is,
 // before it counts as mostly stale.
 const minStaleBytes = 256 << 10

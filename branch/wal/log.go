@@ -47,6 +47,15 @@ func (l Log) Current() (uint64, error) {
 	return files[len(files)-1], nil
 }
 
+// EndsAt reports whether p is the end of the newest file.
+func (l Log) EndsAt(p Position) bool {
+	if n, err := l.Current(); err != nil || n != p.File {
+		return false
+	}
+	info, err := l.fs.Stat(l.Name(p.File))
+	return p.File == 0 || err == nil && info.Size() == p.LengthBytes
+}
+
 // Read returns the contents of file n, with any torn tail or damage. EachFrame tells them apart.
 func (l Log) Read(n uint64) ([]byte, error) { return crypt.SalvageFile(l.fs, l.Name(n)) }
 

@@ -121,23 +121,30 @@ func UpdatePending(
 		return err
 	}
 	if p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
-		_, w, err := c.Begin(ctx)
-		if err != nil {
+		if err := storeResult(ctx, c, Base{Ledger: l, Head: head, Pending: p}); err != nil {
 			return err
-		}
-		if err := p.CloseChunk(w, p.Open.SizeBytes() > object.ChunkTargetBytes/8); err != nil {
-			return err
-		}
-		if p.Done.Count < p.Count() {
-			if err := l.Materialise(ctx, w, p, head); err != nil {
-				return err
-			}
 		}
 	}
 	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: contents, Pending: p})
 	err = EnforceOnPending(ctx, c, Base{Ledger: l, Head: head, Pending: p}, plumbing.PendingOrNew(contents, head))
 	out.Pending += p.Count() - before - out.Transactions // the corrections of generated columns
 	return err
+}
+
+// maxOpenBytes is the size above which storeResult closes the open chunk of a pool.
+const maxOpenBytes = object.ChunkTargetBytes / 8
+
+// storeResult executes the pending transactions of on, and stores their result as part of c.
+func storeResult(ctx context.Context, c *plumbing.Change, on Base) error {
+	_, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	p := on.Pending
+	if err := p.CloseChunk(w, p.Open.SizeBytes() > maxOpenBytes); err != nil || p.Done.Count == p.Count() {
+		return err
+	}
+	return on.Ledger.Materialise(ctx, w, p, on.Head)
 }
 
 // checkMixedRules refuses, in edition 1, a transaction that changes both a table with rules and a table
@@ -219,6 +226,7 @@ func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
 	normalizer := NewNormalizer(ctx, on.Ledger.Edition, tree, overlay)
+	normalizer.schemas.SharedIn(c.Repo)
 	normalizer.exceptions = out.Exceptions
 	return &specAuthor{normalizer: normalizer, counter: NewCounterWriter(ctx, normalizer, tree), out: out, writer: write}, err
 }
@@ -276,6 +284,7 @@ type specWriter struct {
 	pending     *branch.PendingBatch
 	overlay     *branch.Overlay
 	conflicts   *openConflicts
+	changes     *changeLog
 	largeValues LargeValueWriter
 
 	ahead   *branch.Ingest // executes closed chunks early; nil for small requests
@@ -288,6 +297,11 @@ type specWriter struct {
 // newSpecWriter returns a specWriter for tree. overlay must be an empty overlay of tree.
 func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
 	l := on.Ledger
+	if on.changes == nil {
+		on.changes = new(changeLog)
+	} else {
+		overlay.RecordIn(&on.changes.rows)
+	}
 	open, err := loadOpenConflicts(ctx, l, tree)
 	return &specWriter{
 		ctx:         ctx,
@@ -296,6 +310,7 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.
 		pending:     on.Pending,
 		overlay:     overlay,
 		conflicts:   open,
+		changes:     on.changes,
 		largeValues: NewLargeValueWriter(ctx, c, l.Edition),
 	}, err
 }
@@ -310,7 +325,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		return true, nil
 	}
 
-	before, specs := w.conflicts.restoreHiddenRows(specs, query.NewSchemas(w.ctx, w.overlay))
+	before, specs := w.conflicts.restoreHiddenRows(w.ctx, specs, w.overlay)
 	for _, spec := range before {
 		if _, err := w.write(i, []table.Spec{spec}); err != nil {
 			return false, err
@@ -366,6 +381,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	case excluded != nil:
 		return false, &ApplyError{Index: i, Exclusion: excluded, Err: RefusedError{Exclusion: excluded}}
 	}
+	w.changes.isPartial = w.changes.isPartial || w.conflicts.watches(w.overlay.Effects())
 	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
 		return false, err
 	}
@@ -391,6 +407,7 @@ func (w *specWriter) closeFullChunk() error {
 
 // addCall adds a call of a contract.
 func (w *specWriter) addCall(c *table.Call) (CallResult, error) {
+	w.changes.isPartial = true
 	out, err := w.callWriter().Write(c)
 	if err == nil {
 		err = w.closeFullChunk()

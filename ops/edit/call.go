@@ -106,9 +106,7 @@ func (s *Script) Call(c *table.Call) (CallResult, error) {
 	if err != nil {
 		return CallResult{}, err
 	}
-	t := s.top()
-	t.written++
-	t.isCurrent = false
+	s.top().written++
 	return a.writer.addCall(c)
 }
 

@@ -7,34 +7,17 @@ import (
 	"aergo/branch"
 	"aergo/contract/vm"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/store"
 	"aergo/table"
 )
-
-// Base is a block and the transactions that are pending on top of it.
-type Base struct {
-	Ledger  *branch.Ledger
-	Head    branch.Block
-	Pending *branch.PendingBatch // nil if there are none
-}
-
-// Base returns the script's current state, on which a [Draft] can be built.
-func (s *Script) Base() Base {
-	s.readOwnWrites()
-	return Base{Ledger: s.ledger, Head: s.head, Pending: s.top().pending}
-}
-
-// ExpectMore tunes the script for many small rounds of writes. Each round re-executes the transactions since
-// the state was last stored, so the script stores the state more often.
-func (s *Script) ExpectMore() { s.maxReplay = 16 }
 
 // A Draft is a script that takes no lock and stores nothing: its writes stay in memory, and only its caller
 // sees them. It records the requested writes, so that WriteTo can replay them on another script.
 type Draft struct {
 	*Script
-	scratch      *store.Scratch
-	rewriteCount int // including rewrites that were rolled back
+	base         memoryState
+	scratch      *store.Scratch // holds chunks and long values
+	rewriteCount int            // including rewrites that were rolled back
 
 	defersReferences bool
 }
@@ -45,21 +28,24 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 	if err := r.CheckCanExecute(); err != nil {
 		return nil, err
 	}
-	scratch, err := store.NewScratch(ctx, on.Ledger.Objects)
+	on, err := on.Load(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	scratch, err := store.NewScratch(ctx, on.state.nodes)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := store.NewScratch(ctx, scratch)
 	if err != nil {
 		return nil, err
 	}
 
-	pending := branch.NewPendingBatch(on.Head)
-	if on.Pending != nil {
-		pending = plumbing.ClonePending(on.Pending)
-	}
-	s := &Script{
-		ctx: ctx, repo: r, change: &plumbing.Change{Repo: r, Ledger: on.Ledger, Writer: scratch}, ledger: on.Ledger, head: on.Head,
-		levels: []*level{{pending: pending, out: new(PendingSummary)}},
-	}
-	s.ExpectMore()
-	return &Draft{Script: s, scratch: scratch}, nil
+	on.Ledger = WithWriter(on.Ledger, scratch)
+	s := newScript(ctx, &plumbing.Change{Repo: r, Ledger: on.Ledger, Writer: scratch}, on, new(PendingSummary))
+	s.isDraft = true
+	s.top().restart(on.Head, memoryState{root: on.state.root, stored: on.state.stored, nodes: nodes, cache: on.state.cache})
+	return &Draft{Script: s, base: on.state, scratch: scratch}, nil
 }
 
 // Savepoint returns a savepoint for RollbackTo. The draft records only the writes that follow its first
@@ -86,6 +72,7 @@ func (d *Draft) ReleaseAfter(savepoint int) {
 	for n := len(d.levels); n-1 > savepoint && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
 		t.schemas = below.schemas
+		t.hasReports = t.hasReports || below.hasReports
 		t.rows = append(below.rows, t.rows...)
 		t.rewrites = append(below.rewrites, t.rewrites...)
 		d.levels = append(d.levels[:n-2], t)
@@ -115,35 +102,11 @@ func (d *Draft) IsEmpty() bool {
 	return d.rewriteCount <= maxRewrites && !slices.ContainsFunc(d.levels, (*level).hasWrites)
 }
 
-func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewrites) > 0 }
-
 // isSchemaOrCall reports whether a transaction changes columns or calls a contract.
 func isSchemaOrCall(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
 
-// IsUnaffected reports whether two states agree on the rows that the draft changes or sets to their current
-// values (see [Rewrite]), and on the schemas of their tables. It returns false if the draft changes columns
-// or calls a contract, since such writes may depend on any row.
-func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
-	if d.rewriteCount > maxRewrites {
-		return false, nil
-	}
-	for _, t := range d.levels {
-		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isSchemaOrCall) {
-			return false, nil
-		}
-	}
-
-	keys := rowKeys(d.writes())
-	workers := d.repo.Workers.Workers()
-	was, err := before.Tree.GetAll(d.ctx, keys, workers)
-	if err != nil {
-		return false, err
-	}
-	is, err := now.Tree.GetAll(d.ctx, keys, workers)
-	return slices.EqualFunc(was, is, func(a, b []byte) bool { return (a == nil) == (b == nil) && string(a) == string(b) }), err
-}
-
-// Close returns the pending transactions of a draft that has no savepoints, and their encoded chunks.
+// Close returns the pending transactions of a draft, and their encoded chunks. They are all of its writes
+// if it has no savepoints.
 func (d *Draft) Close() (p *branch.PendingBatch, chunks [][]byte, out PendingSummary, err error) {
 	t := d.top()
 	if err := t.pending.CloseChunk(d.scratch, true); err != nil {
@@ -157,4 +120,49 @@ func (d *Draft) Close() (p *branch.PendingBatch, chunks [][]byte, out PendingSum
 		chunks = append(chunks, data)
 	}
 	return t.pending, chunks, *t.out, nil
+}
+
+// PutValues writes the long values of a closed draft to w, together with its chunks.
+func (d *Draft) PutValues(w store.Writer) error { return d.scratch.Flush(w) }
+
+// A Mark is a point in a draft. Unlike a savepoint, it costs next to nothing.
+type Mark struct {
+	levels, rewriteCount int
+	top                  level
+}
+
+// Mark returns the current point. It is valid until the draft is rebased, or an earlier savepoint is used.
+func (d *Draft) Mark() (Mark, error) {
+	err := d.updateState(d.top())
+	return Mark{levels: len(d.levels), rewriteCount: d.rewriteCount, top: *d.top()}, err
+}
+
+// Rewind discards all writes after a mark.
+func (d *Draft) Rewind(to Mark) {
+	to.top.restart(d.head, to.top.state)
+	d.levels = append(d.levels[:to.levels-1], &to.top)
+	d.rewriteCount = to.rewriteCount
+}
+
+// TablesSince returns the sorted names that the tables which were written or defined after a mark had then.
+func (d *Draft) TablesSince(m Mark) []string {
+	names := map[string]bool{}
+	steps, rows := len(m.top.schemas), len(m.top.rows)
+	for _, t := range d.levels[m.levels-1:] {
+		for _, step := range t.schemas[steps:] {
+			names[step.Table] = true
+		}
+		for _, specs := range t.rows[rows:] {
+			names[specs[0].Table] = true
+		}
+		steps, rows = 0, 0
+	}
+
+	var sorted []string
+	schemas := m.top.state.snapshot(d.ledger, branch.NextBlock{}).Schemas(d.ctx)
+	for name := range names {
+		sorted = append(sorted, schemas.TableName(name))
+	}
+	slices.Sort(sorted)
+	return sorted
 }

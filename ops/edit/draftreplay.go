@@ -7,7 +7,9 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
 	"aergo/table"
 )
 
@@ -15,6 +17,13 @@ import (
 // one transaction. split reports that there were too many row changes for one transaction, so that they were
 // written as the separate transactions that the draft recorded.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
+	if err := s.updateState(s.top()); err != nil {
+		return false, err
+	}
+	if d.canHandOver(s) && (!asOne || d.exceedsOneTransaction()) {
+		return asOne, d.handOver(s)
+	}
+
 	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
 	for _, t := range d.levels {
 		for _, req := range t.schemas {
@@ -26,6 +35,55 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	}
 	err = r.flush()
 	return r.isSplit, err
+}
+
+// canHandOver reports whether the draft has whole chunks of the very transactions that replaying its writes
+// on s would make.
+func (d *Draft) canHandOver(s *Script) bool {
+	t := d.top()
+	return len(t.pending.Closed) > 0 && t.start.root == s.top().state.root && d.ledger.Edition == s.ledger.Edition &&
+		t.start.root == d.base.root && !s.IsOpen() && !d.defersReferences && t.pending.Calls == nil && t.pending.Extensions() == nil &&
+		!slices.ContainsFunc(d.levels, func(t *level) bool { return t.hasReports })
+}
+
+// exceedsOneTransaction reports whether the written rows are certain not to fit into one transaction.
+func (d *Draft) exceedsOneTransaction() bool {
+	ops, sizeBytes := 0, 0
+	for _, t := range d.levels {
+		for _, specs := range t.rows {
+			ops += len(specs)
+			for _, f := range specs[0].Fields {
+				sizeBytes += 1 + len(f.Enc)
+			}
+		}
+	}
+	return ops > table.MaxOps || sizeBytes > object.MaxPayloadBytes
+}
+
+// handOver appends the draft's chunks to the pending transactions of s, as an import does.
+func (d *Draft) handOver(s *Script) error {
+	_, w, err := s.change.Begin(s.ctx)
+	if err != nil {
+		return err
+	}
+	own, chunks, _, err := d.Close()
+	if err != nil {
+		return err
+	}
+
+	t := s.top()
+	if err := t.pending.CloseChunk(w, true); err != nil {
+		return err
+	}
+	store.UseFastCompression(w)
+	for i, chunk := range own.Closed {
+		if err := w.Put(object.KindChunk, chunk.Hash, chunks[i]); err != nil {
+			return err
+		}
+	}
+	t.pending.Closed = append(t.pending.Closed, own.Closed...)
+	t.author, t.changes.isPartial = nil, true
+	return nil
 }
 
 // draftReplay replays the writes that a [Draft] has recorded on a [Script], which enforces all rules after

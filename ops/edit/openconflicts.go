@@ -32,6 +32,12 @@ func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (
 	return &openConflicts{disputes, open}, err
 }
 
+// watches reports whether a transaction with these effects may change the records of conflicts.
+func (u *openConflicts) watches(effects []execution.Effect) bool {
+	isWatched := func(e execution.Effect) bool { return u.edition2.Watches(e.Key) }
+	return u.edition1.HasConflicts() || u.edition2.IsWatching() && slices.ContainsFunc(effects, isWatched)
+}
+
 // resolve updates the set of unresolved conflicts for the row changes (effects) of a transaction, and reports
 // whether the transaction resolves a conflict. Such a transaction is worth signing even if it changes no row.
 func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) (bool, error) {
@@ -46,7 +52,7 @@ func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []exec
 // An edit restores such a row with its hidden fields, and a deletion confirms that the row is gone. The
 // adapted operations are returned in ready. The operations that are returned in before must run first, each
 // as a separate transaction.
-func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Schemas) (before, ready []table.Spec) {
+func (u *openConflicts) restoreHiddenRows(ctx context.Context, specs []table.Spec, view *branch.Overlay) (before, ready []table.Spec) {
 	if !u.edition2.IsWatching() {
 		return nil, specs
 	}
@@ -67,7 +73,7 @@ func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Sch
 					slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
 			}
 			hidden = slices.DeleteFunc(hidden, isNamed)
-			schema, _ := schemas.Of(s.Table) // the write will report an unreadable schema
+			schema, _ := query.NewSchemas(ctx, view).Of(s.Table) // the write will report an unreadable schema
 			if HasMisfits(schema, hidden) && !HasMisfits(schema, s.Fields) {
 				s.Flags = table.Force
 			}

@@ -1,7 +1,6 @@
 package edit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,10 +11,8 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/editions"
-	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
-	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -31,24 +28,8 @@ type Script struct {
 	now    uint64   // the time of all its calls; 0 until the first call
 	levels []*level // the pending transactions, then one copy per open Begin
 
-	maxReplay uint64 // transactions that State re-executes before it stores the state; 0 for the default
-}
-
-// A level is one nesting level of a script: a list of pending transactions, and the writes requested at this
-// level.
-type level struct {
-	pending   *branch.PendingBatch
-	out       *PendingSummary
-	author    *specAuthor // nil until the first write
-	written   int         // operations since author was created
-	tree      state.Tree
-	isCurrent bool // tree is up to date with pending
-
-	schemas []schemaStep
-	rows    [][]table.Spec // the transactions as requested
-	counted [][]table.Spec // like rows, with counter edits rewritten as additions
-
-	rewrites []Rewrite // only in a Draft
+	isDraft   bool
+	inherited uint64 // the number of pending transactions whose state the script was given
 }
 
 // authorRows is the number of rows that a [specAuthor] may hold in memory. Beyond that, the script replaces
@@ -64,7 +45,7 @@ func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bo
 	var out PendingSummary
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
-			err := fn(&Script{ctx: ctx, repo: r, change: c, ledger: l, head: head, levels: []*level{{pending: p, out: &out}}})
+			err := fn(newScript(ctx, c, Base{Ledger: l, Head: head, Pending: p}, &out))
 			if err == nil && dryRun {
 				err = errDryRun
 			}
@@ -77,55 +58,34 @@ func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bo
 	return out, err
 }
 
+// newScript returns a script that adds to on.Pending.
+func newScript(ctx context.Context, c *plumbing.Change, on Base, out *PendingSummary) *Script {
+	first := &level{pending: on.Pending, state: on.state, changes: &changeLog{isPartial: on.state.nodes == nil}, out: out}
+	return &Script{ctx: ctx, repo: c.Repo, change: c, ledger: on.Ledger, head: on.Head, levels: []*level{first}}
+}
+
 // ReportProgress reports the script's progress to the repository's progress callback.
 func (s *Script) ReportProgress(p plumbing.Progress) { s.repo.Opts.Progress(p) }
+
+// Edition returns the edition by which the script's transactions run.
+func (s *Script) Edition() uint64 { return s.ledger.Edition }
 
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
 
 // State returns the state that includes all writes so far.
 func (s *Script) State() (query.Snapshot, error) {
 	t := s.top()
-	if !t.isCurrent {
-		s.readOwnWrites()
-		if err := s.storeState(t); err != nil {
-			return query.Snapshot{}, err
-		}
-		tree, err := s.ledger.PendingState(s.ctx, t.pending, s.head)
-		if err != nil {
-			return query.Snapshot{}, err
-		}
-		t.tree = tree
-		t.isCurrent = true
+	if err := s.updateState(t); err != nil {
+		return query.Snapshot{}, err
 	}
-	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
+	return t.state.snapshot(s.ledger, t.pending.Next(s.head)), nil
 }
 
-// readOwnWrites makes s.ledger also see the objects that s.change has written but not yet committed to the
-// store.
-func (s *Script) readOwnWrites() {
-	if w := s.change.Writer; w != nil && s.ledger.Objects != store.Reader(w) {
-		own := *s.ledger
-		own.Objects = w
-		s.ledger = &own
-	}
-}
-
-// storeState executes the pending transactions in t and stores the resulting state, if many transactions were
-// added since a state was last stored.
-func (s *Script) storeState(t *level) error {
-	if t.pending.Count()-t.pending.Done.Count <= cmp.Or(s.maxReplay, branch.MaterialiseTransactions) {
-		return nil
-	}
-	_, w, err := s.change.Begin(s.ctx)
-	if err != nil {
-		return err
-	}
-	if err := t.pending.CloseChunk(w, t.pending.Open.SizeBytes() > object.ChunkTargetBytes/8); err != nil {
-		return err
-	}
-	t.author = nil // the author may refer to names in the closed chunk
-	s.readOwnWrites()
-	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
+// Base returns the script's current state, on which a [Draft] can be built.
+func (s *Script) Base() (Base, error) {
+	t := s.top()
+	err := s.updateState(t)
+	return Base{Ledger: s.ledger, Head: s.head, Pending: t.pending, state: t.state, changes: t.changes}, err
 }
 
 // setTime makes the pending transactions run at the time s.now, which the first call of setTime reads from
@@ -140,7 +100,7 @@ func (s *Script) setTime() {
 	s.ledger.SetTime(t.pending, s.now)
 	if t.pending.TimeMillis != before {
 		t.author = nil
-		t.isCurrent = false
+		t.changes.isPartial = true
 	}
 }
 
@@ -150,12 +110,15 @@ func (s *Script) author() (*specAuthor, error) {
 	if t.author != nil && t.written < authorRows {
 		return t.author, nil
 	}
-	now, err := s.State()
+	on, err := s.Base()
 	if err != nil {
 		return nil, err
 	}
-	cached := now.Tree.Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
-	t.author, err = newAuthor(s.ctx, s.change, s.Base(), cached, t.out)
+	tree := on.state.tree()
+	if on.state.cache == nil {
+		tree = tree.Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
+	}
+	t.author, err = newAuthor(s.ctx, s.change, on, tree, t.out)
 	t.written = 0
 	return t.author, err
 }
@@ -173,7 +136,6 @@ func (s *Script) Write(specs []table.Spec) error {
 	}
 	t := s.top()
 	t.written += len(specs)
-	t.isCurrent = false
 	if err := a.add(0, specs); err != nil {
 		var at *ApplyError
 		if errors.As(err, &at) {
@@ -187,6 +149,7 @@ func (s *Script) Write(specs []table.Spec) error {
 		t.counted = append(t.counted, a.counter.lastWritten(requested)...)
 	}
 	a.finish()
+	t.hasReports = t.hasReports || len(t.out.Grown)+len(t.out.Exceptions) > 0
 	return nil
 }
 
@@ -259,14 +222,13 @@ func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 			return nil, ErrRowsFirst
 		}
 	}
-	now, err := s.State()
+	on, err := s.Base()
 	if err != nil {
 		return nil, err
 	}
 	var out SchemaChangeResult
-	err = changeSchema(s.ctx, s.change, s.Base(), now.Tree, req, &out)
+	err = changeSchema(s.ctx, s.change, on, on.state.tree(), req, &out)
 	t.author = nil
-	t.isCurrent = false
 	t.schemas = append(t.schemas, req)
 	return out.Lost, err
 }
@@ -323,11 +285,7 @@ func (s *Script) dropColumns(tableName string) error {
 }
 
 // Begin starts a transaction. The following writes take effect together at Commit, or not at all.
-func (s *Script) Begin() {
-	t := s.top()
-	s.levels = append(s.levels,
-		&level{pending: plumbing.ClonePending(t.pending), out: new(PendingSummary), tree: t.tree, isCurrent: t.isCurrent})
-}
+func (s *Script) Begin() { s.levels = append(s.levels, s.top().nest()) }
 
 // IsOpen reports whether a transaction has begun and not ended.
 func (s *Script) IsOpen() bool { return len(s.levels) > 1 }

@@ -28,6 +28,9 @@ type Finder struct {
 	open map[object.Hash]*index // by the IDs of their definitions
 }
 
+// maxOpen limits the indexes that a Finder keeps open.
+const maxOpen = 64
+
 // index holds the entries of a state in three layers: a full base file, an optional delta file with the
 // changes since the base, and further changes in memory.
 type index struct {
@@ -100,6 +103,9 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 	x, err := openIndex(ctx, l.folder, l.def, l.table)
 	if err != nil {
 		return nil, err
+	}
+	if len(f.open) == maxOpen {
+		f.Close()
 	}
 	if f.open == nil {
 		f.open = map[object.Hash]*index{}

@@ -51,7 +51,37 @@ func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReade
 		return nil, err
 	}
 	defer done()
-	return o.update(ctx, t)
+
+	from, err := o.nearestStored(ctx, t)
+	if err != nil {
+		return nil, unavailableError(err)
+	}
+	x, err := o.update(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	if !x.advance(ctx, t, maxChangedRows) {
+		x.close()
+		return nil, unavailableError(errors.New("there are too many uncommitted changes"))
+	}
+	return x, nil
+}
+
+// nearestStored returns the table in its own state if that is stored, and otherwise in a stored state close
+// to it. A file for another state would be useless, since no later query could diff against that state.
+func (o opener) nearestStored(ctx context.Context, t *query.TableReader) (*query.TableReader, error) {
+	tree, _ := t.State()
+	for _, root := range [...]object.Hash{tree.Root(), t.StoredState()} {
+		if stored, err := isStored(ctx, o.folder.repo, root); stored || err != nil {
+			return t.In(state.New(tree.Reader(), root)), err
+		}
+	}
+	if x := o.openNearest(ctx, t, moreRows); x != nil {
+		defer x.close()
+		return t.In(state.New(tree.Reader(), x.name.state)), nil
+	}
+	head, err := query.StateAt(ctx, o.folder.repo, "HEAD")
+	return t.In(head.Tree), err
 }
 
 type opener struct {
@@ -59,7 +89,7 @@ type opener struct {
 	def    *Definition
 }
 
-// update returns the index for the table's state in t. If index files exist for another state that differs in
+// update returns the index for the stored state in t. If index files exist for another state that differs in
 // few enough rows, it derives the index from these files. Otherwise it builds the index from the rows.
 func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error) {
 	count, err := t.Count(ctx, nil, nil)
@@ -73,36 +103,11 @@ func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error
 		}
 	}
 
-	// A file for a state that is not stored would be useless, since no later query could diff against that
-	// state. So for a pending state, build the index of HEAD and apply the pending changes.
-	from := t
-	tree, _ := t.State()
-	if stored, err := isStored(ctx, o.folder.repo, tree.Root()); err != nil {
-		return nil, err
-	} else if !stored {
-		head, err := query.StateAt(ctx, o.folder.repo, "HEAD")
-		if err != nil {
-			return nil, unavailableError(err)
-		}
-		from = t.In(head.Tree)
-	}
-
-	x, err := o.build(ctx, from)
-	if err != nil {
-		return nil, err
-	}
-	if !x.advance(ctx, t, maxChangedRows) {
-		x.close()
-		return nil, unavailableError(errors.New("there are too many uncommitted changes"))
-	}
-	return x, nil
+	return o.build(ctx, t)
 }
 
-// build returns the index of a stored state, for which it may have to read the table.
+// build returns the index of a stored state, for which it reads the table.
 func (o opener) build(ctx context.Context, t *query.TableReader) (*index, error) {
-	if x := o.openNearest(ctx, t, fewRows); x != nil {
-		return x, nil
-	}
 	if err := build(ctx, o.folder, o.def, t); err != nil {
 		return nil, err
 	}

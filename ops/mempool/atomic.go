@@ -8,18 +8,27 @@ import (
 	"aergo/branch"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // errPartlyApplied is returned to roll back a block in which not every transaction of the submitted batch was
 // applied.
 var errPartlyApplied = errors.New("not all of the batch applies")
 
-// SealAtomically first puts the already accepted batches into a block. It then makes a block of the batch in
-// s alone, provided that all of its transactions apply. Otherwise the status is SubmissionRefused, and
+// A LocalBatch is a batch that this process has made and signed. Unlike a submission that has been sent, it
+// may have any size, and refer to long values.
+type LocalBatch struct {
+	Submission
+	PutValues func(w store.Writer) error // stores the long values; nil if there are none
+}
+
+// SealAtomically first puts the already accepted batches into a block. It then makes a block of the new
+// batch alone, provided that all of its transactions apply. Otherwise the status is SubmissionRefused, and
 // nothing of the batch is kept. The batch gets no receipt and never waits in the inbox, so a crash cannot
 // cause it to run on a later state. SealAtomically works only in a repository whose owner makes the blocks.
-func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
-	a, err := ReadBatch(ctx, r, s)
+func SealAtomically(ctx context.Context, r *plumbing.Repository, batch LocalBatch) (SubmitResult, error) {
+	s := batch.Submission
+	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err == nil {
 		err = checkFiles(ctx, r, a)
 	}
@@ -35,7 +44,7 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 
 	var out SubmitResult
 	err = r.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
-		if out, err = sealAlone(ctx, r, c, s, a); err == nil && !out.Held() {
+		if out, err = sealAlone(ctx, r, c, batch, a); err == nil && !out.Held() {
 			err = errPartlyApplied
 		}
 		return err
@@ -46,7 +55,7 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 // sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block excludes any
 // transaction of the batch.
 func sealAlone(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.AcceptedBatch,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s LocalBatch, a *branch.AcceptedBatch,
 ) (SubmitResult, error) {
 	out := SubmitResult{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
 	b, err := r.Refs.Branch(ctx, s.Branch)
@@ -54,7 +63,7 @@ func sealAlone(
 		return out, err
 	}
 
-	l, err := r.Ledger(ctx)
+	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return out, err
 	}
@@ -62,6 +71,12 @@ func sealAlone(
 	// retry that can never succeed.
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return out, err
+	}
+
+	if s.PutValues != nil {
+		if err := s.PutValues(w); err != nil {
+			return out, err
+		}
 	}
 
 	// Seal reports only verdicts that differ from the receipt. Give the batch a receipt without verdicts, so

@@ -63,6 +63,8 @@ type PoolEdit struct {
 	// IsRewrite is set if Pending replaces the transactions of From rather than adds to them. The pool then
 	// starts a new file, in which the replaced transactions leave no trace.
 	IsRewrite bool
+
+	End wal.Position // the journal's new position; set when the change is applied
 }
 
 // Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
@@ -388,6 +390,7 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 		if err != nil {
 			return fmt.Errorf("uncommitted changes of %s: %w", p.Branch, err)
 		}
+		p.End = place
 		entry.Pools[i].After = encodeState(place)
 	}
 	return nil

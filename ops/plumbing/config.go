@@ -69,9 +69,16 @@ type Config struct {
 	// 3.
 	Values string `json:"values,omitempty"`
 
+	// Isolation is the default isolation level of Postgres clients, in lower case. It is empty in folders
+	// that 0.4 or an earlier release has made.
+	Isolation string `json:"isolation,omitempty"`
+
 	unknownFields map[string]json.RawMessage // fields written by a later version of aergo, preserved on rewrite
 	stamp         durable.Stamp              // detects whether the file has changed since it was read
 }
+
+// ReadCommitted is the value of Config.Isolation in a new folder.
+const ReadCommitted = "read committed"
 
 // NoFiles is the value of Config.Files with which file contents are fetched only on request.
 const NoFiles = "none"

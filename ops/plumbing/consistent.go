@@ -77,6 +77,19 @@ func (r *Repository) currentStamp() (m writeStamp, err error) {
 	return m, nil
 }
 
+// A LogStamp identifies the last completed operation, at the cost of one system call. Refs and pools that
+// were read after taking a stamp are up to date for as long as it stays the same.
+type LogStamp struct{ sizeBytes, modifiedNanos int64 }
+
+// LogStamp returns the current stamp of the operation log.
+func (r *Repository) LogStamp() (LogStamp, error) {
+	info, err := r.FS.Stat(OperationsFile)
+	if err != nil {
+		return LogStamp{}, Ignore(err, os.ErrNotExist)
+	}
+	return LogStamp{info.Size(), info.ModTime().UnixNano()}, nil
+}
+
 // isBusy reports whether an operation is in progress, or was interrupted and can still be rolled back.
 func (r *Repository) isBusy(ctx context.Context) bool {
 	entry, err := r.unfinishedOperation(ctx)

@@ -48,7 +48,7 @@ func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer 
 	if err != nil {
 		return nil, err
 	}
-	r, err := OpenConfigured(files, opts, Config{Version: firstVersion, Owner: opts.Identity})
+	r, err := OpenConfigured(files, opts, Config{Version: firstVersion, Owner: opts.Identity, Isolation: ReadCommitted})
 	if err != nil {
 		return nil, err
 	}

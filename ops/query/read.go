@@ -42,6 +42,8 @@ type Snapshot struct {
 	Ledger *branch.Ledger
 	Tree   state.Tree
 	Next   branch.NextBlock // the block in which a call on this state would run; see StateNow
+	// Stored is the root of a stored state close to Tree, if that may be only in memory. It may be zero.
+	Stored object.Hash
 }
 
 // isCommitted reports whether s is the state of the block s.Next.Parent, without uncommitted changes.
@@ -102,7 +104,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 		return Snapshot{}, err
 	}
 	if checkout.Pending == nil {
-		return Snapshot{l, l.State(head), branch.After(head, 0)}, nil
+		return Snapshot{Ledger: l, Tree: l.State(head), Next: branch.After(head, 0)}, nil
 	}
 	pending := *checkout.Pending
 	if millis != 0 {
@@ -112,7 +114,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 	if errors.Is(err, branch.ErrStale) { // the pending transactions no longer apply: others changed the same rows
 		err = hint.With(err, "use --at HEAD to read the committed rows; aergo stash sets the uncommitted changes aside, and aergo restore discards them")
 	}
-	return Snapshot{l, tree, pending.Next(head)}, err
+	return Snapshot{Ledger: l, Tree: tree, Next: pending.Next(head), Stored: pending.StoredState(head)}, err
 }
 
 // ViewOf returns the state of a block. It fails in a shallow clone that does not have this state.
@@ -122,7 +124,7 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 			return Snapshot{}, cmp.Or(err, r.BeyondError(b))
 		}
 	}
-	return Snapshot{l, l.State(b), branch.After(b, 0)}, nil
+	return Snapshot{Ledger: l, Tree: l.State(b), Next: branch.After(b, 0)}, nil
 }
 
 // Get returns one row. The key is in the text form of keytext.Parse.

@@ -52,8 +52,11 @@ func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if q.nodes == nil {
-		q.nodes, q.version = state.NewCache(s.Ledger.Objects, readerCacheBytes), q.r.ContentVersion()
+	if len(q.snapshots) == 0 {
+		q.version = q.r.ContentVersion()
+	}
+	if _, isCached := s.Tree.Reader().(*state.Cache); !isCached && q.nodes == nil {
+		q.nodes = state.NewCache(s.Ledger.Objects, readerCacheBytes)
 	}
 	s.Tree = s.Tree.Cached(q.nodes)
 	q.snapshots[rev] = s
@@ -72,8 +75,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := CheckCanRead(ctx, q.r, name, rev); err != nil {
 		return nil, err
 	}
-	schemas := s.Schemas(ctx)
-	schemas.parse = plumbing.Shared(q.r, newSchemaCache).parse
+	schemas := s.Schemas(ctx).SharedIn(q.r)
 	id, err := schemas.CurrentTableID(name)
 	if err != nil {
 		return nil, err
@@ -138,6 +140,9 @@ func (t *TableReader) Repository() *plumbing.Repository { return t.repo }
 func (t *TableReader) State() (state.Tree, state.Span) {
 	return t.tree, state.Span{From: t.prefix, To: t.end}
 }
+
+// StoredState returns [Snapshot.Stored] for the table's state.
+func (t *TableReader) StoredState() object.Hash { return t.snapshot.Stored }
 
 // In returns a reader of the table's rows in the state other. It keeps t's schema.
 func (t *TableReader) In(other state.Tree) *TableReader {

@@ -24,6 +24,12 @@ func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
 	return &Schemas{ctx: ctx, view: view, byID: map[string]*table.Schema{}, ids: map[string]string{}, parse: table.ParseSchema}
 }
 
+// SharedIn makes s share its parsed schemas with the other readers of r, so they must not be modified.
+func (s *Schemas) SharedIn(r *plumbing.Repository) *Schemas {
+	s.parse = plumbing.Shared(r, newSchemaCache).parse
+	return s
+}
+
 // SchemasAt returns the schemas at a revision. The empty revision includes pending transactions.
 func SchemasAt(ctx context.Context, r *plumbing.Repository, at string) (*Schemas, error) {
 	s, err := StateAt(ctx, r, at)

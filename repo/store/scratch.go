@@ -77,6 +77,19 @@ func (s *Scratch) Rollback() error {
 	return nil
 }
 
+// Len returns the number of objects that s holds in memory.
+func (s *Scratch) Len() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return len(s.objects)
+}
+
+// Held returns an object if s holds it in memory.
+func (s *Scratch) Held(h object.Hash) (data []byte, ok bool) {
+	o, ok := s.find(h)
+	return o.data, ok
+}
+
 func (s *Scratch) find(h object.Hash) (scratchObject, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -25,6 +25,7 @@ import (
 // Resource limits for a Postgres client.
 const (
 	queryMemoryBytes = 128 << 20
+	transactionBytes = 64 << 20
 	anonymousTimeout = 10 * time.Second // for a statement without a token, as over HTTP
 )
 
@@ -67,7 +68,7 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 		g.repository = name.Repository
 		db := &database.Database{
 			Name: name, User: g.who.Name, Open: g.open, Allow: g.checkRead, Others: g.readableRepositories, Writer: g,
-			MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
+			MemoryBytes: queryMemoryBytes, WriteBytes: transactionBytes,
 		}
 		if g.token == "" {
 			db.User, db.MaxTime = postgres.Anybody, anonymousTimeout
@@ -256,9 +257,9 @@ func (g *pgClient) submit(
 
 	var submitted repo.SubmitResult
 	switch {
-	case out.Transactions == 1:
+	case out.Transactions == 1 && s.PutValues == nil:
 		err = mempool.Retry(ctx, statementBusyTimeout, nil, func() (err error) {
-			submitted, err = servedRepo{d: g.d, name: g.repository}.Submit(ctx, s)
+			submitted, err = servedRepo{d: g.d, name: g.repository}.Submit(ctx, s.Submission)
 			return err
 		})
 	case r.IsDelegated(): // a network decides each transaction separately, on a state that is not known yet

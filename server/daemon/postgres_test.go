@@ -133,7 +133,10 @@ func TestPostgresRights(t *testing.T) {
 	w.grant(d, "team/shop", "bob", directory.Write)
 	bob.check(t, "SET aergo.message = 'Two notes'; INSERT INTO notes VALUES (1, 'a'), (2, 'b')", "INSERT 0 2")
 	cyd.check(t, "SELECT author, message, applied FROM aergo_log", "[bob Two notes 1]")
-	bob.check(t, "INSERT INTO notes VALUES (3, printf('%01000000d', 1))", "54000")
+	const alter = `ALTER DATABASE "team/shop" SET default_transaction_isolation = serializable`
+	bob.check(t, alter, "42501")
+	w.connectSQL(d, "ada", "team/shop").check(t, alter, "ALTER DATABASE")
+	w.connectSQL(d, "bob", "team/shop").check(t, "SHOW transaction_isolation", "[serializable]")
 
 	bob.check(t, "BEGIN; DELETE FROM notes", "DELETE 2")
 	reader := w.connectSQL(d, "bob", "team/shop")
@@ -215,6 +218,23 @@ func TestPostgresWritersTakeTurns(t *testing.T) {
 	}))
 }
 
+func TestPostgresCommitsMoreThanASubmissionHolds(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	c := w.connectSQL(d, "ada", "shop")
+	c.check(t, "CREATE TABLE notes (id int PRIMARY KEY, x text)", "CREATE TABLE")
+	c.check(t, "INSERT INTO notes VALUES (0, repeat('x', 70000))", "INSERT 0 1")
+	c.check(t, "INSERT INTO notes SELECT n, repeat('y', 500) FROM generate_series(1, 9000) n", "INSERT 0 9000")
+	c.check(t, "DROP TABLE notes", "DROP TABLE")
+	c.check(t, "SELECT sum(length(x)) FROM notes AS OF 'HEAD~1'", "[4570000]")
+	must.Do(t, d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := r.Verify(t.Context(), repo.VerifyRequest{})
+		return err
+	}))
+}
+
 // TestPostgresInANetwork commits at a delegate other than the founder, and checks that the next statement
 // sees the commit.
 func TestPostgresInANetwork(t *testing.T) {
@@ -236,6 +256,8 @@ func TestPostgresInANetwork(t *testing.T) {
 	c.check(t, create+insert, "54000") // refused: a block could apply only one of the two
 	c.check(t, create, "CREATE TABLE")
 	c.check(t, insert, "INSERT 0 1")
+	c.check(t, "CREATE TABLE texts (x text)", "CREATE TABLE")
+	c.check(t, "INSERT INTO texts VALUES (repeat('x', 70000))", "54000")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
 	c.check(t, "SELECT n, (SELECT author FROM aergo_log LIMIT 1) FROM notes", "[2 bob]")
 

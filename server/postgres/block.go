@@ -36,6 +36,11 @@ type txBlock struct {
 	lockCalls    int             // number of lock results that the steps keep for a replay
 	needsCatchUp bool            // the last statement took a lock; see catchUp
 	checksReads  bool            // COMMIT validates the rows read, as SERIALIZABLE does
+
+	// The state of READ COMMITTED; see readcommitted.go.
+	writeLocks []locks.Request
+	isCurrent  bool // the transaction has read the newest state for the current statement
+	isStranded bool // the changes cannot move to the newest state
 }
 
 type savepoint struct {
@@ -44,7 +49,8 @@ type savepoint struct {
 	tables   pgtemp.Tables
 	settings settingValues
 	portals  uint64 // number of portals opened before the savepoint
-	locks    int    // number of locks taken before the savepoint
+
+	locks, writeLocks int // numbers of locks taken before the savepoint
 }
 
 func (b *txBlock) hasChanges() bool { return b.tx != nil && b.tx.HasChanges() }
@@ -70,6 +76,7 @@ func (s *session) transaction() (*database.Transaction, error) {
 	switch b := &s.block; {
 	case b.tx == nil:
 		b.tx, err = s.db.Begin(s.ctx)
+		b.isCurrent = true
 	case !b.readChecked:
 		err = b.tx.MayRead(s.ctx)
 	}
@@ -155,7 +162,8 @@ func (s *session) commitSoFar(ctx context.Context, message string) (database.Com
 		}
 	}
 	b.tx.Close()
-	b.tx, b.lockCalls, b.checksReads = nil, 0, false
+	s.releaseLocks(&b.writeLocks, 0)
+	b.tx, b.lockCalls, b.checksReads, b.isStranded = nil, 0, false, false
 	return done, nil
 }
 
@@ -165,11 +173,12 @@ func (s *session) writeChanges(ctx context.Context, message string) (done databa
 	if b.tx == nil {
 		return done, nil
 	}
-	if err := s.lockForCommit(ctx); err != nil {
+	opts := database.CommitOptions{Message: message, Redo: s.redo(), Claims: s.claims()}
+	if s.settings.readsCommitted() {
+		opts.ReadsCommitted = true
+	} else if err := s.lockForCommit(ctx); err != nil {
 		return done, err
 	}
-
-	opts := database.CommitOptions{Message: message, Redo: s.redo()}
 	opts.AsOne = b.isExplicit
 	opts.Serializable = b.checksReads || s.settings.modes().Isolation == "serializable"
 	s.isCommitting = true
@@ -203,11 +212,27 @@ func (s *session) rollback() {
 	if s.block.tx != nil {
 		s.block.tx.Close()
 	}
-	s.releaseLocks(&s.block.locks, 0)
+	s.releaseLocksSince(savepoint{})
 	s.held = nil
 	s.block = txBlock{}
 	s.temporary.now = s.temporary.committed
 	s.settings.rollback()
+}
+
+func (s *session) releaseLocksSince(p savepoint) {
+	s.releaseLocks(&s.block.locks, p.locks)
+	s.releaseLocks(&s.block.writeLocks, p.writeLocks)
+}
+
+// failBlock marks an explicit transaction as failed. Nothing since its last savepoint can be committed any
+// more, so nobody has to wait for that.
+func (s *session) failBlock() {
+	var last savepoint
+	if n := len(s.block.savepoints); n > 0 {
+		last = s.block.savepoints[n-1]
+	}
+	s.releaseLocksSince(last)
+	s.block.hasFailed = true
 }
 
 func (s *session) savepoint(name string) error {
@@ -222,7 +247,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "", "a savepoint's name can have at most %d bytes", maxSavepointNameBytes)
 	}
 
-	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.portalsOpened, locks: len(b.locks)}
+	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.portalsOpened, locks: len(b.locks), writeLocks: len(b.writeLocks)}
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
@@ -233,6 +258,9 @@ func (s *session) savepoint(name string) error {
 
 // findSavepoint returns the index of the last savepoint of a name.
 func (b *txBlock) findSavepoint(name string) (int, error) {
+	if !b.isExplicit {
+		return 0, errorf(codeNoTransaction, "run BEGIN first", "a savepoint needs a transaction")
+	}
 	for i, p := range slices.Backward(b.savepoints) {
 		if p.name == name {
 			return i, nil
@@ -266,7 +294,7 @@ func (s *session) rollbackTo(name string) error {
 	}
 
 	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
-	s.releaseLocks(&b.locks, b.savepoints[i].locks)
+	s.releaseLocksSince(b.savepoints[i])
 	s.settings.settingValues = b.savepoints[i].settings
 	s.temporary.now = b.savepoints[i].tables
 	for name, p := range s.portals {

@@ -33,6 +33,8 @@ func (s *session) describeCommand(st *statement) error {
 		st.verb = "LOCK TABLE"
 	case command.Call:
 		return describeCall(st, c.Procedure)
+	case command.AlterDatabase:
+		st.verb = "ALTER DATABASE"
 	case command.SetModes:
 		st.verb = "SET"
 	case command.Nothing:
@@ -81,6 +83,8 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 			return c.Tag, s.resetAll(ctx)
 		}
 		return c.Tag, s.set(c)
+	case command.AlterDatabase:
+		err = s.alterDatabase(ctx, c)
 	case command.SetModes:
 		err = s.setModes(c)
 	case command.Show:
@@ -273,4 +277,29 @@ func (s *session) checkTables(ctx context.Context, names []string) error {
 		}
 	}
 	return nil
+}
+
+// alterDatabase runs ALTER DATABASE ... SET.
+func (s *session) alterDatabase(ctx context.Context, c command.AlterDatabase) error {
+	switch {
+	case c.Set.Name != "default_"+isolationSetting:
+		return errorf(codeUnsupported, "use SET in each connection", "ALTER DATABASE can only set default_%s", isolationSetting)
+	case c.Name != s.dbName && c.Name != s.db.Repository:
+		return errorf(codeUnsupported, "connect to that database", "ALTER DATABASE can only change the current database")
+	case s.block.isExplicit:
+		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first", "ALTER DATABASE is not allowed in a transaction")
+	case s.settings.wantsReadOnly():
+		return errReadOnlyTransaction()
+	case c.Set.IsDefault:
+		c.Set.Value = readCommitted
+	}
+	level, err := s.settings.normalize(c.Set.Name, c.Set.Value)
+	if err != nil {
+		return err
+	}
+	tx, err := s.transaction()
+	if err != nil {
+		return err
+	}
+	return tx.SetDefaultIsolation(ctx, level)
 }

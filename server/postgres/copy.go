@@ -21,7 +21,7 @@ import (
 
 // COPY FROM runs an INSERT whenever it has collected this many values or bytes.
 const (
-	batchValues = 2000
+	batchValues = 20_000
 	batchBytes  = 1 << 20
 )
 
@@ -115,7 +115,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, query *stateme
 
 	data := &copyData{session: s}
 	in := copyformat.NewReader(data, format, maxMessageBytes)
-	b := &batch{session: s, table: tableName, query: query, isBinary: format.IsBinary}
+	b := &batch{session: s, env: s.wireEnv(), table: tableName, query: query, isBinary: format.IsBinary}
 	for {
 		cells, err := in.Read()
 		switch {
@@ -147,6 +147,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, query *stateme
 // batch buffers the rows of a COPY FROM until they are inserted.
 type batch struct {
 	session  *session
+	env      *pgtype.Env
 	table    string
 	query    *statement
 	isBinary bool
@@ -160,9 +161,9 @@ func (b *batch) add(cells [][]byte) (err error) {
 	if len(cells) != len(b.query.columns) {
 		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.query.columns))
 	}
-	row, env := make([]pgtype.Value, len(cells)), b.session.wireEnv()
+	row := make([]pgtype.Value, len(cells))
 	for i, c := range b.query.columns {
-		if row[i], err = readParameter(env, c.Type, b.isBinary, cells[i]); err != nil {
+		if row[i], err = readParameter(b.env, c.Type, b.isBinary, cells[i]); err != nil {
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}
 	}

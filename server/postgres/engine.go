@@ -34,6 +34,12 @@ func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtabl
 	system := s.catalog.Open(ctx, w)
 	env.Catalog, env.Statement, env.Random = system, in.began, in.random
 	opts := pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system, sessionFunctions{ctx, s}}, Reserve: s.reserveQuery}
+	if s.db.IsOwn { // no index file covers the newest uncommitted changes
+		opts.Indexes = &s.indexes
+	}
+	if in.locker != nil {
+		opts.Locks = in.locker
+	}
 	return s.temporaryOf(ctx, w).Attach(ctx, opts)
 }
 
@@ -55,8 +61,15 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	}
 
 	st, values := p.statement, p.values
+	result := rowBuffer{session: s}
+	defer result.reset()
 	first := func(ctx context.Context, w *sqledit.Workspace) (err error) {
-		count, err = s.runTrees(ctx, w, st, values, fn)
+		send := fn
+		if l := inputsOf(ctx).locker; l != nil {
+			result.reset()
+			l.selecting, send = st.lock, result.add
+		}
+		count, err = s.runTrees(ctx, w, st, values, send)
 		return err
 	}
 	if !st.isTracked {
@@ -74,7 +87,10 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	}
 	err = s.runStep(ctx, step)
 	first = nil // the transaction keeps the step, which must not retain fn
-	return count, st.addPosition(err)
+	if err != nil {
+		return 0, st.addPosition(err)
+	}
+	return count, result.send(fn)
 }
 
 func errReadOnlyTransaction() error {
@@ -99,7 +115,7 @@ func (s *session) runTrees(
 	opts.Values = values
 	opts.IsLocked = func(key []byte) bool { return s.isRowLocked(ctx, key, st.lock) }
 	if isExplainedChange(st) {
-		opts.Explain = pgtable.ExplainOperations(fn)
+		opts.Explain, opts.Locks = pgtable.ExplainOperations(fn), nil
 	}
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()

@@ -256,8 +256,9 @@ func (s *session) fail(err error) {
 		return
 	}
 	s.send(s.errorResponse("ERROR", err))
-	s.block.hasFailed = s.block.isExplicit
-	if !s.block.isExplicit {
+	if s.block.isExplicit {
+		s.failBlock()
+	} else {
 		s.rollback()
 	}
 }

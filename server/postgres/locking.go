@@ -12,8 +12,8 @@ import (
 )
 
 // Locks never decide whether a commit is correct: a commit always checks its rows, since commands and other
-// servers do not see these locks. Locks only serialize connections where a client has asked for that, so that
-// the check finds no conflict.
+// servers do not see these locks. Locks only serialize connections, so that the check finds no conflict. This
+// file has those that a client asks for, and readcommitted.go those that a statement takes by itself.
 
 const (
 	// maxLocks limits the locks that a connection can hold.
@@ -30,6 +30,9 @@ const (
 	rowLock      = "r"
 	tableLock    = "t"
 	advisoryLock = "a"
+	uniqueLock   = "u"
+	parentLock   = "p"
+	moveLock     = "m"
 )
 
 // lockName returns the name of a lock. Row and table locks belong to a branch, and advisory locks to the
@@ -57,16 +60,25 @@ func (s *session) acquire(ctx context.Context, held *[]locks.Request, req locks.
 	if len(s.locks)+len(s.block.locks) >= maxLocks {
 		return errorf(codeNoMemory, "release some", "a connection can hold at most %d locks", maxLocks)
 	}
-	if timeout := s.settings.duration("lock_timeout"); timeout > 0 && wait {
+	if err := s.take(ctx, req, wait); err != nil {
+		return err
+	}
+	*held = append(*held, req)
+	return nil
+}
+
+// take takes a lock, which the caller has to release.
+func (s *session) take(ctx context.Context, req locks.Request, wait bool) error {
+	if !wait {
+		return s.server.locks.Acquire(ctx, locks.Owner(s.id), req, false)
+	}
+	if timeout := s.settings.duration("lock_timeout"); timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, timeout, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
 		defer cancel()
 	}
-	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, wait && !s.isCommitting)
-	if err == nil {
-		*held = append(*held, req)
-	}
-	if errors.Is(err, locks.ErrBusy) && wait { // the holder may be waiting for this commit to end
+	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, !s.isCommitting)
+	if errors.Is(err, locks.ErrBusy) { // the holder may be waiting for this commit to end
 		return sqledit.ErrOvertaken
 	}
 	return err
@@ -149,6 +161,9 @@ func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock
 // the same row.
 func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock) bool {
 	isFree, _ := s.callLockOnce(ctx, string(key), func() (bool, error) { // a differing replay fails the result check
+		if l := inputsOf(ctx).locker; l != nil {
+			return !l.isRowLocked(key), nil
+		}
 		req, held := locks.Request{Name: s.lockName(rowLock, string(key)), Mode: lockMode(how.IsShared)}, len(s.block.locks)
 		hasRoom := s.hasRoomForRowLock()
 		err := s.acquire(ctx, &s.block.locks, req, false)
@@ -215,7 +230,7 @@ func (s *session) advance(to sqledit.Savepoint, hadChanges bool) error {
 // validates all its reads.
 func (s *session) catchUp() error {
 	b := &s.block
-	isBehind := b.needsCatchUp && b.tx != nil && b.tx.IsBehind()
+	isBehind := b.needsCatchUp && b.tx != nil && b.tx.IsBehind() && !s.settings.readsCommitted()
 	b.needsCatchUp = false
 	switch {
 	case !isBehind:
@@ -244,6 +259,7 @@ func (s *session) lockTables(ctx context.Context, c command.Lock) error {
 			return err
 		}
 	}
-	s.block.needsCatchUp, s.block.checksReads = true, true
+	s.block.needsCatchUp = true
+	s.block.checksReads = s.block.checksReads || !s.settings.readsCommitted()
 	return nil
 }

@@ -19,7 +19,9 @@ func (w *world) concurrently(clients int, fn func(c *client)) {
 
 // TestLocksMakeClientsTakeTurns has concurrent clients read a number and write back its successor. Without a
 // lock, that would fail with 40001.
-func TestLocksMakeClientsTakeTurns(t *testing.T) {
+func TestLocksMakeClientsTakeTurns(t *testing.T) { inOldAndNewWorld(t, testLocksMakeClientsTakeTurns) }
+
+func testLocksMakeClientsTakeTurns(t *testing.T, newWorld func(testing.TB) *world) {
 	const read = "SELECT balance FROM accounts WHERE id = 1"
 	for _, lock := range []string{
 		read + " FOR UPDATE",
@@ -40,7 +42,9 @@ func TestLocksMakeClientsTakeTurns(t *testing.T) {
 	}
 }
 
-func TestRowLocks(t *testing.T) {
+func TestRowLocks(t *testing.T) { inOldAndNewWorld(t, testRowLocks) }
+
+func testRowLocks(t *testing.T, newWorld func(testing.TB) *world) {
 	w := newWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	const first = "SELECT id FROM accounts ORDER BY id LIMIT 1"
@@ -62,7 +66,7 @@ func TestRowLocks(t *testing.T) {
 }
 
 func TestAdvisoryLocks(t *testing.T) {
-	w := newWorld(t)
+	w := newOldWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	a.check("SELECT pg_advisory_lock(7), pg_try_advisory_lock(7), pg_try_advisory_lock_shared(8)", "|t|t")
 	b.check("SELECT pg_try_advisory_lock(7), pg_try_advisory_lock(0, 7), pg_try_advisory_xact_lock_shared(8), pg_advisory_unlock(7)", "f|t|t|f")
@@ -82,7 +86,7 @@ func TestAdvisoryLocks(t *testing.T) {
 }
 
 func TestReplayHasTheInputsOfTheFirstRun(t *testing.T) {
-	w := newWorld(t)
+	w := newOldWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	a.succeed(`BEGIN; SET TIME ZONE 'Asia/Tokyo';
 		UPDATE accounts SET balance = balance + 1 WHERE id = 1 RETURNING gen_random_uuid(), random(), statement_timestamp()::text,
@@ -92,7 +96,9 @@ func TestReplayHasTheInputsOfTheFirstRun(t *testing.T) {
 	a.check("COMMIT; SHOW a.b; SELECT balance, pg_advisory_unlock(1), pg_advisory_unlock(1) FROM accounts WHERE id = 1", "COMMIT; second; 21|t|f")
 }
 
-func TestWorkersShareAQueue(t *testing.T) {
+func TestWorkersShareAQueue(t *testing.T) { inOldAndNewWorld(t, testWorkersShareAQueue) }
+
+func testWorkersShareAQueue(t *testing.T, newWorld func(testing.TB) *world) {
 	w := newWorld(t)
 	w.connect("shop").succeed("INSERT INTO accounts SELECT n, n::text, 0 FROM generate_series(3, 17) n")
 	var taken sync.Map

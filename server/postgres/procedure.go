@@ -92,5 +92,8 @@ func (s *session) updateReadOnly() (refusal, err error) {
 		return nil, refusal
 	}
 	s.settings.isReadOnly = refusal != nil
+	if s.catalog == nil { // the connection is starting
+		s.settings.isolation = tx.DefaultIsolation()
+	}
 	return refusal, nil
 }

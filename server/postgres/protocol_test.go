@@ -217,7 +217,7 @@ func TestCommands(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
 		"SET application_name = 'it''s'; SET my.own TO a, 1.5; SHOW my.own; SHOW TRANSACTION ISOLATION LEVEL",
-		"SET; SET; a, 1.5; repeatable read",
+		"SET; SET; a, 1.5; read committed",
 		"BEGIN; SET LOCAL my.own = 2; SET search_path = x; SHOW my.own; ROLLBACK; SHOW my.own; SHOW search_path",
 		`BEGIN; SET; SET; 2; ROLLBACK; a, 1.5; "$user", public`,
 		"SET TIME ZONE 'Europe/Rome'; SHOW timezone", "SET; Europe/Rome",
@@ -348,7 +348,7 @@ func TestStoppingTellsWhatHasFailed(t *testing.T) {
 // TestClientThatDoesNotRead has a client request endless rows and read only the first. Other clients can
 // still commit, and the client can cancel its query.
 func TestClientThatDoesNotRead(t *testing.T) {
-	w := newWorld(t)
+	w := newOldWorld(t)
 	slow := w.connect("shop")
 	slow.check("BEGIN; UPDATE accounts SET balance = 0", "BEGIN; UPDATE 2")
 	rows := slow.PgConn().ExecParams(t.Context(), endlessCTE+"SELECT printf('%1000d', i), owner FROM n, accounts", nil, nil, nil, nil)

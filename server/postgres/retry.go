@@ -32,6 +32,12 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 	}
 
 	b := &s.block
+	defer func() { b.isCurrent = false }()
+	if p.command == nil {
+		if err := s.follow(); err != nil {
+			return err
+		}
+	}
 	isSole := !b.isExplicit && b.statements == 0
 	b.statements++
 	s.held = nil
@@ -45,7 +51,7 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 	s.startCursors()
 	s.held = &heldAnswer{portal: p, answer: answer, from: len(s.out)}
 	var err error
-	if p.lock != nil {
+	if p.lock != nil && !s.locksWrites() {
 		err = s.runLocking(p, answer)
 	} else {
 		err = answer()

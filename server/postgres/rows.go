@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -120,4 +121,42 @@ func (r *rowEncoder) send(values []pgtype.Value) error {
 	}
 	r.session.send(&r.row)
 	return r.session.flushIfFull()
+}
+
+// A rowBuffer keeps the result of a statement that may run again.
+type rowBuffer struct {
+	session                  *session
+	rows                     [][]pgtype.Value
+	sizeBytes, reservedBytes int64
+}
+
+func (b *rowBuffer) add(row []pgtype.Value) error {
+	b.rows = append(b.rows, slices.Clone(row))
+	b.sizeBytes += int64(valueBytes + valuesBytes(row))
+	if limit := b.session.db.MemoryBytes; b.sizeBytes > limit {
+		return errorf(codeLimit, "lock or change fewer rows at a time", "the result needs more than %d MiB", limit>>20)
+	}
+	if more := b.sizeBytes - b.reservedBytes; more > freeKeptBytes {
+		if err := b.session.reserveQuery(more); err != nil {
+			return err
+		}
+		b.reservedBytes += more
+	}
+	return nil
+}
+
+func (b *rowBuffer) reset() {
+	if b.reservedBytes > 0 {
+		_ = b.session.reserveQuery(-b.reservedBytes) // releasing memory cannot fail
+	}
+	*b = rowBuffer{session: b.session}
+}
+
+func (b *rowBuffer) send(fn rowFunc) error {
+	for _, row := range b.rows {
+		if err := fn(row); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/ops/index"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
@@ -39,6 +40,7 @@ type session struct {
 	dbName    string // as the client wrote it
 	db        *database.Database
 	catalog   *pgcatalog.Catalog
+	indexes   index.Finder
 	settings  settings
 	block     txBlock
 	temporary temporaryTables
@@ -115,6 +117,7 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	}
 
 	s.block.readChecked = false // check the rights again for each message
+	s.block.isCurrent = false
 
 	var err error
 	switch msg := msg.(type) {
@@ -273,5 +276,6 @@ func (s *session) close() {
 	s.rollback()
 	s.closePortals()
 	s.releaseLocks(&s.locks, 0)
+	s.indexes.Close()
 	s.db.Close()
 }

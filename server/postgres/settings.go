@@ -125,7 +125,8 @@ type settings struct {
 	initial    map[string]string // the session values at the start of the connection
 	reported   map[string]string
 	user       string
-	isReadOnly bool // the database is read-only, whatever the client sets
+	isolation  string // the repository's default level; empty if it has chosen none
+	isReadOnly bool   // the database is read-only, whatever the client sets
 
 	zoneName string // the name that zone was loaded for
 	zone     *time.Location
@@ -182,6 +183,8 @@ func (s *settings) clientValue(name string) (string, bool) {
 		return "", false
 	case strings.HasPrefix(name, "transaction_"):
 		return s.clientValue("default_" + name)
+	case name == "default_"+isolationSetting:
+		return cmp.Or(s.isolation, k.value), true
 	case name == "session_authorization":
 		return s.user, true
 	default:
@@ -399,12 +402,21 @@ func (s *settings) modes() (m command.Modes) {
 	return m
 }
 
-// wantsSnapshot reports whether the client has asked for an isolation level at which a transaction never sees
-// later commits.
-func (s *settings) wantsSnapshot() bool {
-	const name = "transaction_isolation"
-	level := cmp.Or(s.local[name], s.local["default_"+name], s.session["default_"+name])
-	return level == "repeatable read" || level == "serializable"
+const (
+	isolationSetting = "transaction_isolation"
+	readCommitted    = "read committed"
+)
+
+// chosenIsolation returns the isolation level that the client or the repository has chosen. Without one, a
+// transaction sees later commits only after it has taken a lock.
+func (s *settings) chosenIsolation() string {
+	return cmp.Or(s.local[isolationSetting], s.local["default_"+isolationSetting], s.session["default_"+isolationSetting], s.isolation)
 }
+
+// wantsSnapshot reports whether a transaction never sees later commits.
+func (s *settings) wantsSnapshot() bool { return s.chosenIsolation() != "" && !s.readsCommitted() }
+
+// readsCommitted reports whether each statement sees all earlier commits.
+func (s *settings) readsCommitted() bool { return strings.HasPrefix(s.chosenIsolation(), "read ") }
 
 func (s *settings) wantsReadOnly() bool { return s.modes().ReadOnly == "on" }

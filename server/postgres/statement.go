@@ -105,6 +105,9 @@ func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	if err != nil {
 		return err
 	}
+	if err := s.follow(); err != nil {
+		return err
+	}
 	if err := s.checkSearchPath(ctx); err != nil {
 		return err
 	}

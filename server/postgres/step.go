@@ -22,6 +22,7 @@ type stepInputs struct {
 
 	temporary *pgtemp.Statement // for the current run
 
+	locker    *statementLocker // nil unless the statement is running in runLocked
 	lockCalls []lockCall
 	isReplay  bool
 	replayed  int // number of lockCalls replayed so far
@@ -56,6 +57,9 @@ func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 		}
 		return run(context.WithValue(ctx, stepInputsKey{}, in), w)
 	}
+	if (step.Changes || step.Defines) && s.locksWrites() {
+		return s.runLocked(ctx, step, in)
+	}
 	return s.block.tx.RunStep(ctx, step)
 }
 
@@ -70,21 +74,22 @@ func inputsOf(ctx context.Context) *stepInputs {
 }
 
 // callLockOnce calls fn, which takes or releases a lock, and records whether it has succeeded. If the
-// statement is being replayed on a later state, it returns the recorded result instead of calling fn.
+// statement is running again on a later state, it returns the recorded result instead of calling fn.
 func (s *session) callLockOnce(ctx context.Context, name string, fn func() (bool, error)) (bool, error) {
 	in := inputsOf(ctx)
-	if in.isReplay {
-		if in.replayed == len(in.lockCalls) || in.lockCalls[in.replayed].name != name {
-			return false, sqledit.ErrOvertaken
-		}
+	if in.replayed < len(in.lockCalls) && in.lockCalls[in.replayed].name == name {
 		in.replayed++
 		return in.lockCalls[in.replayed-1].succeeded, nil
+	}
+	if in.isReplay {
+		return false, sqledit.ErrOvertaken
 	}
 
 	succeeded, err := fn()
 	if err == nil && s.block.lockCalls < maxLockCalls {
 		s.block.lockCalls++
-		in.lockCalls = append(in.lockCalls, lockCall{name, succeeded})
+		in.lockCalls = append(in.lockCalls[:in.replayed], lockCall{name, succeeded})
+		in.replayed++
 	}
 	return succeeded, err
 }

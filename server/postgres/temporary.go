@@ -26,6 +26,9 @@ type stepFunc = func(ctx context.Context, w *sqledit.Workspace) error
 func (s *session) withTemporary(run stepFunc) stepFunc {
 	before := s.temporary.now
 	return func(ctx context.Context, w *sqledit.Workspace) error {
+		if !w.IsReplay {
+			s.temporary.now = before
+		}
 		in := inputsOf(ctx)
 		in.temporary = &pgtemp.Statement{Before: before, Workspace: w, NoteDrawn: s.catalog.NoteDrawn}
 		defer func() { in.temporary = nil }()

@@ -21,6 +21,7 @@ import (
 // world is a Postgres server that serves one repository to its owner.
 type world struct {
 	t       testing.TB
+	disk    *faultfs.FS
 	repo    *repo.Repo
 	server  *Server
 	address string
@@ -38,7 +39,8 @@ func newWorld(t testing.TB, tune ...func(*Options)) *world {
 func newWorldWithOptions(t testing.TB, opts repo.Options, tune ...func(*Options)) *world {
 	t.Helper()
 	opts.DerivedPath = t.TempDir()
-	w := &world{t: t, repo: repotest.Init(t, faultfs.New(), opts)}
+	w := &world{t: t, disk: faultfs.New()}
+	w.repo = repotest.Init(t, w.disk, opts)
 	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)
 	must.Do(t, err)
 	w.commit()

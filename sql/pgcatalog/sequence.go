@@ -89,7 +89,7 @@ func (d *Database) nextValue(s pgschema.OwnedSequence, _ []any) any {
 	if err := d.checkMayAdvance(); err != nil {
 		return err
 	}
-	n, err := d.workspace.Draw(func() (int64, error) { return d.definitions.NextValue(s, d.workspace.Script) })
+	n, err := d.workspace.Draw(s.Name, func() (int64, error) { return d.definitions.NextValue(s, d.workspace.Script) })
 	if err != nil {
 		return err
 	}

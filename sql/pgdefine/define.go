@@ -165,7 +165,7 @@ func (r *runner) failOrSkip(isTolerant bool, code, format string, args ...any) {
 	r.notice(err.Message + ", skipping")
 }
 
-func (r *runner) rules() editions.Rules { return editions.Of(r.w.Script.Base().Ledger.Edition) }
+func (r *runner) rules() editions.Rules { return editions.Of(r.w.Script.Edition()) }
 
 // definitions returns the definitions with all changes so far.
 func (r *runner) definitions() *pgschema.Database {

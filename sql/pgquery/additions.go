@@ -130,7 +130,7 @@ func (ch *change) onExistingKey(replaces bool, insert func(row []value) bool) fu
 	for _, at := range key {
 		on.Elements = append(on.Elements, &pgparse.Expr{Op: pgparse.Column, Names: []string{ch.target.Columns[at].Name}})
 	}
-	find := must(ch.target.Writer.Conflicts(key, on))
+	find := must(ch.target.Writer.Conflicts(key, on, true))
 	var assigned []Assigned
 	for i, col := range ch.target.Columns {
 		if !col.IsHidden && !slices.Contains(key, i) {

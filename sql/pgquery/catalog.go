@@ -186,6 +186,8 @@ type ColumnRule struct {
 type Writer interface {
 	// Insert adds a row, and sets its ID.
 	Insert(row []pgtype.Value) error
+	// Claim is called for each row that an UPDATE or DELETE has found, and reports whether to go on with it.
+	Claim(row []pgtype.Value) (bool, error)
 	// Update changes the existing row old: each column in assigned gets its value from the row next. It also
 	// stores the row's ID in next.
 	Update(old, next []pgtype.Value, assigned []Assigned) error
@@ -195,8 +197,8 @@ type Writer interface {
 	// Conflicts returns a function that looks for an existing row with which a new row collides. The function
 	// returns that row, or nil if there is none. It checks the unique constraints and indexes that the ON
 	// CONFLICT clause selects. columns lists the conflict target if the target consists only of plain
-	// columns.
-	Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgtype.Value) ([]pgtype.Value, error), error)
+	// columns. updates is set for DO UPDATE.
+	Conflicts(columns []int, on *pgparse.Conflict, updates bool) (func(row []pgtype.Value) ([]pgtype.Value, error), error)
 }
 
 // Assigned is a column that an UPDATE sets.

@@ -137,7 +137,7 @@ func (ch *change) upsert(st *pgparse.Change, sc *scope) func(row []value) bool {
 		}
 		columns = append(columns, ch.findColumn(e.Names[len(e.Names)-1]))
 	}
-	find := must(ch.target.Writer.Conflicts(columns, on))
+	find := must(ch.target.Writer.Conflicts(columns, on, st.Set != nil))
 
 	excluded := newFrame(ch.frame.width)
 	var update func() []value

@@ -87,11 +87,11 @@ func (d *Database) Reader() *query.Reader { return d.reader }
 // Branch returns the name of the branch that statements change.
 func (d *Database) Branch() (string, error) {
 	if d.branch == "" {
-		_, current, err := d.source.Branches(d.ctx)
+		head, err := d.reader.Repository().Head(d.ctx)
 		if err != nil {
 			return "", err
 		}
-		d.branch = string(current)
+		d.branch = string(head.Branch)
 	}
 	return d.branch, nil
 }
@@ -113,7 +113,7 @@ func (d *Database) Table(name string) (*Table, error) {
 		return nil, err
 	}
 
-	t := Of(name, stored.Schema)
+	t := Read(stored)
 	if t == nil {
 		t = &Table{Name: name, Schema: stored.Schema}
 	}

@@ -87,8 +87,10 @@ func groupStatements(script []*statement, mayStayOpen bool) (groups [][]*stateme
 }
 
 // runGroup runs statements as one transaction of Postgres, and adds their changes to s.
-func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Options, group []*statement) error {
-	opts.Base = s.Base()
+func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Options, group []*statement) (err error) {
+	if opts.Base, err = s.Base(); err != nil {
+		return err
+	}
 	tx, err := sqledit.Begin(ctx, opts)
 	if err != nil {
 		return err

@@ -91,6 +91,7 @@ func splitAnd(e *pgparse.Expr) (parts []*pgparse.Expr) {
 // each match is checked against the current row.
 type indexRows struct {
 	target   *target
+	name     string
 	entry    func(row []pgtype.Value) (pgtype.Value, error) // returns a Record, or NULL for a row outside the index
 	ids      map[string]pgtype.Value
 	isLoaded bool
@@ -112,7 +113,7 @@ func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
 		return nil, err
 	}
 	entry, err := t.db.CompileExpr(e, t.columns, pgquery.Column{})
-	return &indexRows{target: t, entry: entry, ids: map[string]pgtype.Value{}}, err
+	return &indexRows{target: t, name: x.Name, entry: entry, ids: map[string]pgtype.Value{}}, err
 }
 
 // keyOf returns the key of a row in the index, or "" if the row can collide with no other.
@@ -159,6 +160,9 @@ func (x *indexRows) loadExisting() (err error) {
 
 func (x *indexRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
 	if err := x.loadExisting(); err != nil {
+		return nil, err
+	}
+	if err := x.lock(nil, row); err != nil {
 		return nil, err
 	}
 	want, err := x.keyOf(row)

@@ -5,16 +5,17 @@ import (
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 )
 
 // Conflicts implements pgquery.Writer.
-func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgtype.Value) ([]pgtype.Value, error), error) {
+func (t *target) Conflicts(columns []int, on *pgparse.Conflict, updates bool) (rowFinder, error) {
 	arbiters, indexes, err := t.arbiters(columns, on)
 	if err != nil {
 		return nil, err
 	}
-	var finders []func(row []pgtype.Value) ([]pgtype.Value, error)
+	var finders []rowFinder
 	for _, c := range arbiters {
 		if slices.Equal(c.Columns, t.Table.Key) && t.keyRows != nil {
 			finders = append(finders, t.keyRows.find)
@@ -24,7 +25,7 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 			finders = append(finders, t.findByKey)
 			continue
 		}
-		u := t.newUniqueRows(c.Columns)
+		u := t.newUniqueRows(c)
 		t.uniques, finders = append(t.uniques, u), append(finders, u.find)
 	}
 	for _, index := range indexes {
@@ -39,13 +40,32 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 		if err := t.checkRow(row); err != nil { // as in Postgres, even if the row is then skipped
 			return nil, err
 		}
-		for _, find := range finders {
-			if existing, err := find(row); existing != nil || err != nil {
-				return existing, err
-			}
-		}
-		return nil, nil
+		t.db.workspace.DependOnRules()
+		return t.findConflict(finders, row, updates)
 	}, nil
+}
+
+// A rowFinder returns the row with which a new row collides in one constraint, or nil. It locks the values
+// that it looks for.
+type rowFinder = func(row []pgtype.Value) ([]pgtype.Value, error)
+
+// findConflict returns the first row that a finder returns. That row is locked only if it is to be updated.
+func (t *target) findConflict(finders []rowFinder, row []pgtype.Value, updates bool) (existing []pgtype.Value, err error) {
+	isFree := func() bool {
+		for i := 0; i < len(finders) && existing == nil && err == nil; i++ {
+			existing, err = finders[i](row)
+		}
+		return existing == nil
+	}
+	if locks := t.db.opts.Locks; locks != nil {
+		locks.Try(isFree)
+	} else {
+		isFree()
+	}
+	if existing == nil || err != nil || !updates {
+		return existing, err
+	}
+	return existing, t.db.lock(WritesRow, t.stateKey(existing[len(existing)-1]))
 }
 
 // hasLooseKey reports whether equal values can be stored as different keys. A numeric without a scale keeps
@@ -79,6 +99,9 @@ func (t *target) findByKey(row []pgtype.Value) ([]pgtype.Value, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := t.db.lock(WritesRow, t.stateKey(idOf(parts))); err != nil {
+		return nil, err
+	}
 	return t.findByID(idOf(parts))
 }
 
@@ -99,22 +122,23 @@ func (t *target) findByID(id pgtype.Value) ([]pgtype.Value, error) {
 // checked against the current row.
 type uniqueRows struct {
 	target  *target
-	columns []int
+	unique  *pgschema.Constraint
 	search  pgquery.Search
 	written map[string]pgtype.Value // maps the values of written rows to their IDs
 }
 
-func (t *target) newUniqueRows(columns []int) *uniqueRows {
+func (t *target) newUniqueRows(c *pgschema.Constraint) *uniqueRows {
+	columns := c.Columns
 	r := pgquery.Request{Values: append(slices.Clone(columns), 2*len(t.columns))}
 	for _, column := range columns {
 		r.Terms = append(r.Terms, pgquery.Term{Column: column, Operator: "=", Type: t.columns[column].Type})
 	}
-	return &uniqueRows{target: t, columns: columns, search: t.Open(r), written: map[string]pgtype.Value{}}
+	return &uniqueRows{target: t, unique: c, search: t.Open(r), written: map[string]pgtype.Value{}}
 }
 
 func (u *uniqueRows) keyOf(row []pgtype.Value) string {
 	var key []byte
-	for _, column := range u.columns {
+	for _, column := range u.unique.Columns {
 		key = pgtype.AppendKey(key, u.target.columns[column].Type, row[column])
 	}
 	return string(key)
@@ -123,14 +147,17 @@ func (u *uniqueRows) keyOf(row []pgtype.Value) string {
 func (u *uniqueRows) add(row []pgtype.Value) { u.written[u.keyOf(row)] = row[len(row)-1] }
 
 func (u *uniqueRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
-	values := make([]pgtype.Value, len(u.columns))
-	for i, column := range u.columns {
+	values := make([]pgtype.Value, len(u.unique.Columns))
+	for i, column := range u.unique.Columns {
 		if row[column] == nil {
 			return nil, nil
 		}
 		values[i] = row[column]
 	}
 
+	if err := u.target.lockUnique(u.unique, row); err != nil {
+		return nil, err
+	}
 	want := u.keyOf(row)
 	id := u.written[want]
 	if id == nil {

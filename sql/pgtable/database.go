@@ -7,6 +7,7 @@
 package pgtable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -35,6 +36,10 @@ type Options struct {
 	// IsLocked reports whether another transaction has locked the row with the given state key. It may be
 	// nil.
 	IsLocked func(stateKey []byte) bool
+	// Indexes, if not nil, keeps indexes open from statement to statement.
+	Indexes *index.Finder
+	// Locks is nil unless the statement locks what it writes.
+	Locks Locker
 	// Explain, if not nil, receives the operations for each changed row, and nothing is written.
 	Explain func(specs []table.Spec) error
 }
@@ -51,6 +56,7 @@ type Database struct {
 	pending   *pendingWork
 
 	tables         []*storedTable // the tables that the statement has referred to
+	relations      int            // the number of times that the statement names a table or view
 	isUsed         bool           // the statement has referred to a contract function
 	remainingSteps int64          // the step budget for contract functions
 
@@ -80,6 +86,8 @@ func (db *Database) Close() {
 		db.session.Close()
 	}
 }
+
+func (db *Database) finder() *index.Finder { return cmp.Or(db.opts.Indexes, &db.indexes) }
 
 func (db *Database) reserve(moreBytes int64) error {
 	if db.opts.Reserve == nil {
@@ -193,6 +201,7 @@ type store struct{ *Database }
 
 // Relation implements pgquery.Store.
 func (s store) Relation(schema, name, revision string) (*pgquery.Relation, error) {
+	s.relations++
 	name = pgschema.StoredName(schema, name)
 	t, err := s.findTable(name, revision)
 	switch {

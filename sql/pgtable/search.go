@@ -288,7 +288,7 @@ func (s *search) searchIndex(keys [][][]byte) (tuples [][]byte, ok bool, err err
 		return nil, false, err
 	}
 	if s.lookup == nil {
-		s.lookup = t.db.indexes.In(t.rows, &s.index.Definition)
+		s.lookup = t.db.finder().In(t.rows, &s.index.Definition)
 	}
 	tuples, ok, err = s.lookup.Find(t.db.ctx, want, int(fewIndexedRows+count/indexedRowCost))
 	if errors.Is(err, index.ErrUnavailable) {

@@ -43,7 +43,7 @@ type cell struct {
 }
 
 func (db *Database) newTable(name, revision string, rows *query.TableReader) (*storedTable, error) {
-	t := &storedTable{Table: pgschema.Of(name, rows.Schema), db: db, revision: revision, rows: rows}
+	t := &storedTable{Table: pgschema.Read(rows), db: db, revision: revision, rows: rows}
 	if t.Table == nil {
 		found, err := db.builtins().InferColumns(rows)
 		if err != nil {

@@ -25,6 +25,8 @@ type target struct {
 	indexed []*indexRows        // lookups for unique indexes, updated on each write
 	keyRows *uniqueRows         // one of uniques; nil unless hasLooseKey
 
+	lockedIndexes []*indexRows // the unique indexes, if the statement takes locks
+
 	outgoing, incoming []*keyChanges // see findKeys
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
 }
@@ -55,6 +57,10 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 
 	t, err := s.newTarget(found)
 	if err != nil {
+		return nil, err
+	}
+	s.relations++
+	if err := t.lockTable(); err != nil {
 		return nil, err
 	}
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t}
@@ -106,7 +112,7 @@ func (db *Database) newTarget(stored *storedTable) (*target, error) {
 	slices.SortFunc(t.checks, func(a, b rowCheck) int { return strings.Compare(a.constraint.Name, b.constraint.Name) })
 
 	if t.hasLooseKey() {
-		t.keyRows = t.newUniqueRows(t.Table.Key)
+		t.keyRows = t.newUniqueRows(t.Constraints[0])
 		t.uniques = append(t.uniques, t.keyRows)
 	}
 	return t, nil
@@ -145,10 +151,11 @@ func (t *storedTable) Lock(id string) error {
 		return nil
 	}
 	tableID, parts, err := t.locate(id)
-	if err == nil {
-		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts})
+	if err != nil {
+		return err
 	}
-	return err
+	t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts})
+	return t.db.lock(SelectsRow, t.stateKey(id))
 }
 
 // IsLocked implements pgquery.Table.
@@ -267,6 +274,9 @@ func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
 	db := t.db
 	if db.opts.Explain != nil {
 		return db.opts.Explain(specs)
+	}
+	if err := t.lockWrite(old, next); err != nil {
+		return err
 	}
 	if err := Write(db.workspace, specs...); err != nil {
 		row := next

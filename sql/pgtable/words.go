@@ -85,7 +85,7 @@ func (s *search) searchWords(patternValue pgtype.Value) (tuples [][]byte, ok boo
 				fields = append(fields, t.field(i, false))
 			}
 		}
-		s.lookup = t.db.indexes.In(t.rows, index.OfWords(t.Name, fields))
+		s.lookup = t.db.finder().In(t.rows, index.OfWords(t.Name, fields))
 	}
 	tuples, ok, err = s.lookup.FindWords(t.db.ctx, pattern, int(fewIndexedRows+*t.count/wordRowsShare))
 	if errors.Is(err, index.ErrUnavailable) {

@@ -109,7 +109,7 @@ func (s *Statement) next(_ *pgtype.Call, args []pgtype.Value) (pgtype.Value, err
 	if t == nil || t.counters[column] == nil {
 		return nil, pgquery.MissingRelation("", name+"_"+column+"_seq", 0)
 	}
-	n, err := s.Workspace.Draw(func() (int64, error) {
+	n, err := s.Workspace.Draw(pgparse.TemporarySchema+"."+name+"."+column, func() (int64, error) {
 		*t.counters[column]++
 		return *t.counters[column], nil
 	})

@@ -120,9 +120,11 @@ func (w *writer) Update(old, next []pgtype.Value, _ []pgquery.Assigned) error {
 	return cmp.Or(w.Delete(old), w.put(next))
 }
 
+func (*writer) Claim([]pgtype.Value) (bool, error) { return true, nil }
+
 func (*writer) Reload([]pgtype.Value) error { return nil }
 
-func (w *writer) Conflicts(columns []int, on *pgparse.Conflict) (func([]pgtype.Value) ([]pgtype.Value, error), error) {
+func (w *writer) Conflicts(columns []int, on *pgparse.Conflict, _ bool) (func([]pgtype.Value) ([]pgtype.Value, error), error) {
 	if len(columns) != len(on.Elements) {
 		return nil, pgschema.NoArbiter()
 	}

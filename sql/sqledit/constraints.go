@@ -20,9 +20,13 @@ func (w *Workspace) Deferred(create func() Check) Check {
 	return w.tx.deferred
 }
 
-// DependOnReads makes the commit replay the transaction if other writers have changed anything since it
+// DependOnReads makes the commit check the transaction again if other writers have changed anything since it
 // began. A constraint that spans rows needs this, unless a rule of its table enforces it.
 func (w *Workspace) DependOnReads() { w.tx.checksReads = true }
+
+// DependOnRules makes the commit replay the transaction, rather than fail, if a rule refuses its changes
+// after those of other writers. ON CONFLICT needs this.
+func (w *Workspace) DependOnRules() { w.tx.checksRules = true }
 
 // DeferReferences makes the transaction accept writes that violate foreign keys; see
 // [edit.Draft.DeferReferences]. From then on, the caller must check foreign keys itself.

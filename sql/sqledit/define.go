@@ -117,7 +117,7 @@ func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 func (x *executor) applyDefaults(st *dialect.Statement, req *edit.SchemaChange) error {
 	var rules []lang.Rule
 	for _, d := range st.Definition().Defaults {
-		if edition := x.script.Base().Ledger.Edition; !editions.Of(edition).SchemaCells {
+		if edition := x.script.Edition(); !editions.Of(edition).SchemaCells {
 			return fmt.Errorf("this repository uses edition %d, which cannot add a column with a default: %w", edition, branch.ErrUpgrade)
 		}
 		_, values, _, err := aergosql.ParseCall("f(" + d.Literal + ")")

@@ -27,15 +27,17 @@ func (t *Transaction) Position() Savepoint {
 // Rebase makes the transaction start from another state, and replays its statements there up to the savepoint
 // upTo; the zero Savepoint replays none. The error wraps ErrOvertaken unless each statement gives the same
 // result as before. All savepoints except the zero Savepoint become invalid.
-func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error {
+func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error { return t.rebase(t.ctx, on, upTo) }
+
+func (t *Transaction) rebase(ctx context.Context, on edit.Base, upTo Savepoint) error {
 	if upTo.steps != 0 && t.history.isLost {
 		return ErrOvertaken
 	}
-	replayed, err := t.replay(t.ctx, on, t.history.steps[:upTo.steps])
+	replayed, err := t.replay(ctx, on, t.history.steps[:upTo.steps])
 	if err != nil {
 		return err
 	}
-	replayed.opts.MayWrite = t.opts.MayWrite
+	replayed.ctx, replayed.opts.MayWrite = t.ctx, t.opts.MayWrite
 	t.Close()
 	*t = *replayed
 	return nil

@@ -17,7 +17,7 @@ type Step struct {
 	SizeBytes int  // the approximate memory that Run retains
 	Run       func(ctx context.Context, w *Workspace) error
 
-	drawn []int64 // the results of Workspace.Draw
+	drawn map[string][]int64 // the results of Workspace.Draw
 }
 
 // Workspace gives a Step access to the repository.
@@ -35,7 +35,7 @@ type Workspace struct {
 	tx     *Transaction
 	answer *maphash.Hash // nil if the work is not recorded
 	step   *Step         // nil if the work is not recorded
-	draws  int
+	draws  map[string]int
 }
 
 // RunStep runs the statement s, and records it so that the transaction can replay it on a later state.
@@ -105,22 +105,29 @@ func (w *Workspace) Observe(answer []byte) {
 	}
 }
 
-// Draw calls next for a number that may differ between calls, such as the next value of a sequence, and
-// records the result. When the current statement ([Step]) is replayed, Draw returns the recorded results
-// instead, since the client may have seen them.
-func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
+// Draw calls next for the next value of a sequence, and records the result. When the current [Step] runs
+// again, Draw returns the recorded results instead, since the client may have seen them.
+func (w *Workspace) Draw(sequence string, next func() (int64, error)) (int64, error) {
 	if w.step == nil {
 		return next()
 	}
-	if w.draws == len(w.step.drawn) {
+	if w.draws == nil {
+		w.draws = map[string]int{}
+	}
+	if w.step.drawn == nil {
+		w.step.drawn = map[string][]int64{}
+	}
+
+	i, drawn := w.draws[sequence], w.step.drawn
+	if i == len(drawn[sequence]) {
 		n, err := next()
 		if err != nil {
 			return 0, err
 		}
-		w.step.drawn = append(w.step.drawn, n)
+		drawn[sequence] = append(drawn[sequence], n)
 	}
-	w.draws++
-	return w.step.drawn[w.draws-1], nil
+	w.draws[sequence]++
+	return drawn[sequence][i], nil
 }
 
 // Latest returns a context under which a read that names no revision also sees the changes that have been

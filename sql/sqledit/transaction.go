@@ -36,8 +36,8 @@ type Options struct {
 	Reserve func(moreBytes int64) error
 }
 
-// Transaction runs statements one at a time for an interactive client. The statements see one snapshot plus
-// their own changes, which stay in memory until WriteTo, so no lock is held.
+// Transaction runs statements one at a time for an interactive client. The statements see one snapshot, until
+// Follow moves it, plus their own changes, which stay in memory until WriteTo. It takes no lock.
 //
 // A Transaction is not safe for concurrent use, but its goroutine may run other statements while the result
 // of a query is suspended. After a failed change, it is unusable until RollbackTo.
@@ -55,17 +55,19 @@ type Transaction struct {
 
 	deferred    Check // nil if no check is deferred until the commit
 	checksReads bool  // see Workspace.DependOnReads
+	checksRules bool  // see Workspace.DependOnRules
+	hasFollowed bool  // Follow has moved the changes to another state
 }
 
 // Begin starts a transaction. ctx applies to its whole lifetime.
-func Begin(ctx context.Context, opts Options) (*Transaction, error) {
-	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}, share: &memoryShare{reserve: opts.Reserve}}
-	on := opts.Base
-	var err error
-	if t.initial, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
-		t.initial.Tree, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
+func Begin(ctx context.Context, opts Options) (_ *Transaction, err error) {
+	if opts.Base, err = opts.Base.Load(ctx, opts.Repo); err != nil {
+		return nil, err
 	}
-	return t, err
+	return &Transaction{
+		ctx: ctx, opts: opts, initial: opts.Base.State(),
+		history: history{seed: maphash.MakeSeed()}, share: &memoryShare{reserve: opts.Reserve},
+	}, nil
 }
 
 // Close releases the memory that the transaction has reserved.
@@ -284,58 +286,6 @@ func (t *Transaction) WrittenKeys() [][]byte {
 		return nil
 	}
 	return t.draft.WrittenKeys()
-}
-
-// WriteOptions says how the changes of a transaction are written.
-type WriteOptions struct {
-	AsOne bool // write one aergo transaction, rather than one per row
-	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
-	Serializable bool
-	// Guarded is like AsOne, but also gives the transaction preconditions on the cells that were set to the
-	// values they already had. It is for changes that may be applied to a later state; see
-	// edit.Draft.WriteGuarded.
-	Guarded bool
-}
-
-// WriteTo writes the changes to a script on the current state of the branch. If other writers have changed
-// the same rows in the meantime, the statements are replayed on that state, and the error wraps ErrOvertaken
-// unless each gives the same result as before. split reports that the changes did not fit in one aergo
-// transaction. No statement may run afterwards.
-func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOptions) (split bool, err error) {
-	now, err := s.State()
-	if err != nil {
-		return false, err
-	}
-	same := now.Tree.Root() == t.initial.Tree.Root()
-	if !same && !how.Serializable && !t.checksReads {
-		if same, err = t.draft.IsUnaffected(t.initial, now); err != nil {
-			return false, err
-		}
-	}
-	if !same {
-		if t.history.isLost {
-			return false, ErrOvertaken
-		}
-		replayed, err := t.replay(ctx, s.Base(), t.history.steps)
-		if err != nil {
-			return false, err
-		}
-		defer replayed.Close()
-		if !replayed.HasChanges() {
-			return false, nil
-		}
-		t.draft, t.deferred = replayed.draft, replayed.deferred
-	}
-	if t.deferred != nil {
-		if err := t.Inspect(ctx, t.deferred.Run); err != nil {
-			return false, err
-		}
-	}
-
-	if how.Guarded {
-		return t.draft.WriteGuarded(s)
-	}
-	return t.draft.WriteTo(s, how.AsOne)
 }
 
 // rowBytes is the approximate overhead of an operation or a value.

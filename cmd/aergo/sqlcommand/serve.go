@@ -53,9 +53,8 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 	if ref.Name(name).CheckPart() != nil {
 		name = "ledger"
 	}
-	own := postgres.LocalRepository{Name: name, User: opts.Identity, Open: func(ctx context.Context) (*repo.Repo, func(), error) {
-		as, err := r.As(ctx, user.Options(path)) // has its own lock, and sees other commands' changes
-		return as, func() { _ = as.Close() }, err
+	own := postgres.LocalRepository{Name: name, User: opts.Identity, Open: func(context.Context) (*repo.Repo, func(), error) {
+		return r, func() {}, nil
 	}}
 	own.BeforeCommit = func(ctx context.Context, r repo.API) error { return tables.New(a).RenewSaved(ctx, r, false) }
 	return listen(ctx, a, own, at, filepath.Dir(path))

@@ -50,6 +50,11 @@ type (
 	}
 	// Deallocate drops a prepared statement, or all if Name is empty.
 	Deallocate struct{ Name string }
+	// AlterDatabase is ALTER DATABASE with SET or RESET.
+	AlterDatabase struct {
+		Name string
+		Set  Set
+	}
 	// Nothing is a statement that has no effect here, such as UNLISTEN.
 	Nothing struct {
 		Tag    string
@@ -94,26 +99,27 @@ type (
 	}
 )
 
-func (Begin) isCommand()       {}
-func (End) isCommand()         {}
-func (Savepoint) isCommand()   {}
-func (Release) isCommand()     {}
-func (Return) isCommand()      {}
-func (Set) isCommand()         {}
-func (SetModes) isCommand()    {}
-func (Show) isCommand()        {}
-func (Discard) isCommand()     {}
-func (Prepare) isCommand()     {}
-func (Execute) isCommand()     {}
-func (Deallocate) isCommand()  {}
-func (Nothing) isCommand()     {}
-func (Constraints) isCommand() {}
-func (Lock) isCommand()        {}
-func (Call) isCommand()        {}
-func (Declare) isCommand()     {}
-func (Fetch) isCommand()       {}
-func (Close) isCommand()       {}
-func (Copy) isCommand()        {}
+func (Begin) isCommand()         {}
+func (End) isCommand()           {}
+func (Savepoint) isCommand()     {}
+func (Release) isCommand()       {}
+func (Return) isCommand()        {}
+func (Set) isCommand()           {}
+func (SetModes) isCommand()      {}
+func (Show) isCommand()          {}
+func (Discard) isCommand()       {}
+func (Prepare) isCommand()       {}
+func (Execute) isCommand()       {}
+func (Deallocate) isCommand()    {}
+func (AlterDatabase) isCommand() {}
+func (Nothing) isCommand()       {}
+func (Constraints) isCommand()   {}
+func (Lock) isCommand()          {}
+func (Call) isCommand()          {}
+func (Declare) isCommand()       {}
+func (Fetch) isCommand()         {}
+func (Close) isCommand()         {}
+func (Copy) isCommand()          {}
 
 // Modes are the modes of a transaction. An empty field was not specified.
 type Modes struct {

@@ -48,7 +48,7 @@ func Parse(sql string) (_ Command, err error) {
 	if call != nil {
 		return Call{call}, nil
 	}
-	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) {
+	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) && !setsDatabase(sql) {
 		return nil, nil
 	}
 
@@ -58,6 +58,22 @@ func Parse(sql string) (_ Command, err error) {
 		p.unexpected()
 	}
 	return c, nil
+}
+
+// setsDatabase reports whether a statement is ALTER DATABASE with SET or RESET.
+func setsDatabase(sql string) bool {
+	if lexer.Postgres.Scan(sql, 0).Word != "alter" {
+		return false
+	}
+	c := pgparse.Scan(sql)
+	return c.Accept("alter", "database") && c.Take().Kind != lexer.End && c.Is("set", "reset")
+}
+
+func (p *parser) alterDatabase() Command {
+	p.expect("database")
+	name := p.name()
+	set, _ := p.command().(Set) // SET TRANSACTION and its like name no setting
+	return AlterDatabase{Name: name, Set: set}
 }
 
 // parser reads tokens. At the first error it panics, for pgparse.Catch.
@@ -115,6 +131,8 @@ func (p *parser) command() Command {
 		return Begin{p.modes()}
 	case "commit", "end", "rollback", "abort":
 		return p.end(verb == "commit" || verb == "end")
+	case "alter":
+		return p.alterDatabase()
 	case "savepoint":
 		return Savepoint{p.name()}
 	case "release":

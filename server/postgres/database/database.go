@@ -79,6 +79,11 @@ type Database struct {
 
 	spare  sqlquery.SessionCache
 	opened *Name // the name before the first aergo_switch; nil if there was none
+	// checkout is the repository's HEAD at the first transaction. A later aergo checkout moves no connection.
+	checkout *ref.Head
+	// handle is a result of Open, parent, moved to the branch handleBranch.
+	handle, parent *repo.Repo
+	handleBranch   ref.Name
 }
 
 // IsSwitched reports whether aergo_switch has moved the connection.
@@ -112,12 +117,15 @@ type Writer interface {
 type Transaction struct {
 	*sqledit.Transaction
 	db        *Database
-	repo      *repo.Repo
+	opened    *repo.Repo // as Open has returned it
+	repo      *repo.Repo // on the branch
 	revisions *revisionResolver
 	release   func()
 	retained  int      // number of extra Close calls that Retain requires
 	branch    ref.Name // empty for a revision
-	began     uint64   // the WriteLog's clock when the state was read
+	scope     string
+	hasPool   bool   // the transaction sees the branch's uncommitted changes, and adds to them
+	began     uint64 // the WriteLog's clock when the state was read
 }
 
 // Begin begins a transaction on the current state of the database. ctx governs the whole transaction.
@@ -126,85 +134,124 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	if err != nil {
 		return nil, err
 	}
-
-	if db.Log == nil {
-		db.Log = new(WriteLog)
-	}
-	if db.IsOwn && db.IsSwitched() && db.Branch != "" { // the owner works there as if it were checked out
-		r = onBranch(r, db.Branch)
-	}
-	at := &revisionResolver{repo: r, isOwn: db.IsOwn}
-	t := &Transaction{db: db, repo: r, revisions: at, release: release}
-	opts := sqledit.Options{
-		Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
-	}
-	if opts.Base, err = t.resolveBase(ctx); err == nil {
-		opts.Source = sqlquery.WithResolver(source{r, t.branch}, at.resolve, at.state)
-		t.Transaction, err = sqledit.Begin(ctx, opts)
-	}
-	if err != nil {
+	t := &Transaction{db: db, opened: r, repo: r, release: release}
+	if err := t.begin(ctx); err != nil {
 		release()
 		return nil, err
 	}
 	return t, nil
 }
 
-// resolveBase sets the transaction's branch, and the block to which HEAD refers when a statement of the
-// transaction names a revision. It returns the state that the transaction starts from.
-func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error) {
-	in, at := t.repo.Inside(), t.revisions
-	at.head, at.blocks = "", map[string]string{}
-	t.began = t.db.Log.now()
+func (t *Transaction) begin(ctx context.Context) (err error) {
+	db := t.db
+	if db.Log == nil {
+		db.Log = new(WriteLog)
+	}
+	if db.checkout == nil {
+		head, err := t.repo.Inside().Head(ctx)
+		if err != nil {
+			return err
+		}
+		db.checkout = &head
+	}
+	if db.Revision == "" {
+		t.branch = cmp.Or(db.Branch, db.checkout.Branch)
+	}
+	t.scope = db.Repository + "@" + string(t.branch)
+
+	t.hasPool = db.IsOwn && t.branch != "" && (db.IsSwitched() || t.branch == db.checkout.Branch)
+	if t.branch != "" { // the connection works there as if it were checked out
+		if db.parent != t.repo || db.handleBranch != t.branch {
+			db.handle, db.parent, db.handleBranch = onBranch(t.repo, t.branch), t.repo, t.branch
+		}
+		t.repo = db.handle
+	}
+
+	at := &revisionResolver{repo: t.repo, isOwn: db.IsOwn, blocks: map[string]string{}}
+	t.revisions = at
+	now, err := t.Newest(ctx)
+	if err != nil {
+		return err
+	}
+	t.moveTo(now)
+	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
+		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch}, at.resolve, at.state),
+		Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
+	})
+	return err
+}
+
+// A Version is a state of a database.
+type Version struct {
+	edit.Base
+	clock uint64 // the WriteLog's clock before the state was read
+}
+
+// Newest returns the current state of the transaction's branch, or the state of its revision.
+func (t *Transaction) Newest(ctx context.Context) (v Version, err error) {
+	in := t.repo.Inside()
+	v.clock = t.db.Log.now()
+	if t.hasPool {
+		v.Base, err = edit.ReadTip(ctx, in, t.branch)
+		return v, err
+	}
+
 	if err := in.RefreshConfig(); err != nil {
-		return on, err
+		return v, err
 	}
-	if on.Ledger, err = in.Ledger(ctx); err != nil {
-		return on, err
-	}
-	checkout, err := in.CheckoutState(ctx)
+	id, err := t.findHead(ctx)
 	if err != nil {
-		return on, err
+		return v, err
 	}
-
-	switch name := t.db.Name; {
-	case name.Revision != "" || name.Branch == "" && checkout.Head.Tag != "":
-		at.head, err = at.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
-	case name.Branch == "" || name.Branch == checkout.Branch.Name:
-		t.branch, at.head = checkout.Branch.Name, checkout.Branch.Head.String()
-		if t.db.IsOwn {
-			on.Pending = checkout.Pending
-		}
-	default:
-		var b ref.Branch
-		if err = name.Branch.Check(); err == nil {
-			b, err = in.Refs.Branch(ctx, name.Branch)
-		}
-		t.branch, at.head = b.Name, b.Head.String()
-	}
+	head, err := t.repo.Resolve(ctx, id)
 	if err != nil {
-		return on, err
+		return v, err
 	}
+	v.Base, err = edit.ReadBlock(ctx, in, head)
+	return v, err
+}
 
-	on.Head, err = t.repo.Resolve(ctx, at.head)
-	return on, err
+func (t *Transaction) findHead(ctx context.Context) (id string, err error) {
+	switch {
+	case t.branch == "" && t.revisions.head != "":
+		return t.revisions.head, nil
+	case t.branch == "":
+		return t.revisions.resolve(ctx, cmp.Or(t.db.Revision, string(t.db.checkout.Tag)))
+	}
+	if err := t.branch.Check(); err != nil {
+		return "", err
+	}
+	b, err := t.repo.Inside().CurrentBranch(ctx)
+	return b.Head.String(), err
+}
+
+// moveTo makes the transaction resolve revisions, and look for later writes, from v on.
+func (t *Transaction) moveTo(v Version) {
+	t.began, t.revisions.head = v.clock, v.Head.ID.String()
+	clear(t.revisions.blocks)
 }
 
 // Advance moves the transaction to the current state of its branch: see sqledit.Transaction.Rebase.
 func (t *Transaction) Advance(ctx context.Context, upTo sqledit.Savepoint) error {
-	oldBranch := t.branch
-	on, err := t.resolveBase(ctx)
+	now, err := t.Newest(ctx)
 	if err != nil {
 		return err
 	}
-	if t.branch != oldBranch {
-		t.branch = oldBranch
-		return fmt.Errorf("%w: another branch has been checked out", sqledit.ErrOvertaken)
+	t.moveTo(now)
+	return t.Rebase(now.Base, upTo)
+}
+
+// Follow moves the transaction to a result of Newest: see sqledit.Transaction.Follow.
+func (t *Transaction) Follow(to Version, isWritten func(key []byte) bool) error {
+	if err := t.Transaction.Follow(to.Base, isWritten); err != nil {
+		return err
 	}
-	return t.Rebase(on, upTo)
+	t.moveTo(to)
+	return nil
 }
 
 // Scope returns a name for the transaction's branch that is unique across repositories.
-func (t *Transaction) Scope() string { return t.db.Repository + "@" + string(t.branch) }
+func (t *Transaction) Scope() string { return t.scope }
 
 // IsWrittenSince reports whether another transaction of the server has written any row in keys since this
 // transaction read its state.
@@ -228,6 +275,9 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
 		return ReadOnlyError("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
+	}
+	if t.db.IsOwn && !t.hasPool {
+		return ReadOnlyError("run SELECT aergo_switch('"+string(t.branch)+"')", "%s was not checked out when the connection began", t.branch)
 	}
 	return t.db.Writer.May(ctx, t.repo, t.branch)
 }
@@ -261,6 +311,8 @@ type CommitResult struct {
 type CommitOptions struct {
 	sqledit.WriteOptions
 	Message string // used if the Writer makes a block
+	// Claims are logged with the keys of the written rows, for IsWrittenSince.
+	Claims [][]byte
 	// Redo, if not nil, is called when the transaction conflicts with a concurrent commit. It runs the
 	// statements again, after the transaction has restarted on a state that no other writer can change.
 	Redo func() error
@@ -284,7 +336,7 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 	attempts := 0
 	write := func(s *edit.Script) (err error) {
 		if attempts == 1 {
-			writeOpts.Serializable = writeOpts.Serializable || t.IsWrittenSince(t.WrittenKeys())
+			writeOpts.Serializable = writeOpts.Serializable || !opts.ReadsCommitted && t.IsWrittenSince(t.WrittenKeys())
 			split, err = t.WriteTo(ctx, s, writeOpts)
 		}
 		if attempts > 1 || errors.Is(err, sqledit.ErrOvertaken) && opts.Redo != nil {
@@ -293,7 +345,7 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 		if err != nil {
 			return err
 		}
-		log.add(commit, t.Scope(), t.WrittenKeys())
+		log.add(commit, t.Scope(), append(t.WrittenKeys(), opts.Claims...))
 		return nil
 	}
 	for {
@@ -313,7 +365,11 @@ const maxAttempts = 16
 // redo restarts the transaction on the state on which the script s is based, calls run to repeat the
 // transaction's statements, and writes the resulting changes to s.
 func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledit.WriteOptions, run func() error) (split bool, err error) {
-	if err := t.Rebase(s.Base(), sqledit.Savepoint{}); err != nil {
+	now, err := s.Base()
+	if err != nil {
+		return false, err
+	}
+	if err := t.Rebase(now, sqledit.Savepoint{}); err != nil {
 		return false, err
 	}
 	if err := run(); err != nil || !t.HasChanges() {

@@ -10,6 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/sql/sqledit"
@@ -213,7 +214,7 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 		s.change("CREATE TABLE duty (id INT PRIMARY KEY, a INT, b INT, c INT, d INT); INSERT INTO duty (id, a, b) VALUES (1, 1, 1), (2, 1, 1)")
 		s.commit()
 
-		var signed [2]repo.Submission
+		var signed [2]mempool.LocalBatch
 		for i, sql := range c {
 			tx := s.begin(Name{Branch: "master"}, false)
 			s.want(tx, sql, "")
@@ -231,7 +232,7 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 		must.Do(t, err)
 
 		for _, each := range signed {
-			_, err := s.repo.Submit(t.Context(), each)
+			_, err := s.repo.Submit(t.Context(), each.Submission)
 			must.Do(t, err)
 		}
 		_, err = s.repo.SealSubmissions(t.Context(), "master")

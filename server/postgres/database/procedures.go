@@ -38,7 +38,7 @@ type operator struct {
 
 // operate runs an operation that changes a branch or a tag through the Writer.
 func operate[T any](ctx context.Context, o operator, name ref.Name, op func(r *repo.Repo) (T, error)) (T, error) {
-	out, err := o.t.db.Writer.Operate(ctx, o.t.repo, name, func(r *repo.Repo) (any, error) { return op(r) })
+	out, err := o.t.db.Writer.Operate(ctx, o.t.opened, name, func(r *repo.Repo) (any, error) { return op(r) })
 	result, _ := out.(T) // out is nil if op has not run
 	return result, err
 }
@@ -126,7 +126,7 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
 	if o.t.db.IsOwn {
 		return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) {
-			if _, current, err := o.t.repo.Branches(ctx); err == nil && current == o.t.branch && o.t.db.BeforeCommit != nil {
+			if head, err := r.Inside().Refs.Head(ctx); err == nil && head.Branch == o.t.branch && o.t.db.BeforeCommit != nil {
 				if err := o.t.db.BeforeCommit(ctx, r); err != nil {
 					return repo.CommitResult{}, err
 				}

@@ -15,7 +15,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	"aergo/repo/store"
 	"aergo/sql/sqledit"
 )
 
@@ -24,8 +23,8 @@ import (
 // returned submission has no batch if nothing changes.
 func Sign(
 	ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error,
-) (repo.Submission, repo.PendingSummary, error) {
-	in, s := r.Inside(), repo.Submission{Branch: name}
+) (mempool.LocalBatch, repo.PendingSummary, error) {
+	in, s := r.Inside(), mempool.LocalBatch{Submission: repo.Submission{Branch: name}}
 	if len(message) > object.MaxMessageBytes {
 		return s, repo.PendingSummary{},
 			hint.With(fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes),
@@ -52,7 +51,10 @@ func Sign(
 		return s, out, err
 	}
 	if p.Values {
-		err := fmt.Errorf("%w: a row contains a file or a long value, which cannot be written over this connection", repo.ErrTooLarge)
+		s.PutValues = draft.PutValues
+	}
+	if p.Values && r.IsDelegated() {
+		err := fmt.Errorf("%w: a row contains a file or a long value, which a network takes only by a push", repo.ErrTooLarge)
 		return s, out, problem.WithHint("make the change in a clone, then run aergo commit and aergo push", err)
 	}
 
@@ -72,27 +74,15 @@ func Sign(
 // baseOf returns the head block of base, with a state that also includes the batches that are accepted but in
 // no block yet. That state exists only in memory.
 func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState) (edit.Base, error) {
-	l, err := r.Ledger(ctx)
+	on, err := edit.ReadBlock(ctx, r, base.Head)
 	if err != nil {
-		return edit.Base{}, err
+		return on, err
 	}
 	var edits []state.Edit
 	for _, e := range base.Changes.Below(nil, nil) {
 		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
 	}
-	if len(edits) == 0 {
-		return edit.Base{Ledger: l, Head: base.Head}, nil
-	}
-
-	scratch, err := store.NewScratch(ctx, l.Objects)
-	if err != nil {
-		return edit.Base{}, err
-	}
-	ledger, head := *l, base.Head
-	ledger.Objects = scratch
-	tree, err := state.New(scratch, head.Header.State).Update(ctx, scratch, edits, 1)
-	head.Header.State = tree.Root()
-	return edit.Base{Ledger: &ledger, Head: head}, err
+	return on.WithEdits(ctx, edits)
 }
 
 // NotAtomicError is the error for changes that need several transactions where only a single one is applied

@@ -5,6 +5,7 @@ package locks
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 )
 
@@ -33,7 +34,13 @@ const (
 type Request struct {
 	Name string
 	Mode Mode
+	// Queues makes the owner wait behind all earlier waiters, so that a stream of compatible requests cannot
+	// starve them. The owner must hold no lock, since the search for deadlocks does not see such waits.
+	Queues bool
 }
+
+// Excludes reports whether two owners cannot hold one lock in the modes m and other.
+func (m Mode) Excludes(other Mode) bool { return m != other || m == Exclusive }
 
 // Manager grants locks. The zero Manager is ready to use, and safe for concurrent use.
 type Manager struct {
@@ -43,8 +50,8 @@ type Manager struct {
 }
 
 type lock struct {
-	holds   map[hold]int // number of times that each hold was granted
-	waiters []*waiter    // in the order of their arrival
+	holds   []hold    // one for each time that the lock was granted
+	waiters []*waiter // in the order of their arrival
 }
 
 type hold struct {
@@ -59,8 +66,8 @@ type waiter struct {
 
 // blockers returns the other owners that hold the lock l in a mode that conflicts with the mode of h.
 func (l *lock) blockers(h hold) (owners []Owner) {
-	for other := range l.holds {
-		if other.owner != h.owner && (other.mode != h.mode || h.mode == Exclusive) {
+	for _, other := range l.holds {
+		if other.owner != h.owner && h.mode.Excludes(other.mode) {
 			owners = append(owners, other.owner)
 		}
 	}
@@ -72,6 +79,22 @@ func (m *Manager) IsHeld(name string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.locks[name] != nil
+}
+
+// Holds reports whether an owner holds a lock, in the requested mode or exclusively.
+func (m *Manager) Holds(owner Owner, req Request) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	l := m.locks[req.Name]
+	return l != nil && (slices.Contains(l.holds, hold{owner, req.Mode}) || slices.Contains(l.holds, hold{owner, Exclusive}))
+}
+
+// IsWaiting reports whether an owner waits for a lock.
+func (m *Manager) IsWaiting(owner Owner) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, ok := m.waiting[owner]
+	return ok
 }
 
 // Acquire takes a lock. If other owners hold it in a conflicting mode, Acquire returns ErrBusy, or if wait is
@@ -93,7 +116,7 @@ func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, wait bo
 		return nil
 	}
 	delete(m.waiting, owner)
-	m.grantWaiting(req.Name)
+	m.grantWaiting(req.Name, m.locks[req.Name])
 	return context.Cause(ctx)
 }
 
@@ -108,15 +131,15 @@ func (m *Manager) enqueue(owner Owner, req Request, wait bool) (*waiter, error) 
 	}
 	l := m.locks[req.Name]
 	if l == nil {
-		l = &lock{holds: map[hold]int{}}
+		l = new(lock)
 		m.locks[req.Name] = l
 	}
 
 	h := hold{owner, req.Mode}
 	blockers := l.blockers(h)
 	switch {
-	case blockers == nil:
-		l.holds[h]++
+	case blockers == nil && (!req.Queues || l.waiters == nil):
+		l.holds = append(l.holds, h)
 		return nil, nil
 	case !wait:
 		return nil, ErrBusy
@@ -154,26 +177,23 @@ func (m *Manager) Release(owner Owner, req Request) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l, h := m.locks[req.Name], hold{owner, req.Mode}
-	l.holds[h]--
-	if l.holds[h] == 0 {
-		delete(l.holds, h)
-		m.grantWaiting(req.Name)
-	}
+	i := slices.Index(l.holds, h)
+	l.holds = slices.Delete(l.holds, i, i+1)
+	m.grantWaiting(req.Name, l)
 }
 
 // grantWaiting grants a lock to the waiters that are not blocked any more, and drops the waiters that have
 // given up.
-func (m *Manager) grantWaiting(name string) {
-	l := m.locks[name]
+func (m *Manager) grantWaiting(name string, l *lock) {
 	var left []*waiter
 	for _, w := range l.waiters {
-		_, ok := m.waiting[w.owner]
+		req, ok := m.waiting[w.owner]
 		switch {
 		case !ok:
-		case l.blockers(w.hold) != nil:
+		case l.blockers(w.hold) != nil, req.Queues && left != nil:
 			left = append(left, w)
 		default:
-			l.holds[w.hold]++
+			l.holds = append(l.holds, w.hold)
 			delete(m.waiting, w.owner)
 			close(w.granted)
 		}

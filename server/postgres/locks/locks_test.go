@@ -14,7 +14,7 @@ func want(t *testing.T, got, want error) {
 
 func TestModesAndCounts(t *testing.T) {
 	var m Manager
-	ctx, shared, exclusive := t.Context(), Request{"a", Shared}, Request{"a", Exclusive}
+	ctx, shared, exclusive := t.Context(), Request{Name: "a", Mode: Shared}, Request{Name: "a", Mode: Exclusive}
 	want(t, m.Acquire(ctx, 1, shared, false), nil)
 	want(t, m.Acquire(ctx, 2, shared, false), nil)
 	want(t, m.Acquire(ctx, 1, exclusive, false), ErrBusy)
@@ -29,7 +29,7 @@ func TestModesAndCounts(t *testing.T) {
 		t.Error("a lock is left")
 	}
 
-	commit := Request{"a", Commit}
+	commit := Request{Name: "a", Mode: Commit}
 	want(t, m.Acquire(ctx, 1, commit, false), nil)
 	want(t, m.Acquire(ctx, 2, commit, false), nil)
 	want(t, m.Acquire(ctx, 3, shared, false), ErrBusy)

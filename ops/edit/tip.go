@@ -1,0 +1,239 @@
+package edit
+
+import (
+	"context"
+	"sync"
+
+	"aergo/branch"
+	"aergo/branch/journal"
+	"aergo/internal/cache"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+)
+
+// A tip is a branch with its pool and the state after that pool. It is immutable.
+//
+// A server that runs many small transactions keeps its tips in memory, so that none has to read or execute
+// the pool. Every change of a repository appends to the operation log, whichever process makes it. So a tip
+// is up to date for as long as the log has the same stamp.
+type tip struct {
+	stamp plumbing.LogStamp
+	head  branch.Block
+	pool  journal.Contents
+	state memoryState
+}
+
+// tipCache holds the tips of a repository, and the decoded nodes of their states.
+type tipCache struct {
+	tips cache.LRU[ref.Name, *tip]
+	// writing is held from before a change of RunOnTip appears in the log until its tip is cached.
+	writing sync.Mutex
+
+	mu       sync.Mutex
+	nodes    *state.Cache
+	erasures uint64 // the repository's ErasureChanges when nodes was made
+}
+
+const (
+	cachedTips    = 8
+	tipCacheBytes = 32 << 20
+)
+
+func tipsOf(r *plumbing.Repository) *tipCache {
+	return plumbing.Shared(r, func(*plumbing.Repository) *tipCache { return &tipCache{tips: cache.NewLRU[ref.Name, *tip](cachedTips)} })
+}
+
+// nodeCache returns a cache that holds no node from before the last erasure.
+func (c *tipCache) nodeCache(r *plumbing.Repository) *state.Cache {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now := r.ErasureChanges(); c.nodes == nil || c.erasures != now {
+		c.nodes, c.erasures = state.NewCache(nil, tipCacheBytes), now
+	}
+	return c.nodes
+}
+
+// find returns the tip of a branch if it is cached and up to date, and the stamp that it must have.
+func (c *tipCache) find(r *plumbing.Repository, name ref.Name) (*tip, plumbing.LogStamp, error) {
+	stamp, err := r.LogStamp()
+	if t, ok := c.tips.Get(name); ok && err == nil && t.stamp == stamp {
+		return t, stamp, nil
+	}
+	return nil, stamp, err
+}
+
+// load reads the tip of a branch from the folder. The stamp must have been taken before.
+func (c *tipCache) load(ctx context.Context, r *plumbing.Repository, name ref.Name, stamp plumbing.LogStamp) (*tip, error) {
+	t := &tip{stamp: stamp}
+	var b ref.Branch
+	err := r.ReadConsistent(ctx, func() (err error) {
+		if b, err = r.Refs.Branch(ctx, name); err != nil {
+			return err
+		}
+		t.pool, err = r.LoadPending(ctx, b)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if t.head, err = l.Block(ctx, b.Head); err != nil {
+		return nil, err
+	}
+	t.state.cache = c.nodeCache(r)
+	on, err := t.base(l).Load(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	t.state = on.state
+	c.tips.Add(name, t)
+	return t, nil
+}
+
+func (t *tip) base(l *branch.Ledger) Base {
+	return Base{Ledger: l, Head: t.head, Pending: plumbing.PendingIn(t.pool), state: t.state}
+}
+
+// ReadTip returns the head of a branch with its pending transactions, loaded. The caller must not modify
+// them. Unless the repository has changed other than by RunOnTip, it reads no file.
+func ReadTip(ctx context.Context, r *plumbing.Repository, name ref.Name) (Base, error) {
+	c := tipsOf(r)
+	t, stamp, err := c.find(r, name)
+	if t == nil {
+		c.writing.Lock()
+		t, stamp, err = c.find(r, name)
+		c.writing.Unlock()
+	}
+	if err != nil {
+		return Base{}, err
+	}
+
+	if t == nil {
+		fresh, err := r.As(ctx, r.Opts)
+		if err != nil {
+			return Base{}, err
+		}
+		fresh.RefreshErasures(ctx)
+		if t, err = c.load(ctx, fresh, name, stamp); err != nil {
+			return Base{}, err
+		}
+	}
+	if err := r.RefreshConfig(); err != nil {
+		return Base{}, err
+	}
+	l, err := r.Ledger(ctx)
+	return t.base(l), err
+}
+
+// ReadBlock is like ReadTip, for a block without pending transactions.
+func ReadBlock(ctx context.Context, r *plumbing.Repository, head branch.Block) (Base, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Base{}, err
+	}
+	return Base{Ledger: l, Head: head, state: memoryState{cache: tipsOf(r).nodeCache(r)}}.Load(ctx, r)
+}
+
+// RunOnTip is like RunScript, for a server that runs many small scripts on any branch. Its cost does not
+// depend on the size of the pool.
+func RunOnTip(ctx context.Context, r *plumbing.Repository, name ref.Name, op string, fn func(s *Script) error) (PendingSummary, error) {
+	out := PendingSummary{Branch: name}
+	if err := r.CheckCanExecute(); err != nil {
+		return out, err
+	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return out, err
+	}
+	defer unlock()
+
+	tips := tipsOf(r)
+	var written *Script
+	err = r.UpdateLocked(ctx, op, func(c *plumbing.Change) error {
+		s, err := tips.extendPool(ctx, c, &out, fn)
+		if err == nil && len(c.Pools) > 0 {
+			tips.writing.Lock()
+			written = s
+		}
+		return err
+	})
+	if written == nil {
+		return out, err
+	}
+	defer tips.writing.Unlock()
+	if err == nil {
+		_ = tips.advance(ctx, written) // the change is durable, and the next reader can load the tip
+	}
+	return out, err
+}
+
+// extendPool runs fn on the tip of out.Branch, and records the extended pool in change.
+func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out *PendingSummary, fn func(*Script) error) (*Script, error) {
+	r := change.Repo
+	t, stamp, err := c.find(r, out.Branch)
+	if err != nil {
+		return nil, err
+	}
+	if t == nil || !r.PendingJournal(out.Branch).EndsAt(t.pool.Position) { // a rollback or a repair is not logged
+		if t, err = c.load(ctx, r, out.Branch, stamp); err != nil {
+			return nil, err
+		}
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	on := t.base(l)
+	on.Pending = plumbing.ClonePending(plumbing.PendingOrNew(t.pool, t.head))
+	s := newScript(ctx, change, on, out)
+	s.inherited = on.Pending.Count()
+	if err := fn(s); err != nil {
+		return nil, err
+	}
+	out.Transactions, out.Pending = on.Pending.Count()-s.inherited, on.Pending.Count()
+	if out.Transactions == 0 {
+		return s, nil
+	}
+
+	change.Pools = append(change.Pools, plumbing.PoolEdit{Branch: out.Branch, From: t.pool, Pending: on.Pending})
+	if err := checkMixedRules(ctx, l, on.Pending, on.Head); err != nil {
+		return nil, err
+	}
+	// Other processes execute what follows the stored result, so that must stay cheap.
+	isCostly := change.Writer != nil || on.Pending.Open.SizeBytes() > maxOpenBytes || len(s.top().schemas) > 0
+	if isCostly || !editions.Of(l.Edition).MixedTransactions { // checkMixedRules relies on the execution
+		return s, storeResult(ctx, change, on)
+	}
+	return s, nil
+}
+
+// advance caches the tip that the applied change of s has left.
+func (c *tipCache) advance(ctx context.Context, s *Script) error {
+	r, edit, level := s.repo, s.change.Pools[0], s.top()
+	stamp, err := r.LogStamp()
+	if err != nil {
+		return err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+
+	t := &tip{stamp: stamp, head: s.head, pool: edit.From.After(edit.Pending, edit.End)}
+	if s.change.Writer != nil || level.changes.isPartial {
+		t.state, err = executePending(ctx, t.base(l), level.state.cache)
+	} else {
+		t.state, err = level.state.apply(ctx, level.changes.rows.Edits())
+	}
+	if err == nil {
+		c.tips.Add(edit.Branch, t)
+	}
+	return err
+}

@@ -1,0 +1,32 @@
+package database
+
+import (
+	"context"
+
+	"aergo/ops/access"
+	"aergo/ops/plumbing"
+)
+
+// DefaultIsolation returns the repository's default isolation level, or "" if it has chosen none.
+func (t *Transaction) DefaultIsolation() string { return t.repo.Inside().Config().Isolation }
+
+// SetDefaultIsolation sets the isolation level of later connections, at once. It needs an administrator.
+func (t *Transaction) SetDefaultIsolation(ctx context.Context, level string) error {
+	if err := t.MayWrite(ctx); err != nil {
+		return err
+	}
+	r := t.repo.Inside()
+	return r.Update(ctx, "sql", func(c *plumbing.Change) error {
+		l, err := r.Ledger(ctx)
+		if err != nil {
+			return err
+		}
+		if err := access.Authorize(l.Directory, r.Opts.Actor, access.Administer, access.AllBranches, r.Now); err != nil {
+			return err
+		}
+		config, err := r.FreshConfig()
+		config.Isolation = level
+		c.Config = &config
+		return err
+	})
+}

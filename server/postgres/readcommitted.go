@@ -1,0 +1,210 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/ops/edit"
+	"aergo/server/postgres/locks"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtable"
+	"aergo/sql/sqledit"
+)
+
+// This file implements READ COMMITTED. Before each statement, the transaction moves its changes to the newest
+// state. A statement locks all that it writes, until the transaction ends, so these changes always fit there.
+//
+// A lock is stale if its last holder has committed after the statement began. The statement then runs to its
+// end, to collect its locks, and is taken back and run again on the newest state. So the run that counts has
+// seen the work of everybody it waited for. If two connections add 1 to a 7, the second computes 8 after its
+// wait, finds the lock stale, and runs again to get 9.
+//
+// Commands and other servers ignore the locks. If they change a locked row, the transaction stays where it
+// is, and its commit replays it as at the other levels.
+
+const (
+	// maxWriteLocks limits the locks that a transaction keeps for its writes. It still waits for further
+	// ones.
+	maxWriteLocks = 1 << 18
+	// maxAttempts limits how often a statement runs because it keeps finding stale locks.
+	maxAttempts = 64
+)
+
+// follow moves the transaction to the newest state, if it reads committed changes and has not just done so.
+func (s *session) follow() error {
+	b := &s.block
+	if b.tx == nil || b.isCurrent || b.isStranded || b.hasFailed || s.isCommitting || !s.settings.readsCommitted() {
+		return nil
+	}
+	now, err := b.tx.Newest(s.ctx)
+	if err != nil {
+		return err
+	}
+	if !b.tx.IsOn(now.Base) {
+		s.startCursors()
+	}
+
+	err = b.tx.Follow(now, func(key []byte) bool {
+		return len(b.writeLocks) == maxWriteLocks || s.holds(locks.Request{Name: s.lockName(rowLock, string(key)), Mode: locks.Shared})
+	})
+	b.isCurrent, b.isStranded = true, errors.Is(err, edit.ErrOverlap)
+	if b.isStranded {
+		b.checksReads = true
+		return nil
+	}
+	return err
+}
+
+func (s *session) holds(req locks.Request) bool { return s.server.locks.Holds(locks.Owner(s.id), req) }
+
+// locksWrites reports whether a statement that changes or locks rows has to go through runLocked.
+func (s *session) locksWrites() bool { return !s.isCommitting && s.settings.readsCommitted() }
+
+// runLocked runs a step until it finds no stale lock. A definition locks whole tables, once it knows them.
+func (s *session) runLocked(ctx context.Context, step sqledit.Step, in *stepInputs) error {
+	b := &s.block
+	defer func() { in.locker = nil }()
+	knowsRows := false
+	for n := 1; ; n++ {
+		attempt, err := b.tx.BeginAttempt(ctx, &step)
+		if err != nil {
+			return err
+		}
+		l := &statementLocker{ctx: ctx, session: s, knowsRows: knowsRows}
+		if !step.Defines {
+			in.locker = l
+		}
+		err = b.tx.RunStep(ctx, step)
+		if err == nil && step.Defines {
+			err = l.lockTables(attempt.Tables())
+		}
+		if !l.isStale || l.hasFailed || b.isStranded || ctx.Err() != nil {
+			return err
+		}
+		if n == maxAttempts {
+			return sqledit.ErrOvertaken
+		}
+
+		knowsRows = err == nil && !l.isTableStale && len(b.writeLocks) < maxWriteLocks && !l.isWritten(moveLock, "", locks.Exclusive)
+		attempt.TakeBack()
+		b.isCurrent = false
+		if err := s.follow(); err != nil {
+			return err
+		}
+	}
+}
+
+// statementLocker is the pgtable.Locker for one run of a statement.
+type statementLocker struct {
+	ctx       context.Context
+	session   *session
+	selecting *pgparse.Lock // the statement's FOR UPDATE or FOR SHARE; nil if it has none
+	knowsRows bool          // the last run has locked all rows that matched, and they still have the same keys
+
+	isStale, isTableStale bool
+	hasFailed             bool // a lock could not be had
+}
+
+// Lock implements pgtable.Locker.
+func (l *statementLocker) Lock(c pgtable.Claim, name string) error {
+	switch c {
+	case pgtable.WritesTable:
+		return l.lock(tableLock, name, locks.Commit, true)
+	case pgtable.WritesUnique:
+		return l.lock(uniqueLock, name, locks.Exclusive, true)
+	case pgtable.NeedsParent, pgtable.RemovesParent:
+		return l.lock(parentLock, name, lockMode(c == pgtable.NeedsParent), true)
+	case pgtable.MovesRow:
+		return l.lock(moveLock, name, locks.Commit, true)
+	}
+	if c == pgtable.SelectsRow && l.selecting != nil {
+		return l.lock(rowLock, name, lockMode(l.selecting.IsShared), !l.selecting.NoWait)
+	}
+	return l.lock(rowLock, name, locks.Exclusive, true)
+}
+
+func (l *statementLocker) lockTables(names []string) error {
+	for _, name := range names {
+		if err := l.lock(tableLock, name, locks.Exclusive, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *statementLocker) lock(kind, name string, mode locks.Mode, wait bool) error {
+	s, b := l.session, &l.session.block
+	req := locks.Request{Name: s.lockName(kind, name), Mode: mode}
+	if s.holds(req) {
+		return nil
+	}
+
+	req.Queues = kind == tableLock && len(s.locks)+len(b.locks)+len(b.writeLocks) == 0
+	err := s.take(l.ctx, req, false)
+	waits := wait && errors.Is(err, locks.ErrBusy)
+	if waits {
+		err = s.take(l.ctx, req, true)
+	}
+	if err != nil {
+		l.hasFailed = true
+		return err
+	}
+	b.writeLocks = append(b.writeLocks, req)
+	s.releaseLocks(&b.writeLocks, min(len(b.writeLocks), maxWriteLocks))
+
+	if waits && kind == tableLock || b.tx.IsBehind() && (waits || l.isWritten(kind, name, mode)) {
+		l.isStale, l.isTableStale = true, l.isTableStale || kind == tableLock
+	}
+	return nil
+}
+
+// isWritten reports whether a transaction that has committed since the statement began held a lock in a mode
+// that excludes the given one.
+func (l *statementLocker) isWritten(kind, name string, mode locks.Mode) bool {
+	s := l.session
+	if kind == rowLock {
+		return s.block.tx.IsWrittenSince([][]byte{[]byte(name)})
+	}
+	var claims [][]byte
+	for _, other := range [...]locks.Mode{locks.Exclusive, locks.Shared, locks.Commit} {
+		if mode.Excludes(other) {
+			claims = append(claims, claimOf(locks.Request{Name: s.lockName(kind, name), Mode: other}))
+		}
+	}
+	return s.block.tx.IsWrittenSince(claims)
+}
+
+func claimOf(req locks.Request) []byte { return append([]byte(req.Name), byte(req.Mode)) }
+
+// claims returns the transaction's locks for the log of writes, which knows its rows anyway.
+func (s *session) claims() (claims [][]byte) {
+	rows := s.lockName(rowLock, "")
+	for _, req := range slices.Concat(s.block.locks, s.block.writeLocks) {
+		if !strings.HasPrefix(req.Name, rows) {
+			claims = append(claims, claimOf(req))
+		}
+	}
+	return claims
+}
+
+// Try implements pgtable.Locker.
+func (l *statementLocker) Try(fn func() bool) {
+	held := &l.session.block.writeLocks
+	if before := len(*held); !fn() {
+		l.session.releaseLocks(held, before)
+	}
+}
+
+// IsLate implements pgtable.Locker.
+func (l *statementLocker) IsLate(stateKey string) bool {
+	return l.knowsRows && !l.session.holds(locks.Request{Name: l.session.lockName(rowLock, stateKey)})
+}
+
+// isRowLocked implements SKIP LOCKED. It takes the row's lock if it is free.
+func (l *statementLocker) isRowLocked(key []byte) bool {
+	err := l.lock(rowLock, string(key), lockMode(l.selecting.IsShared), false)
+	l.hasFailed = false
+	return err != nil
+}

@@ -1,0 +1,182 @@
+package pgtable
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/repo/state/key"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+)
+
+// A Claim says what a statement is about to do with the thing that it locks.
+type Claim uint8
+
+// The claims, each with the name that goes with it.
+const (
+	WritesTable   Claim = iota // the table's name
+	WritesRow                  // the row's state key
+	SelectsRow                 // likewise, with FOR UPDATE or FOR SHARE
+	WritesUnique               // a value that a unique constraint or index gains or loses
+	NeedsParent                // a value that a foreign key gains or loses
+	RemovesParent              // the same name, for a value that the referenced columns lose
+	MovesRow                   // no name; a row gets another key
+)
+
+// A Locker makes a statement wait for the transactions whose changes it may depend on. If these commit, the
+// statement has worked on old rows, and the caller has to run it again.
+type Locker interface {
+	// Lock takes a lock until the transaction ends.
+	Lock(c Claim, name string) error
+	// Try calls fn, and releases the locks that it has taken unless it returns true.
+	Try(fn func() (keep bool))
+	// IsLate reports whether the statement is running again, and had not found this row before.
+	IsLate(stateKey string) bool
+}
+
+// stateKey returns the state key of the row with the given ID.
+func (t *storedTable) stateKey(id pgtype.Value) string {
+	tuple, _ := id.(string)
+	return string(key.TablePrefix(t.rows.ID())) + tuple
+}
+
+// lock calls the statement's Locker, if it has one.
+func (db *Database) lock(c Claim, name string) error {
+	if db.opts.Locks == nil {
+		return nil
+	}
+	return db.opts.Locks.Lock(c, name)
+}
+
+// Claim implements pgquery.Writer. After a wait, Postgres looks again only at the rows that had matched
+// before. That is possible here too, unless the match depends on other rows, which the statement now sees
+// changed.
+func (t *target) Claim(row []pgtype.Value) (bool, error) {
+	locks := t.db.opts.Locks
+	if locks == nil {
+		return true, nil
+	}
+	name := t.stateKey(row[len(row)-1])
+	if t.db.relations == 1 && !t.db.pending.isRunning && locks.IsLate(name) {
+		return false, nil
+	}
+	return true, locks.Lock(WritesRow, name)
+}
+
+// lockWrite takes the locks for a change from old to next, either of which may be nil. The old row is locked
+// already.
+func (t *target) lockWrite(old, next []pgtype.Value) error {
+	if t.db.opts.Locks == nil {
+		return nil
+	}
+	if err := t.lockNewKey(old, next); err != nil {
+		return err
+	}
+	for _, c := range t.Constraints {
+		if c.Kind == pgschema.Check || next != nil && !t.differ(old, next, c.Columns) {
+			continue
+		}
+		if err := t.lockConstraint(c, old, next); err != nil {
+			return err
+		}
+	}
+	for _, x := range t.lockedIndexes {
+		if err := x.lock(old, next); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockNewKey locks the key that a row gains, unless it is generated.
+func (t *target) lockNewKey(old, next []pgtype.Value) error {
+	if next == nil || old == nil && t.hasGeneratedKey() || old != nil && old[len(old)-1] == next[len(next)-1] {
+		return nil
+	}
+	if old != nil {
+		if err := t.db.lock(MovesRow, ""); err != nil {
+			return err
+		}
+	}
+	return t.db.lock(WritesRow, t.stateKey(next[len(next)-1]))
+}
+
+func (t *target) lockConstraint(c *pgschema.Constraint, old, next []pgtype.Value) error {
+	if c.Kind == pgschema.ForeignKey {
+		return t.lockValues(NeedsParent, c.Table, c.Columns, old, next)
+	}
+	if t.IsReferenced {
+		if err := t.lockValues(RemovesParent, t.rows.ID(), c.Columns, old); err != nil {
+			return err
+		}
+	}
+	if slices.Equal(c.Columns, t.Table.Key) && t.keyRows == nil { // the locks of the rows are enough
+		return nil
+	}
+	return t.lockUnique(c, old, next)
+}
+
+func (t *target) lockUnique(c *pgschema.Constraint, rows ...[]pgtype.Value) error {
+	return t.lockValues(WritesUnique, t.rows.ID()+"\x00"+c.Name, c.Columns, rows...)
+}
+
+// lockValues locks the values that each row has in some columns, unless one is NULL. The order of the columns
+// does not count for a reference, which may list them in another order than its parent.
+func (t *target) lockValues(c Claim, scope string, columns []int, rows ...[]pgtype.Value) error {
+	for _, row := range rows {
+		if row == nil || slices.ContainsFunc(columns, func(at int) bool { return row[at] == nil }) {
+			continue
+		}
+		values := make([]string, len(columns))
+		for i, at := range columns {
+			values[i] = string(pgtype.AppendKey(nil, t.columns[at].Type, row[at]))
+		}
+		if c != WritesUnique {
+			slices.Sort(values)
+		}
+		if err := t.db.lock(c, scope+"\x00"+strings.Join(values, "")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lock locks the entries that a change from old to next removes from the index and adds to it.
+func (x *indexRows) lock(old, next []pgtype.Value) (err error) {
+	var entries [2]string
+	for i, row := range [...][]pgtype.Value{old, next} {
+		if row == nil {
+			continue
+		}
+		if entries[i], err = x.keyOf(row); err != nil {
+			return err
+		}
+	}
+	for _, entry := range entries {
+		if entry == "" || entries[0] == entries[1] {
+			continue
+		}
+		if err := x.target.db.lock(WritesUnique, x.target.rows.ID()+"\x00"+x.name+"\x00"+entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockTable announces that the statement writes the table, and prepares the locks of its unique indexes.
+func (t *target) lockTable() error {
+	if t.db.opts.Locks == nil {
+		return nil
+	}
+	for _, index := range t.Indexes {
+		if !index.IsUnique {
+			continue
+		}
+		x, err := t.newIndexRows(index)
+		if err != nil {
+			return err
+		}
+		t.lockedIndexes = append(t.lockedIndexes, x)
+	}
+	return t.db.lock(WritesTable, t.Name)
+}

@@ -1,0 +1,55 @@
+package sqledit
+
+import (
+	"context"
+
+	"aergo/ops/edit"
+)
+
+// IsOn reports whether the transaction starts from the state of a loaded Base.
+func (t *Transaction) IsOn(b edit.Base) bool { return b.Root() == t.opts.Base.Root() }
+
+// Follow moves the transaction, with its changes and savepoints, to the state of a loaded Base. Unlike
+// Rebase, it runs no statement again. See [edit.Draft.Rebase] for isWritten and the errors.
+func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) error {
+	if t.draft != nil && !t.IsOn(on) {
+		if err := t.draft.Rebase(on, isWritten); err != nil {
+			return err
+		}
+		clear(t.x.tables)
+		t.hasFollowed = true
+	}
+	t.opts.Base, t.initial = on, on.State()
+	return nil
+}
+
+// An Attempt is a run of a Step that can be taken back.
+type Attempt struct {
+	tx           *Transaction
+	mark         edit.Mark
+	steps        int
+	writtenBytes int64
+}
+
+// BeginAttempt must be called right before RunStep(s), for a step that writes. All attempts at s draw the
+// same numbers.
+func (t *Transaction) BeginAttempt(ctx context.Context, s *Step) (Attempt, error) {
+	if err := t.openDraft(ctx); err != nil {
+		return Attempt{}, err
+	}
+	if s.drawn == nil {
+		s.drawn = map[string][]int64{}
+	}
+	mark, err := t.draft.Mark()
+	return Attempt{tx: t, mark: mark, steps: len(t.history.steps), writtenBytes: t.x.writtenBytes}, err
+}
+
+// Tables returns the sorted names of the tables that the step has written or defined.
+func (a Attempt) Tables() []string { return a.tx.draft.TablesSince(a.mark) }
+
+// TakeBack discards the step and its changes.
+func (a Attempt) TakeBack() {
+	a.tx.draft.Rewind(a.mark)
+	a.tx.history.truncate(a.steps)
+	a.tx.x.writtenBytes = a.writtenBytes
+}
