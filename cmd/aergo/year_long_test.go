@@ -49,7 +49,8 @@ func playYears(t *testing.T, seeds int, networks ...string) {
 type year struct {
 	t        *testing.T
 	rand     *rand.Rand
-	isStaked bool // stakes elect the delegates, changes cost fees, and the administrator is under the vote
+	writes   *rand.Rand // the number of writes depends on timing, so they must not move the choices of events
+	isStaked bool       // stakes elect the delegates, changes cost fees, and the administrator is under the vote
 	members  []*operator
 	joined   int // members so far
 	rows     int
@@ -112,7 +113,9 @@ func (y *year) play() {
 	}
 	for _, name := range names {
 		y.t.Log(name)
+		y.writes = rand.New(rand.NewPCG(y.rand.Uint64(), 0))
 		events[name]()
+		y.writes = rand.New(rand.NewPCG(y.rand.Uint64(), 0))
 		y.write()
 		y.check()
 		y.anyone().backUp()
@@ -125,8 +128,8 @@ func (y *year) play() {
 
 // write makes a row and a payment final, at the administrator's node or through her clone.
 func (y *year) write() {
-	admin, to, amount := y.admin(), y.anyoneElse().name, 1+y.rand.IntN(100)
-	folder := []string{nodeFolder, "desk"}[y.rand.IntN(2)]
+	admin, to, amount := y.admin(), y.members[1+y.writes.IntN(len(y.members)-1)].name, 1+y.writes.IntN(100)
+	folder := []string{nodeFolder, "desk"}[y.writes.IntN(2)]
 	y.rows++
 	y.coins[admin.name] -= amount
 	y.coins[to] += amount
@@ -245,6 +248,8 @@ func (y *year) join() {
 	} else {
 		y.govern(o, "directory", "candidate")
 		y.govern(admin, "directory", "allot", o.name, "1000")
+		y.write()
+		y.check() // so that the newcomer's node has the tokens
 		y.govern(o, "directory", "vote", o.name, "--stake", "1000")
 	}
 	y.awaitSeats()
