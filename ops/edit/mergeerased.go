@@ -36,7 +36,7 @@ func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 
 	// Merging in the other direction runs no such call, and the target can then fast-forward. Where it never
 	// does that, the value is listed as a conflict.
-	if len(res.Excluded) == 0 || m.IsPushed || len(m.Approvals) > 0 || !m.repo.Capabilities().DecidesAlone {
+	if len(res.Excluded) == 0 || m.IsPushed && m.plan.FastForward || len(m.Approvals) > 0 || !m.repo.Capabilities().DecidesAlone {
 		return nil
 	}
 	revives, err := revivesValue(ctx, l, res.Block, m.plan.Target, m.plan.Source)
@@ -48,7 +48,10 @@ func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 		advice = fmt.Sprintf("merge the other way first: aergo branch reversed %s, then aergo merge %s --into reversed, then aergo merge reversed",
 			m.plan.Source.ID.Short(), m.target.Name)
 	}
-	if m.IsSameBranch {
+	switch {
+	case m.IsPushed:
+		advice = fmt.Sprintf("merge here first with aergo pull origin:%s, then push again", m.target.Name)
+	case m.IsSameBranch:
 		advice = "run aergo sync, which has the remote merge your commits first"
 	}
 	return hint.With(fmt.Errorf("merge: a call would write an erased value again%.0w", branch.ErrErased), advice)

@@ -247,6 +247,9 @@ func mergeReceived(
 	if errors.Is(err, edit.ErrKeyChanged) { // the original hint has commands for this repository, not for the pusher's
 		return hint.With(err, "run aergo pull to merge here first, then push again")
 	}
+	if errors.Is(err, branch.ErrErased) { // only erase.ErrErased crosses the wire
+		return fmt.Errorf("%w%.0w", err, erase.ErrErased)
+	}
 	if err != nil {
 		return err
 	}
