@@ -2,8 +2,11 @@ package gateway
 
 import (
 	"html/template"
+	"maps"
 	"strings"
 
+	"aergo/branch"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/diagram"
 	"aergo/repo/object"
@@ -25,7 +28,8 @@ type blockView struct {
 	Body      string // the message after its first line
 	Parent    object.Hash
 	Shown     []repo.Exclusion
-	More      int // number of exclusions that are not listed
+	More      int                         // number of exclusions that are not listed
+	Commits   map[object.Hash]object.Hash // the hash by which the history lists each batch
 	Changes   []cells.TableDiff
 	Truncated bool
 	Tree      *icicle // nil if the block has no transactions
@@ -47,6 +51,9 @@ func (v *visit) blockPage() (answer, error) {
 	m.Body = strings.TrimSpace(body)
 	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
 	m.More = len(m.Block.Excluded) - len(m.Shown)
+	if m.Commits, err = v.findCommits(&m.Block); err != nil && !isMissingFromClone(err) {
+		return answer{}, err
+	}
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
 		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
@@ -58,6 +65,30 @@ func (v *visit) blockPage() (answer, error) {
 		return answer{}, err
 	}
 	return v.render(answer{}, "block", pageFrame{Title: "Commit " + b.ID.Short(), Page: "history", Main: m})
+}
+
+// findCommits returns the commit of each batch in a block, or the batch's own hash if it was picked from
+// elsewhere.
+func (v *visit) findCommits(b *repo.Block) (map[object.Hash]object.Hash, error) {
+	l, err := v.repo.Inside().Ledger(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(v.ctx, b.ID)
+	if err != nil {
+		return nil, err
+	}
+	batches, commits := map[object.Hash]branch.Batch{}, map[object.Hash]object.Hash{}
+	for i := range b.Batches {
+		id := b.Batches[i].ID
+		commits[id] = id
+		if batch, err := l.Batch(v.ctx, id); err == nil { // a partial clone may lack it
+			batches[id] = batch
+		}
+	}
+	found, err := query.FindCommits(v.ctx, l, batches, head)
+	maps.Copy(commits, found)
+	return commits, err
 }
 
 // readTree returns the transaction tree of a block, and its picture unless the block is empty.

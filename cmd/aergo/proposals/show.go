@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/proposal"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/shape"
 	"aergo/table/keytext"
 )
@@ -90,9 +91,17 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 	if _, err := r.Resolve(ctx, d.Head.String()); err != nil {
 		return []string{"Its commits are not in this clone: " + err.Error()}, ctx.Err()
 	}
+	var batches []object.Hash
 	for _, c := range d.Commits {
+		batches = append(batches, c.Batch)
+	}
+	commits, err := r.CommitsOf(ctx, batches)
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range d.Commits {
 		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)",
-			c.Batch.Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
+			commits[i].Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
 	}
 
 	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
