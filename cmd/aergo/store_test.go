@@ -38,6 +38,26 @@ func (d *runner) requests() int {
 	return n
 }
 
+func TestEmptyStoreTakesFirstPush(t *testing.T) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
+		d.must("init", "one")
+		d.must("-C", "one", "put", "prices", "milk", "cents=99")
+		d.must("-C", "one", "commit", "-m", "First")
+		if d.run(t.Context(), "-C", "one", "push", store) == 0 {
+			t.Error("a push has filled a place that is no remote")
+		}
+		d.must("-C", "one", "remote", "add", "origin", store)
+		d.must("-C", "one", "push")
+
+		spare := strings.Replace(store, "prices", "spare", 1)
+		d.must("clone", store, "two")
+		d.must("-C", "two", "remote", "add", "spare", spare)
+		d.must("-C", "two", "sync", "spare")
+		d.must("clone", spare, "three")
+		d.must("-C", "three", "get", "prices", "milk")
+	})
+}
+
 // TestRepositoryInStore follows docs/operating/storage.md: two machines work in one repository, and a clone
 // pushes to it.
 func TestRepositoryInStore(t *testing.T) {

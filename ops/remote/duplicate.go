@@ -2,10 +2,12 @@ package remote
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 )
@@ -19,16 +21,9 @@ func Duplicate(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository, only ...ref.Name,
 ) (*plumbing.Repository, CloneResult, error) {
 	from := localRemote{repo: of}
-	refs, err := offer(ctx, of, only)
+	refs, err := partRemote{localRemote: from, only: only}.Refs(ctx)
 	if err != nil {
 		return nil, CloneResult{}, err
-	}
-
-	if len(only) > 0 {
-		refs.Head = ref.Head{Branch: only[0]}
-		refs.Tags = slices.DeleteFunc(refs.Tags, func(t ref.Tag) bool {
-			return !isErasure(t) && !isBehind(ctx, of, t.Block, headsOf(refs.Branches))
-		})
 	}
 
 	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key
@@ -41,4 +36,52 @@ func Duplicate(
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
 	}
 	return r, cloned, err
+}
+
+// Part is like [Local], but the remote lists just one branch and its tags.
+func Part(r *plumbing.Repository, only ref.Name) exchange.Remote {
+	return partRemote{localRemote{repo: r}, []ref.Name{only}}
+}
+
+// partRemote offers some branches of a repository, or all if only is empty.
+type partRemote struct {
+	localRemote
+	only []ref.Name
+}
+
+// Refs implements Remote.
+func (p partRemote) Refs(ctx context.Context) (exchange.RemoteRefs, error) {
+	refs, err := offer(ctx, p.repo, p.only)
+	if err == nil && len(p.only) > 0 {
+		refs.Head = ref.Head{Branch: p.only[0]}
+		refs.Tags = slices.DeleteFunc(refs.Tags, func(t ref.Tag) bool {
+			return !isErasure(t) && !isBehind(ctx, p.repo, t.Block, headsOf(refs.Branches))
+		})
+	}
+	return refs, err
+}
+
+// Fork clones one branch of a repository to an empty folder, for the same owner and without a remote.
+func Fork(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository, only ref.Name,
+) (*plumbing.Repository, error) {
+	refs, err := Part(of, only).Refs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := prepareFolder(ctx, fs, opts); err != nil {
+		return nil, err
+	}
+
+	opts.Identity, opts.Recipients = of.Config().Owner, of.Cipher().Recipients()
+	cl := &cloneJob{peer: &peer{remote: Local(of), refs: refs, address: "."}, req: CloneRequest{Remote: DefaultName}}
+	r, _, err := cl.create(ctx, fs, opts, cl)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := Remove(ctx, r, DefaultName); err != nil {
+		return nil, errors.Join(err, discardClone(r, fs))
+	}
+	_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) }) // as in Duplicate
+	return r, nil
 }

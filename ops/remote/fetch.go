@@ -317,14 +317,12 @@ func checkLineage(ctx context.Context, r *plumbing.Repository, home exchange.Hom
 
 // remoteRefs returns the branches and tags of a remote, after checking their names and the lineage.
 func remoteRefs(ctx context.Context, r *plumbing.Repository, other exchange.Remote) (exchange.RemoteRefs, error) {
-	if _, isFolder := other.(localRemote); isFolder { // once it has listed its refs, it counts as cloned
-		home, err := other.Home(ctx)
-		if err != nil {
-			return exchange.RemoteRefs{}, fmt.Errorf("remote: %w", err)
-		}
-		if err := checkLineage(ctx, r, home); err != nil {
-			return exchange.RemoteRefs{}, err
-		}
+	home, err := other.Home(ctx) // first, because a remote that has listed its refs counts as cloned
+	if err != nil {
+		return exchange.RemoteRefs{}, fmt.Errorf("remote: %w", err)
+	}
+	if err := checkLineage(ctx, r, home); err != nil {
+		return exchange.RemoteRefs{}, err
 	}
 	refs, err := other.Refs(ctx)
 	if err != nil {

@@ -34,6 +34,9 @@ type Destination struct {
 	Lock    lock.Lock        // the lock of Files; nil if it has its own, or has no other user
 	// Branches, if not empty, are the only branches to copy. The first is checked out there.
 	Branches []ref.Name
+	// IsFork gives the copy the first of Branches and a Directory of its own, and leaves the source as it is.
+	// A clone needs that to keep following its origin's permissions.
+	IsFork bool
 }
 
 // CheckMove returns the error with which Move would refuse r, as far as it does not depend on the
@@ -94,6 +97,14 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 
 	opts := r.Opts
 	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
+	if to.IsFork {
+		fork, err := remote.Fork(ctx, to.Files, opts, r, to.Branches[0])
+		if err != nil {
+			return err
+		}
+		return errors.Join(InPlace(ctx, fork), fork.Close())
+	}
+
 	shared, err := plumbing.Open(to.Files, opts)
 	if errors.Is(err, plumbing.ErrNoRepository) {
 		if len(to.Branches) > 0 {
@@ -202,7 +213,11 @@ func RemoveUnused(ctx context.Context, r *plumbing.Repository, owner directory.K
 		return false, err
 	}
 	defer unlock()
-	if is, err := isUnused(ctx, r, owner); err != nil || !is {
+	d, err := r.CurrentDirectory(ctx)
+	if err != nil || d.Owner.Key != owner || d.ID != d.Genesis || r.Cipher() != nil {
+		return false, err
+	}
+	if is, err := IsUnused(ctx, r); err != nil || !is {
 		return false, err
 	}
 	for _, name := range []string{plumbing.OperationsNote, plumbing.OperationsFile, plumbing.ConfigFile, plumbing.RefsFolder} {
@@ -213,9 +228,12 @@ func RemoveUnused(ctx context.Context, r *plumbing.Repository, owner directory.K
 	return true, nil
 }
 
-func isUnused(ctx context.Context, r *plumbing.Repository, owner directory.Key) (bool, error) {
-	c := r.Config()
-	if c.DirectoryHead() != c.Directory || len(c.Remotes)+len(c.Volumes) > 0 || r.Cipher() != nil {
+// CreateCommand is the command under which a host logs the steps that create a repository.
+const CreateCommand = "create"
+
+// IsUnused reports whether a repository was created empty, and has been neither changed nor cloned.
+func IsUnused(ctx context.Context, r *plumbing.Repository) (bool, error) {
+	if c := r.Config(); len(c.Remotes)+len(c.Volumes) > 0 {
 		return false, nil
 	}
 	for _, folder := range []string{plumbing.PublishedFolder, plumbing.PoolsFolder, plumbing.DraftsFolder, plumbing.InboxesFolder} {
@@ -224,12 +242,12 @@ func isUnused(ctx context.Context, r *plumbing.Repository, owner directory.Key) 
 		}
 	}
 	for entry, err := range r.Log.List(ctx) {
-		if err != nil || entry.Verb != "branch" { // init -b renames the first branch
+		if err != nil || entry.Verb != "branch" && !slices.Equal(entry.Args, []string{CreateCommand}) { // init -b renames the first branch
 			return false, err
 		}
 	}
 	l, err := r.Ledger(ctx)
-	if err != nil || l.Directory.Owner.Key != owner || l.Directory.Upstream != nil || l.Directory.Settings != nil {
+	if err != nil || l.Directory.Upstream != nil || l.Directory.Settings != nil {
 		return false, err
 	}
 	head, err := r.Resolve(ctx, "HEAD")

@@ -12,7 +12,15 @@ import (
 
 // CreateAt asks a daemon to create a repository at address: a clone of from, or an empty repository if from
 // is nil. The daemon's identity owns it, and the user administers it.
-func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (err error) {
+func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) error {
+	if from == nil {
+		return CreateFrom(ctx, address, by, nil)
+	}
+	return CreateFrom(ctx, address, by, repo.AsRemote(from))
+}
+
+// CreateFrom is like [CreateAt], but the repository is a clone of a remote, which stays open.
+func CreateFrom(ctx context.Context, address string, by User, offered repo.Remote) (err error) {
 	if by, err = by.withDefaults(); err != nil {
 		return err
 	}
@@ -32,10 +40,6 @@ func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (er
 	}
 	defer stream.Close()
 
-	var offered repo.Remote
-	if from != nil {
-		offered = repo.AsRemote(from)
-	}
 	return transfer.Create(ctx, stream, name, offered, transfer.ClientOptions{
 		ExtraDial: c.extraDialer(address),
 		Sent:      func(objects uint64) { c.reportProgress("sending", objects) },

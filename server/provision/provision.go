@@ -21,6 +21,7 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -112,10 +113,15 @@ func (s *Service) holdsKey(k key.Public) bool {
 
 // Create creates a repository for the holder of a key. The repository is a clone of from, with all its
 // branches, tags and files, or empty if from is nil. If Create fails, it leaves nothing behind. The error
-// wraps transfer.ErrNoCreator or transfer.ErrTaken, among others.
+// wraps transfer.ErrNoCreator or transfer.ErrTaken, among others. A clone replaces an unused repository of
+// the same person.
 func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
 	who, err := s.creator(ctx, k)
-	if err == nil {
+	switch {
+	case err != nil:
+	case from != nil && s.isUnused(ctx, who, name):
+		err = s.replace(ctx, who, name, from)
+	default:
 		err = s.createFor(ctx, who, name, from)
 	}
 
@@ -124,6 +130,29 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 		return err
 	}
 	s.host.Log().Info("created", "repository", name, "identity", who.Name, "key", k.Short())
+	return nil
+}
+
+// isUnused reports whether a repository is still empty, and who may delete it.
+func (s *Service) isUnused(ctx context.Context, who object.Identity, name string) (is bool) {
+	err := s.host.Use(ctx, name, func(r *repo.Repo) (err error) {
+		if err := s.checkMove(ctx, who, name, r, true); err != nil {
+			return err
+		}
+		is, err = sharing.IsUnused(ctx, r.Inside())
+		return err
+	})
+	return is && err == nil
+}
+
+// replace puts a clone in the place of an unused repository, whose first block no other history can follow.
+func (s *Service) replace(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
+	if err := s.Delete(ctx, who, name); err != nil {
+		return err
+	}
+	if err := s.createFor(ctx, who, name, from); err != nil {
+		return errors.Join(err, s.createFor(context.WithoutCancel(ctx), who, name, nil))
+	}
 	return nil
 }
 
@@ -149,7 +178,7 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 func populate(
 	ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote,
 ) (err error) {
-	opts.Who, opts.Args = who.Name, []string{"create"}
+	opts.Who, opts.Args = who.Name, []string{sharing.CreateCommand}
 	var r *repo.Repo
 	var cloned repo.CloneResult
 	if from == nil {

@@ -155,5 +155,5 @@ func unsentTagsError(tags []ref.Tag) error {
 
 // mayBeEmpty reports whether a push or a pull has failed as it does if the remote is empty.
 func mayBeEmpty(err error) bool {
-	return errors.Is(err, repo.ErrNoRemote) || errors.Is(err, branch.ErrForeign)
+	return errors.Is(err, repo.ErrNoRemote) || errors.Is(err, repo.ErrNoRepository) || errors.Is(err, branch.ErrForeign)
 }

@@ -303,8 +303,8 @@ With a space instead of the colon, as in git, aergo push origin master sends
 your branch master, whichever branch is checked out. If you have no branch of
 that name, it sends the current one. Tags travel with their commits.
 
-The first push to an empty folder, or to a new repository of your own, makes
-that a shared folder.
+An empty folder or object store takes the first push, and becomes a shared
+folder. So does a new repository of your own, which can also be on a host.
 
 In a shared folder, you sign the merge yourself if you may write to every
 branch. Otherwise the push waits there for someone who may, and the command

@@ -22,7 +22,7 @@ type CreatedJSON struct {
 
 const aboutCreate = `Create a repository on a host with the branches, tags and stored files of this
 one, and remember it as the remote origin. Uncommitted changes stay here. With
---empty, create an empty repository that you then clone.
+--empty, create an empty repository that you then clone or push to.
 
 The host's daemon owns the new repository and signs its commits. You are its
 administrator, and nobody else has access until you grant it with aergo
@@ -58,13 +58,13 @@ func (a Commands) Create() *cobra.Command {
 	return c
 }
 
-func (a Commands) createAt(ctx context.Context, address string, from *repo.Repo) error {
+func (a Commands) createAt(ctx context.Context, address string, from repo.Remote) error {
 	user, done, err := a.User()
 	if err != nil {
 		return err
 	}
 	defer done()
-	if err := local.CreateAt(ctx, address, user, from); err != nil {
+	if err := local.CreateFrom(ctx, address, user, from); err != nil {
 		return fmt.Errorf("create: %w", err)
 	}
 	return nil
@@ -94,7 +94,7 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 			return err
 		}
 
-		if err := a.createAt(ctx, address, r); err != nil {
+		if err := a.createAt(ctx, address, repo.AsRemote(r)); err != nil {
 			_, undoErr := r.RemoveRemote(context.WithoutCancel(ctx), origin)
 			return errors.Join(err, undoErr)
 		}

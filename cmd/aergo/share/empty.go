@@ -7,18 +7,23 @@ import (
 	"os"
 	"path/filepath"
 
+	"aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
 	"aergo/net/rpc"
+	"aergo/net/transfer"
+	"aergo/ops/remote"
 	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
+	"aergo/repo/store/backend"
 )
 
-// PushToEmpty makes the first push to an empty folder, or to a repository that the owner of this one has
-// created and never used. That becomes a shared folder with the pushed branch, as by aergo share. For any
-// other remote, PushToEmpty returns failure, the error of the ordinary push.
+// PushToEmpty makes the first push to an empty folder or object store, or to a repository that the owner of
+// this one has created and never used. That gets the pushed branch, as by aergo share or aergo create. For
+// any other remote, PushToEmpty returns failure, the error of the ordinary push.
 func (a Commands) PushToEmpty(ctx context.Context, req repo.PushRequest, failure error) (out repo.PushResult, _ error) {
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
 		b, err := r.Inside().OnBranch(req.From).CurrentBranch(ctx)
@@ -29,20 +34,80 @@ func (a Commands) PushToEmpty(ctx context.Context, req repo.PushRequest, failure
 		if to.Remote == "" || req.Branch != "" && req.Branch != b.Name {
 			return failure
 		}
-		to.Branches = []ref.Name{b.Name}
-		if err := a.vacate(ctx, r, to, failure); err != nil {
-			return err
+		// A remote that had branches is not new, but perhaps on a disk that is not mounted.
+		if known, err := r.Inside().Refs.RemoteBranches(ctx, to.Remote); err != nil || len(known) > 0 {
+			return cmp.Or(err, failure)
 		}
-		if err := a.move(ctx, r, to, durable.KeepGroup); err != nil {
+		to.Branches = []ref.Name{b.Name}
+		if err := a.fill(ctx, r, to, failure); err != nil {
 			return err
 		}
 
 		out = repo.PushResult{Remote: to.Remote, Branch: b.Name, Created: true}
 		out.Target, out.Source, out.Block = b.Name, b.Head, b.Head
-		a.UI.Note("%s is now a shared folder; to let others push there, run aergo share add NAME KEY", ui.Clean(to.Address))
 		return nil
 	})
 	return out, err
+}
+
+// fill copies a branch to an empty remote, or returns failure if that is not empty.
+func (a Commands) fill(ctx context.Context, r *repo.Repo, to sharing.Destination, failure error) error {
+	d, err := r.Inside().CurrentDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	to.IsFork = d.Upstream != nil
+	isNamed := r.Inside().Config().Remotes[to.Remote] != ""
+
+	switch {
+	case backend.IsStore(to.Address): // every mistyped path is empty there
+		if !isNamed || !errors.Is(failure, repo.ErrNoRepository) {
+			return failure
+		}
+	case isHostAddress(to.Address):
+		return a.fillHost(ctx, r, to, failure)
+	default:
+		if err := a.vacate(ctx, r, to, d.Owner.Key, failure); err != nil {
+			return err
+		}
+	}
+	if err := a.move(ctx, r, to, durable.KeepGroup); err != nil {
+		return err
+	}
+
+	option := ""
+	if to.Remote != repo.DefaultRemote {
+		option = " --remote " + string(to.Remote)
+	}
+	a.UI.Note("%s is now a shared folder; to let others push there, run aergo share add NAME KEY%s", ui.Clean(to.Address), option)
+	if to.IsFork {
+		return track(ctx, r, to)
+	}
+	return nil
+}
+
+// fillHost is fill for a host, which decides whether its repository is unused.
+func (a Commands) fillHost(ctx context.Context, r *repo.Repo, to sharing.Destination, failure error) error {
+	if !errors.Is(failure, branch.ErrForeign) {
+		return failure
+	}
+	err := a.createAt(ctx, to.Address, remote.Part(r.Inside(), to.Branches[0]))
+	if errors.Is(err, transfer.ErrTaken) || errors.Is(err, transfer.ErrNoCreator) {
+		return failure
+	}
+	if err != nil {
+		return err
+	}
+	return track(ctx, r, to)
+}
+
+// track records a new copy as a remote, with its branch.
+func track(ctx context.Context, r *repo.Repo, to sharing.Destination) error {
+	if err := r.AddRemote(ctx, to.Remote, to.Address); err != nil && !errors.Is(err, repo.ErrRemoteExists) {
+		return err
+	}
+	_, err := r.Fetch(ctx, string(to.Remote), "")
+	return err
 }
 
 // findDestination returns the name and address of a remote, given either. A new address gets the name origin,
@@ -65,21 +130,14 @@ func (a Commands) findDestination(r *repo.Repo, typed string) sharing.Destinatio
 }
 
 // vacate returns nil if r may move to a folder, after it has removed an unused repository there.
-func (a Commands) vacate(ctx context.Context, r *repo.Repo, to sharing.Destination, failure error) error {
+func (a Commands) vacate(ctx context.Context, r *repo.Repo, to sharing.Destination, owner directory.Key, failure error) error {
 	entries, err := os.ReadDir(to.Address)
 	own := filepath.Join(to.Address, cli.RepositoryFolder)
 	if _, unserved := os.Lstat(filepath.Join(own, rpc.SocketFile)); err != nil || unserved == nil {
 		return failure
 	}
-	l, err := r.Inside().Ledger(ctx)
-	if err != nil {
-		return err
-	}
 
 	unfit := sharing.CheckMove(ctx, r.Inside(), to)
-	if unfit == nil && l.Directory.Upstream != nil { // its permissions would no longer follow its origin
-		unfit = cli.WithHint("this is a clone; to copy it there, run aergo clone --no-files . "+ui.Clean(cli.ShellWord(to.Address)), failure)
-	}
 	if len(entries) == 0 {
 		return unfit
 	}
@@ -96,7 +154,7 @@ func (a Commands) vacate(ctx context.Context, r *repo.Repo, to sharing.Destinati
 	if err != nil {
 		return failure
 	}
-	isRemoved, err := sharing.RemoveUnused(ctx, other.Inside(), l.Directory.Owner.Key)
+	isRemoved, err := sharing.RemoveUnused(ctx, other.Inside(), owner)
 	if err := errors.Join(err, other.Close()); err != nil || !isRemoved {
 		return cmp.Or(err, failure)
 	}

@@ -179,7 +179,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Destination
 		err = a.moveToFolder(ctx, r, to, group)
 	}
 
-	if err == nil && len(before.Grants) > 0 {
+	if err == nil && !to.IsFork && len(before.Grants) > 0 {
 		a.UI.Note("the permissions have moved to the shared folder; if people still push here or use a daemon here, run aergo directory adopt")
 	}
 	return err

@@ -81,7 +81,7 @@ func (a *actor) pushTags() bool {
 	return a.run(fmt.Sprintf("tag %s %s/%s", name, a.remote, master)) && a.run(fmt.Sprintf("push %s %s", a.remote, name))
 }
 
-// pushToEmpty pushes to an empty folder. A clone must refuse that, and change nothing.
+// pushToEmpty pushes to an empty folder that is no remote. A clone must refuse that, and change nothing.
 func (a *actor) pushToEmpty() bool {
 	folder := a.newWord("empty")
 	a.makeFolder(folder)
