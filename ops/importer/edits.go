@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/autoconvert"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
 	"aergo/table/keytext"
 	"aergo/table/normalize"
 )
@@ -200,13 +202,26 @@ func (e *Edits) CheckNeedsConfirmation(repairs bool) error {
 	if lost := normalize.FindLostZeros(1, slices.Values(removed), e.Copy.hasRow, isNew); lost != nil {
 		return zerosError(lost)
 	}
-	if e.File.IsWorkbook() && e.File.Reading.once == nil && 2*e.File.Rows.Len() >= e.Copy.Rows.Len() {
-		return nil // the rows are rewritten, not lost
+	if e.File.Reading.once == nil && e.isRewritten(removed) {
+		return nil
 	}
 	if gone, had := len(removed), e.Copy.Rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.File.Data) {
 		return fmt.Errorf("%w: %d of %d are missing", ErrMostRows, gone, had)
 	}
 	return nil
+}
+
+// isRewritten reports whether the rows with the removed keys have made way for others, rather than being
+// lost. In a CSV file, new keys can also be a spreadsheet's damage.
+func (e *Edits) isRewritten(removed [][]byte) bool {
+	has, had := e.File.Rows.Len(), e.Copy.Rows.Len()
+	if !e.File.Reading.IsText() {
+		return 2*has >= had
+	}
+	return has >= had && !e.File.HidesKey() && !slices.ContainsFunc(removed, func(tuple []byte) bool {
+		parts, err := key.Decode(tuple)
+		return err != nil || slices.ContainsFunc(parts, func(c key.Component) bool { return len(autoconvert.Conversions(c.String())) > 0 })
+	})
 }
 
 // zerosError returns an error that names a key which has lost its leading zeros, and would be added as a
