@@ -83,10 +83,11 @@ func TestLongFoundingExamples(t *testing.T) {
 }
 
 // Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked. So are the counts
-// of rows, since a term can end in the block of a commit.
+// of rows, since a term can end in the block of a commit, and the note about a call that is pushed in a
+// later term.
 func TestLongEconomyGuide(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Stakes and fees", 20, func(r *tour) {
-		r.varying = regexp.MustCompile(`: \d+ rows? (added|changed).*| *\b[1-9][\d,]*\b`)
+		r.varying = regexp.MustCompile(`: \d+ rows? (added|changed).*(\ncall .* has another answer .*)?| *\b[1-9][\d,]*\b`)
 	})
 }
 
