@@ -141,7 +141,8 @@ func ReadBlock(ctx context.Context, r *plumbing.Repository, head branch.Block) (
 }
 
 // RunOnTip is like RunScript, for a server that runs many small scripts on any branch. Its cost does not
-// depend on the size of the pool.
+// depend on the size of the pool. The rows that fn writes must meet their [plumbing.Constraints]; only calls
+// and schema changes are checked.
 func RunOnTip(ctx context.Context, r *plumbing.Repository, name ref.Name, op string, fn func(s *Script) error) (PendingSummary, error) {
 	out := PendingSummary{Branch: name}
 	if err := r.CheckCanExecute(); err != nil {
@@ -206,11 +207,20 @@ func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out 
 	if err := checkMixedRules(ctx, l, on.Pending, on.Head); err != nil {
 		return nil, err
 	}
+	before := plumbing.PendingOrNew(t.pool, t.head)
+	needsCheck := len(s.top().schemas) > 0 || on.Pending.Calls != before.Calls // each call replaces Calls
+
 	// Other processes execute what follows the stored result, so that must stay cheap.
 	isCostly := change.Writer != nil || on.Pending.Open.SizeBytes() > maxOpenBytes || len(s.top().schemas) > 0
 	if isCostly || !editions.Of(l.Edition).MixedTransactions { // checkMixedRules relies on the execution
-		return s, storeResult(ctx, change, on)
+		if err := storeResult(ctx, change, on); err != nil {
+			return nil, err
+		}
 	}
+	if needsCheck {
+		return s, EnforceOnPending(ctx, change, Base{Ledger: l, Head: t.head, Pending: on.Pending}, before)
+	}
+	noteChecked(r, before, on)
 	return s, nil
 }
 

@@ -325,4 +325,7 @@ func TestConstraintsAreCheckedOnlyWhenNeeded(t *testing.T) {
 	repotest.Apply(t, w.repo, putLine(1, `"s":"a"`))
 	w.commit()
 	wantChecks("a put and its commit", 1)
+	w.sql("INSERT INTO t VALUES (2, 'b')", "INSERT INTO t VALUES (3, 'c')", "SELECT aergo_commit('port')")
+	wantChecks("rows from the port and their commit", 0)
+	w.want("ALTER TABLE t ALTER s TYPE text USING 'x'", "23505")
 }

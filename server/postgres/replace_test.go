@@ -31,7 +31,8 @@ func TestReplacedTableDiffersOnlyInChangedRows(t *testing.T) {
 	w.wantDifferences("HEAD", 0)
 	w.sql("BEGIN; DROP TABLE df; "+create+"; "+fill+"; COMMIT", "TRUNCATE df; "+fill)
 	w.wantDifferences("HEAD", 0)
-	if got := w.query("SELECT aergo_commit('same')"); w.pending() != 0 || w.query("SELECT count(*) FROM aergo_log WHERE message = 'same'") != "0" {
+	got := w.query("SELECT aergo_commit('same')")
+	if w.pending() != 0 || w.query("SELECT count(*) FROM aergo_log WHERE message = 'same'") != "0" {
 		t.Errorf("the commit of no change gave %s", got)
 	}
 
@@ -73,7 +74,8 @@ func TestRenamesSwapTables(t *testing.T) {
 	const swap = "BEGIN; ALTER TABLE a RENAME TO tmp; ALTER TABLE b RENAME TO a; ALTER TABLE tmp RENAME TO b; COMMIT"
 	for _, names := range [][2]string{{"b", "a"}, {"a", "b"}, {"b", "a"}} {
 		w.sql(swap, "SELECT aergo_commit('swap')")
-		w.want("TABLE "+names[0], "1|a1|2; 2|a2|NULL", "SELECT s, length(id) FROM "+names[1], "5|99999", "TABLE v", "a1; a2", "TABLE tmp", "42P01",
+		w.want("TABLE "+names[0], "1|a1|2; 2|a2|NULL", "SELECT s, length(id) FROM "+names[1], "5|99999", "TABLE v", "a1; a2",
+			"TABLE tmp", "42P01",
 			"INSERT INTO "+names[0]+" VALUES (9, 'a1')", "23505", "INSERT INTO "+names[0]+" VALUES (9, 'b')", "23514",
 			"INSERT INTO "+names[0]+" VALUES (9, 'a', 8)", "23503", "INSERT INTO child VALUES (1, 'a3')", "23503")
 	}
