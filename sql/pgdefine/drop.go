@@ -57,16 +57,7 @@ func (r *runner) dropRelations(kind string, names []string, cascades bool) {
 }
 
 func (r *runner) dropTable(t *pgschema.Table) {
-	var keys [][]rowkey.Component // read while the table still has its name
-	r.eachKey(t.Name, func(key []rowkey.Component) { keys = append(keys, key) })
-	check(r.w.Script.DropTable(t.ID, func() error {
-		for _, key := range keys {
-			if err := r.w.Write(table.Spec{Code: table.Del, Table: t.ID, Key: key}); err != nil {
-				return err
-			}
-		}
-		return nil
-	}))
+	check(r.w.DropTable(must(r.w.Latest(r.ctx)), t.Name, t.ID))
 }
 
 func (r *runner) dropIndex(stored string, cascades bool) {

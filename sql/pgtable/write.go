@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"aergo/ops/edit"
-	"aergo/repo/state/key"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -75,10 +75,9 @@ func (t *target) Delete(old []pgtype.Value) error {
 
 // rowUpdate collects the changes that an UPDATE makes to one row.
 type rowUpdate struct {
-	put, incr []value.Field
-	respelled []value.Field // equal numbers with different digits, which an ordinary put would ignore
-	same      []string      // the columns that are set to their current value
-	movesKey  bool
+	sqledit.RowUpdate
+	same     []string // the columns that are set to their current value
+	movesKey bool
 }
 
 // Update implements pgquery.Writer. It writes only the columns that change. An addition to a number becomes
@@ -101,25 +100,18 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 		}
 	}
 
-	var specs []table.Spec
-	to := parts
 	if u.movesKey {
 		if err := t.checkKeyFree(next, old[len(old)-1]); err != nil {
 			return err
 		}
-		if specs, to, err = t.move(tableID, parts, next); err != nil {
+		if u.NewKey, err = t.keyOf(next); err != nil {
 			return err
 		}
-		next[len(next)-1] = idOf(to)
+		next[len(next)-1] = idOf(u.NewKey)
 	}
-	if u.put != nil {
-		specs = append(specs, table.Spec{Code: table.Put, Table: tableID, Key: to, Fields: u.put})
-	}
-	if u.respelled != nil {
-		specs = append(specs, table.Spec{Code: table.Put, Table: tableID, Key: to, Fields: u.respelled, Literal: true, Flags: table.Exact})
-	}
-	if u.incr != nil {
-		specs = append(specs, table.Spec{Code: table.Incr, Table: tableID, Key: to, Fields: u.incr})
+	specs, err := u.Specs(t.db.workspace.Script, tableID, parts)
+	if err != nil {
+		return err
 	}
 
 	if (specs == nil || u.same != nil) && t.db.opts.Explain == nil {
@@ -151,12 +143,12 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	case isKey:
 		u.movesKey = true
 	case value.IsNumber(after) && value.Equal(before, after):
-		u.respelled = append(u.respelled, value.Field{Name: name, Enc: after})
+		u.Respelled = append(u.Respelled, value.Field{Name: name, Enc: after})
 	default:
 		if added := difference(before, after); a.IsAddition && added != nil {
-			u.incr = append(u.incr, value.Field{Name: name, Enc: added})
+			u.Incr = append(u.Incr, value.Field{Name: name, Enc: added})
 		} else {
-			u.put = append(u.put, value.Field{Name: name, Enc: after})
+			u.Put = append(u.Put, value.Field{Name: name, Enc: after})
 		}
 	}
 	return nil
@@ -187,17 +179,4 @@ func difference(before, after []byte) []byte {
 		return nil
 	}
 	return enc
-}
-
-// move returns the operations that move a row to the key of next, and the new key.
-func (t *target) move(tableID string, from []key.Component, next []pgtype.Value) ([]table.Spec, []key.Component, error) {
-	to, err := t.keyOf(next)
-	if err != nil {
-		return nil, nil, err
-	}
-	fields, _, err := t.db.workspace.Script.Row(tableID, from)
-	return []table.Spec{
-		{Code: table.Del, Table: tableID, Key: from},
-		{Code: table.Insert, Table: tableID, Key: to, Fields: fields, Whole: true},
-	}, to, err
 }

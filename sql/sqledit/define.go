@@ -171,12 +171,7 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 				"%s refers to %s", other.Name, t.name)
 		}
 	}
-	stored, err := x.source.Reader().Table(x.ctx, t.name, "") // open the table before it loses its name
-	if err != nil {
-		return err
-	}
-	clear(x.tables)
-	return x.script.DropTable(t.id, func() error { return x.deleteRows(t, stored.Rows(x.ctx), effect) })
+	return x.dropTable(x.ctx, t, effect)
 }
 
 // deleteRows deletes each row that the cursor returns.

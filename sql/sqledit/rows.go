@@ -248,7 +248,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	if err != nil {
 		return nil, nil, err
 	}
-	put, incr := table.Spec{Code: table.Put, Table: t.id, Key: key}, table.Spec{Code: table.Incr, Table: t.id, Key: key}
+	var u RowUpdate
 	moves := map[string][]byte{}
 	var same []string // the columns that are set to their current value
 	var changed []value.Field
@@ -273,27 +273,24 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 		}
 		changed = append(changed, value.Field{Name: name, Enc: next})
 		if typ, _ := t.column(name); value.IsNumber(current) && value.IsNumber(added) && typ != value.TypeText {
-			incr.Fields = append(incr.Fields, value.Field{Name: name, Enc: slices.Clone(added)})
+			u.Incr = append(u.Incr, value.Field{Name: name, Enc: slices.Clone(added)})
 			continue
 		}
-		put.Fields = append(put.Fields, value.Field{Name: name, Enc: slices.Clone(next)})
+		u.Put = append(u.Put, value.Field{Name: name, Enc: slices.Clone(next)})
 	}
 	if t.generated != nil && changed != nil {
 		generated, err := x.regenerate(st, t, key, changed)
 		if err != nil {
 			return nil, nil, err
 		}
-		put.Fields = append(put.Fields, generated...)
-	}
-	var specs []table.Spec
-	for _, s := range []table.Spec{put, incr} {
-		if len(s.Fields) > 0 {
-			specs = append(specs, s)
-		}
+		u.Put = append(u.Put, generated...)
 	}
 	if len(moves) > 0 {
-		specs, err = x.moveRow(st, t, key, moves, specs)
+		if u.NewKey, err = t.movedKey(st, key, moves); err != nil {
+			return nil, nil, err
+		}
 	}
+	specs, err := u.Specs(x.script, t.id, key)
 	if len(specs) == 0 || len(same) > 0 {
 		x.noteRewrite(t, key, same)
 	}
@@ -308,14 +305,8 @@ func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []strin
 	}
 }
 
-// moveRow returns the operations that give a row another key, followed by further operations on it.
-func (x *executor) moveRow(
-	st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec,
-) ([]table.Spec, error) {
-	fields, _, err := x.script.Row(t.id, key)
-	if err != nil {
-		return nil, err
-	}
+// movedKey returns a key with new values in some of its columns.
+func (t target) movedKey(st *dialect.Statement, key []rowkey.Component, values map[string][]byte) (_ []rowkey.Component, err error) {
 	for i, name := range t.key {
 		if _, changes := values[name]; !changes && i < len(key) {
 			if values[name], err = format.ValueOf(nil, key[i]); err != nil {
@@ -323,14 +314,5 @@ func (x *executor) moveRow(
 			}
 		}
 	}
-	to, err := t.keyOf(st, values)
-	if err != nil {
-		return nil, err
-	}
-	for i := range then {
-		then[i].Key = to
-	}
-	return append([]table.Spec{
-		{Code: table.Del, Table: t.id, Key: key}, {Code: table.Insert, Table: t.id, Key: to, Fields: fields, Whole: true},
-	}, then...), nil
+	return t.keyOf(st, values)
 }
