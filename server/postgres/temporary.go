@@ -24,7 +24,7 @@ type stepFunc = func(ctx context.Context, w *sqledit.Workspace) error
 // withTemporary makes each run of a step start from the present temporary tables. The session keeps the
 // changes of the last run, but not those of a replay.
 func (s *session) withTemporary(run stepFunc) stepFunc {
-	before := s.temporary.now
+	before, hasChanged := s.temporary.now, false
 	return func(ctx context.Context, w *sqledit.Workspace) error {
 		if !w.IsReplay {
 			s.temporary.now = before
@@ -32,10 +32,10 @@ func (s *session) withTemporary(run stepFunc) stepFunc {
 		in := inputsOf(ctx)
 		in.temporary = &pgtemp.Statement{Before: before, Workspace: w, NoteDrawn: s.catalog.NoteDrawn}
 		defer func() { in.temporary = nil }()
-		if err := run(ctx, w); err != nil || w.IsReplay || !in.temporary.HasChanges() {
+		if err := run(ctx, w); err != nil || w.IsReplay || !hasChanged && !in.temporary.HasChanges() {
 			return err
 		}
-		s.temporary.now = in.temporary.After()
+		s.temporary.now, hasChanged = in.temporary.After(), true
 		return s.reserveKept(0)
 	}
 }
