@@ -1,7 +1,7 @@
 package columnar
 
 import (
-	"maps"
+	"container/list"
 	"sync"
 
 	"aergo/ops/plumbing"
@@ -11,15 +11,20 @@ import (
 // CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
-// sharedCache keeps the columns of several caches within one memory limit. It has two generations. A column
-// moves to the young generation when it is used, and the young generation replaces the old one when it
-// reaches half of the limit.
+// sharedCache keeps the columns of several caches within one memory limit. It drops the column that has been
+// unused for longest.
 type sharedCache struct {
 	maxBytes int
 
-	mu         sync.Mutex
-	young, old map[sharedCacheKey]Vector
-	youngBytes int
+	mu        sync.Mutex
+	entries   map[sharedCacheKey]*list.Element
+	byUse     list.List // of *cacheEntry, with the last used in front
+	sizeBytes int
+}
+
+type cacheEntry struct {
+	key    sharedCacheKey
+	column Vector
 }
 
 var processCache = sharedCache{maxBytes: CacheBytes}
@@ -47,7 +52,7 @@ type cacheKey struct {
 }
 
 // cacheOverheadBytes is the approximate overhead of a column's map entry.
-const cacheOverheadBytes = 256
+const cacheOverheadBytes = 384
 
 func cacheOf(r *plumbing.Repository) *cache {
 	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: &processCache} })
@@ -87,20 +92,19 @@ func (c *cache) get(k cacheKey, version object.Hash) (Vector, bool) {
 func (c *cache) put(k cacheKey, v Vector, version object.Hash) {
 	c.shared.mu.Lock()
 	defer c.shared.mu.Unlock()
-	if _, has := c.shared.young[sharedCacheKey{c, k}]; !has && c.version == version {
+	if _, has := c.shared.entries[sharedCacheKey{c, k}]; !has && c.version == version {
 		c.shared.add(sharedCacheKey{c, k}, v)
 		c.isUsed = true
 	}
 }
 
 func (s *sharedCache) get(k sharedCacheKey) (Vector, bool) {
-	v, ok := s.young[k]
-	if !ok {
-		if v, ok = s.old[k]; ok {
-			s.add(k, v)
-		}
+	e := s.entries[k]
+	if e == nil {
+		return Vector{}, false
 	}
-	return v, ok
+	s.byUse.MoveToFront(e)
+	return e.Value.(*cacheEntry).column, true
 }
 
 func (s *sharedCache) add(k sharedCacheKey, v Vector) {
@@ -108,20 +112,27 @@ func (s *sharedCache) add(k sharedCacheKey, v Vector) {
 	if size > s.maxBytes/2 {
 		return
 	}
-	if s.young == nil || s.youngBytes+size > s.maxBytes/2 {
-		s.old, s.young, s.youngBytes = s.young, map[sharedCacheKey]Vector{}, 0
+	for s.sizeBytes+size > s.maxBytes {
+		s.remove(s.byUse.Back())
 	}
-	s.young[k] = v
-	s.youngBytes += size
+	if s.entries == nil {
+		s.entries = map[sharedCacheKey]*list.Element{}
+	}
+	s.entries[k] = s.byUse.PushFront(&cacheEntry{k, v})
+	s.sizeBytes += size
+}
+
+func (s *sharedCache) remove(e *list.Element) {
+	entry := s.byUse.Remove(e).(*cacheEntry)
+	delete(s.entries, entry.key)
+	s.sizeBytes -= entry.column.SizeBytes() + cacheOverheadBytes
 }
 
 // drop removes all columns that belong to owner.
 func (s *sharedCache) drop(owner *cache) {
-	maps.DeleteFunc(s.old, func(k sharedCacheKey, _ Vector) bool { return k.owner == owner })
-	for k, v := range s.young {
+	for k, e := range s.entries {
 		if k.owner == owner {
-			delete(s.young, k)
-			s.youngBytes -= v.SizeBytes() + cacheOverheadBytes
+			s.remove(e)
 		}
 	}
 }

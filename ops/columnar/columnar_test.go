@@ -53,7 +53,7 @@ func TestCacheIsBounded(t *testing.T) {
 			t.Fatal("a column that is in use was dropped")
 		}
 	}
-	if held := (len(all.young) + len(all.old)) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
+	if held := len(all.entries) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
 		t.Errorf("two repositories hold %d bytes", held)
 	}
 	if _, ok := other.get(keyOf(0), object.Hash{}); ok {
@@ -65,8 +65,8 @@ func TestCacheIsBounded(t *testing.T) {
 	if _, ok := other.get(keyOf(-1000), object.Hash{}); !ok {
 		t.Error("an erasure has cost another repository its columns")
 	}
-	if err := other.Close(); err != nil || len(all.young)+len(all.old)+all.youngBytes > 0 {
-		t.Errorf("%d bytes outlive their repositories: %v", all.youngBytes, err)
+	if err := other.Close(); err != nil || len(all.entries)+all.sizeBytes > 0 {
+		t.Errorf("%d bytes outlive their repositories: %v", all.sizeBytes, err)
 	}
 }
 

@@ -174,3 +174,7 @@ func TestDateColumnIsComparedWithTimeOfDay(t *testing.T) {
 		}
 	}
 }
+
+func TestExistsReadsOnlyTheColumnsThatItTests(t *testing.T) {
+	newWorld(t).connect("shop").check("EXPLAIN SELECT EXISTS (SELECT * FROM accounts WHERE id = 1)", "accounts|key|id =|id|")
+}

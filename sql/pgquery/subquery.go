@@ -23,7 +23,7 @@ func (c *compiler) overRows(t pgtype.Type, r *relation, eval func() value) *expr
 }
 
 func (c *compiler) exists(q *pgparse.Query, sc *scope) *expr {
-	r := c.subquery(q, sc)
+	r := c.subquery(withoutStar(q), sc)
 	run := r.run
 	if s := r.simple; s != nil { // EXISTS need not evaluate the select list
 		run = func(yield func([]value) bool) bool { return s.from.run(func() bool { return yield(nil) }) }
@@ -36,6 +36,21 @@ func (c *compiler) exists(q *pgparse.Query, sc *scope) *expr {
 		})
 		return found
 	})
+}
+
+// withoutStar returns a plain SELECT * without its columns, so that its tables need not read them.
+func withoutStar(q *pgparse.Query) *pgparse.Query {
+	s := q.Select
+	if s == nil || s.From == nil || s.Distinct || s.DistinctOn != nil || s.Group != nil || s.Having != nil || q.Order != nil {
+		return q
+	}
+	if len(s.Items) != 1 || s.Items[0].Value.Op != pgparse.Star || len(s.Items[0].Value.Names) > 0 {
+		return q
+	}
+	out := *q
+	out.Select = new(*s)
+	out.Select.Items = nil
+	return &out
 }
 
 // onlyRow returns the row of a query, or NULLs if it has none.
