@@ -126,3 +126,33 @@ func TestOpenTransactionOfPromptShowsNoGeneratedValues(t *testing.T) {
 		}
 	}
 }
+
+func TestDateStyleYMDReadsTheYearFirst(t *testing.T) {
+	newWorld(t).connect("shop").check("SET DateStyle = 'ISO, YMD'", "SET", "SELECT date '1/2/2005'", "22008",
+		"SELECT date '11/04/05', date 'Jan-11-05', date '11-Jan-2005'", "2011-04-05|2011-01-05|2005-01-11")
+}
+
+func TestNameInTextNeedsNoQuotesAroundHyphen(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.do(`CREATE SEQUENCE "team-1"; CREATE TABLE t (id int PRIMARY KEY DEFAULT nextval('Team-1'))`)
+	c.check("INSERT INTO t DEFAULT VALUES RETURNING id", "1", `SELECT nextval(' "public" . team-1 ')`, "2",
+		`SELECT to_regclass('t x'), to_regclass('"t'), to_regclass('t.')`, "NULL|NULL|NULL")
+}
+
+func TestCatalogAnswersFirstQueriesOfAdminTools(t *testing.T) {
+	newWorld(t).connect("shop").check("SELECT setting FROM pg_show_all_settings() WHERE name = 'bytea_output'", "hex",
+		"SELECT encrypted FROM pg_stat_gssapi WHERE pid = pg_backend_pid()", "f", "SELECT count(n.xmin) FROM pg_namespace n", "3",
+		"SELECT txid_current() > 0", "t")
+}
+
+func TestConflictsShowValueOfWaitingTransaction(t *testing.T) {
+	for _, k := range [][3]string{
+		{"UPDATE t SET n = 2", "UPDATE t SET n = 3; UPDATE t SET n = n + 1", "2|4"},
+		{"INSERT INTO t VALUES (2, 2)", "INSERT INTO t VALUES (2, 3)", `{"n":2}|{"n":3}`},
+	} {
+		c := newWorld(t).connect("shop")
+		c.do("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1)")
+		c.merge(k[0], "BEGIN; "+k[1]+"; INSERT INTO t VALUES (9, 9); COMMIT")
+		c.check("SELECT ours, theirs FROM aergo_conflicts", k[2])
+	}
+}

@@ -373,6 +373,7 @@ func (s *settings) configureEnv(env *pgtype.Env) {
 
 	env.Zone = s.zone
 	env.IsDayFirst = dates == "ISO, DMY"
+	env.IsYearFirst = dates == "ISO, YMD"
 	env.IsISOInterval = intervals == "iso_8601"
 }
 

@@ -158,7 +158,7 @@ func (d *Database) lookUp(t pgtype.Type, text string) int64 {
 	case pgtype.RegProcedure:
 		text, _, _ = strings.Cut(text, "(") // no function of this catalog is overloaded
 	}
-	names, err := pgparse.ParseName(text)
+	names, err := pgparse.SplitName(text)
 	if err != nil {
 		return 0
 	}

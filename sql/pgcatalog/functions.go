@@ -53,7 +53,7 @@ func (d *Database) Functions(name string) []*pgtype.Function {
 // mayBeFunction reports whether name could be a catalog function. It lets ordinary statements skip building
 // the function table.
 func mayBeFunction(name string) bool {
-	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg"} {
+	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg", "txid_"} {
 		if strings.HasPrefix(name, prefix) {
 			return true
 		}
@@ -146,6 +146,21 @@ func (d *Database) settings() map[string]string {
 	return all
 }
 
+// allSettings returns pg_settings as a function.
+func (d *Database) allSettings() *pgtype.Function {
+	r := d.systemRelation(system.name, "pg_settings")
+	var columns []pgtype.Field
+	for _, c := range r.columns {
+		columns = append(columns, pgtype.Field{Name: c.name, Type: c.typ})
+	}
+	return setFunction(columns, func() (rows [][]pgtype.Value) {
+		for _, values := range d.rowsOf(r) {
+			rows = append(rows, values[:len(columns)])
+		}
+		return rows
+	})
+}
+
 func (d *Database) currentSetting(v []any) any {
 	name := v[0].(string)
 	if text, ok := d.session.Setting(name); ok {
@@ -188,7 +203,11 @@ func (d *Database) sessionFunctions() map[string]*pgtype.Function {
 			}
 			return pgtype.ArrayOf(public.name)
 		}, pgtype.Bool),
-		"set_config": setConfig,
+		"set_config":           setConfig,
+		"pg_show_all_settings": d.allSettings(),
+		"txid_current": {Result: pgtype.Int8, Eval: func(c *pgtype.Call, _ []pgtype.Value) (pgtype.Value, error) {
+			return c.Env.Transaction.UnixMicro(), nil
+		}},
 	}
 }
 

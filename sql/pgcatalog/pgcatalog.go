@@ -87,6 +87,8 @@ func (d *Database) serverRows(name string, add func(row)) {
 		}
 	case "pg_user":
 		add(row{"usesysid": userOID, "usename": user, "usecreatedb": false, "usesuper": false, "userepl": false, "usebypassrls": false})
+	case "pg_stat_gssapi":
+		add(row{"pid": int64(d.session.PID), "gss_authenticated": false, "encrypted": false})
 	case "pg_settings":
 		all := d.settings()
 		for _, name := range slices.Sorted(maps.Keys(all)) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -82,6 +83,7 @@ type row map[string]any
 func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	if r := d.systemRelation(schema, name); r != nil {
 		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
+		columns = append(columns, pgquery.Column{Name: "xmin", Type: pgtype.XID, Mod: pgtype.NoMod, IsHidden: true})
 		return &pgquery.Relation{Columns: columns, Rows: func() ([][]any, error) {
 			rows := d.rowsOf(r)
 			return rows, d.err
@@ -119,7 +121,8 @@ func (d *Database) rowsOf(r *relation) [][]any {
 		return rows
 	}
 
-	blank, positions := append(make([]any, len(r.columns)), r.oid), map[string]int{}
+	xmin := time.Now().Unix() // tools skip the rows whose xmin they have seen, so every row has to look new
+	blank, positions := append(make([]any, len(r.columns)), r.oid, xmin), map[string]int{}
 	for i, c := range r.columns {
 		positions[c.name] = i
 		if c.required {

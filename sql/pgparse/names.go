@@ -50,6 +50,40 @@ func ParseName(text string) (names []string, err error) {
 	return names, nil
 }
 
+// SplitName is like ParseName for the text of a regclass, in which only spaces and dots need quotes.
+func SplitName(text string) (names []string, err error) {
+	const spaces = " \t\n\r\f"
+	rest := text
+	for more := true; more; {
+		rest = strings.TrimLeft(rest, spaces)
+		end := strings.IndexAny(rest+".", "."+spaces)
+		name := strings.Map(lowerASCII, rest[:end])
+		if strings.HasPrefix(rest, `"`) {
+			t := lexer.Postgres.Scan(rest, 0)
+			if t.Kind != lexer.Name {
+				break
+			}
+			name, end = t.Unquoted(), len(t.Text)
+		}
+		if end == 0 {
+			break
+		}
+		names = append(names, name)
+		rest, more = strings.CutPrefix(strings.TrimLeft(rest[end:], spaces), ".")
+		if rest == "" && !more {
+			return names, nil
+		}
+	}
+	return nil, Errorf("42602", "invalid name syntax: %.80q", text)
+}
+
+func lowerASCII(r rune) rune {
+	if r >= 'A' && r <= 'Z' {
+		return r + 'a' - 'A'
+	}
+	return r
+}
+
 // ParseType reads the name of a type, such as timestamp(3) with time zone.
 func ParseType(text string) (t *Type, err error) {
 	defer Catch(&err)

@@ -32,7 +32,7 @@ func DrawnSequence(x *pgparse.Expr) (*pgparse.ObjectName, error) {
 	if x.Op != pgparse.String {
 		return nil, nil
 	}
-	names, err := pgparse.ParseName(x.Text)
+	names, err := pgparse.SplitName(x.Text)
 	if err != nil {
 		return nil, err
 	}

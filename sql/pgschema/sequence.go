@@ -29,7 +29,7 @@ func SequenceOf(expression string) string {
 	if !c.Accept("nextval", "(") || c.Next().Kind != lexer.String {
 		return ""
 	}
-	names, err := pgparse.ParseName(c.Take().Unquoted())
+	names, err := pgparse.SplitName(c.Take().Unquoted())
 	if err != nil || !c.Accept("::", "regclass", ")") || c.Next().Kind != lexer.End {
 		return ""
 	}

@@ -67,6 +67,7 @@ type Env struct {
 	Catalog                Catalog        // may be nil
 	IsISOInterval          bool           // IntervalStyle is iso_8601
 	IsDayFirst             bool           // DateStyle is DMY
+	IsYearFirst            bool           // DateStyle is YMD
 	Random                 *rand.ChaCha8  // for random and gen_random_uuid; nil for a nondeterministic source
 }
 
@@ -97,7 +98,7 @@ func (e *Env) zoneOf(t Type) *time.Location {
 }
 
 func (e *Env) session() datetime.Session {
-	s := datetime.Session{Zone: e.zoneOf(TimestampZ), IsDayFirst: e != nil && e.IsDayFirst}
+	s := datetime.Session{Zone: e.zoneOf(TimestampZ), IsDayFirst: e != nil && e.IsDayFirst, IsYearFirst: e != nil && e.IsYearFirst}
 	if e != nil && !e.Transaction.IsZero() {
 		s.Now = datetime.FromGo(e.Transaction)
 	} else {

@@ -9,6 +9,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/query"
+	"aergo/table"
 	"aergo/table/keytext"
 	"aergo/table/value"
 )
@@ -78,13 +79,42 @@ func (s *Session) conflictRows(arguments []string, yield func(...any) error) err
 			if claim.By != nil {
 				author, tx = claim.By.Author.Name, claim.By.Transaction.String()
 			}
-			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), contentOf(claim.Version), author, tx, orNull(c.Summary))
+			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), offerOf(c, claim), author, tx, orNull(c.Summary))
 			if err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+// offerOf returns a competing value. For a waiting transaction, that is the value which it would leave in the
+// cell.
+func offerOf(c exchange.OpenCell, claim exchange.Claim) any {
+	if !claim.Waits {
+		return contentOf(claim.Version)
+	}
+	v := c.Ours
+	v.Known, v.Words = false, ""
+	for _, o := range claim.Operations {
+		if o.Table != c.Table || len(c.Key) == 0 || !slices.Equal(o.Key, c.Key) {
+			continue
+		}
+		switch at := slices.IndexFunc(o.Fields, func(f value.Field) bool { return f.Name == c.Field }); {
+		case o.Code == table.Del:
+			v = exchange.Version{}
+		case o.Code == table.Incr && at >= 0 && value.IsNumber(v.Value):
+			sum, err := value.Add(v.Value, o.Fields[at].Enc)
+			v = exchange.Version{Known: err == nil, Exists: true, Value: sum}
+		case o.Code != table.Put && o.Code != table.Insert && o.Code != table.Replace:
+		case at >= 0:
+			v = exchange.Version{Known: true, Exists: !value.Absent(o.Fields[at].Enc), Value: o.Fields[at].Enc}
+		case c.Field == "":
+			fields := slices.DeleteFunc(slices.Clone(o.Fields), func(f value.Field) bool { return value.Absent(f.Enc) })
+			v = exchange.Version{Known: true, Exists: true, Fields: fields}
+		}
+	}
+	return contentOf(v)
 }
 
 // contentOf returns one side of a conflict as a cell: a value, a whole row as a record, or nil.

@@ -33,6 +33,7 @@ type reader struct {
 	now            Timestamp // the current time in the session's zone
 	isTimeOnly     bool      // the type is time, so 1230 is not a year
 	isDayFirst     bool
+	isYearFirst    bool
 
 	parts                       partSet
 	year, month, day, dayOfYear int
@@ -194,7 +195,7 @@ func (r *reader) readNumber(text string, isMonthNamed bool) {
 	case known == hasYear && len(text) == 3 && n >= 1 && n <= 366:
 		r.claim(hasMonth | hasDay)
 		r.month, r.day, r.dayOfYear = 1, 1, n
-	case known == hasMonth|hasDay, isLong && (known == 0 || known == hasMonth && isMonthNamed):
+	case known == hasMonth|hasDay, (isLong || r.isYearFirst) && (known == 0 || known == hasMonth && isMonthNamed):
 		r.claim(hasYear)
 		r.year, r.isShortYear = n, !isLong
 	case known == hasYear|hasMonth && isMonthNamed && isLong && r.isShortYear:
@@ -388,12 +389,15 @@ type Session struct {
 	Now  Timestamp
 	// IsDayFirst is set if 01/02/2026 means 1 February.
 	IsDayFirst bool
+	// IsYearFirst is set if 26/01/02 means 2 January 2026.
+	IsYearFirst bool
 }
 
 // read parses a text. If the text is a special word such as "now" or "infinity", isSpecial is true and at is
 // its timestamp.
 func (s Session) read(text, typeName string) (r reader, at Timestamp, isSpecial bool) {
-	r = reader{text: text, typeName: typeName, now: s.Now.ToWall(s.Zone), isTimeOnly: typeName == "time", isDayFirst: s.IsDayFirst}
+	r = reader{text: text, typeName: typeName, now: s.Now.ToWall(s.Zone), isTimeOnly: typeName == "time"}
+	r.isDayFirst, r.isYearFirst = s.IsDayFirst, s.IsYearFirst
 	switch strings.ToLower(strings.TrimSpace(text)) {
 	case "infinity":
 		return r, Infinity, true
