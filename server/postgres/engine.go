@@ -163,6 +163,8 @@ func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, value
 		return 0, err
 	case tree.Explains:
 		return 0, plan.RunExplain(values, fn)
+	case st.describesLate:
+		st.columns = plan.Columns
 	}
 	if err := st.checkColumns(plan.Columns); err != nil {
 		return 0, err

@@ -42,7 +42,7 @@ func (s *session) prepareNamed(name, sql string, stated []uint32) error {
 		return err
 	}
 
-	st, err := s.prepare(sql, stated)
+	st, err := s.prepare(&statement{sql: sql}, stated)
 	if err != nil {
 		return err
 	}

@@ -151,10 +151,11 @@ func (s *session) run(p *portal, maxRows uint64) (tag string, err error) {
 		if p.verb != verbSelect {
 			p.isDone = true
 			tag, err = s.runChange(ctx, p, out.send)
-			return err
-		}
-		if err = s.fetch(ctx, p, maxRows, out.send); p.isDone {
+		} else if err = s.fetch(ctx, p, maxRows, out.send); p.isDone {
 			tag = verbSelect + " " + strconv.FormatUint(out.count, 10)
+		}
+		if err == nil && out.count == 0 {
+			out.begin()
 		}
 		return err
 	})

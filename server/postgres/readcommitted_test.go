@@ -80,6 +80,7 @@ func TestWriterWaitsAndSeesTheFirstCommit(t *testing.T) {
 		{"INSERT INTO child (t) VALUES (1)", "DELETE FROM t; SELECT count(*) FROM child", "DELETE 2; 0"},
 		{"INSERT INTO t VALUES (3)", "ALTER TABLE t ALTER n SET NOT NULL", "23502"},
 		{"ALTER TABLE t ADD x int DEFAULT 4", "INSERT INTO t VALUES (3); SELECT sum(x) FROM t", "INSERT 0 1; 12"},
+		{"ALTER TABLE t DROP mail", "DELETE FROM t WHERE id = 1 RETURNING *", "1|a|1"},
 		{"CREATE TABLE u (a int)", "CREATE TABLE IF NOT EXISTS u (b int); SELECT a FROM u", "CREATE TABLE; SELECT 0"},
 		{"LOCK TABLE t IN SHARE MODE", "INSERT INTO t VALUES (3)", "INSERT 0 1"},
 	} {

@@ -23,9 +23,15 @@ type rowEncoder struct {
 }
 
 func (s *session) newRowEncoder(p *portal) *rowEncoder {
-	n := len(p.columns)
-	return &rowEncoder{
-		session: s, portal: p, env: s.wireEnv(), buf: []byte{}, ends: make([]int, n), row: pgproto3.DataRow{Values: make([][]byte, n)},
+	return &rowEncoder{session: s, portal: p, env: s.wireEnv(), buf: []byte{}}
+}
+
+// begin must be called before the first row, or at the end of a result without rows.
+func (r *rowEncoder) begin() {
+	p := r.portal
+	r.ends, r.row.Values = make([]int, len(p.columns)), make([][]byte, len(p.columns))
+	if p.describesLate && p.columns != nil {
+		r.session.send(p.description())
 	}
 }
 
@@ -83,6 +89,9 @@ func (o *objectNames) Enum(t pgtype.Type) (*pgtype.Enum, error) {
 
 // encode returns the wire format of each value, or nil for NULL. The cells are valid until the next call.
 func (r *rowEncoder) encode(values []pgtype.Value) (cells [][]byte, err error) {
+	if r.count == 0 {
+		r.begin()
+	}
 	if len(values) != len(r.ends) {
 		return nil, errStale
 	}

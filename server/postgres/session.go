@@ -187,7 +187,7 @@ func (s *session) query(script string) error {
 // runSimple runs a statement without parameters, and sends the row description followed by the rows as text.
 // It stores the completion tag in *tag, which a commit overwrites if it runs the statement again.
 func (s *session) runSimple(sql string, tag *string) error {
-	st, err := s.prepare(sql, nil)
+	st, err := s.prepare(&statement{sql: sql, isSimple: true}, nil)
 	if err != nil {
 		return err
 	}

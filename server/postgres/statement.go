@@ -45,13 +45,17 @@ type statement struct {
 	lock         *pgparse.Lock     // FOR UPDATE or FOR SHARE
 	isTracked    bool              // the statement reads the repository, so the transaction depends on its result
 	isDefinition bool
-	isInner      bool // the statement is part of a command
+	// describesLate is set if the columns are known only once the statement runs, and are sent with its
+	// result. That spares the simple protocol from compiling it twice.
+	describesLate bool
+	isSimple      bool // the statement has come by the simple protocol
+	isInner       bool // the statement is part of a command
 }
 
 // prepare parses a statement and determines its columns and parameters. stated holds the client's types for
 // the parameters, with 0 for an unspecified type.
-func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
-	st := &statement{sql: sql}
+func (s *session) prepare(st *statement, stated []uint32) (*statement, error) {
+	sql := st.sql
 	for _, oid := range stated {
 		st.params = append(st.params, pgtype.Type(oid))
 	}
@@ -123,26 +127,40 @@ func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *st
 	if !st.isInner && pgparse.IsDefinition(st.sql) {
 		return st.describeDefinition()
 	}
-	db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
-	defer db.Close()
 	for tree, err := range st.trees() {
 		if err != nil {
 			return err
 		}
-		hasTemporary := s.temporary.now.Bind(tree.Tables)
-		plan, err := db.Compile(tree, st.params)
-		if err != nil {
-			return err
+		st.describe(tree)
+		st.isTracked = s.temporary.now.Bind(tree.Tables)
+
+		// Other levels replay queries often, and so have to know which of them read only the catalog.
+		mayTrack := tree.Writes || tree.Tables != nil && s.settings.readsCommitted()
+		if st.isSimple && mayTrack && tree.Params == 0 && !tree.Explains {
+			st.describesLate, st.isTracked = true, true
+			return nil
 		}
-		st.describe(tree, plan)
-		st.isTracked = db.IsUsed() || hasTemporary
-		break
+		return s.describeColumns(ctx, w, st, tree)
 	}
 	return nil
 }
 
-func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
-	st.verb, st.columns, st.params = verbSelect, plan.Columns, plan.Params
+func (s *session) describeColumns(ctx context.Context, w *sqledit.Workspace, st *statement, tree *pgparse.Statement) error {
+	db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
+	defer db.Close()
+	plan, err := db.Compile(tree, st.params)
+	if err != nil {
+		return err
+	}
+	st.params, st.isTracked = plan.Params, st.isTracked || db.IsUsed()
+	if !tree.Explains {
+		st.columns = plan.Columns
+	}
+	return nil
+}
+
+func (st *statement) describe(tree *pgparse.Statement) {
+	st.verb = verbSelect
 	st.changes, st.targets, st.lock = tree.Writes, tree.Targets, tree.Lock
 	if tree.Change != nil {
 		st.verb = strings.ToUpper(tree.Change.Verb)
