@@ -44,13 +44,13 @@ var errDryRun = errors.New("dry run")
 func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bool, fn func(s *Script) error) (PendingSummary, error) {
 	var out PendingSummary
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
-		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
-			err := fn(newScript(ctx, c, Base{Ledger: l, Head: head, Pending: p}, &out))
-			if err == nil && dryRun {
-				err = errDryRun
-			}
-			return err
+		err := UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+			return fn(newScript(ctx, c, Base{Ledger: l, Head: head, Pending: p}, &out))
 		})
+		if err == nil && dryRun {
+			return errDryRun
+		}
+		return err
 	})
 	if errors.Is(err, errDryRun) {
 		return PendingSummary{}, nil
