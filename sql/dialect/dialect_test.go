@@ -21,7 +21,11 @@ func translate(sql string, values ...any) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	script[0].SetParameters(params)
+	for i, given := range params {
+		if p := script[0].parameters[given.Name]; p != nil {
+			p.given = &params[i]
+		}
+	}
 	return script[0].Write(fakeCatalogue{}, false)
 }
 

@@ -16,7 +16,6 @@ func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) erro
 		if err := t.draft.Rebase(on, isWritten); err != nil {
 			return err
 		}
-		clear(t.x.tables)
 		t.hasFollowed = true
 	}
 	t.opts.Base, t.initial = on, on.State()

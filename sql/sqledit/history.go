@@ -2,13 +2,11 @@ package sqledit
 
 import (
 	"context"
-	"fmt"
 	"hash/maphash"
 	"slices"
 	"time"
 
 	"aergo/ops/edit"
-	"aergo/sql/param"
 )
 
 // maxReplayQueryTime limits the total time for replaying the queries of a transaction, during which other
@@ -66,12 +64,7 @@ func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*history
 			stepCtx, cancel = context.WithTimeout(ctx, remaining)
 		}
 		began := time.Now()
-		var err error
-		if original.custom != nil {
-			err = replayed.runStep(stepCtx, *original.custom, true)
-		} else {
-			_, err = replayed.Run(stepCtx, original.sql, original.params.unpack(), discardRow)
-		}
+		err := replayed.runStep(stepCtx, *original.step, true)
 		cancel()
 		if !original.changes {
 			remaining -= time.Since(began)
@@ -98,9 +91,7 @@ type history struct {
 }
 
 type historyEntry struct {
-	sql        string
-	params     packedParams
-	custom     *Step // set instead of sql and params for RunStep
+	step       *Step
 	changes    bool
 	answer     maphash.Hash
 	isComplete bool // the statement ran to its end without error
@@ -108,17 +99,6 @@ type historyEntry struct {
 
 // stepBytes is the approximate size of a historyEntry, excluding its text and values.
 const stepBytes = 256
-
-// add records a statement, or discards the history if it would exceed maxBytes.
-func (h *history) add(sql string, params []param.Param, changes bool, maxBytes int64) *historyEntry {
-	s := &historyEntry{sql: sql, params: pack(params), changes: changes}
-	size := int64(len(sql))
-	for _, p := range params {
-		size += int64(rowBytes + len(p.Value))
-	}
-	h.record(s, size, maxBytes)
-	return s
-}
 
 // record appends s, which retains sizeBytes of memory, to the history of the SQL transaction. If the history
 // would then exceed maxBytes, record discards the whole history instead.
@@ -142,15 +122,4 @@ func (h *history) truncate(steps int) {
 	}
 	h.isLost = slices.ContainsFunc(h.steps[steps:], func(s *historyEntry) bool { return !s.changes })
 	h.steps = h.steps[:steps]
-}
-
-func (s *historyEntry) hashRow(values [][]byte) {
-	for _, enc := range values {
-		_, _ = s.answer.Write(enc)
-	}
-}
-
-func (s *historyEntry) end(effect Effect, err error) {
-	fmt.Fprint(&s.answer, effect.Affected())
-	s.isComplete = err == nil
 }

@@ -53,14 +53,13 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 	}
 	if s.Defines {
 		t.draft.Savepoint()
-		clear(t.x.tables)
 	}
 	ctx, err := t.Context(ctx)
 	if err != nil {
 		return err
 	}
 
-	record := &historyEntry{custom: &s, changes: changes}
+	record := &historyEntry{step: &s, changes: changes}
 	t.history.record(record, int64(s.SizeBytes), t.opts.WriteBytes)
 	t.share.historyBytes = min(t.history.sizeBytes, t.opts.WriteBytes)
 	if err := t.share.grow(); err != nil {

@@ -10,11 +10,8 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/sql/dialect"
-	"aergo/sql/param"
 	"aergo/sql/sqlquery"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // ErrOvertaken reports that other writers have changed data on which a transaction relied. The transaction
@@ -86,146 +83,6 @@ func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
 	return query.WithCurrentState(ctx, func() (query.Snapshot, error) { return now, nil }), nil
 }
 
-// statement is a parsed statement, with the names that occur in it.
-type statement struct {
-	*dialect.Statement
-	names map[string]bool
-}
-
-func parseOne(sql string, params []param.Param) (statement, error) {
-	script, names, err := dialect.Parse(sql)
-	if err != nil {
-		return statement{}, err
-	}
-	if len(script) != 1 {
-		return statement{}, dialect.ErrorAt(sql, 0, "send them one by one", "there are %d statements", len(script))
-	}
-	st, err := script[0].Load()
-	if err != nil {
-		return statement{}, err
-	}
-	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
-		return statement{}, st.ErrorAt("", "%s is not allowed inside a transaction", verb)
-	}
-	st.SetParameters(params)
-	return statement{st, names}, nil
-}
-
-// Description describes a statement that has not run.
-type Description struct {
-	Verb    string // SELECT, INSERT, CREATE TABLE and so on
-	Changes bool
-	Columns []sqlquery.Column // nil if the statement returns no rows
-	// Params holds the parameters, with the types that their uses expect: text if no use implies a type, and
-	// any if every value fits.
-	Params []sqlquery.Column
-}
-
-// Describe describes a statement without running it. A parameter that has a value takes the type of that
-// value.
-func (t *Transaction) Describe(ctx context.Context, sql string, params []param.Param) (Description, error) {
-	st, err := parseOne(sql, params)
-	if err != nil {
-		return Description{}, err
-	}
-	d := Description{Verb: st.Verb().String(), Changes: isWrite(st.Statement) && !st.IsExplained()}
-	setColumns := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
-		d.Columns = row.Columns
-		return nil
-	}
-
-	switch {
-	case st.Verb() == dialect.Select:
-		err = t.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, setColumns) })
-	case st.Verb().ChangesRows():
-		_, err = t.change(ctx, st, true, setColumns)
-	}
-
-	for _, name := range st.Parameters() {
-		typ := value.TypeText
-		if kind := st.ParameterKind(name); kind != dialect.Null {
-			typ = sqlquery.TypeOf(kind)
-		}
-		d.Params = append(d.Params, sqlquery.Column{Name: name, Type: typ})
-	}
-	return d, err
-}
-
-// describer is a session that returns only the columns of a query's result, and no rows.
-type describer struct{ *sqlquery.Session }
-
-// Answer implements querySession.
-func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error {
-	columns, err := d.Describe(st)
-	if err != nil {
-		return err
-	}
-	return fn(sqlquery.Row{Columns: columns})
-}
-
-// Run runs a statement, and calls fn with its result and with the values that it skipped because they do not
-// fit their column's type. Parameters without a value are NULL.
-func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
-	st, err := parseOne(sql, params)
-	if err != nil {
-		return Effect{}, err
-	}
-	step := t.history.add(sql, params, isWrite(st.Statement), t.opts.WriteBytes)
-	record := func(row sqlquery.Row) error {
-		step.hashRow(row.Values)
-		return fn(row)
-	}
-
-	effect := Effect{Statement: st.Verb().String()}
-	if st.Verb() == dialect.Select {
-		err = t.withSession(ctx, st, func(s *sqlquery.Session) error {
-			s.ReportsStale = true
-			if err := s.Answer(st.Statement, record); err != nil {
-				return err
-			}
-			return s.ReportLeftOut(fn)
-		})
-	} else {
-		effect, err = t.change(ctx, st, false, record)
-	}
-	step.end(effect, err)
-	return effect, err
-}
-
-// withSession calls fn with a session that is pinned to the transaction's current state.
-func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
-	ctx, err := t.Context(ctx)
-	if err != nil {
-		return err
-	}
-	return t.opts.Spare.Use(ctx, t.opts.Source, st.names, t.opts.MemoryBytes, fn)
-}
-
-// change runs a statement that modifies the repository, keeping its changes in the transaction's in-memory
-// [edit.Draft]. If describe is set, it only describes the statement.
-func (t *Transaction) change(ctx context.Context, st statement, describe bool, fn func(sqlquery.Row) error) (Effect, error) {
-	if err := t.openDraft(ctx); err != nil {
-		return Effect{}, err
-	}
-	if !st.Verb().ChangesRows() {
-		t.draft.Savepoint()
-	}
-
-	x := t.x
-	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithCurrentState(ctx, x.state), fn, !describe, nil, false
-	err := t.opts.Spare.Use(x.ctx, t.opts.Source, st.names, t.opts.MemoryBytes, func(s *sqlquery.Session) error {
-		x.queries = s
-		if describe {
-			x.queries = describer{s}
-		}
-		return x.runAll([]*dialect.Statement{st.Statement})
-	})
-	if err != nil || len(x.effects) == 0 {
-		return Effect{Statement: st.Verb().String()}, err
-	}
-	return x.effects[0], nil
-}
-
 // openDraft creates the [edit.Draft] that keeps the transaction's changes in memory, if it does not exist
 // yet.
 func (t *Transaction) openDraft(ctx context.Context) error {
@@ -241,7 +98,6 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	}
 	draft.Savepoint()
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
-	t.x.draft = draft
 	t.x.maxBytes = t.opts.WriteBytes
 	t.x.share = t.share
 	return nil
@@ -265,7 +121,6 @@ func (t *Transaction) RollbackTo(to Savepoint) {
 	t.history.truncate(to.steps)
 	if t.draft != nil {
 		t.draft.RollbackTo(max(to.mark, 1))
-		clear(t.x.tables)
 	}
 }
 

@@ -74,8 +74,12 @@ func (s source) run(ctx context.Context, script string, dryRun bool) error {
 	_, err := edit.RunScript(ctx, s.Inside(), "sql", dryRun, func(to *edit.Script) error {
 		var spare sqlquery.SessionCache
 		defer spare.Close()
+		on, err := to.Base()
+		if err != nil {
+			return err
+		}
 		tx, err := sqledit.Begin(ctx, sqledit.Options{
-			Repo: s.Inside(), Source: s, Base: to.Base(), Spare: &spare, MayWrite: func(context.Context) error { return nil },
+			Repo: s.Inside(), Source: s, Base: on, Spare: &spare, MayWrite: func(context.Context) error { return nil },
 			MemoryBytes: 64 << 20, WriteBytes: 64 << 20,
 		})
 		if err != nil {

@@ -13,8 +13,10 @@ import (
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/table/value"
 )
 
 // shop is a repository with one table. The table has one row at the tag v1 and on the branch team/old, two
@@ -75,13 +77,24 @@ func (s *shop) begin(name Name, isOwn bool) *Transaction {
 
 // run runs sql in tx, and returns the values of all rows, separated by spaces.
 func (s *shop) run(tx *Transaction, sql string) (string, error) {
+	st, err := pgparse.Parse(sql)
+	must.Do(s.t, err)
 	var all []string
-	_, err := tx.Run(s.t.Context(), sql, nil, func(row repo.QueryRow) error {
-		for _, enc := range row.Values {
-			all = append(all, string(value.AppendPlain(nil, enc)))
+	err = tx.RunStep(s.t.Context(), sqledit.Step{Changes: st.Writes, Run: func(ctx context.Context, w *sqledit.Workspace) error {
+		db := pgtable.Open(ctx, w, pgtable.Options{Env: new(pgtype.Env)})
+		defer db.Close()
+		plan, err := db.Compile(st, nil)
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+		_, err = plan.Run(nil, func(row []pgtype.Value) error {
+			for _, v := range row {
+				all = append(all, fmt.Sprint(v))
+			}
+			return nil
+		})
+		return err
+	}})
 	return strings.Join(all, " "), err
 }
 
@@ -112,7 +125,7 @@ func TestNameSaysWhatIsSeen(t *testing.T) {
 	s.want(s.begin(Name{}, true), sql, "3 2 2 3 2 master")
 	s.want(s.begin(Name{}, false), sql, "2 2 2 2 2 master") // only the owner sees uncommitted rows
 	s.want(s.begin(Name{Branch: "team/old"}, true), sql, "1 1 1 1 1 team/old")
-	s.want(s.begin(Name{Revision: "v1"}, true), sql, "1 1 1 1 1 null")
+	s.want(s.begin(Name{Revision: "v1"}, true), sql, "1 1 1 1 1 <nil>")
 
 	before := s.open
 	for _, name := range []Name{{Branch: "none"}, {Branch: "v1"}, {Revision: "none"}} {
