@@ -16,6 +16,8 @@ type edits struct {
 	importer.Edits
 	missing bool  // the file does not exist
 	readErr error // the reason why the file cannot be read
+	// lacksSheet is set if that reason is the absence of the table's sheet or member.
+	lacksSheet bool
 	// keyless holds the edits of a file that can be read only once its table has given up a guessed key.
 	keyless *importer.Edits
 
@@ -74,6 +76,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	r := e.Copy.Reading // includes the date formats, and the columns that do not fit
 	r.Order = w.Reading.Order
 	readErr := e.findEdits(w, r, data, asIs)
+	lacksSheet := e.isSheetGone(data, readErr)
 	if readErr == nil {
 		readErr = t.openBook(ctx, name, e)
 	}
@@ -81,7 +84,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 		readErr = e.compareForms(name, w, e.Copy)
 	}
 	if readErr != nil {
-		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr}
+		e = &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr, lacksSheet: lacksSheet}
 		t.findWithoutKey(ctx, w, e, data)
 		return e, nil
 	}

@@ -17,7 +17,12 @@ func (t *Tree) removeLeftovers(ctx context.Context, tracked map[string]string) (
 			continue
 		}
 		isTracked := tracked[name] == w.Table
-		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name) && t.root.Remove(name) == nil {
+		if !isTracked && tracked[name] != "" && t.isDisposable(ctx, name, false) && t.root.Remove(name) == nil {
+			t.forget(name) // it is written again from its other table
+			delete(t.readStamps, name)
+			continue
+		}
+		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name, true) && t.root.Remove(name) == nil {
 			for folder := path.Dir(name); folder != "." && t.root.Remove(folder) == nil; { // fails unless it is empty
 				folder = path.Dir(folder)
 			}
@@ -41,14 +46,15 @@ func (t *Tree) hasNoTable(ctx context.Context, name string) bool {
 	return true
 }
 
-// isDisposable reports whether a file is this clone's alone, is closed, and has no uncommitted edits.
-func (t *Tree) isDisposable(ctx context.Context, name string) bool {
+// isDisposable reports whether a file is this clone's alone, is closed, and has no edits. With needsCommit,
+// added edits count until they are committed.
+func (t *Tree) isDisposable(ctx context.Context, name string, needsCommit bool) bool {
 	if !t.isMovable(name) || t.checkPath(name) != nil || t.checkClosed(name) != nil {
 		return false
 	}
 	for _, part := range t.withOtherTables(name) {
 		w := t.record.Files[part]
-		if _, isEdited, err := t.readIfTouched(part, w); err != nil || isEdited || w.Shows.Block == "" || w.RenamedFrom != "" {
+		if _, isEdited, err := t.readIfTouched(part, w); err != nil || isEdited || needsCommit && w.Shows.Block == "" || w.RenamedFrom != "" {
 			return false
 		}
 	}

@@ -215,7 +215,7 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 		return "", nil
 	}
 	data, err := t.read(path)
-	if sheet == "" || err != nil {
+	if sheet == "" || err != nil || named < 0 && t.lostSheet(ctx, path) != nil {
 		return names[max(named, 0)], nil //nolint:nilerr // a missing file is written again
 	}
 
@@ -306,6 +306,9 @@ func (t *Tree) untrackTable(ctx context.Context, name string) error {
 // whether the sheet has been renamed, and tries again with the new name.
 func (e *edits) findEdits(w *fileState, r ReadSettings, data []byte, asIs bool) error {
 	findErr := e.Find(&w.View, r, data, asIs)
+	if formats.MayBeDocument(r.Format) && e.isSheetGone(data, findErr) && e.followMember(w, r, data, asIs) {
+		return nil
+	}
 	if !errors.Is(findErr, format.ErrSheet) || !formats.HasForm(r.Format) {
 		return findErr
 	}

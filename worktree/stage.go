@@ -125,6 +125,7 @@ type plan struct {
 	nextState    fileState  // the file's record after staging
 	after        uint64     // the last operation that the edits were merged with
 	newTable     string     // the table for a file that is not tracked yet
+	oldTable     string     // the table that the file leaves; see planNewTable
 	isRekeyed    bool       // the table has just given up its key, by which the shared order names the rows
 	isBehind     bool       // the table will have changes that the file lacks
 	isPatched    bool       // the copy has been patched since the user saved it
@@ -209,6 +210,9 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 			// file is outside the repository's folder, the clone's record of the file remains.
 			schema, missing := t.api.Schema(ctx, p.Table, "")
 			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
+		}
+		if err == nil && !p.Tied {
+			err = t.planNewTable(ctx, p, req)
 		}
 		switch {
 		case err != nil:

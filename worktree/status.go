@@ -39,6 +39,8 @@ type FileStatus struct {
 	DeletedColumns []string `json:"deleted_columns,omitempty"`
 	// LostKey says why the table's guessed key will give way to hidden keys.
 	LostKey string `json:"lost_key,omitempty"`
+	// NewTable is the table that aergo add will make, since the sheet or member of Table is gone.
+	NewTable string `json:"new_table,omitempty"`
 	// Damage has examples of changes that look like a spreadsheet's work, and that aergo add asks about.
 	Damage []string `json:"-"`
 	// RenamedFrom is the file's previous name. It is set until aergo add has recorded the new name.
@@ -97,6 +99,11 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		}
 		w := t.record.Files[name]
 		s := e.summary(name, w)
+		if e.lacksSheet && t.lostSheet(ctx, name) != nil && t.mayStartAgain(name) && t.whyTableStays(ctx, e) == "" {
+			if s.NewTable, err = t.successorOf(ctx, w.Table); err != nil {
+				return nil, err
+			}
+		}
 		isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
 		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || w.Saved.IsDue || t.acceptsFormulas(w))
 		if isChanged || s.Respelled {

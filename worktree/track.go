@@ -50,6 +50,9 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if !isOtherTable(p.Path) {
 		p.noteSheets(file, req.readingOf(p.Path).Sheet)
 	}
+	if p.oldTable != "" {
+		p.Notes = append(p.Notes, fmt.Sprintf("table %s keeps its rows, but %s no longer shows them", p.oldTable, p.Path))
+	}
 	p.formSide = Mine // the import has stored the file's form
 
 	shown, w, err := t.newFileState(ctx, p.Path, p.Table)

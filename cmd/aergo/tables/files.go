@@ -125,8 +125,16 @@ func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	return errors.Join(explainFile(fn(t)), t.Close())
 }
 
-// explainRead adds a hint to an error about a value in a file that does not fit its column's type.
+// explainRead adds a hint to an error about a missing sheet, or a value that does not fit its column's type.
 func explainRead(err error) error {
+	var lost *worktree.LostSheetError
+	if errors.As(err, &lost) {
+		path := ui.Clean(cli.ShellWord(lost.Path))
+		if lost.NewTable == "" {
+			return cli.WithHint("put the rows back; or to discard your edits, delete the file and run aergo restore "+path, err)
+		}
+		return cli.WithHint("to give the file a new table, run aergo add "+path+" --table "+ui.Clean(cli.ShellWord(lost.NewTable)), err)
+	}
 	var file *worktree.ReadError
 	var at *format.Error
 	if !errors.As(err, &file) || !errors.As(err, &at) || !errors.Is(err, format.ErrType) || at.Name == "" {
@@ -399,6 +407,9 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	case e.TableDropped:
 		drop := &worktree.DroppedError{Path: e.Path, Table: e.Table}
 		item.Text, item.Details = drop.Error(), []string{dropAdvice(drop)}
+	case e.NewTable != "":
+		item.Text = "gets the new table " + e.NewTable + "; table " + e.Table + " keeps its rows, but leaves the file"
+		item.Details = []string{e.Unread}
 	case e.Unread != "":
 		item.Text = e.Unread
 	case len(e.Columns) > 0:
