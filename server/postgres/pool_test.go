@@ -125,3 +125,19 @@ func TestStatementIsAtomicAtEveryFault(t *testing.T) {
 		}
 	}
 }
+
+func TestErasureByAnotherProcessEmptiesTheCaches(t *testing.T) {
+	for _, each := range [][2]string{{"shop@v1", "accounts"}, {"shop", "accounts AS OF 'v1'"}} {
+		w := newWorld(t)
+		w.connect("shop").run("CALL aergo_tag('v1')", "UPDATE accounts SET owner = 'Al' WHERE id = 1", "CALL aergo_commit('Rename')")
+		c, count := w.connect(each[0]), "SELECT count(*) FROM "+each[1]+" WHERE id = 1 AND owner = 'Ada'"
+		c.check(count, "1")
+
+		other, err := repo.Open(w.disk, repotest.Options(t))
+		must.Do(t, err)
+		_, err = other.Erase(t.Context(), repo.EraseRequest{Table: "accounts", Key: "1", Reason: "asked"})
+		must.Do(t, err)
+		must.Do(t, other.Close())
+		c.check(count, "0")
+	}
+}

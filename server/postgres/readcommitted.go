@@ -39,11 +39,12 @@ func (s *session) follow() error {
 		return nil
 	}
 	now, err := b.tx.Newest(s.ctx)
+	if err == nil && !b.tx.IsOn(now.Base) && len(s.portals) > 0 {
+		s.startCursors()
+		now, err = b.tx.Newest(s.ctx) // a cursor with FOR UPDATE may have waited, and moved further
+	}
 	if err != nil {
 		return err
-	}
-	if !b.tx.IsOn(now.Base) {
-		s.startCursors()
 	}
 
 	err = b.tx.Follow(now, func(key []byte) bool {

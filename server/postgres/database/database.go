@@ -199,6 +199,9 @@ func (t *Transaction) Newest(ctx context.Context) (v Version, err error) {
 	if err := in.RefreshConfig(); err != nil {
 		return v, err
 	}
+	if t.db.IsOwn { // another process may have erased values that are cached here
+		in.RefreshErasures(ctx)
+	}
 	id, err := t.findHead(ctx)
 	if err != nil {
 		return v, err
