@@ -19,7 +19,33 @@ var errPartlyApplied = errors.New("not all of the batch applies")
 // may have any size, and refer to long values.
 type LocalBatch struct {
 	Submission
-	PutValues func(w store.Writer) error // stores the long values; nil if there are none
+	PutValues func(w store.Writer) error // stores the long values by PutSealed; nil if there are none
+}
+
+// storeValues puts the batch's long values into w, unless they would exceed the repository's quota.
+func (b LocalBatch) storeValues(r *plumbing.Repository, w store.Writer) error {
+	if b.PutValues == nil {
+		return nil
+	}
+	var size sizeCounter
+	if err := b.PutValues(&size); err != nil {
+		return err
+	}
+	if err := r.CheckQuota(size.sizeBytes); err != nil {
+		return err
+	}
+	return b.PutValues(w)
+}
+
+// sizeCounter is a store.Writer that only adds up the sizes of the objects given to PutSealed.
+type sizeCounter struct {
+	store.Writer
+	sizeBytes int64
+}
+
+func (c *sizeCounter) PutSealed(_ object.Kind, _ object.Hash, data, _ []byte) error {
+	c.sizeBytes += int64(len(data))
+	return nil
 }
 
 // SealAtomically first puts the already accepted batches into a block. It then makes a block of the new
@@ -73,10 +99,8 @@ func sealAlone(
 		return out, err
 	}
 
-	if s.PutValues != nil {
-		if err := s.PutValues(w); err != nil {
-			return out, err
-		}
+	if err := s.storeValues(r, w); err != nil {
+		return out, err
 	}
 
 	// Seal reports only verdicts that differ from the receipt. Give the batch a receipt without verdicts, so

@@ -21,6 +21,8 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/server/daemon/service"
+	"aergo/server/quota"
 	"aergo/sql/sqledit"
 	"aergo/table"
 	"aergo/table/value"
@@ -233,6 +235,19 @@ func TestPostgresCommitsMoreThanASubmissionHolds(t *testing.T) {
 		_, err := r.Verify(t.Context(), repo.VerifyRequest{})
 		return err
 	}))
+}
+
+func TestPostgresCountsLongValuesAgainstTheQuota(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.start(func(o *Options) {
+		o.Settings.Postgres, service.Find[*quota.Service](o.Settings.Services).Host = "127.0.0.1:0", "1MB"
+	})
+	c := w.connectSQL(d, "ada", "shop")
+	c.check(t, "CREATE TABLE notes (x text)", "CREATE TABLE")
+	c.check(t, "INSERT INTO notes SELECT string_agg(md5(n::text), '') FROM generate_series(1, 70000) n", "53100")
+	c.check(t, "SELECT count(*) FROM notes", "[0]")
 }
 
 // TestPostgresInANetwork commits at a delegate other than the founder, and checks that the next statement
