@@ -74,6 +74,8 @@ func (t *memoryTable) Count() (uint64, error)        { return uint64(len(t.rows)
 func (t *memoryTable) Key() []int                    { return []int{0} }
 func (t *memoryTable) Lock(string) error             { return nil }
 func (t *memoryTable) IsLocked(string) (bool, error) { return false, nil }
+func (*memoryTable) Claim([]pgtype.Value) (bool, error) { return true, nil }
+
 func (t *memoryTable) Reload([]value) error          { return nil }
 
 func (t *memoryTable) Insert(row []value) error {
