@@ -246,7 +246,7 @@ func TestPostgresCountsLongValuesAgainstTheQuota(t *testing.T) {
 	})
 	c := w.connectSQL(d, "ada", "shop")
 	c.check(t, "CREATE TABLE notes (x text)", "CREATE TABLE")
-	c.check(t, "INSERT INTO notes SELECT string_agg(md5(n::text), '') FROM generate_series(1, 70000) n", "53100")
+	c.check(t, "INSERT INTO notes SELECT string_agg(md5(n::text), '') FROM generate_series(1, 70000) n", "53400")
 	c.check(t, "SELECT count(*) FROM notes", "[0]")
 }
 

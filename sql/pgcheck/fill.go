@@ -207,7 +207,7 @@ func (t *computedTable) fillGenerated(spec *table.Spec, old, now *row) error {
 			isCarried = differ(old, now, c.expression.inputs)
 		}
 		if err == nil && !isCarried && !format.IsEmpty(now.cells[at]) && differ(old, now, []int{at}) {
-			return hint.With(t.refuse(now.tuple, c.label, c.test(now)), "leave "+t.Columns[at].Name+" out, or empty; aergo computes it")
+			return hint.With(t.refuse(now.tuple, c.label, c.test(now)), "leave "+t.Columns[at].Name+" out, or empty, so that it is computed")
 		}
 		if err != nil {
 			return t.refuse(now.tuple, c.label, err)

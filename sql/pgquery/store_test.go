@@ -74,9 +74,9 @@ func (t *memoryTable) Count() (uint64, error)        { return uint64(len(t.rows)
 func (t *memoryTable) Key() []int                    { return []int{0} }
 func (t *memoryTable) Lock(string) error             { return nil }
 func (t *memoryTable) IsLocked(string) (bool, error) { return false, nil }
-func (*memoryTable) Claim([]pgtype.Value) (bool, error) { return true, nil }
+func (*memoryTable) Claim([]value) (bool, error)     { return true, nil }
 
-func (t *memoryTable) Reload([]value) error          { return nil }
+func (t *memoryTable) Reload([]value) error { return nil }
 
 func (t *memoryTable) Insert(row []value) error {
 	t.rows = append(t.rows, row)
@@ -86,7 +86,7 @@ func (t *memoryTable) Insert(row []value) error {
 func (t *memoryTable) Update(_, _ []value, _ []Assigned) error { return errors.ErrUnsupported }
 func (t *memoryTable) Delete([]value) error                    { return errors.ErrUnsupported }
 
-func (t *memoryTable) Conflicts([]int, *pgparse.Conflict) (func([]value) ([]value, error), error) {
+func (t *memoryTable) Conflicts([]int, *pgparse.Conflict, bool) (func([]value) ([]value, error), error) {
 	return func([]value) ([]value, error) { return nil, nil }, nil
 }
 
