@@ -43,6 +43,13 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 	if err := h.d.repositories.checkVacant(name); err != nil {
 		return err
 	}
+	return h.Replace(ctx, name, fill, func() error { return nil })
+}
+
+// Replace implements service.Host.
+func (h *serviceHost) Replace(
+	ctx context.Context, name string, fill func(billy.Filesystem, repo.Options) error, vacate func() error,
+) error {
 	unfinished, err := h.Folder(unfinishedFolder)
 	if err != nil {
 		return err
@@ -76,6 +83,9 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 		}
 	}
 
+	if err := vacate(); err != nil {
+		return err
+	}
 	if err := h.d.repositories.moveIntoPlace(name, staged); err != nil {
 		return err
 	}

@@ -147,13 +147,12 @@ func (s *Service) isUnused(ctx context.Context, who object.Identity, name string
 
 // replace puts a clone in the place of an unused repository, whose first block no other history can follow.
 func (s *Service) replace(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
-	if err := s.Delete(ctx, who, name); err != nil {
-		return err
-	}
-	if err := s.createFor(ctx, who, name, from); err != nil {
-		return errors.Join(err, s.createFor(context.WithoutCancel(ctx), who, name, nil))
-	}
-	return nil
+	return s.host.Replace(ctx, name, s.filler(ctx, who, from), func() error {
+		if !s.isUnused(ctx, who, name) { // the upload has taken a while
+			return fmt.Errorf("%q %w", name, transfer.ErrTaken)
+		}
+		return s.Delete(ctx, who, name)
+	})
 }
 
 // createFor creates a repository within the caller's quota. The daemon's own identity has no quota.
@@ -166,12 +165,17 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 		defer done()
 	}
 
-	return s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
+	return s.host.Create(ctx, name, s.filler(ctx, who, from))
+}
+
+// filler returns the function that makes a person's repository in a folder.
+func (s *Service) filler(ctx context.Context, who object.Identity, from repo.Remote) func(billy.Filesystem, repo.Options) error {
+	return func(folder billy.Filesystem, opts repo.Options) error {
 		if err := populate(ctx, folder, opts, who, s.holdsKey(who.Key), from); err != nil {
 			return err
 		}
 		return quota.RecordCreator(folder, who.Name)
-	})
+	}
 }
 
 // populate makes the repository in a folder.

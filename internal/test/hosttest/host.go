@@ -6,6 +6,7 @@ package hosttest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"net/http/httptest"
@@ -242,6 +243,11 @@ func (h *Host) Create(_ context.Context, name string, fill func(billy.Filesystem
 	defer h.mu.Unlock()
 	h.open[name] = r
 	return nil
+}
+
+// Replace implements service.Host. It is unsupported, because Move leaves the files where they are.
+func (*Host) Replace(context.Context, string, func(billy.Filesystem, repo.Options) error, func() error) error {
+	return errors.ErrUnsupported
 }
 
 // Move implements service.Host. The files stay where they are.

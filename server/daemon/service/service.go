@@ -81,6 +81,9 @@ type Host interface {
 	// name. It checks no rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name
 	// is not available.
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
+	// Replace is like Create, for a name that is in use. It calls vacate, which has to free the name, only
+	// once the new repository is complete.
+	Replace(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error, vacate func() error) error
 	// Move renames a repository, or deletes it if newName is empty, once it is no longer in use. It checks no
 	// rights. announce is called immediately before the change, and cancels it by returning an error.
 	Move(ctx context.Context, repository, newName string, announce func() error) error
