@@ -241,7 +241,9 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	// The branch normally shows its own side. But a later rename can hide the name in its definition, and a
 	// conflict stays open when its column is dropped.
 	t := v.table(originalName(c.Table))
-	isDropped := func(column string) bool { return len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(column)] == "" }
+	isDropped := func(column string) bool {
+		return len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(column)] == ""
+	}
 	if isDropped(c.Field) || table.IsColumnField(c.Field) && len(c.Key) == 0 {
 		v.addListed(c.Ours.Value)
 	}
