@@ -247,7 +247,8 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "", "a savepoint's name can have at most %d bytes", maxSavepointNameBytes)
 	}
 
-	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.portalsOpened, locks: len(b.locks), writeLocks: len(b.writeLocks)}
+	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.portalsOpened}
+	p.locks, p.writeLocks = len(b.locks), len(b.writeLocks)
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
