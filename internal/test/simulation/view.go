@@ -235,7 +235,8 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	if c.Table != "" {
 		open.rows = append(open.rows, rowOf(c.Table, c.Key))
 	}
-	if part, id, _ := table.SplitPartField(c.Field); part == table.DroppedPart && len(c.Key) == 0 {
+	part, id, _ := table.SplitPartField(c.Field)
+	if part == table.DroppedPart && len(c.Key) == 0 {
 		open.drop = cell{table: originalName(c.Table), column: strings.TrimSuffix(originalName(id), "~")}
 	}
 	// The branch normally shows its own side. But a later rename can hide the name in its definition, and a
@@ -244,7 +245,8 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	isDropped := func(column string) bool {
 		return len(c.Key) > 0 && len(t.columns) > 0 && t.columns[originalName(column)] == ""
 	}
-	if isDropped(c.Field) || table.IsColumnField(c.Field) && len(c.Key) == 0 {
+	hidesName := table.IsColumnField(c.Field) || part == table.NamePart && t.columns[originalName(id)] == ""
+	if isDropped(c.Field) || hidesName && len(c.Key) == 0 {
 		v.addListed(c.Ours.Value)
 	}
 	for _, field := range c.Ours.Fields {
