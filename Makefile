@@ -14,7 +14,7 @@ CORE = ./repo ./repo/object ./repo/state ./table ./table/cellmerge ./dtt ./branc
 # Variables that save time, and do not affect the build cache.
 FASTER = $(shell .ci/faster)
 
-.PHONY: build quick test test-all long stress interop bench lint dist reference pictures clean help
+.PHONY: build quick test test-all long stress interop bench lint dist pictures clean help
 
 build: ## build aergo and its helper programs into bin/
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-fabric
@@ -49,9 +49,6 @@ lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
-
-reference: ## rewrite docs/reference/commands.md from the program's help
-	$(GO) test ./cmd/aergo -run '^TestCommandReference$$' -update-readme
 
 pictures: ## draw the README's pictures into docs/pictures; needs chromium and Graphviz
 	dot -Tsvg -o docs/pictures/design.svg docs/pictures/design.dot
