@@ -32,6 +32,7 @@ const storyFolder = "../../testdata/script" // slow stories are in its subfolder
 func TestStories(t *testing.T) {
 	t.Parallel()
 	params := storyParams(t, false)
+	params.Setup = withInventoryCheck(params.Setup)
 	if testing.Short() {
 		params.Dir = ""
 		for _, name := range shortStories {

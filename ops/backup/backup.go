@@ -27,10 +27,10 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/blobstore"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/crypt"
-	"aergo/repo/durable"
 	"aergo/repo/store"
 )
 
@@ -226,7 +226,7 @@ type sourceFile struct {
 func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 	r := j.repo
 	stored := crypt.Stored(r.FS)
-	names, err := listFiles(stored, "")
+	names, err := listFiles(stored)
 	if err != nil {
 		return nil, err
 	}
@@ -250,12 +250,12 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 			return nil, err
 		}
 		from = crypt.Stored(from)
-		packs, err := listFiles(from, "")
+		packs, err := listFiles(from)
 		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 			return nil, err
 		}
 		for _, name := range packs {
-			if in := path.Join(plumbing.ContentsFolder, name); blobstore.IsStored(in) {
+			if in := path.Join(plumbing.ContentsFolder, name); blobstore.IsStored(in) && !inventory.Of(in).Has(inventory.Local) {
 				all = append(all, sourceFile{from, name, in})
 			}
 		}
@@ -403,51 +403,11 @@ func checkObjects(ctx context.Context, packs billy.Filesystem) (tornBytes int64,
 }
 
 // listFiles returns the names of the files that belong in a backup.
-func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
-	infos, err := durable.List(fs, folder)
-	if err != nil {
-		return nil, err
-	}
-	var out []string
-	for _, info := range infos {
-		name := path.Join(folder, info.Name())
-		if isExcluded(name) {
-			continue
-		}
-		if info.Mode()&os.ModeSymlink != 0 {
-			if info, err = fs.Stat(name); err != nil {
-				return nil, err
-			}
-		}
-
-		switch {
-		case info.IsDir():
-			below, err := listFiles(fs, name)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, below...)
-		case info.Mode().IsRegular():
-			out = append(out, name)
-		}
-	}
-	slices.Sort(out)
-	return out, nil
-}
-
-// isExcluded reports whether a file or folder is left out of backups, because it can be regenerated, belongs
-// to a running process, or must not be copied.
-func isExcluded(name string) bool {
-	switch name {
-	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder,
-		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal", plumbing.RestoredFile:
-		return true
-	}
-	switch path.Ext(name) {
-	case ".idx", ".tmp", ".new", ".damaged", ".sock":
-		if !plumbing.HasRefName(name) {
-			return true
-		}
-	}
-	return strings.HasPrefix(path.Base(name), ".")
+func listFiles(fs billy.Filesystem) (names []string, err error) {
+	err = inventory.Walk(fs, inventory.Local, func(name string, _ os.FileInfo) error {
+		names = append(names, name)
+		return nil
+	})
+	slices.Sort(names)
+	return names, err
 }

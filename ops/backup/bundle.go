@@ -69,7 +69,7 @@ func BundleFor(
 	if err != nil {
 		return out, err
 	}
-	names, err := listFiles(folder, "")
+	names, err := listFiles(folder)
 	for _, file := range names {
 		if err == nil {
 			err = b.addFile(w, file)

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/access"
 	"aergo/ops/encrypt"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -20,9 +21,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 )
-
-// damagedSuffix is appended to the name of an unreadable file that is set aside.
-const damagedSuffix = ".damaged"
 
 // RepairSettings replaces a lost or damaged configuration with the newest one in the operation log or,
 // failing that, with one from a backup. It returns a description of the source, or "" if no repair was
@@ -79,7 +77,7 @@ func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, f
 	if found, err = withBlockEdition(ctx, fs, found); err != nil {
 		return "", fmt.Errorf("%s from %s: %w", plumbing.ConfigFile, source, err)
 	}
-	if err := fs.Rename(plumbing.ConfigFile, plumbing.ConfigFile+damagedSuffix); plumbing.Ignore(err, os.ErrNotExist) != nil {
+	if err := fs.Rename(plumbing.ConfigFile, plumbing.ConfigFile+inventory.DamagedSuffix); plumbing.Ignore(err, os.ErrNotExist) != nil {
 		return "", err
 	}
 	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))

@@ -15,6 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -99,8 +100,13 @@ type damagedError Name
 func (d damagedError) Error() string { return "the draft " + string(d) + " is damaged" }
 func (damagedError) Unwrap() error   { return object.ErrMalformed }
 
-// Hint suggests removing the damaged file.
-func (damagedError) Hint() string { return "remove that file from the repository's folder" }
+// Hint names the repair.
+func (damagedError) Hint() string { return "aergo fsck --repair sets it aside" }
+
+// SetAside renames a damaged draft, so that its author can begin another.
+func (f Folder) SetAside(name Name) error {
+	return f.fs.Rename(string(name), string(name)+inventory.DamagedSuffix)
+}
 
 // Lock prevents other local processes from changing a draft. It must be taken before any lock of the
 // repository.

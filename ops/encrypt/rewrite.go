@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/ops/blobstore"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -30,16 +31,7 @@ const (
 	cacheFolder   = "cache" // local cache of an object store
 )
 
-// staysPlain reports whether a file or folder of a repository is read without decryption. Such files hold no
-// table data or file contents.
-func staysPlain(name string) bool {
-	switch name {
-	case crypt.KeyFile, crypt.KeyFileCopy, "lock", "intake", copiesLock, "daemon.sock", "store", "maker",
-		plumbing.VolumesFolder, plumbing.RestoredFile, plumbing.GitIgnoreFile, derivedFolder, spoolFolder, cacheFolder:
-		return true
-	}
-	return path.Dir(name) == "." && path.Ext(name) == ".shared"
-}
+func staysPlain(name string) bool { return inventory.Of(name).Has(inventory.Plain) }
 
 // localFolder returns the path of the repository's folder on this machine, or "" if it is unknown.
 func localFolder(r *plumbing.Repository) string {

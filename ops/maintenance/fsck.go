@@ -43,6 +43,7 @@ type FsckReport struct {
 	Files          uint64 // stored files that branches, tags and pools refer to
 	FilesElsewhere uint64 // how many of Files lack content by design: in a clone without files, or private
 	Problems       []Problem
+	Foreign        []string `json:",omitempty"` // files in the repository's folder that aergo has not made
 }
 
 // Fsck reads every stored byte, and changes nothing. It reports missing objects, schemas that a merge has
@@ -118,6 +119,9 @@ func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 		return f.out, err
 	}
 	f.checkFinality()
+	if f.out.Foreign, err = checkSmallFiles(r, f.report); err != nil {
+		return f.out, err
+	}
 	if erase.IsInterrupted(r) {
 		f.report("erasing", errors.New("an erasure was interrupted; run aergo gc to complete it"))
 	}

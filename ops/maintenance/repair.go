@@ -112,6 +112,9 @@ func (rj *repairJob) run(ctx context.Context) error {
 	if err := rj.restoreRefs(ctx, lost); err != nil {
 		return err
 	}
+	if err := rj.repairSmallFiles(ctx); err != nil {
+		return err
+	}
 	if err := rj.fetchMissingObjects(ctx); err != nil {
 		return err
 	}

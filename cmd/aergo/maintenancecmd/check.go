@@ -3,6 +3,7 @@ package maintenancecmd
 import (
 	"context"
 	"fmt"
+	"path"
 
 	"github.com/spf13/cobra"
 
@@ -107,6 +108,7 @@ type FsckJSON struct {
 	Files      uint64        `json:"files"`
 	Elsewhere  uint64        `json:"files_elsewhere,omitempty"`
 	Problems   []ProblemJSON `json:"problems"`
+	Foreign    []string      `json:"foreign,omitempty"`
 }
 
 // Fsck returns the command aergo fsck.
@@ -170,6 +172,7 @@ func (e *damagedError) Unwrap() error { return store.ErrCorrupt }
 func fsckShape(f repo.FsckReport) FsckJSON {
 	out := FsckJSON{
 		f.Packs, f.Objects, f.Bytes, f.TornBytes, f.Reachable, f.Refs, f.Pools, f.Operations, f.Files, f.FilesElsewhere, []ProblemJSON{},
+		f.Foreign,
 	}
 	for _, p := range f.Problems {
 		out.Problems = append(out.Problems, ProblemJSON{p.File, p.Offset, p.What, shape.Optional(p.Object)})
@@ -197,6 +200,9 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		a.UI.Note("%s of %s not downloaded; aergo file get fetches those that you may read",
 			cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
 	}
+	for _, line := range describeForeign(f) {
+		a.UI.Note("%s", line)
+	}
 	word := "No damage"
 	if len(f.Problems) > 0 {
 		word = "Checked"
@@ -206,4 +212,11 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 	a.UI.Printf("%s: %s in %s, %s; %s, %s\n", word, cli.Count(f.Objects, "object", ""), cli.Count(f.Packs, "pack", ""),
 		ui.Bytes(int64(f.Bytes)), cli.Count(f.Refs, "ref", ""), cli.Count(f.Operations, "operation", ""))
 	return nil
+}
+
+func describeForeign(f repo.FsckReport) (lines []string) {
+	for _, name := range f.Foreign {
+		lines = append(lines, ui.Clean(path.Join(cli.RepositoryFolder, name))+" was not made by aergo, which ignores it")
+	}
+	return lines
 }

@@ -195,6 +195,9 @@ func (a Commands) checkRepository(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		for _, line := range describeForeign(f) {
+			a.UI.Note("%s", line)
+		}
 		if len(f.Problems) == 0 {
 			all, err := r.Volumes(ctx)
 			return errors.Join(err, volumeFault(all))
