@@ -57,6 +57,8 @@ const (
 	// Limits on concurrent requests, in this order: for all anonymous clients together, for each anonymous
 	// client, and for all other clients together.
 	maxAnonymous, maxPerAnonymous, maxAuthenticated = 64, 16, 1024
+
+	maxWait = 2 * time.Second // for a request's turn
 )
 
 // Server is an http.Handler. It is safe for concurrent use.
@@ -91,8 +93,9 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	}
 	s := &Server{
 		opts: opts, methods: methods(), index: index,
-		anonymous: gateway.NewThrottle(maxAnonymous, maxPerAnonymous), authenticated: gateway.NewThrottle(maxAuthenticated, maxAuthenticated),
-		sockets: gateway.NewThrottle(maxSockets, maxSockets/2),
+		anonymous:     gateway.NewThrottle(maxAnonymous, maxPerAnonymous, maxWait),
+		authenticated: gateway.NewThrottle(maxAuthenticated, maxAuthenticated, maxWait),
+		sockets:       gateway.NewThrottle(maxSockets, maxSockets/2, maxWait),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 

@@ -219,7 +219,9 @@ func TestRequestsAtATimeAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
-	g := w.gateway(func(o *Options) { o.Repositories, o.MaxRequests, o.MaxPerClient = b, 3, 2 })
+	g := w.gateway(func(o *Options) {
+		o.Repositories, o.MaxRequests, o.MaxPerClient, o.limits.wait = b, 3, 2, time.Millisecond
+	})
 	from := func(client string) *httptest.ResponseRecorder {
 		r := httptest.NewRequest(http.MethodGet, "/api/v1/repositories", nil)
 		r.RemoteAddr = client + ":1234"

@@ -45,7 +45,7 @@ type Options struct {
 	Origins Origins
 	// MaxRequests limits the number of concurrent requests. The default is 64.
 	MaxRequests int
-	// MaxPerClient limits the number of concurrent requests from one address. The default is 16.
+	// MaxPerClient limits the concurrent requests of one person, or one anonymous address. The default is 16.
 	MaxPerClient int
 	// MaxSubmitBytes limits the size of a request's body. The default is 16 MiB.
 	MaxSubmitBytes int64
@@ -112,8 +112,8 @@ func New(opts Options) (*Gateway, error) {
 		return nil, err
 	}
 	g := &Gateway{
-		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient),
-		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries), reach: newReachCache(opts.limits.reaches),
+		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
+		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait), reach: newReachCache(opts.limits.reaches),
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
@@ -156,12 +156,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	v := &visit{g: g, ctx: ctx, sendCtx: r.Context(), req: r.WithContext(ctx)}
 	defer v.close()
-	var a answer
-	leave, err := g.gate.Enter(ctx, g.clientOf(r))
-	if err == nil {
-		defer leave()
-		a, err = v.answer(w)
-	}
+	a, err := v.answer(w)
 	switch {
 	case errors.Is(err, errNotModified):
 		a.status = http.StatusNotModified
@@ -244,6 +239,12 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 		return answer{}, err
 	}
 	v.who, v.bearer = who, bearer
+	leave, err := v.g.gate.Enter(v.ctx, v.client())
+	if err != nil {
+		return answer{}, err
+	}
+	v.cleanups = append(v.cleanups, leave)
+
 	if rt.repository {
 		if err := v.open(name); err != nil {
 			return answer{}, err

@@ -42,7 +42,8 @@ type limits struct {
 	chartRows     int
 	trendCommits  int // commits at which one page runs a query
 
-	reaches int // sets of heads whose reachable blocks are cached
+	wait    time.Duration // for a request's turn
+	reaches int           // sets of heads whose reachable blocks are cached
 }
 
 func (l limits) withDefaults() limits {
@@ -56,6 +57,6 @@ func (l limits) withDefaults() limits {
 		queries: cmp.Or(l.queries, 4), clientQueries: cmp.Or(l.clientQueries, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
 		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), defaultRows: cmp.Or(l.defaultRows, 1000),
 		chartRows: cmp.Or(l.chartRows, 2000), trendCommits: cmp.Or(l.trendCommits, 100),
-		foundCells: cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second),
+		foundCells: cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second), wait: cmp.Or(l.wait, 15*time.Second),
 	}
 }

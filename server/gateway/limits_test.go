@@ -172,7 +172,7 @@ func TestReachesAreForgotten(t *testing.T) {
 // A request that does not get a slot within a few seconds fails with ErrBusy.
 func TestTurnsAreWaitedForBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := NewThrottle(1, 5)
+		g := NewThrottle(1, 5, 2*time.Second)
 		leave, err := g.Enter(t.Context(), "one")
 		must.Do(t, err)
 		began := time.Now()
@@ -181,6 +181,49 @@ func TestTurnsAreWaitedForBriefly(t *testing.T) {
 		}
 		leave()
 	})
+}
+
+func TestThrottleQueuesAClientsRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := NewThrottle(2, 1, time.Minute)
+		enter := func(client string) error {
+			leave, err := g.Enter(t.Context(), client)
+			if err == nil {
+				leave()
+			}
+			return err
+		}
+		leave, err := g.Enter(t.Context(), "ada")
+		must.Do(t, err)
+		results := make(chan error, maxWaiting)
+		for range maxWaiting {
+			go func() { results <- enter("ada") }()
+		}
+		synctest.Wait()
+
+		must.Do(t, enter("ben"))
+		if err := enter("ada"); !errors.Is(err, ErrBusy) || len(results) > 0 {
+			t.Errorf("with a full queue: %v, and %d have stopped waiting", err, len(results))
+		}
+		leave()
+		for range maxWaiting {
+			must.Do(t, <-results)
+		}
+	})
+}
+
+func TestPeopleAtOneAddressHaveTheirOwnLimits(t *testing.T) {
+	w := newWorld(t)
+	g := w.gateway(func(o *Options) { o.MaxPerClient, o.limits.clientQueries, o.limits.wait = 1, 1, time.Millisecond })
+	for _, gate := range []*Throttle{g.gate, g.queryGate} {
+		_, err := gate.Enter(t.Context(), "192.0.2.1") // the address of httptest's requests
+		must.Do(t, err)
+	}
+	for who, want := range map[string]int{"": http.StatusServiceUnavailable, "ada": http.StatusOK} {
+		if out := tryGet(t, g, who, "/api/v1/repositories/codecs/-/query?sql=SELECT+1"); out.Code != want {
+			t.Errorf("%q: %d, want %d", who, out.Code, want)
+		}
+	}
 }
 
 // singleConnListener is a listener that accepts a single connection.

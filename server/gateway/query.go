@@ -49,7 +49,7 @@ func (v *visit) beginQuery(sql string, maxRows int) (*results.Answer, error) {
 
 // admitQuery waits until the request may run queries, and returns a context that ends at their time limit.
 func (v *visit) admitQuery() (context.Context, error) {
-	leave, err := v.g.queryGate.Enter(v.ctx, v.g.clientOf(v.req))
+	leave, err := v.g.queryGate.Enter(v.ctx, v.client())
 	if err != nil {
 		return nil, err
 	}

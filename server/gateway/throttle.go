@@ -12,45 +12,69 @@ import (
 	"time"
 
 	"aergo/internal/hint"
+	"aergo/repo/object"
 )
 
 // ErrBusy is returned if a request is not admitted because too many requests are running.
 var ErrBusy = hint.With(errors.New("too many concurrent requests"), "try again in a moment")
 
-// maxWait is how long a request waits to be admitted while too many others are running.
-const maxWait = 2 * time.Second
+// maxWaiting is the number of one client's requests that can wait for their turn.
+const maxWaiting = 256
 
-// Throttle is a semaphore that limits concurrent requests, in total and per client.
+// Throttle is a semaphore that limits concurrent requests, in total and per client. A request waits first
+// behind its client's other requests, so that one client cannot fill the queue that all share.
 type Throttle struct {
 	slots     chan struct{}
 	perClient int
+	maxWait   time.Duration
 
 	mu      sync.Mutex
-	clients map[string]int
+	clients map[string]*clientQueue
 }
 
-// NewThrottle returns a Gate that admits total concurrent requests, and at most perClient from one client.
-func NewThrottle(total, perClient int) *Throttle {
-	return &Throttle{slots: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
+type clientQueue struct {
+	slots    chan struct{}
+	requests int // running or waiting
 }
 
-// Enter waits briefly for a free slot. leave releases the slot.
+// NewThrottle returns a Throttle that admits total concurrent requests, and at most perClient from one
+// client. Further requests wait for up to maxWait.
+func NewThrottle(total, perClient int, maxWait time.Duration) *Throttle {
+	return &Throttle{slots: make(chan struct{}, total), perClient: perClient, maxWait: maxWait, clients: map[string]*clientQueue{}}
+}
+
+// Enter waits for a free slot. leave releases the slot.
 func (g *Throttle) Enter(ctx context.Context, client string) (leave func(), err error) {
-	if !g.addRequest(client) {
+	own := g.addRequest(client)
+	if own == nil {
 		return nil, ErrBusy
 	}
-	timeout := time.NewTimer(maxWait)
-	defer timeout.Stop()
-	select {
-	case g.slots <- struct{}{}:
-		return func() { <-g.slots; g.removeRequest(client) }, nil
-	case <-timeout.C:
-		err = ErrBusy
-	case <-ctx.Done():
-		err = ctx.Err()
+	ctx, cancel := context.WithTimeoutCause(ctx, g.maxWait, ErrBusy)
+	defer cancel()
+
+	if takeSlot(ctx, own.slots) {
+		if takeSlot(ctx, g.slots) {
+			return func() { <-g.slots; <-own.slots; g.removeRequest(client) }, nil
+		}
+		<-own.slots
 	}
 	g.removeRequest(client)
-	return nil, err
+	return nil, context.Cause(ctx)
+}
+
+// takeSlot prefers a free slot to an expired context.
+func takeSlot(ctx context.Context, slots chan<- struct{}) bool {
+	select {
+	case slots <- struct{}{}:
+		return true
+	default:
+	}
+	select {
+	case slots <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // Clients returns the number of clients that have a request running or waiting to be admitted.
@@ -60,23 +84,38 @@ func (g *Throttle) Clients() int {
 	return len(g.clients)
 }
 
-func (g *Throttle) addRequest(client string) bool {
+// addRequest returns nil if the client's queue is full.
+func (g *Throttle) addRequest(client string) *clientQueue {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.clients[client] >= g.perClient {
-		return false
+	q := g.clients[client]
+	if q == nil {
+		q = &clientQueue{slots: make(chan struct{}, g.perClient)}
+		g.clients[client] = q
 	}
-	g.clients[client]++
-	return true
+	if q.requests >= g.perClient+maxWaiting {
+		return nil
+	}
+	q.requests++
+	return q
 }
 
 func (g *Throttle) removeRequest(client string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.clients[client]--
-	if g.clients[client] == 0 {
+	g.clients[client].requests--
+	if g.clients[client].requests == 0 {
 		delete(g.clients, client)
 	}
+}
+
+// client returns the name under which a request is throttled: the caller's key, or the address of a caller
+// who has not signed in. A whole office may have one address.
+func (v *visit) client() string {
+	if v.who == (object.Identity{}) {
+		return v.g.clientOf(v.req)
+	}
+	return string(v.who.Key[:])
 }
 
 // ClientAddress returns the address that a request comes from, without its port. For a request forwarded by

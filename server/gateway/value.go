@@ -50,7 +50,7 @@ func (v *visit) serveValue() (answer, error) {
 		a.header = append(a.header, [2]string{"Content-Length", strconv.FormatUint(ref.SizeBytes, 10)})
 	}
 	if value.HasChanges(enc) { // it is read into memory, so it counts as a query
-		leave, err := v.g.queryGate.Enter(v.ctx, v.g.clientOf(v.req))
+		leave, err := v.g.queryGate.Enter(v.ctx, v.client())
 		if err != nil {
 			return answer{}, err
 		}
