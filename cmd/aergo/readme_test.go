@@ -104,15 +104,13 @@ func runTour(t *testing.T, name string, minCommands int, prepare ...func(*tour))
 	var out strings.Builder
 	commands, at, documented := 0, 0, "" // documented is the page's output for the last command
 	printed := ""
-	inBlock, inOutput := false, false
+	inBlock, inOutput, outdated := false, false, false
 	source := "" // a file that the page tells the reader to save
 	compareOutput := func() {
-		switch {
-		case tour.mask(normalize(documented)) == tour.mask(normalize(printed)):
-			out.WriteString(documented)
-		case *updateReadme:
-			out.WriteString(printed)
-		default:
+		out.WriteString(printed)
+		differs := tour.mask(normalize(documented)) != tour.mask(normalize(printed))
+		outdated = outdated || differs
+		if differs && !*updateReadme {
 			t.Errorf("%s, line %d: go test ./cmd/aergo -run %s -update-readme writes it anew\nit says\n%sthe program says\n%s",
 				name, at, t.Name(), documented, printed)
 		}
@@ -150,7 +148,8 @@ func runTour(t *testing.T, name string, minCommands int, prepare ...func(*tour))
 	if commands < minCommands {
 		t.Errorf("found %d commands only", commands)
 	}
-	if *updateReadme && !t.Failed() {
+	// All outputs are replaced together, so that the hashes on a page come from one run.
+	if *updateReadme && outdated && !t.Failed() {
 		replaceText(t, page, text, out.String())
 	}
 }
