@@ -140,7 +140,7 @@ func copyObjects(t *testing.T, from, to store.Store) {
 }
 
 // parallel.Each returns an error if any call fails, and skips no index below the first that fails.
-func TestEach(t *testing.T) {
+func TestEachSkipsNoIndexBelowFirstError(t *testing.T) {
 	rng := random.New(t)
 	for range 200 {
 		n, bad := rng.IntN(1000), rng.IntN(1200)

@@ -61,7 +61,7 @@ func grant(subject string, may directory.Permission) directory.Change {
 	return directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: "*", May: may}}
 }
 
-func TestDirectoryBlocksHold(t *testing.T) {
+func TestValidDirectoryBlocksLoadAgain(t *testing.T) {
 	w := newDirectoryLedger(t)
 	for _, changes := range [][]directory.Change{
 		{w.add(w.ben, "staff"), grant("role:staff", directory.Write)},
@@ -107,7 +107,7 @@ func TestDirectoryBlocksAreSmall(t *testing.T) {
 	must.Do(t, w.Validate(t.Context(), w.commitChanges(changes[1:]...)))
 }
 
-func TestDirectoryBlocksThatDoNotHold(t *testing.T) {
+func TestValidateRejectsInvalidDirectoryBlocks(t *testing.T) {
 	w := newDirectoryLedger(t)
 	block := w.commitChanges(w.add(w.ben))
 	next := func() *blockParts { return w.splitBlock(block) }
@@ -159,7 +159,7 @@ func (w *directoryLedger) blockOf(batch Batch) Block {
 	return block
 }
 
-func TestWhatMayNotEnterADirectory(t *testing.T) {
+func TestValidateRejectsInvalidDirectoryTransactions(t *testing.T) {
 	w := newDirectoryLedger(t)
 	w.commitChanges(w.add(w.ben), grant("ben", directory.Write))
 	genesis := w.Directory.Genesis

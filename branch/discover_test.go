@@ -271,7 +271,7 @@ func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...in
 
 // Calls whose rows are discovered by running them must give the same state, verdicts and access lists as
 // serial execution.
-func TestDiscoveryIsOneAfterAnother(t *testing.T) {
+func TestDiscoveryMatchesSerialExecution(t *testing.T) {
 	rng := random.New(t)
 	for _, rows := range []int{10, 100, 5000} {
 		checkDiscovery(t, rng, rows, 600, 1, 3, 16, 8, 2)
@@ -288,7 +288,7 @@ func blockWithAccessLists(t *testing.T) (*testLedger, Block) {
 	return b, block
 }
 
-func TestListsThatLie(t *testing.T) {
+func TestValidateRejectsFalseAccessLists(t *testing.T) {
 	b, block := blockWithAccessLists(t)
 	first := func(a *object.Access, has func(*object.AccessList) bool) *object.AccessList {
 		return &a.Lists[slices.IndexFunc(a.Lists, func(l object.AccessList) bool { return has(&l) })]
@@ -352,7 +352,7 @@ func TestListsThatLie(t *testing.T) {
 
 // A block has no access lists before edition 2, or if it has fewer than discoveryCalls calls that cannot
 // declare their rows.
-func TestWhoGetsLists(t *testing.T) {
+func TestAccessListsNeedEdition2AndEnoughCalls(t *testing.T) {
 	for _, test := range []struct {
 		edition uint64
 		calls   int

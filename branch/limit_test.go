@@ -118,7 +118,7 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 
 // The overlay and the executor exclude a transaction that overflows a row in the same way, and neither
 // applies any part of it.
-func TestWhatDoesNotFitIsLeftOutAsAWhole(t *testing.T) {
+func TestRowOverflowExcludesWholeTransaction(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", text("a", strings.Repeat("x", 40<<10))), put("small", num("n", 1)))
 	p := NewPendingBatch(head)

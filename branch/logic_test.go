@@ -115,7 +115,7 @@ func TestNoRowIsASystemKey(t *testing.T) {
 	}
 }
 
-func TestLogicsThatAreNotFounded(t *testing.T) {
+func TestFoundingRejectsInvalidMergeLogic(t *testing.T) {
 	b := newLogicLedger(t, 1)
 	bare := *b.Ledger
 	bare.Logics = nil

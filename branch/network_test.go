@@ -107,7 +107,7 @@ func TestOwnRowsOfADirectory(t *testing.T) {
 
 // Without a network, the tables of owned rows may not be used, and only administrators can change the
 // Directory.
-func TestNoNetworkNoOwnRows(t *testing.T) {
+func TestOwnedRowsNeedANetwork(t *testing.T) {
 	w := newDirectoryLedger(t)
 	w.commitChanges(w.add(w.ben), grant("ben", directory.Write))
 	vote := withFields(putOwnedRow("votes", "ben"), num("stake", 0))
@@ -145,7 +145,7 @@ func TestCandidatesMakeBlocks(t *testing.T) {
 
 // A block that the owner made in another clone stays valid if it predates the network. A block made there
 // after the founding is refused.
-func TestOwnersBlocksFromElsewhere(t *testing.T) {
+func TestOwnersForeignBlocksMustPredateNetwork(t *testing.T) {
 	w := newDirectoryLedger(t)
 	home := w.Directory
 	elsewhere := func() Block {

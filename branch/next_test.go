@@ -83,7 +83,7 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 	}
 }
 
-func TestWhatIsPendingRunsAgainIfItMayDiffer(t *testing.T) {
+func TestCommitRerunsCallsAffectedByTime(t *testing.T) {
 	for name, test := range map[string]struct {
 		asks  bool
 		moved int64

@@ -114,7 +114,7 @@ func TestPoolsMoveToAnotherHead(t *testing.T) {
 }
 
 // A commit by an author without write access enters through an order that a writer signs.
-func TestCommitForAnother(t *testing.T) {
+func TestCommitByNonWriterNeedsAnOrder(t *testing.T) {
 	b := newTestLedger(t, 2)
 	block, batch := b.commitOn(b.branch, b.root, person("ben"), put("a", num("n", 1)))
 	must.Do(t, b.Validate(t.Context(), block))
@@ -130,7 +130,7 @@ func TestCommitForAnother(t *testing.T) {
 }
 
 // An import through Ingest gives the same block as adding its transactions one by one.
-func TestIngestIsAuthoringOneByOne(t *testing.T) {
+func TestIngestMatchesAddingTransactionsSingly(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newTestLedger(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
@@ -166,7 +166,7 @@ func TestIngestIsAuthoringOneByOne(t *testing.T) {
 }
 
 // Executing transactions while more are being added gives the same result as executing them all at the end.
-func TestAheadIsMaterialise(t *testing.T) {
+func TestEarlyExecutionMatchesLateExecution(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newTestLedger(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
@@ -406,7 +406,7 @@ func (w *chunkReadCounter) Get(ctx context.Context, h object.Hash) ([]byte, erro
 	return w.Writer.Get(ctx, h)
 }
 
-func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
+func TestIngestDoesNotRereadChunks(t *testing.T) {
 	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)))
 	inner, err := b.mem.Begin(t.Context())

@@ -130,9 +130,9 @@ func TestRehearsalsAdmitWhatABlockTakes(t *testing.T) {
 	}
 }
 
-// TestRehearsalsKnowTheWindow checks that a batch is refused as too old exactly when the head leaves the
-// window after the batch's mark.
-func TestRehearsalsKnowTheWindow(t *testing.T) {
+// TestRehearsalRefusesBatchOutsideWindow checks that a batch is refused as too old exactly when the head
+// leaves the window after the batch's mark.
+func TestRehearsalRefusesBatchOutsideWindow(t *testing.T) {
 	w := newSampleHistory(t)
 	for beyond, old := range map[uint64]bool{0: false, 1: true} {
 		far := *w.merged.Header

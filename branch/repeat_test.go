@@ -51,7 +51,7 @@ func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
 
 // While other blocks are added, a repeated rehearsal must always leave the same rows as running every batch
 // again.
-func TestRepeatLeavesWhatRunLeaves(t *testing.T) {
+func TestRepeatedRehearsalMatchesFullRun(t *testing.T) {
 	rng := random.New(t)
 	b, head := newSeededLedger(t, rng)
 	c := &txGenerator{rng: rng, rows: 40, hotTenths: 4, changesSchema: true}

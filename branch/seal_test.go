@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-func TestWhatCannotBeDecodedIsNotSigned(t *testing.T) {
+func TestSigningRejectsUndecodableRecords(t *testing.T) {
 	b := newTestLedger(t, 1)
 	named := b.ada
 	named.Identity.Name = strings.Repeat("n", object.MaxNameBytes+1)

@@ -14,6 +14,6 @@ func TestMain(m *testing.M) {
 		TestRowsThatStayBelowTheirLimitGrowInAnyOrder,
 		TestTreeOfTooManyNodesFallsBackToStages,
 	)
-	tier.NotShort(TestEveryTreeAndNumberOfWorkersGivesTheSameBlock, TestDiscoveryIsOneAfterAnother)
+	tier.NotShort(TestEveryTreeAndNumberOfWorkersGivesTheSameBlock, TestDiscoveryMatchesSerialExecution)
 	m.Run()
 }

@@ -297,7 +297,7 @@ func (w *sampleHistory) blockWithConflict() Block {
 }
 
 // These blocks are consistent, but each refused one contains a batch or an order that is not allowed in it.
-func TestWhatMayNotEnterIsRefused(t *testing.T) {
+func TestValidateRejectsForbiddenBatchesAndOrders(t *testing.T) {
 	w := newSampleHistory(t)
 	head := w.merged
 	all := func(b Batch, order uint64) Span { return Span{Batch: b, Order: order, Count: b.Count} }

@@ -227,7 +227,7 @@ func newSampleHistory(t testing.TB) *sampleHistory {
 	return w
 }
 
-func TestTheWorldIsValid(t *testing.T) {
+func TestValidateAcceptsSampleHistory(t *testing.T) {
 	w := newSampleHistory(t)
 	for _, block := range []Block{w.root, w.base, w.ours, w.third, w.theirs, w.dropped, w.merged} {
 		must.Do(t, w.Validate(context.Background(), block))

@@ -61,9 +61,9 @@ func fuzzRecord(f *testing.F, name string) {
 	})
 }
 
-// TestWhatRecordsHaveInCommon reads the elements that the records of all engines share, from records whose
-// format is otherwise unknown.
-func TestWhatRecordsHaveInCommon(t *testing.T) {
+// TestCommonElementsAreReadFromAnyRecord reads the elements that the records of all engines share, from
+// records whose format is otherwise unknown.
+func TestCommonElementsAreReadFromAnyRecord(t *testing.T) {
 	promise := func(block []byte) []byte {
 		b := object.AppendUint(object.AppendArray(nil, 4), 1)
 		b = object.AppendUint(object.AppendArray(b, 1), 7)

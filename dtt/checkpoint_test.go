@@ -315,7 +315,7 @@ func TestCheckpointRefusals(t *testing.T) {
 	}
 }
 
-func TestHalves(t *testing.T) {
+func TestHalvesBuildsCutsInNormalForm(t *testing.T) {
 	claims := []Claim{{7, []byte("x")}, {0, nil}}
 	long := make([]byte, MaxClaimBytes+1)
 	tests := []struct {

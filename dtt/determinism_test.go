@@ -93,7 +93,7 @@ func checkDeterministic(
 
 // Transformations keep a tree valid and in normal form, do not reorder it, and keep its critical path within
 // their documented bounds.
-func TestTransformations(t *testing.T) {
+func TestTransformationsKeepTreesValid(t *testing.T) {
 	rng := random.New(t)
 	var p Planner
 	split, merged, cut := 0, 0, 0

@@ -70,7 +70,7 @@ func TestTreeLimits(t *testing.T) {
 	}
 }
 
-func TestMeasures(t *testing.T) {
+func TestTreeReportsWorkAndSize(t *testing.T) {
 	tree := Seq(Serial(2), Par(Serial(1), Seq(Serial(1), Par(Serial(2), Serial(1)))), Serial(1))
 	costs := []uint32{1, 2, 30, 4, 5, 6, 7} // the last transaction has the default cost of 1
 	if got := tree.Work(costs); got != 56 {

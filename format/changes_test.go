@@ -99,9 +99,9 @@ func randomRows(r *rand.Rand) map[int][3]string {
 	return rows
 }
 
-// TestEditedFilesHoldTheOtherTable applies the differences between two random tables to the first table's
+// TestPatchedFileParsesAsTargetTable applies the differences between two random tables to the first table's
 // file. The edited file must parse as the second table, and must be unchanged if there are no differences.
-func TestEditedFilesHoldTheOtherTable(t *testing.T) {
+func TestPatchedFileParsesAsTargetTable(t *testing.T) {
 	r := random.New(t)
 	for range 400 {
 		m := randomSaveStyle(r)
@@ -149,7 +149,7 @@ func TestAnEditIsOneLine(t *testing.T) {
 }
 
 // Renaming, dropping and adding columns leaves the rest of the file as it was.
-func TestColumnsComeAndGo(t *testing.T) {
+func TestColumnChangesPreserveRestOfFile(t *testing.T) {
 	file := "id;name;price\r\n7;\"Bo; B\";1,50\r\n2;ada;7,00"
 	got, err := ReshapeCSV([]byte(file), read(t, []byte(file)),
 		Shape{Names: map[string]string{"price": "cost"}, Drop: []string{"name"}, Add: []string{"no; 1", "on"}})

@@ -84,7 +84,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 }
 
 // If a file is ambiguous or unreadable, the error says where and why.
-func TestDoubtsAreNamed(t *testing.T) {
+func TestErrorsLocateAmbiguousInput(t *testing.T) {
 	decimal := map[string]value.Type{"n": value.TypeDecimal}
 	for _, c := range []struct {
 		name, in string
@@ -159,7 +159,7 @@ func TestNumbersThatTheFileDoesNotSettle(t *testing.T) {
 	}
 }
 
-func TestWhatLooksLikeNumbersStaysText(t *testing.T) {
+func TestReadCSVKeepsNumberLikeCodesAsText(t *testing.T) {
 	for _, cells := range []string{
 		"030 123 456", "612 345 678", "+49123456", "1E5", "2E10", "007", "12%%", "$5%", "5 kg", "(555)", "1-2", "1,2,3",
 		"12,34.5", "$5\n€7", "-", "+4930123456", "+1 555 123 456", "yes", "2024-01-03", "31/01/2024", "1.2.3", "12:30", "",
@@ -176,7 +176,7 @@ func TestWhatLooksLikeNumbersStaysText(t *testing.T) {
 	}
 }
 
-func TestNumbersAmongWhichIsText(t *testing.T) {
+func TestReadCSVNotesTextAmongNumbers(t *testing.T) {
 	tab, err := ReadCSV(strings.NewReader("id,n\n1,5\n2,n/a\n3,7\n4,8\n"), Options{Key: []string{"id"}})
 	must.Do(t, err)
 	if got := tab.Notes(); !slices.Equal(got, []string{`n is read as text, not as a number, because line 3 has "n/a"`}) {

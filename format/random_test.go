@@ -263,7 +263,7 @@ func TestSmallIntegersAgreeWithValue(t *testing.T) {
 }
 
 // A JSONReader that is reused must parse each row exactly as a new reader does, whatever it has read before.
-func TestReadersForgetNothingWrong(t *testing.T) {
+func TestReusedJSONReaderMatchesNewReader(t *testing.T) {
 	r := random.New(t)
 	var reader value.JSONReader
 	for range 20000 {

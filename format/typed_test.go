@@ -144,7 +144,7 @@ func TestColumnsOfEdition2(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedAbout(t *testing.T) {
+func TestReadCSVRejectsAmbiguousCells(t *testing.T) {
 	for _, c := range []struct {
 		cells string
 		opt   Options

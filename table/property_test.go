@@ -407,9 +407,9 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestApart checks that a transaction whose operations touch distinct rows has the same outcome on the path
-// without an overlay as on the general path.
-func TestApart(t *testing.T) {
+// TestDistinctRowsPathMatchesGeneralPath checks that a transaction whose operations touch distinct rows has
+// the same outcome on the path without an overlay as on the general path.
+func TestDistinctRowsPathMatchesGeneralPath(t *testing.T) {
 	g := generator{random.New(t)}
 	r, seen := NewRunner(), map[object.Verdict]int{}
 	for range 6000 {

@@ -110,7 +110,7 @@ func runInMerge(
 	return out, nil
 }
 
-func TestWhatAResolverDecides(t *testing.T) {
+func TestResolverDeterminesVerdictAndRows(t *testing.T) {
 	const applied, noop, resolved, excluded = object.VerdictApplied, object.VerdictNoop, object.VerdictResolved, object.VerdictExcluded
 	one := func(c Code, k, fields string, flags Flags, unset ...string) []Spec {
 		return []Spec{spec(t, c, k, fields, flags, unset...)}

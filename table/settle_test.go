@@ -65,7 +65,7 @@ func (s *txSequence) settle(target state) *execution.Settlement {
 
 // A transaction runs without its settled operations, but an exclusion still numbers the operations as they
 // were signed.
-func TestRunWithoutWhatIsSettled(t *testing.T) {
+func TestSettledOperationsAreSkippedButNumbered(t *testing.T) {
 	base := stateOf(t, rows{"a": `{"n":0}`, "b": `{"n":0}`, "c": `{"n":0}`})
 	s := newTxSequence(t, base)
 	s.add(spec(t, Put, "a", `{"n":1}`, 0), spec(t, Put, "b", `{"n":1}`, 0), spec(t, Put, "c", `{"n":1}`, 0))

@@ -27,7 +27,7 @@ func run(t *testing.T, n int, execute func(i int, v *View) error) (touched []Acc
 	return touched, err
 }
 
-func TestWhatFitsAList(t *testing.T) {
+func TestAddRefusesOversizedAccessLists(t *testing.T) {
 	tests := []struct {
 		rows, keyBytes int
 		fits           bool
@@ -59,7 +59,7 @@ func TestWhatFitsAList(t *testing.T) {
 
 // Each transaction increments a counter, and fails from the count 70 on. It also panics if it runs too early.
 // Run must ignore the failures of such speculative runs, and return the first failure in block order.
-func TestTheFirstFailureCounts(t *testing.T) {
+func TestRunReturnsFirstFailureInBlockOrder(t *testing.T) {
 	counter, failed := []byte("counter"), errors.New("failed")
 	_, err := run(t, 100, func(i int, v *View) error {
 		row, err := v.Claim(counter)

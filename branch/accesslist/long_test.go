@@ -11,7 +11,7 @@ import (
 )
 
 // A full record accepts no more lists, even after ListsOf has loaded it again.
-func TestLongAFullRecord(t *testing.T) {
+func TestLongFullRecordRefusesLists(t *testing.T) {
 	var lists Lists
 	place, long := 0, strings.Repeat("k", object.MaxAccessKeyBytes-8)
 	add := func(to *Lists) bool {

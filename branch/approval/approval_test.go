@@ -73,7 +73,7 @@ func stateOf(t *testing.T, specs []table.Spec) state.Tree {
 	return tree
 }
 
-func TestWhoseApprovalsCount(t *testing.T) {
+func TestTallyCountsOnlyEligibleApprovers(t *testing.T) {
 	d, finance := sampleDirectory(t), []string{directory.RolePrefix + "finance"}
 	for _, c := range []struct {
 		name, author, approvers string

@@ -68,7 +68,7 @@ func equalModels(t *testing.T, what string, got []object.Run, want verdictMap) {
 }
 
 // Each operation on runs gives the same result as the operation on their individual transactions.
-func TestRunsAreTheirTransactions(t *testing.T) {
+func TestRunOperationsMatchSingleTransactions(t *testing.T) {
 	rng := random.New(t)
 	for range 3000 {
 		a, b := randomRuns(rng, rng.IntN(8), 6), randomRuns(rng, rng.IntN(8), 6)

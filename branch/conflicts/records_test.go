@@ -168,7 +168,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	}
 }
 
-func TestTheTableSaysWhatIsShown(t *testing.T) {
+func TestRowTakesShownValueFromTable(t *testing.T) {
 	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": conflictBetween(1, 2)})
 	for shown, want := range map[int64]cellmerge.Cell{5: {{Value: number(5), By: tx(1, 0)}, {Value: number(2), By: tx(2, 0)}}, 2: nil} {
 		got, err := conflicts.Row(t.Context(), s.with(t, state.Edit{Key: []byte("row"), Value: rowWith(t, shown)}).Tree, "row")
@@ -194,7 +194,7 @@ func TestStandingsRoundTrip(t *testing.T) {
 	wantEqual(t, "standings", got, want)
 }
 
-func TestDiffering(t *testing.T) {
+func TestDifferingListsChangedRows(t *testing.T) {
 	rewritten := conflictBetween(1, 2)
 	rewritten.Open["n"][1].By = tx(7, 7)
 	a := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"same": conflictBetween(3, 4), "open": conflictBetween(1, 2),

@@ -24,7 +24,7 @@ func summarizeEdits(edits []state.Edit) (out string) {
 	return out
 }
 
-func TestEditsAreWhatHasChanged(t *testing.T) {
+func TestEditsStoreOnlyChangedRecords(t *testing.T) {
 	waits := conflicts.Status{IsAbsent: true, Row: "open", Field: "n"}
 	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"open": conflictBetween(1, 2, 3), "hidden": hiddenRow(rowWith(t, 1))})
 	k := s.conflictSet(t)
@@ -62,7 +62,7 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
+func TestDecideAllowsDoneAfterGivenUp(t *testing.T) {
 	k := emptySnapshot(t).conflictSet(t)
 	k.SetStatus(tx(1, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	givenUp := conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
@@ -140,7 +140,7 @@ func TestDisputesAndBatches(t *testing.T) {
 	wantEqual(t, "batches", batches, want)
 }
 
-func TestHolds(t *testing.T) {
+func TestHoldsValuesClassifiesRecords(t *testing.T) {
 	var got []string
 	for _, e := range append(oneOfEach(t), state.Edit{Key: []byte("row"), Value: rowWith(t, 1)}) {
 		row, holds := conflicts.HoldsValues(e.Key, e.Value)

@@ -69,7 +69,7 @@ func TestTheRootAddsUpItsStages(t *testing.T) {
 	}
 }
 
-func TestEachLeafCountsItsOwn(t *testing.T) {
+func TestCounterReportsHotRowsPerLeaf(t *testing.T) {
 	tree := dtt.Par(dtt.Serial(2), dtt.Serial(3))
 	counter := contention.NewCounter(tree, 1)
 	must.Do(t, counter.Add(parseStage("a.n=", "a.n=", "b.n=", "b.n=", "b.n=")))

@@ -13,9 +13,9 @@ import (
 	"aergo/table/execution"
 )
 
-// TestBelow lists the rows under a prefix from several layers of changes. The upper layer must win, and a
-// copy must not see later changes.
-func TestBelow(t *testing.T) {
+// TestUpperLayerWinsInPrefixScan lists the rows under a prefix from several layers of changes. The upper
+// layer must win, and a copy must not see later changes.
+func TestUpperLayerWinsInPrefixScan(t *testing.T) {
 	c := &Rows{}
 	for _, k := range []string{"a/1", "a/2", "a/3", "b/1"} {
 		c.Set(k, Row{Data: []byte("old"), Exists: true})

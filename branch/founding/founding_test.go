@@ -43,7 +43,7 @@ func TestMalformedLogicIsRefused(t *testing.T) {
 	}
 }
 
-func TestNothingFollowsARecord(t *testing.T) {
+func TestDecodeRejectsTrailingBytes(t *testing.T) {
 	data := (&founding.Record{Name: "shop", Nonce: 7, Logic: founding.Logic{Name: "rules", Source: []byte("ours")}}).Encode()
 	if got, err := founding.Decode(data); err != nil || string(got.Encode()) != string(data) {
 		t.Errorf("decoded as %+v, %v", got, err)

@@ -317,7 +317,7 @@ func TestAppendingDoesNotRewrite(t *testing.T) {
 }
 
 // An update that does not simply extend the stored pool begins a new file.
-func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
+func TestReplacedPoolStartsNewFile(t *testing.T) {
 	for name, change := range map[string]func(p *branch.PendingBatch){
 		"fewer transactions": func(p *branch.PendingBatch) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
 		"other names": func(p *branch.PendingBatch) {

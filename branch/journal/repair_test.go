@@ -13,9 +13,9 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestMend flips each bit of a pool's file, which Repair must correct without loss. It then truncates the
-// file at each byte, after which Repair must keep the earlier updates.
-func TestMend(t *testing.T) {
+// TestRepairHandlesFlippedBitsAndTruncation flips each bit of a pool's file, which Repair must correct
+// without loss. It then truncates the file at each byte, after which Repair must keep the earlier updates.
+func TestRepairHandlesFlippedBitsAndTruncation(t *testing.T) {
 	fs := memfs.New()
 	j, lengths, pools := sampleJournal(t, fs)
 	name, data := fileOf(t, fs, j)

@@ -45,7 +45,7 @@ func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
 	}
 }
 
-func TestWhoHasOneKey(t *testing.T) {
+func TestCheckRestrictsFurtherAndKeptKeys(t *testing.T) {
 	server := viewOf(keyRecord(2, "hal", Current), keyRecord(3, "hal", Current))
 	server.identities["hal"].Kind = Server
 	if server.check() == nil {
@@ -62,7 +62,7 @@ func TestWhoHasOneKey(t *testing.T) {
 	}
 }
 
-func TestChangesOfFurtherKeysThatMakeNoSense(t *testing.T) {
+func TestSpecsRejectsInvalidKeyChanges(t *testing.T) {
 	d := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keyRecord(3, "gone", Revoked))
 	for name, c := range map[string]Change{
 		"for the owner":    {Attach: &KeyOf{"ada", keyOf(9)}},

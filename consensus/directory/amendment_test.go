@@ -23,7 +23,7 @@ func withOpenAmendment(t *testing.T) *Directory {
 	return d
 }
 
-func TestStages(t *testing.T) {
+func TestAmendmentStageFollowsVotesAndDeadline(t *testing.T) {
 	voters := []string{"a", "b", "c", "d"}
 	for want, a := range map[Stage]Amendment{
 		Open:     {Until: 10, Yes: voters[:2], No: voters[3:]},
@@ -127,7 +127,7 @@ func TestAmendmentBounds(t *testing.T) {
 	}
 }
 
-func TestWith(t *testing.T) {
+func TestNetworkWithRejectsInvalidSettings(t *testing.T) {
 	n := *withOpenAmendment(t).Network()
 	if same, err := n.With(n.Settings()...); err != nil || same != n {
 		t.Errorf("with its own settings: %+v, %v", same, err)

@@ -19,7 +19,7 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 	}
 }
 
-func TestWhoMayNotAct(t *testing.T) {
+func TestMayActExplainsEachRefusal(t *testing.T) {
 	d := sampleDirectory()
 	d.identities["gus"].Kind = Server
 	mayAct := func(k byte) error { return d.MayAct(keyOf(k), "somebody", func() uint64 { return 1000 }) }

@@ -52,7 +52,7 @@ func TestNetworkIsRead(t *testing.T) {
 	}
 }
 
-func TestNetworksThatMakeNoSense(t *testing.T) {
+func TestCheckRejectsInvalidNetworks(t *testing.T) {
 	for _, test := range []struct {
 		name, says string
 		change     func(d *Directory)
@@ -150,7 +150,7 @@ func removeNetwork(d *Directory) {
 	d.names, d.network, d.Founding = nil, nil, Block{}
 }
 
-func TestWhoProduces(t *testing.T) {
+func TestOnlyOwnerAndCandidatesProduce(t *testing.T) {
 	d := networkDirectory()
 	must.Do(t, d.check())
 	single := sampleDirectory()
@@ -185,7 +185,7 @@ func TestWhoProduces(t *testing.T) {
 	}
 }
 
-func TestNetworkChangesThatMakeNoSense(t *testing.T) {
+func TestSpecsRejectsInvalidNetworkChanges(t *testing.T) {
 	d := networkDirectory()
 	must.Do(t, d.check())
 	d.names[0].Lineage = object.Hash{5}

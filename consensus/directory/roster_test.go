@@ -102,7 +102,7 @@ func TestAllowsSaysWhyANameIsTaken(t *testing.T) {
 	}
 }
 
-func TestBearers(t *testing.T) {
+func TestBearerResolvesNamesAcrossClones(t *testing.T) {
 	ben, cyd := keyRecord(2, "ben", Current), keyRecord(3, "cyd", Current)
 	origin := foundedBy(1, "ada", nil, ben, keyRecord(4, "gone", Revoked))
 	later := foundedBy(1, "ada", nil, keyRecord(2, "ben", Rotated), keyRecord(5, "ben", Current), cyd, keyRecord(4, "gone", Revoked))
@@ -144,7 +144,7 @@ func TestBearers(t *testing.T) {
 	}
 }
 
-func TestTheOwnerOfACloneIsWhatHeIsUpstream(t *testing.T) {
+func TestCloneOwnerKeepsUpstreamPermission(t *testing.T) {
 	origin := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keyRecord(4, "gone", Revoked))
 	origin.grants = []Grant{{Subject: "ben", Pattern: everyBranch, May: Write}}
 	clone := foundedBy(2, "ben", origin, keyRecord(2, "ben", Current))

@@ -22,7 +22,7 @@ func directoryWithGrants(grants ...Grant) *Directory {
 	return d
 }
 
-func TestWhoSeals(t *testing.T) {
+func TestRightToSealFollowsGrantsAndEdition(t *testing.T) {
 	all := Grant{Anyone, "*", Write}
 	server, network := directoryWithGrants(all), directoryWithGrants(all)
 	server.identities["ben"].Kind, network.network = Server, &Network{}
@@ -59,7 +59,7 @@ func TestWhoSeals(t *testing.T) {
 	}
 }
 
-func TestAWritersBlockIsAtHomeWhereItWasSealedAndInForks(t *testing.T) {
+func TestWritersBlockIsNativeInOriginAndForks(t *testing.T) {
 	place, h := directoryWithGrants(Grant{"ben", "*", Write}), sealedBy(2, 2, 1000)
 	fork := &Directory{Genesis: object.Hash{2}, Owner: object.Identity{Key: keyOf(7)}, Upstream: place}
 	bens := &Directory{Genesis: object.Hash{3}, Owner: object.Identity{Key: keyOf(2)}}

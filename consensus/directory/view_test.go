@@ -41,7 +41,7 @@ func sampleDirectory() *Directory {
 
 // This test combines every permission with every state of a key, for a grant to anyone, to a name and to a
 // role. It checks the key's permission on a branch, and whether the key may read and push.
-func TestWhoMayDoWhat(t *testing.T) {
+func TestPermissionFollowsGrantAndKeyState(t *testing.T) {
 	people := map[string]byte{
 		"owner": 1, "current": 2, "rotated": 3, "successor": 103, "revoked": 4, "expired": 5, "early": 6, "staff": 7, "unknown": 99,
 	}
@@ -132,7 +132,7 @@ func TestOwnBranches(t *testing.T) {
 	}
 }
 
-func TestNamesAndGrantsThatMakeNoSense(t *testing.T) {
+func TestInvalidNamesAndGrantsAreRejected(t *testing.T) {
 	for _, name := range []string{"", "anyone", "a+b", "role:x", "../x", "a b"} {
 		if CheckIdentity(name) == nil {
 			t.Errorf("%q may be the name of an identity", name)

@@ -55,7 +55,7 @@ func TestChangesLeadFromOneTreeToAnother(t *testing.T) {
 	}
 }
 
-func TestChangesThatMakeNoSense(t *testing.T) {
+func TestApplyRejectsInvalidChanges(t *testing.T) {
 	master := ref.Branch{Name: "master", Head: object.Sum([]byte("1"))}
 	tree := NewTree(object.Sum(nil), "master", []ref.Branch{master}, []ref.Tag{{Name: "v1"}})
 	for name, c := range map[string]Change{

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestTriesAreWhatTheySay changes tries at random, and compares their contents and diffs with a model made of
-// maps.
-func TestTriesAreWhatTheySay(t *testing.T) {
+// TestTrieAgreesWithMapModel changes tries at random, and compares their contents and diffs with a model made
+// of maps.
+func TestTrieAgreesWithMapModel(t *testing.T) {
 	seed := random.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	fail := func(format string, args ...any) {
@@ -139,8 +139,8 @@ func countNewNodes(from, to *trie) int {
 	return 1 + countNewNodes(from.halves[0], to.halves[0]) + countNewNodes(from.halves[1], to.halves[1])
 }
 
-// TestPlaces verifies the inclusion proofs of all branches and tags of random trees.
-func TestPlaces(t *testing.T) {
+// TestInclusionProofsVerify verifies the inclusion proofs of all branches and tags of random trees.
+func TestInclusionProofsVerify(t *testing.T) {
 	seed := random.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	for range 500 {

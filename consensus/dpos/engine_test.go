@@ -75,9 +75,10 @@ func (c *chainBuilder) grow(t testing.TB, s *state, from, to uint64) *state {
 	return s
 }
 
-// TestNobodyMovesItsPlace varies everything in a block that a delegate can choose, except withholding the
-// block. The order of the next round must stay the same, and a block with another in-value must be invalid.
-func TestNobodyMovesItsPlace(t *testing.T) {
+// TestDelegateCannotInfluenceNextOrder varies everything in a block that a delegate can choose, except
+// withholding the block. The order of the next round must stay the same, and a block with another in-value
+// must be invalid.
+func TestDelegateCannotInfluenceNextOrder(t *testing.T) {
 	c, s := newChain(t, 7, 7)
 	s = c.grow(t, s, 1, 20)
 	slot := uint64(21)

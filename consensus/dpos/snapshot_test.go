@@ -202,7 +202,7 @@ func TestNextHashChain(t *testing.T) {
 	}
 }
 
-func TestAdmissible(t *testing.T) {
+func TestFilterAdmissibleDropsInvalidAndExcessOperations(t *testing.T) {
 	s := newSingleDelegate(t)
 	s.tickSlots(1, 5)
 	a, who := s.Genesis.Candidates[0].Key, key.Public{9}
@@ -231,8 +231,9 @@ func TestAdmissible(t *testing.T) {
 	}
 }
 
-// TestView checks the seats, next delegates and producers that the engine reports during a handover.
-func TestView(t *testing.T) {
+// TestViewReportsSeatsDuringHandover checks the seats, next delegates and producers that the engine reports
+// during a handover.
+func TestViewReportsSeatsDuringHandover(t *testing.T) {
 	s := newSingleDelegate(t)
 	s.Genesis.Params.TermRounds = 4
 	s.start()
@@ -269,8 +270,8 @@ func TestView(t *testing.T) {
 	}
 }
 
-// TestTallies compares a tallyList and its clones with plain slices.
-func TestTallies(t *testing.T) {
+// TestTallyListAgreesWithSlices compares a tallyList and its clones with plain slices.
+func TestTallyListAgreesWithSlices(t *testing.T) {
 	var list tallyList
 	var plain []tally
 	for i := range uint64(1000) {

@@ -70,7 +70,7 @@ func TestTally(t *testing.T) {
 	must.Do(t, c.Verify(o.Lineage, keys, key.NewCache(4)))
 }
 
-func TestWithout(t *testing.T) {
+func TestExcludeCandidatesNeverExcludesAll(t *testing.T) {
 	a, b := key.Public{1}, key.Public{2}
 	e := consensus.Electorate{
 		Candidates: []consensus.EligibleCandidate{{Key: a}, {Key: b}},

@@ -208,7 +208,7 @@ func TestCatchingUp(t *testing.T) {
 
 // An idle node broadcasts its status once per round of slots. A jump of the clock counts as only a quarter of
 // a slot.
-func TestStandingAtRest(t *testing.T) {
+func TestIdleNodeBroadcastsStatusOncePerRound(t *testing.T) {
 	for rests, want := range map[bool]int{false: 8, true: 2} {
 		b := newTestNode(t)
 		for tick := range uint64(8 * 4) {

@@ -319,7 +319,7 @@ func TestAPolkaForInvalidContentIsNotPrecommitted(t *testing.T) {
 	}
 }
 
-func TestWhoMayVote(t *testing.T) {
+func TestOnlyDelegatesPrevote(t *testing.T) {
 	b := newTestNodeWithStranger(t)
 	block := b.sealedBlock(0, 0, nil)
 	for name, c := range map[string]struct {

@@ -22,9 +22,9 @@ import (
 	"aergo/repo/object"
 )
 
-// TestCheckpointsAreNotesOfOthers checks that the code of the Go checksum database can read a checkpoint as a
+// TestCheckpointOpensAsSumdbNote checks that the code of the Go checksum database can read a checkpoint as a
 // signed note.
-func TestCheckpointsAreNotesOfOthers(t *testing.T) {
+func TestCheckpointOpensAsSumdbNote(t *testing.T) {
 	founders := privateKeys(0, 4)
 	c, all := sampleChain(founders)
 	node := privateKeys(50, 1)[0]
@@ -59,7 +59,7 @@ func cosign(name string, private ed25519.PrivateKey, checkpoint []byte, timeSeco
 		fmt.Sprintf("%s+%x+%s", name, id[:4], base64.StdEncoding.EncodeToString(public))
 }
 
-func TestWhoHasSignedACheckpoint(t *testing.T) {
+func TestOpenCheckpointVerifiesSigners(t *testing.T) {
 	founders := privateKeys(0, 4)
 	c, all := sampleChain(founders)
 	node := privateKeys(50, 1)[0]
@@ -140,7 +140,7 @@ func TestWitnessByMLDSA(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoCheckpoint(t *testing.T) {
+func TestInvalidCheckpointsAndWitnessKeysAreRejected(t *testing.T) {
 	_, all := sampleChain(privateKeys(0, 4))
 	good, err := lightclient.SignCheckpoint(all[0], privateKeys(1, 1)[0])
 	must.Do(t, err)

@@ -80,7 +80,7 @@ func TestFoundersAreEnoughToKnowTheTree(t *testing.T) {
 	}
 }
 
-func TestFinalityThatShowsNothing(t *testing.T) {
+func TestVerifyRejectsForgedFinality(t *testing.T) {
 	founders := privateKeys(0, 4)
 	c, all := sampleChain(founders)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
@@ -135,9 +135,9 @@ func TestTheLineageNamesTheFounder(t *testing.T) {
 	}
 }
 
-// TestTheLineageTellsOneFounderAlone checks that the lineage is not enough to verify a network that the
+// TestLineageCannotVerifySeveralFounders checks that the lineage is not enough to verify a network that the
 // ledger's founder has founded together with other delegates.
-func TestTheLineageTellsOneFounderAlone(t *testing.T) {
+func TestLineageCannotVerifySeveralFounders(t *testing.T) {
 	founders := privateKeys(0, 4)
 	genesis := &object.Header{Producer: object.Identity{Key: founders[0].Public()}}
 	genesis.Delegates = lightclient.TrustKeys(object.Hash{}, founders[0].Public()).Delegates

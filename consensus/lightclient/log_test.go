@@ -66,7 +66,7 @@ func TestLogsThatGrowSplitAndShrink(t *testing.T) {
 	}
 }
 
-func TestComparisonsThatShowNothing(t *testing.T) {
+func TestInvalidConsistencyProofsAreRejected(t *testing.T) {
 	blocks := ids("block", 20)
 	old, now := headAt(blocks[:7]), headAt(blocks)
 	good, err := lightclient.ProveConsistency(blocks, 7)

@@ -133,7 +133,7 @@ func TestRowsAreProved(t *testing.T) {
 	}
 }
 
-func TestProofsThatShowNothing(t *testing.T) {
+func TestVerifyRejectsForgedProofs(t *testing.T) {
 	b := newTestLedger(t, 4)
 	type lie map[string]func(p *lightclient.Proof, t *lightclient.Trust)
 	try := func(prove func(*testing.T, int) *lightclient.Proof, lies lie) {

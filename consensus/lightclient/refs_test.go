@@ -27,7 +27,7 @@ func signedRefs(t *testing.T, signer key.Private, head string) []byte {
 	return data
 }
 
-func TestWhoIsTrustedWithRefs(t *testing.T) {
+func TestRefsVerifyOnlyWithTrustedSigner(t *testing.T) {
 	keys := privateKeys(0, 2)
 	byFounder, err := lightclient.ReadRefs(signedRefs(t, keys[0], "head"))
 	must.Do(t, err)

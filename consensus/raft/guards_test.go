@@ -42,7 +42,7 @@ func TestABlockFollowsItsParentInTheLog(t *testing.T) {
 	}
 }
 
-func TestAStateLiesInItsLog(t *testing.T) {
+func TestDecodeStateRejectsInvalidLogPosition(t *testing.T) {
 	b := newCluster(t)
 	s := b.nodes[0].Head
 	for at, want := range map[logPosition]error{

@@ -110,7 +110,7 @@ func TestABank(t *testing.T) {
 	}
 }
 
-func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
+func TestPredictListsAccessedRows(t *testing.T) {
 	_, l := newBank(t)
 	for _, c := range []struct {
 		name string

@@ -58,9 +58,9 @@ func TestCommentsLinesAndEventsAreDescribed(t *testing.T) {
 	}
 }
 
-// TestAVariableBeforeTheDot checks the only construct that both editions accept but read differently: a
-// variable before the dot of a call.
-func TestAVariableBeforeTheDot(t *testing.T) {
+// TestEditionsDifferOnVariableAsCallTarget checks the only construct that both editions accept but read
+// differently: a variable before the dot of a call.
+func TestEditionsDifferOnVariableAsCallTarget(t *testing.T) {
 	const source = "CREATE PRIVATE FUNCTION g(t TEXT) AS CALL t.pay(); END; CREATE FUNCTION f() AS CALL g('a'); END;"
 	first, err := compile(1, source)
 	must.Do(t, err)

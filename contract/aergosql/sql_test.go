@@ -9,9 +9,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWordsOfSQL checks the SQL keywords that AERGOSQL does not support. Each must be refused with advice on
-// the alternative, and never be read as a name.
-func TestWordsOfSQL(t *testing.T) {
+// TestUnsupportedKeywordsGetAdvice checks the SQL keywords that AERGOSQL does not support. Each must be
+// refused with advice on the alternative, and never be read as a name.
+func TestUnsupportedKeywordsGetAdvice(t *testing.T) {
 	const tables = "CREATE TABLE o (id TEXT PRIMARY KEY, cust TEXT); CREATE TABLE c (id TEXT PRIMARY KEY); CREATE FUNCTION f() AS "
 	for _, statement := range []string{
 		"RETURN (SELECT count(*) FROM o RIGHT JOIN c ON cust = c.id)", "RETURN (SELECT count(*) FROM o FULL JOIN c ON cust = c.id)",

@@ -35,9 +35,9 @@ func run(lines string) (cases.Result, error) {
 	return cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safeSource}, cases.Environment{Contracts: []cases.Source{fees}})
 }
 
-// TestLines runs the test cases in a contract's comments. A line that is expected to fail ends with " | " and
-// the result that it gets instead.
-func TestLines(t *testing.T) {
+// TestCaseLinesReportTheirResults runs the test cases in a contract's comments. A line that is expected to
+// fail ends with " | " and the result that it gets instead.
+func TestCaseLinesReportTheirResults(t *testing.T) {
 	for name, text := range map[string]string{
 		"time": `-- case: lock(10) by ada at 2026-01-01
 			-- then: unlock() by ada after 23 hours  refuses not yet

@@ -49,7 +49,7 @@ func TestCasesInComments(t *testing.T) {
 }
 
 // For a "-- case:" comment that is malformed, Try must return an error with the comment's position.
-func TestCasesThatAreNone(t *testing.T) {
+func TestTryLocatesMalformedCases(t *testing.T) {
 	for _, text := range []string{
 		"", "stock.v", `stock.v base {} ours {} answers 1`, `stock base {} ours {} theirs {} answers 1`,
 		`stock.v base {} ours {} theirs {} by Ada answers 1`,
@@ -66,7 +66,7 @@ func TestCasesThatAreNone(t *testing.T) {
 	}
 }
 
-func TestTriedHolds(t *testing.T) {
+func TestCaseResultMatchesValuesExactlyAndErrorsInPart(t *testing.T) {
 	for _, test := range []struct {
 		want, got string
 		holds     bool

@@ -17,9 +17,9 @@ import (
 	"aergo/table/value"
 )
 
-// TestSameWhateverRanBefore runs cases in random order in two sessions of one resolver. Each case must give
-// the same answer and step count as in a fresh session.
-func TestSameWhateverRanBefore(t *testing.T) {
+// TestReusedSessionMatchesFreshSession runs cases in random order in two sessions of one resolver. Each case
+// must give the same answer and step count as in a fresh session.
+func TestReusedSessionMatchesFreshSession(t *testing.T) {
 	random := random.New(t)
 	var source strings.Builder
 	rules := append(hostileRules(),

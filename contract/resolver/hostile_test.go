@@ -134,9 +134,9 @@ func TestHostileRulesEnd(t *testing.T) {
 	}
 }
 
-// TestMemoryGivesOutInOrder sets the memory limit so low that SQLite reaches it. The case must fail with an
-// error, and the session must remain usable.
-func TestMemoryGivesOutInOrder(t *testing.T) {
+// TestSessionSurvivesMemoryLimit sets the memory limit so low that SQLite reaches it. The case must fail with
+// an error, and the session must remain usable.
+func TestSessionSurvivesMemoryLimit(t *testing.T) {
 	r, err := Compile([]byte("WITH RECURSIVE r(x) AS (SELECT ours UNION ALL SELECT x || 'x' FROM r) SELECT count(DISTINCT x) FROM r"))
 	must.Do(t, err)
 	s := r.session(1 << 20)
@@ -150,8 +150,8 @@ func TestMemoryGivesOutInOrder(t *testing.T) {
 	}
 }
 
-// TestSessionsRunAside runs sessions of one resolver in several goroutines concurrently.
-func TestSessionsRunAside(t *testing.T) {
+// TestSessionsRunConcurrently runs sessions of one resolver in several goroutines concurrently.
+func TestSessionsRunConcurrently(t *testing.T) {
 	r, err := Compile([]byte("on stock.v: decimal_add(ours + theirs - base, length(replace('xx', 'x', author.name)))"))
 	must.Do(t, err)
 	c := cell(t, `{"v":10}`, `{"v":12}`, `{"v":15}`)

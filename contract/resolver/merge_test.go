@@ -54,7 +54,7 @@ func TestRulesKnowTheConflict(t *testing.T) {
 	}
 }
 
-func TestLooks(t *testing.T) {
+func TestLooksListsFieldsThatRulesRead(t *testing.T) {
 	l := logicOf(t, "on stock.count: iif(ours.b > theirs.a, ours, base.c); on *.note: newest; on users: theirs")
 	for _, test := range []struct {
 		table, field, looks string
@@ -72,7 +72,7 @@ func TestLooks(t *testing.T) {
 
 // An exclusion is a valid answer. Any other outcome that is not a value fails the merge, with an error that
 // has the position in the rules.
-func TestWhatStopsAMerge(t *testing.T) {
+func TestRuleErrorsFailTheMerge(t *testing.T) {
 	c := conflict(t, "stock", "n", `{"n":1}`, `{"n":2}`, `{"n":3}`)
 	got, err := logicOf(t, "exclude('no')").Resolve(c)
 	if err != nil || !got.Exclude || got.Reason != "no" || got.Value != nil {

@@ -18,7 +18,7 @@ var answer = flag.Bool("answer", false, "answer the rules in "+answersFile+" tha
 // The answers and step counts of rules must stay as they have been since aergo 0.1. Both are recorded in
 // blocks that every clone executes again, and both depend on SQLite. If this test fails with another version
 // of go-sqlite3, that version cannot validate old blocks: see docs/dependencies.md.
-func TestRulesAnswerAsEver(t *testing.T) {
+func TestAnswersAndStepsMatchFirstRelease(t *testing.T) {
 	text, err := os.ReadFile(answersFile)
 	must.Do(t, err)
 	c := cell(t, `{"v":10,"u":1,"tags":["a","x"]}`, `{"v":12,"u":5,"tags":["x","c","a"]}`, `{"v":"15","u":9,"tags":["b","x"]}`)

@@ -200,7 +200,7 @@ func TestOnlyItsContractChangesAClosedTable(t *testing.T) {
 	}
 }
 
-func TestRulesThatMakeNoSenseAreRefused(t *testing.T) {
+func TestNewRejectsInvalidChecks(t *testing.T) {
 	for check, want := range map[string]string{"m > 0": "has no column m", "n": "is not a condition", "team > 0": "refuses every row"} {
 		_, err := rule.New(relation.Of("t", schema()), lang.Rule{Kind: lang.RuleCheck, Check: check})
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -12,10 +12,10 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// TestTrust compares the contract's trust and centrality with a floating-point computation, on random
-// ratings. Only some of the nodes make blocks. Some others form a ring that no node outside it rates, and
-// their scores must be zero.
-func TestTrust(t *testing.T) {
+// TestTrustAgreesWithFloatingPointModel compares the contract's trust and centrality with a floating-point
+// computation, on random ratings. Only some of the nodes make blocks. Some others form a ring that no node
+// outside it rates, and their scores must be zero.
+func TestTrustAgreesWithFloatingPointModel(t *testing.T) {
 	empty := memledger.New()
 	must.Do(t, empty.Install("ada", "reputation"))
 	random.Each(t, tier.Rounds(t, 20), func(t *testing.T, seed uint64) {

@@ -159,7 +159,7 @@ func TestFirstLanguageKnowsNoFiles(t *testing.T) {
 	w.refuses(lang.NoFiles, "old.ask")
 }
 
-func TestWhatCannotBePredictedSaysSo(t *testing.T) {
+func TestUnpredictableCallDeclaresWholeState(t *testing.T) {
 	w := newWorld(t)
 	w.set("till", 2, till)
 	w.add("blind", lang.Function{Name: "put"}, calling("till", "put"))

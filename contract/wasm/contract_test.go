@@ -40,7 +40,7 @@ func minimalModule(code string, imports ...modules.Function) modules.Module {
 		}}
 }
 
-func TestWhatCosmWasmCheckRefusesIsRefused(t *testing.T) {
+func TestCompileRejectsLikeCosmWasmCheck(t *testing.T) {
 	adding := func(f modules.Function) func(*modules.Module) {
 		return func(m *modules.Module) { m.Functions = append(m.Functions, f) }
 	}

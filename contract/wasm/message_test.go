@@ -37,7 +37,7 @@ func TestReplyOn(t *testing.T) {
 	}
 }
 
-func TestWhatAReplyIsTold(t *testing.T) {
+func TestReplyReceivesResultAndPayload(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	const says = `say {"ok":{"data":"aGk=","attributes":[{"key":"a","value":"b"}]}}`
 	w.answers("hi", "b.execute", says)
@@ -118,7 +118,7 @@ func TestTheReadingOfJSONIsFixed(t *testing.T) {
 	w.refuses("valid CosmWasm result", "a.execute", nested(10_000))
 }
 
-func TestNoRequestIsReadByHalves(t *testing.T) {
+func TestMalformedRequestsAreRejected(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	for _, message := range []string{
 		`{"wasm.execute":{"x":{"contract_addr":"contract:b","funds":1}}}`, `{"bank.send":1}`, `{"bank":{"send":{"amount":1}}}`, `{}`,

@@ -8,7 +8,7 @@ import (
 )
 
 // An accessLog finds exactly the units that were added since its last reset.
-func TestTrail(t *testing.T) {
+func TestAccessLogFindsUnitsSinceReset(t *testing.T) {
 	rng := random.New(t)
 	var log accessLog[int]
 	for round := range 500 {

@@ -4,7 +4,7 @@ import "testing"
 
 // A spreadsheet's automatic conversion of a value is recognized, and a real edit is not mistaken for a
 // conversion.
-func TestWhatSpreadsheetsWrite(t *testing.T) {
+func TestSpreadsheetConversionsAreRecognized(t *testing.T) {
 	for _, c := range []struct {
 		before string
 		want   Conversion

@@ -6,7 +6,7 @@ import (
 	"aergo/format/autoconvert"
 )
 
-func TestTallyTellsMannersFromEdits(t *testing.T) {
+func TestTallyDistinguishesConversionsFromEdits(t *testing.T) {
 	for _, c := range []struct {
 		before, after string
 		want          autoconvert.Conversion // AsIs for an edit

@@ -72,14 +72,14 @@ func TestTheKeyIsFound(t *testing.T) {
 	}
 }
 
-func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
+func TestFindExplainsSkippedKeyColumn(t *testing.T) {
 	got, err := Find("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
 	if want := `id is not the key: line 3 repeats "7"`; got.Note != want || err != nil {
 		t.Errorf("it says %q, want %q: %v", got.Note, want, err)
 	}
 }
 
-func TestTotalsAreNoRowInSilence(t *testing.T) {
+func TestFindDoesNotHideTotalsRow(t *testing.T) {
 	got, err := Find("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
 	if got.Key != "sku" || err != nil { // reading with this key then refuses the totals line
 		t.Errorf("the key is %q: %v", got.Key, err)

@@ -143,7 +143,7 @@ func TestFormatsAreFound(t *testing.T) {
 	}
 }
 
-func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
+func TestWritersRejectUnrepresentableValues(t *testing.T) {
 	for name, c := range map[string]struct{ in, want string }{
 		"parquet": {`[{"id":1,"v":"x"},{"id":2,"v":7}]`, "key 2, column v: a Parquet column needs values of one type, but this column has several types"},
 		"sqlite":  {`[{"id":1,"v":1234567890123456.78}]`, "key 1, column v: 1234567890123456.78 would be rounded"},

@@ -10,7 +10,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestMarksComeAndGo(t *testing.T) {
+func TestConflictMarksAreAddedAndRemoved(t *testing.T) {
 	opt := format.Options{Key: []string{"id"}}
 	for _, name := range []string{"xlsx", "ods"} {
 		f, _ := formatAs[workbook.Format](name)

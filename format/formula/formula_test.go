@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhatIsAReference(t *testing.T) {
+func TestRewriteVisitsOnlyReferences(t *testing.T) {
 	for text, want := range map[string]string{
 		`SUM($B$2:B9)*c7`:                    `SUM(<$B$2:B9>)*<C7>`,
 		`A:C+$2:$5`:                          `<A:C>+<$2:$5>`,
@@ -24,7 +24,7 @@ func TestWhatIsAReference(t *testing.T) {
 	}
 }
 
-func TestCopies(t *testing.T) {
+func TestCopyShiftsRelativeReferences(t *testing.T) {
 	if got := Copy("SUM($A$1:B2)+C$3+$D4+A:A+A1", 1, -1); got != "SUM($A$1:C1)+D$3+$D3+B:B+#REF!" {
 		t.Error(got)
 	}

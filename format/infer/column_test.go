@@ -35,7 +35,7 @@ func TestHowManyOddCellsMakeText(t *testing.T) {
 	}
 }
 
-func TestTextsAreLeftEarly(t *testing.T) {
+func TestSurveyStopsEarlyOnText(t *testing.T) {
 	if _, seen := survey(strings.Repeat("Ada|", 1000)); seen > 101 {
 		t.Errorf("%d cells were looked at", seen)
 	}

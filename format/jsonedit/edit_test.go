@@ -71,7 +71,7 @@ func TestOnlyWhatChangesIsWritten(t *testing.T) {
 	}
 }
 
-func TestColumnsComeAndGo(t *testing.T) {
+func TestReshapeChangesColumns(t *testing.T) {
 	file := "[\n {\"id\": 1, \"name\": {\"first\": \"Ada\"}, \"x\": 1},\n {\"id\": 2, \"x\": 2}\n]\n"
 	opt := format.Options{Key: []string{"id"}}
 	out, err := jsonedit.Reshape([]byte(file), read(t, file, opt),

@@ -110,7 +110,7 @@ func edit(rnd *rand.Rand, rows []row, word func() string) (out []row) {
 	return out
 }
 
-func TestWhichRowIsWhich(t *testing.T) {
+func TestRowsAreMatchedBySimilarity(t *testing.T) {
 	const coffee, rent, pay = "1,cafe,3,,EUR", "1,landlord,500,rent,EUR", "2,work,900,pay,EUR"
 	old := []string{coffee, rent, coffee, coffee, pay}
 	was, known := read(t, old, nil, Whole)
@@ -137,7 +137,7 @@ func TestWhichRowIsWhich(t *testing.T) {
 	}
 }
 
-func TestNewKeysAreOnesOwnAndInOrder(t *testing.T) {
+func TestGeneratedKeysAreDistinctAndInFileOrder(t *testing.T) {
 	lines := []string{"1,a,1,,", "2,b,2,,"}
 	first, known := read(t, lines, nil, Whole)
 	if again, _ := read(t, lines, nil, Whole); !slices.Equal(first, again) {

@@ -53,7 +53,7 @@ func TestDatesAreReadAndWrittenBack(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoDate(t *testing.T) {
+func TestObserveRejectsNonDates(t *testing.T) {
 	for _, cell := range []string{
 		"", "1.2.10", "12-10-05", "31.02.2024", "13/13/2024", "2024-01", "1-2", "2:1", "25:30", "13:00 PM", "45304", "Mayo 2, 2024",
 		"10.0.0.1", "0000-01-01", "1 2 2024", "2024-01-13x", "2024-01-13 08:30 CET", "2024-01/13", "08:30:00.1234567891", "1/2/20245",

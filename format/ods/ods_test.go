@@ -51,8 +51,8 @@ func words(all ...string) string {
 	return "<table:table-row>" + row.String() + "</table:table-row>"
 }
 
-// TestWhatSpreadsheetsSave reads cells as LibreOffice writes them.
-func TestWhatSpreadsheetsSave(t *testing.T) {
+// TestReadAcceptsLibreOfficeCells reads cells as LibreOffice writes them.
+func TestReadAcceptsLibreOfficeCells(t *testing.T) {
 	data := file(t, `<style:style style:name="ta2" style:family="table"><style:table-properties table:display="false"/></style:style>`,
 		`<table:table table:name="Old" table:style-name="ta2">`+words("id", "v")+`</table:table>`+
 			`<table:table table:name="Notes">`+words("nothing")+`</table:table>`+

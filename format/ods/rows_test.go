@@ -156,7 +156,7 @@ func sales(t *testing.T, title string) []byte {
 		`<table:database-range table:target-range-address="sales.A2:sales.C6"/>`, "")
 }
 
-func TestRowsComeAndGo(t *testing.T) {
+func TestRangesFollowAddedAndDeletedRows(t *testing.T) {
 	editAndExport(t, sales(t, "Sales"), 5, "id,n,twice\n2,6,12\n3,7,14\n4,8,16\n5,9,\n", func(data []byte, notes string) {
 		expect(t, data, 0, `Sales
 			id|n|twice

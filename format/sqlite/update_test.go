@@ -165,7 +165,7 @@ func TestRowsChangeByKeyAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotFitChangesNothing(t *testing.T) {
+func TestRefusedExportLeavesDatabaseUnchanged(t *testing.T) {
 	const two = "; INSERT INTO t VALUES (1, 1), (2, 2)"
 	for _, c := range [][3]string{
 		{"CREATE TABLE t (k, v UNIQUE ON CONFLICT REPLACE)" + two, "{'k':1,'v':2} {'k':2,'v':2}", "key 1: UNIQUE constraint failed: t.v"},

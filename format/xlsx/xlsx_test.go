@@ -85,7 +85,7 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 }
 
 // Exporting into an existing workbook preserves its formulas, other sheets, title and order.
-func TestWorkbookStaysWhatItIs(t *testing.T) {
+func TestExportPreservesRestOfWorkbook(t *testing.T) {
 	before := workbook(t)
 	tab, err := format.ReadCSV(strings.NewReader("id,price,since,zip,name\n2,1.1,2024-01-04,98765,=1+1\n3,7,,00000,Cy\n4,8,2024-02-01,00000,Di\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
@@ -173,7 +173,7 @@ func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 // When a cell changes, the cached results of the formulas that read it are removed, because spreadsheets
 // would otherwise display stale values. aergo still reads the old results, to compare the sheet with its
 // table.
-func TestFormulasForgetWhatChanges(t *testing.T) {
+func TestEditClearsDependentFormulaResults(t *testing.T) {
 	f := excelize.NewFile()
 	for cell, content := range map[string]any{
 		"A1": "id", "B1": "price", "C1": "double", "D1": "label", "E1": "fixed", "A2": 1, "B2": 3, "A3": 2, "B3": 5, "A4": 3, "B4": 7,

@@ -8,7 +8,7 @@ import (
 
 const document = `<?xml version="1.0"?>` + "\n" + `<x:a xmlns:r="r" r:id = 'one > two'><!-- <b> --><x:list count="2"><x:b n="1">1 &lt; <![CDATA[<2>]]>&#x21;</x:b> <x:b n="2"/></x:list></x:a>`
 
-func TestOnlyChangesChange(t *testing.T) {
+func TestEditsPreserveUntouchedXML(t *testing.T) {
 	root, err := Parse([]byte(document))
 	if err != nil || string(root.Append(nil)) != document {
 		t.Fatalf("%s: %v", root.Append(nil), err)

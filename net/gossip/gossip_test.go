@@ -50,7 +50,7 @@ func TestEqualMessagesAllArrive(t *testing.T) {
 
 // A non-member can neither receive nor send messages, even if it considers itself a member. It can still use
 // the host's other protocols.
-func TestNobodyElse(t *testing.T) {
+func TestNonMemberCannotSendOrReceive(t *testing.T) {
 	inside := []*node{newNode(t), newNode(t), newNode(t)}
 	outsider := newNode(t)
 	who := members(inside...)
@@ -218,7 +218,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func TestStates(t *testing.T) {
+func TestMembersReportsConnectionStates(t *testing.T) {
 	nodes := start(t, 3, Limits{})
 	awaitConnected(t, nodes)
 	must.Do(t, nodes[0].net.Spread([]byte("one")))

@@ -87,7 +87,7 @@ func TestFloodsAreBounded(t *testing.T) {
 }
 
 // A member's new stream replaces its previous stream.
-func TestOneStreamEach(t *testing.T) {
+func TestNewStreamReplacesPreviousStream(t *testing.T) {
 	victim, bad := newNode(t), newNode(t)
 	victim.join(network, Limits{}, members(victim, bad))
 	var streams []peer.Stream

@@ -177,7 +177,7 @@ func TestRejoinAtOnce(t *testing.T) {
 
 // Members do not forward messages while all of them have been heard from recently. Forwarding is needed when
 // a member is silent or disconnected, because other members may still reach it.
-func TestPresence(t *testing.T) {
+func TestMembersForwardOnlyWhileOneIsSilent(t *testing.T) {
 	now := time.Now()
 	heard := func(connected bool, since time.Duration) *member {
 		m := &member{connected: connected}

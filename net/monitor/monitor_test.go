@@ -42,7 +42,7 @@ func network(connected string, lost ...uint64) repo.NetworkInfo {
 
 // Under load, even a node that keeps up is always some blocks behind, but never misses the same block for
 // long. The timer must measure only the latter.
-func TestChase(t *testing.T) {
+func TestLagTimerMeasuresOneMissingBlock(t *testing.T) {
 	var c catchUpTimer
 	now := time.Now()
 	for i, step := range []struct{ here, elsewhere, blocks, seconds uint64 }{
@@ -155,7 +155,7 @@ func TestWindowFollowsTheWayToFinality(t *testing.T) {
 	}
 }
 
-func TestANodeThatFailsIsRed(t *testing.T) {
+func TestFailedNodeReportsStopped(t *testing.T) {
 	m := New(slog.New(slog.DiscardHandler))
 	before := admin.HealthOf(m.Latest().Info)
 	m.Fail(os.ErrPermission)

@@ -146,7 +146,7 @@ func TestPacketsAreRefused(t *testing.T) {
 	stop()
 }
 
-func TestNobodyThere(t *testing.T) {
+func TestOpenDistinguishesDialErrors(t *testing.T) {
 	t.Parallel()
 	at := loopback.FreePort(t)
 	client := start(t, Options{})

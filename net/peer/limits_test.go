@@ -21,7 +21,7 @@ import (
 
 // Both the open connections and the rate of new connections are limited for each IP address, and one address
 // cannot lock out others. The test uses only the resource manager and opens no sockets.
-func TestMachinesHaveTheirShare(t *testing.T) {
+func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	for name, c := range map[string]struct {
 		limits Limits
 		keep   bool
@@ -105,7 +105,7 @@ func wantStreamEnd(t *testing.T, s interface {
 }
 
 // A stream is closed if the peer that opened it does not negotiate a protocol in time.
-func TestStreamsForNothingEnd(t *testing.T) {
+func TestStreamWithoutProtocolTimesOut(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{negotiationTimeout: 50 * time.Millisecond})
 	client := start(t, Options{})

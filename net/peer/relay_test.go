@@ -210,7 +210,7 @@ func TestLimitedRelay(t *testing.T) {
 	}
 }
 
-func TestWaysShareTheTime(t *testing.T) {
+func TestTryInTurnSharesDialTimeout(t *testing.T) {
 	h := start(t, Options{DialTimeout: 30 * time.Millisecond})
 	silent := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	must.Do(t, h.tryInTurn(t.Context(), []func(context.Context) error{silent, silent, context.Context.Err}))

@@ -242,9 +242,9 @@ func TestNobodyEnactsEarly(t *testing.T) {
 	})
 }
 
-// TestExpiry lets a proposed amendment expire. A vote that was signed before the deadline but arrives after
-// it must be refused.
-func TestExpiry(t *testing.T) {
+// TestVoteAfterExpiryIsRefused lets a proposed amendment expire. A vote that was signed before the deadline
+// but arrives after it must be refused.
+func TestVoteAfterExpiryIsRefused(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Instant, 2)
 		first, until := w.member("d0"), time.Now().Add(2*time.Second)

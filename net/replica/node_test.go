@@ -88,8 +88,9 @@ func (w *world) awaitAgreement(rows int) {
 	}
 }
 
-// TestOneIsAway stops one of four delegates. The others continue, and it catches up when it restarts.
-func TestOneIsAway(t *testing.T) {
+// TestStoppedDelegateCatchesUp stops one of four delegates. The others continue, and it catches up when it
+// restarts.
+func TestStoppedDelegateCatchesUp(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -230,9 +231,9 @@ func TestLargeTurn(t *testing.T) {
 	})
 }
 
-// TestManyVerbs makes more concurrent calls than fit into one turn. They must be spread over several turns,
-// and the first callers must be answered before the last calls run.
-func TestManyVerbs(t *testing.T) {
+// TestConcurrentCallsSpreadOverTurns makes more concurrent calls than fit into one turn. They must be spread
+// over several turns, and the first callers must be answered before the last calls run.
+func TestConcurrentCallsSpreadOverTurns(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -272,8 +273,8 @@ func TestManyVerbs(t *testing.T) {
 	})
 }
 
-// TestStopped checks that Run returns no error when a busy node is stopped.
-func TestStopped(t *testing.T) {
+// TestBusyNodeStopsWithoutError checks that Run returns no error when a busy node is stopped.
+func TestBusyNodeStopsWithoutError(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		m := w.member("d0")
@@ -346,10 +347,10 @@ func TestCallerLeaves(t *testing.T) {
 	})
 }
 
-// TestUndecided runs with too few delegates online to make a block final. A caller that stops waiting gets
-// ErrUndecided. A caller that repeats a change that is already in the chain gets repo.ErrNothing, but only
-// after that change is final.
-func TestUndecided(t *testing.T) {
+// TestCallWithoutQuorumIsUndecided runs with too few delegates online to make a block final. A caller that
+// stops waiting gets ErrUndecided. A caller that repeats a change that is already in the chain gets
+// repo.ErrNothing, but only after that change is final.
+func TestCallWithoutQuorumIsUndecided(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		for _, name := range w.names[:2] {

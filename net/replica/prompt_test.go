@@ -154,8 +154,9 @@ func TestInstantChangesDelegates(t *testing.T) {
 	})
 }
 
-// TestMarkAhead submits a batch to a node that has not yet received the block on which the batch was signed.
-func TestMarkAhead(t *testing.T) {
+// TestSubmissionOnBlockNotYetReceived submits a batch to a node that has not yet received the block on which
+// the batch was signed.
+func TestSubmissionOnBlockNotYetReceived(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorldWithEngine(t, directory.Instant, 4)
 		w.startAll()

@@ -15,10 +15,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestWhatWasNotKept simulates a node that fails to save a finality proof, for instance because the
-// certificate of an earlier change of delegates is missing. The next attempt must include all blocks since
-// the last successful save.
-func TestWhatWasNotKept(t *testing.T) {
+// TestFailedFinalitySaveIsRetriedInFull simulates a node that fails to save a finality proof, for instance
+// because the certificate of an earlier change of delegates is missing. The next attempt must include all
+// blocks since the last successful save.
+func TestFailedFinalitySaveIsRetriedInFull(t *testing.T) {
 	c := chains.New(object.Sum([]byte("lineage")), key.FromSeed([key.SeedSize]byte{1}))
 	var p proofStore
 	var past []*blockState

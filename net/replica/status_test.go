@@ -12,7 +12,7 @@ import (
 )
 
 // A single lying peer cannot make a node believe that it is behind.
-func TestFinalElsewhere(t *testing.T) {
+func TestLyingPeerCannotMarkNodeBehind(t *testing.T) {
 	for want, said := range map[uint64][]uint64{9: {9}, 8: {0, 8, 0}, 0: {0, 99, 0, 0}, 7: {7, 99, 0, 3}} {
 		n := &Node{peerFinals: map[peer.ID]uint64{}}
 		n.opts.Where = func(k key.Public) (peer.ID, bool) { return peer.ID(fmt.Sprint(k[0])), true }

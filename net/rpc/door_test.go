@@ -222,9 +222,9 @@ func TestServerHasEveryVerb(t *testing.T) {
 	}
 }
 
-// TestNobodyServes checks that a missing or stale socket counts as no server, that Listen replaces a stale
-// socket, and that it refuses a socket in use.
-func TestNobodyServes(t *testing.T) {
+// TestStaleSocketCountsAsNoServer checks that a missing or stale socket counts as no server, that Listen
+// replaces a stale socket, and that it refuses a socket in use.
+func TestStaleSocketCountsAsNoServer(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := Dial(t.Context(), folder, Caller{}, Notes{}); !errors.Is(err, ErrNoServer) {
 		t.Errorf("nothing there: %v", err)

@@ -113,9 +113,9 @@ func TestTypedErrorsTravel(t *testing.T) {
 	}
 }
 
-// TestFaultsOfOthers decodes errors with unknown types or malformed details, as another program or a later
-// version may send them. The message must survive.
-func TestFaultsOfOthers(t *testing.T) {
+// TestUnknownErrorsKeepTheirMessage decodes errors with unknown types or malformed details, as another
+// program or a later version may send them. The message must survive.
+func TestUnknownErrorsKeepTheirMessage(t *testing.T) {
 	for _, text := range []string{
 		`{"message":"x","type":"apply"}`, `{"message":"x","type":"apply","detail":{"index":"no"},"causes":[{"message":"y"}]}`,
 		`{"message":"x","type":"later","detail":[1]}`, `{"message":"x","kinds":["later.kind"]}`, `{"message":"x","type":"refused","detail":3}`,

@@ -395,8 +395,9 @@ func TestStoppingServer(t *testing.T) {
 	}
 }
 
-// TestGrace checks that a running call may finish within the grace period after the server is stopped.
-func TestGrace(t *testing.T) {
+// TestCallFinishesWithinGracePeriod checks that a running call may finish within the grace period after the
+// server is stopped.
+func TestCallFinishesWithinGracePeriod(t *testing.T) {
 	begun, end := make(chan struct{}), make(chan struct{})
 	api := &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) {
 		close(begun)
@@ -425,7 +426,7 @@ func TestGrace(t *testing.T) {
 	}
 }
 
-func TestCallerArrives(t *testing.T) {
+func TestServerReceivesCallerDetails(t *testing.T) {
 	want := Caller{
 		Home: "/home/ada", Identity: "ada", Folder: "/srv", Verb: "op log", Args: []string{"op", "log"}, Process: 7,
 		Wait: Timeout(1500 * time.Millisecond), Program: "aergo",

@@ -80,9 +80,9 @@ func TestNothingElseIsTakenForASocket(t *testing.T) {
 	}
 }
 
-// TestSocketOfAnother checks that closing a listener does not remove a socket that another server has since
-// created at the same path.
-func TestSocketOfAnother(t *testing.T) {
+// TestCloseKeepsAnotherServersSocket checks that closing a listener does not remove a socket that another
+// server has since created at the same path.
+func TestCloseKeepsAnotherServersSocket(t *testing.T) {
 	folder := t.TempDir()
 	first, err := Listen(folder)
 	must.Do(t, err)

@@ -22,9 +22,9 @@ import (
 	"aergo/repo/store"
 )
 
-// TestErasuresThatNobodyTakes checks that a node refuses proposed erasures that misstate their changes, lack
-// authorization, or share a block with other changes.
-func TestErasuresThatNobodyTakes(t *testing.T) {
+// TestInvalidErasuresAreRefused checks that a node refuses proposed erasures that misstate their changes,
+// lack authorization, or share a block with other changes.
+func TestInvalidErasuresAreRefused(t *testing.T) {
 	t.Parallel()
 	x := newTestNetwork(t)
 	erase := func(r *repo.Repo) {

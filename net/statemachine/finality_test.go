@@ -409,7 +409,7 @@ func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
 	}
 }
 
-func TestCheckpointsGoOn(t *testing.T) {
+func TestCheckpointProvesConsistency(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	n := newNetworkRepo(w, "up")

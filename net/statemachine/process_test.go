@@ -199,9 +199,9 @@ func (x *testNetwork) examine(next *directorytree.Tree, by string, from repo.Sou
 	return err
 }
 
-// TestTreesThatNobodyTakes breaks each rule for the transition from one tree to the next in isolation, and
-// checks that the proposal is refused.
-func TestTreesThatNobodyTakes(t *testing.T) {
+// TestInvalidTreeTransitionsAreRefused breaks each rule for the transition from one tree to the next in
+// isolation, and checks that the proposal is refused.
+func TestInvalidTreeTransitionsAreRefused(t *testing.T) {
 	t.Parallel()
 	x := newTestNetwork(t)
 	onMaster := func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 9) }

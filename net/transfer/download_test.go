@@ -32,7 +32,7 @@ func (w *world) clonesAsPacks(path string) bool {
 	return c.Unexecuted != nil
 }
 
-func TestLargeHistoriesComeAsTheyLie(t *testing.T) {
+func TestLargeCloneTransfersPacks(t *testing.T) {
 	w := largeWorld(t)
 	if !w.clonesAsPacks("down") {
 		t.Error("it came object by object")

@@ -13,9 +13,9 @@ import (
 	"aergo/ops/erase"
 )
 
-// TestFullDisksAreSaid checks that the remote side learns that a disk is full or read-only, but not the path
-// of the file.
-func TestFullDisksAreSaid(t *testing.T) {
+// TestFullDiskIsReportedWithoutPath checks that the remote side learns that a disk is full or read-only, but
+// not the path of the file.
+func TestFullDiskIsReportedWithoutPath(t *testing.T) {
 	for _, is := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS} {
 		err := refuse(fmt.Errorf("append: %w", &fs.PathError{Op: "write", Path: "/srv/ledger", Err: is})).err()
 		if !errors.Is(err, is) || strings.Contains(err.Error(), "/srv") {

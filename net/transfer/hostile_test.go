@@ -266,7 +266,7 @@ func TestUnaskedObjects(t *testing.T) {
 	}
 }
 
-func TestBombs(t *testing.T) {
+func TestUnpackRejectsDecompressionBombs(t *testing.T) {
 	codec, err := newCodec()
 	must.Do(t, err)
 	large, err := zstd.NewWriter(nil)

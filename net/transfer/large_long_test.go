@@ -49,7 +49,7 @@ func TestLongDownloadOverBadLine(t *testing.T) {
 
 // A clone that is started again, as by a new process, reuses the objects that the failed attempt left in the
 // spool.
-func TestLongCloneIsTakenUp(t *testing.T) {
+func TestLongCloneResumesFromSpool(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	fill(t, up, 0, 60000)
@@ -78,7 +78,7 @@ func TestLongCloneIsTakenUp(t *testing.T) {
 }
 
 // An interrupted push resumes from the objects that the server has kept in its spool.
-func TestLongPushIsTakenUp(t *testing.T) {
+func TestLongPushResumesFromSpool(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)

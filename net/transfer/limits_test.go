@@ -20,7 +20,7 @@ import (
 
 // A repository that a peer may not read is indistinguishable from one that does not exist. A peer that may
 // not write can still read.
-func TestWhoMayDoWhat(t *testing.T) {
+func TestServerEnforcesReadAndWriteRights(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("open", "ada"), "a", "n", 1)
 	head := repotest.Put(t, w.init("hidden", "ada"), "a", "n", 1)
@@ -246,9 +246,9 @@ func TestTooLargePush(t *testing.T) {
 	}
 }
 
-// TestFlood connects many misbehaving clients concurrently over libp2p. Some request much and read nothing,
-// and some disconnect early. A well-behaved client must still be served.
-func TestFlood(t *testing.T) {
+// TestClientIsServedDuringFlood connects many misbehaving clients concurrently over libp2p. Some request much
+// and read nothing, and some disconnect early. A well-behaved client must still be served.
+func TestClientIsServedDuringFlood(t *testing.T) {
 	w := newWorld(t)
 	w.OnDisk = true
 	server := w.overLibp2p(peer.Limits{StreamsPerPeer: 64})

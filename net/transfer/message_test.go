@@ -123,7 +123,7 @@ func sampleReceipt() *branch.PoolReceipt {
 	return &r
 }
 
-func TestMessagesSurvive(t *testing.T) {
+func TestMessagesRoundTrip(t *testing.T) {
 	seen := map[reflect.Type]bool{}
 	for _, m := range samples() {
 		seen[reflect.TypeOf(m)] = true
@@ -176,9 +176,9 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 }
 
-// TestWordsTravel checks that the explanation of an exclusion is sent, but only to clients of protocol
-// version 6 or later.
-func TestWordsTravel(t *testing.T) {
+// TestExclusionTextNeedsVersion6 checks that the explanation of an exclusion is sent, but only to clients of
+// protocol version 6 or later.
+func TestExclusionTextNeedsVersion6(t *testing.T) {
 	answer := func(words string) *mergeReply {
 		x := repo.Exclusion{Transaction: repo.TxID{Index: 3}, Reason: object.ReasonContract, Words: words}
 		return &mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: repo.MergeResult{Excluded: []repo.Exclusion{x}}}}
@@ -296,7 +296,7 @@ func TestLongMessages(t *testing.T) {
 
 // Known errors keep their identity and text across the wire. The text of an unexpected error is not revealed
 // to the peer.
-func TestErrorsCross(t *testing.T) {
+func TestOnlyKnownErrorsReachThePeer(t *testing.T) {
 	for _, err := range []error{
 		repo.ErrConflict, repo.ErrNotPermitted, repo.ErrNoRepository, branch.ErrForeign,
 		branch.ErrInvalid, branch.ErrStale, key.ErrBadSignature, key.ErrNoKey,

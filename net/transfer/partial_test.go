@@ -140,7 +140,7 @@ func TestLiesToPartialClones(t *testing.T) {
 }
 
 // A partial clone that acts as a server reports that it is partial when a client needs objects that it lacks.
-func TestServedPartially(t *testing.T) {
+func TestPartialServerReportsMissingObjects(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()
 	up := newLongHistory(t, w)

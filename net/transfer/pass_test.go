@@ -11,9 +11,9 @@ import (
 	"aergo/repo/store"
 )
 
-// TestPassForgets checks that a spool discards the objects that were added during a call of pass, and keeps
-// all others.
-func TestPassForgets(t *testing.T) {
+// TestPassDiscardsOnlyItsObjects checks that a spool discards the objects that were added during a call of
+// pass, and keeps all others.
+func TestPassDiscardsOnlyItsObjects(t *testing.T) {
 	ctx := t.Context()
 	codec, err := newCodec()
 	must.Do(t, err)

@@ -55,7 +55,7 @@ func onEveryFS(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
 	t.Run("disk", func(t *testing.T) { test(t, osfs.New(t.TempDir(), osfs.WithBoundOS())) })
 }
 
-func TestSpoolKeeps(t *testing.T) {
+func TestSpoolKeepsObjectsAcrossReopening(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		s := openTestSpool(t, fs, gigabyte)
 		for i := range 300 {

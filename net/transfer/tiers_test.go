@@ -8,10 +8,10 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotUnderRace(
-		TestBombs,
+		TestUnpackRejectsDecompressionBombs,
 		TestCloneOverBadLine,
 		TestColumnsTravelToWhoReadsThem,
-		TestLargeHistoriesComeAsTheyLie,
+		TestLargeCloneTransfersPacks,
 		TestLongMessages,
 		TestLongMessagesAreNotRead,
 		TestMessagesHaveLimits,
@@ -19,13 +19,13 @@ func TestMain(m *testing.M) {
 		TestPusherLearnsOfLimitsAndRights,
 	)
 	tier.NotShort(
-		TestBombs,
+		TestUnpackRejectsDecompressionBombs,
 		TestCloneOverBadLine,
 		TestColumnsTravelToWhoReadsThem,
 		TestCutAnywhere,
 		TestFetchOfOneBlockIsSmall,
-		TestFlood,
-		TestLargeHistoriesComeAsTheyLie,
+		TestClientIsServedDuringFlood,
+		TestLargeCloneTransfersPacks,
 		TestLongMessages,
 		TestMemoryIsBounded,
 		TestPartsOverTheWire,

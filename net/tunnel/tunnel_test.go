@@ -197,7 +197,7 @@ func TestTheServerKnowsWhereTheNameBegins(t *testing.T) {
 	}
 }
 
-func TestLastWordsAndDeadlines(t *testing.T) {
+func TestStreamDeliversFinalBytesAndHonoursDeadlines(t *testing.T) {
 	s := newSite(t, nil)
 	stream, err := s.client("/prices", ClientOptions{Key: ada}).Open(t.Context(), "bye")
 	must.Do(t, err)
@@ -312,7 +312,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 }
 
-func TestWhatProxiesSayIsTold(t *testing.T) {
+func TestOpenReportsProxyErrors(t *testing.T) {
 	for status, want := range map[int]string{
 		http.StatusOK:         "200 OK with unexpected content",
 		http.StatusFound:      `302 Found, redirecting to "https://login.invalid/in"`,
@@ -364,7 +364,7 @@ func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
 	}
 }
 
-func TestAddressesThatAreNone(t *testing.T) {
+func TestParseAddressRejectsInvalidURLs(t *testing.T) {
 	for _, typed := range []string{
 		"https://", "https:///prices", "https://a:b@host/prices", "https://host/r/prices/-/rows", "https://host/prices?at=v1", "https://ho st/x",
 	} {

@@ -80,7 +80,7 @@ func TestRounding(t *testing.T) {
 	}
 }
 
-func TestWhatIsANumber(t *testing.T) {
+func TestParseAcceptsOnlyDecimalSyntax(t *testing.T) {
 	for _, text := range []string{"", "-", ".", "1.", ".5", "007", "+5", " 5", "1e3", "1.2.3", "0x10", "--1", "five", "1-2", "1_000"} {
 		if n, ok := Parse([]byte(text)); ok {
 			t.Errorf("%q is %s", text, n.Append(nil))

@@ -43,7 +43,7 @@ func TestGrowthDoesNotWrapAround(t *testing.T) {
 	}
 }
 
-func TestToldComesBackOrIsMalformed(t *testing.T) {
+func TestCallOutputRoundTripsAndRejectsDamage(t *testing.T) {
 	told := &execution.CallOutput{Answer: []byte{1}, Events: []execution.Event{{Contract: "c", Name: "paid", Values: [][]byte{{2}, {3}}}}}
 	data := told.Encode()
 	got, err := execution.DecodeCallOutput(data)
@@ -62,7 +62,7 @@ func TestToldComesBackOrIsMalformed(t *testing.T) {
 	}
 }
 
-func TestWhatIsExcludedDoesAndTellsNothing(t *testing.T) {
+func TestExcludeClearsEffectsAndOutput(t *testing.T) {
 	out := execution.Outcome{Verdict: object.VerdictApplied, Result: []byte{1}}
 	out.Add([]byte("row"), execution.EffectDelete)
 	if out.Output() == nil {

@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-func TestKeysThatAreOne(t *testing.T) {
+func TestCanonicalKeyJoinsEqualSpellings(t *testing.T) {
 	digits, _ := new(big.Int).SetString("12345678901234567890", 10)
 	for _, same := range [][]key.Component{
 		{key.Int(1), key.Text("1"), key.Text("1.0"), key.Text("1.00")},
@@ -32,7 +32,7 @@ func TestKeysThatAreOne(t *testing.T) {
 	}
 }
 
-func TestKeysThatAreNotOne(t *testing.T) {
+func TestCanonicalKeySeparatesDistinctKeys(t *testing.T) {
 	all := []key.Component{
 		key.Text("02134"), key.Text("2134"), key.Text("1.10"), key.Text("1.1"), key.Text("-0"),
 		key.Text("0"), key.Text("1."), key.Text("1"), key.Text(" 1"), key.Text("+1"),
@@ -49,7 +49,7 @@ func TestKeysThatAreNotOne(t *testing.T) {
 
 // Every variant of a key has the same canonical form as the key, and IsCanonicalKey reports which variant is
 // written in that form.
-func TestOthersAreTheSame(t *testing.T) {
+func TestKeyVariantsShareCanonicalForm(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {
 		comps := randomKey(r)

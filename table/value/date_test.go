@@ -68,7 +68,7 @@ func TestJoinOfDates(t *testing.T) {
 }
 
 // Of all the ways to write a date or time, only the form that AppendDate writes fits its type.
-func TestOneFormFits(t *testing.T) {
+func TestOnlyCanonicalDateFitsItsType(t *testing.T) {
 	for _, day := range []string{"", "2024-12-31T", "2024-12-31t", "2024-12-31 "} {
 		for _, clock := range []string{"23:59", "23:59:00", "23:59:00.0", "23:59:00.05", "23:59:00,5", "23:59:00.50"} {
 			for _, zone := range []string{"", "Z", "z", " Z", "+00:00", "-00:00", "+00:30", "-01:00", " +01:00", "+0100", "+01"} {

@@ -54,7 +54,7 @@ func TestEachLineKnowsItsFile(t *testing.T) {
 	}
 }
 
-func TestWhatIsRefused(t *testing.T) {
+func TestExpandRejectsInvalidIncludes(t *testing.T) {
 	files := map[string]string{
 		"a": "\nINCLUDE 'b';", "b": "INCLUDE './a';", "back": "INCLUDE 'main.sql';", "half": strings.Repeat(" ", syntax.MaxSourceBytes/2),
 	}

@@ -64,7 +64,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-func TestWhatIsRefused(t *testing.T) {
+func TestInvalidSignaturesAndValuesAreRejected(t *testing.T) {
 	for _, signature := range []string{
 		"", "f", "f(", "f(uint7)", "f(uint264)", "f(uint08)", "f(bytes33)", "f(address to)", "f(())", "f(uint[0])", "f(uint,)", "f()x",
 		"f()returns", "f(uint[2049])", "f(uint[64][64])", "f(uint[][][][][][][])", "f(" + strings.Repeat("uint,", 205) + "uint)",
@@ -98,7 +98,7 @@ func TestWhatIsRefused(t *testing.T) {
 	}
 }
 
-func TestReasons(t *testing.T) {
+func TestReasonDecodesRevertData(t *testing.T) {
 	overflow, _ := hex.DecodeString("4e487b71" + words("11"))
 	for want, output := range map[string][]byte{"no way": Revert("no way"), "panic 0x11": overflow, "custom error 0x01020304": {1, 2, 3, 4}} {
 		if got := Reason(output); got != want {

@@ -44,9 +44,9 @@ func TestEncodingIsFixed(t *testing.T) {
 	}
 }
 
-// TestEveryBitCounts flips each bit of an encoded envelope, and checks that the result is either refused or
-// has another ID.
-func TestEveryBitCounts(t *testing.T) {
+// TestFlippedBitChangesIDOrIsRejected flips each bit of an encoded envelope, and checks that the result is
+// either refused or has another ID.
+func TestFlippedBitChangesIDOrIsRejected(t *testing.T) {
 	list, err := sample(t).Encode()
 	must.Do(t, err)
 	same, err := decode(list)

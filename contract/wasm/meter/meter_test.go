@@ -30,7 +30,7 @@ func wantError(t *testing.T, name, module, words string, isUnsupported bool) {
 	}
 }
 
-func TestWhatIsInvalidIsRefused(t *testing.T) {
+func TestInvalidModulesAreRejected(t *testing.T) {
 	for name, c := range map[string][2]string{
 		"a text":                 {"CREATE TABLE", "not a module"},
 		"a section twice":        {moduleWithCode("") + modules.Section(10, "\x00"), "out of its place"},
@@ -60,7 +60,7 @@ func TestWhatIsInvalidIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftOutIsRefused(t *testing.T) {
+func TestUnsupportedFeaturesAreRejected(t *testing.T) {
 	for name, c := range map[string][2]string{
 		"vectors":      {moduleWithCode("\xfd\x0c"), "0xfd"},
 		"threads":      {modules.Module{Memory: "\x03\x01\x01"}.String(), "shared"},
