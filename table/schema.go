@@ -410,10 +410,11 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	}
 	hit, ok := c.byTable[table]
 	if !ok || !bytes.Equal(hit.row, row) {
-		s, err := ParseSchema(row)
+		shared, err := SharedSchema(row)
 		if err != nil {
 			return nil, fmt.Errorf("table %q: %w", table, err)
 		}
+		s := new(*shared)
 		s.strict, s.edition = !editions.Of(c.edition).ScalarsInText, c.edition
 		if c.byTable == nil || len(c.byTable) >= maxCachedSchemas {
 			c.byTable = map[string]cachedSchema{}

@@ -226,7 +226,7 @@ func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
 	normalizer := NewNormalizer(ctx, on.Ledger.Edition, tree, overlay)
-	normalizer.schemas.SharedIn(c.Repo)
+	normalizer.schemas.Share()
 	normalizer.exceptions = out.Exceptions
 	return &specAuthor{normalizer: normalizer, counter: NewCounterWriter(ctx, normalizer, tree), out: out, writer: write}, err
 }

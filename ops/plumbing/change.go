@@ -41,6 +41,9 @@ type Change struct {
 	Discards bool
 	// Force allows the change to remove blocks from a branch even if other repositories may have them.
 	Force bool
+	// AppendsOnly declares that the change only adds to one pool. That write is atomic by itself, so the
+	// intent is not synced. A power failure may then leave the whole change without its line in the log.
+	AppendsOnly bool
 
 	undone    []rewind // set by Undo; checked instead of the moves in Branches
 	committed bool     // Writer has committed its objects to the store
@@ -257,7 +260,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.writeIntent(entry); err != nil {
+	if err := c.writeIntent(entry); err != nil {
 		return err
 	}
 

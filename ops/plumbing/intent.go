@@ -7,8 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"os"
 	"strings"
+
+	"github.com/go-git/go-billy/v5"
 
 	"aergo/branch/wal"
 	"aergo/internal/hint"
@@ -30,8 +33,9 @@ const IntentFile = "intent"
 // maximum size of a line in the operation log.
 const maxIntentBytes = oplog.LineMaxBytes
 
-// writeIntent writes entry to IntentFile and syncs it.
-func (r *Repository) writeIntent(entry *oplog.Entry) error {
+// writeIntent writes entry to IntentFile, and syncs it unless c.AppendsOnly is set.
+func (c *Change) writeIntent(entry *oplog.Entry) error {
+	r := c.Repo
 	text, err := json.Marshal(entry)
 	if err != nil {
 		return err
@@ -44,13 +48,32 @@ func (r *Repository) writeIntent(entry *oplog.Entry) error {
 	if err != nil {
 		return err
 	}
-	err = f.Truncate(0)
-	if err == nil {
-		_, err = fmt.Fprintf(f, "%s %s", checksum(text), text)
+	err = overwrite(f, fmt.Appendf(nil, "%s %s", checksum(text), text))
+	if c.AppendsOnly && !isNew {
+		return errors.Join(err, f.Close())
 	}
 	if err = durable.Close(f, err); err == nil && isNew {
 		err = durable.Folder(r.FS, ".")
 	}
+	return err
+}
+
+// overwrite replaces the content of f. It does not truncate an empty file, since ext4 would then write the
+// data to the disk when f is closed.
+func overwrite(f billy.File, data []byte) error {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	if size > 0 {
+		if err := f.Truncate(0); err != nil {
+			return err
+		}
+		if _, err := f.Seek(0, io.SeekStart); err != nil {
+			return err
+		}
+	}
+	_, err = f.Write(data)
 	return err
 }
 

@@ -110,6 +110,17 @@ func (e Entry) sanitized() Entry {
 	return e
 }
 
+// clone returns a copy of e that shares no memory with it.
+func (e Entry) clone() Entry {
+	e.Args, e.Refs, e.Pools = slices.Clone(e.Args), slices.Clone(e.Refs), slices.Clone(e.Pools)
+	for _, list := range [...][]Change{e.Refs, e.Pools} {
+		for i, c := range list {
+			list[i].Before, list[i].After = slices.Clone(c.Before), slices.Clone(c.After)
+		}
+	}
+	return e
+}
+
 // encode returns the entry's line, or an error that wraps ErrBadEntry.
 func encode(e Entry) ([]byte, error) {
 	var object bytes.Buffer

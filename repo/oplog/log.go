@@ -3,7 +3,6 @@ package oplog
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +27,12 @@ type Log struct {
 	path string
 	mu   sync.Mutex
 
-	checked atomic.Value // the line that Append has last written, as a string
+	appended atomic.Value // the decodedLine that Append has last written
+}
+
+type decodedLine struct {
+	line  []byte
+	entry Entry
 }
 
 // NoteEnding is the suffix of the file beside a log that records the newest entry; see durable.Note. The log
@@ -86,7 +90,7 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 		return Entry{}, hint.With(fmt.Errorf("append to operation log %s: %w", l.path, err),
 			"check the disk's free space and permissions, then run aergo fsck")
 	}
-	l.checked.Store(string(line))
+	l.appended.Store(decodedLine{line, stored.clone()})
 	durable.Note(l.fs, l.path+NoteEnding, e.N, end+int64(len(line)))
 	return stored, nil
 }
@@ -201,9 +205,8 @@ func (l *Log) lastValid(f billy.File) (last Entry, end, size int64, err error) {
 		if lineErr != nil {
 			return Entry{}, 0, 0, l.damageError(offset, lineErr)
 		}
-		if checked, _ := l.checked.Load().(string); checked == string(line) { // the checks cost twice as much as the parsing
-			err = json.Unmarshal(line[crcDigits+1:], &last)
-			return last.unpackTags(), end, size, err
+		if known, ok := l.appended.Load().(decodedLine); ok && bytes.Equal(known.line, line) {
+			return known.entry.clone(), end, size, nil
 		}
 		last, err = decode(line)
 		if err == nil {

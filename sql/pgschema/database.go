@@ -293,7 +293,7 @@ func (d *Database) Sequence(name string) (OwnedSequence, error) {
 
 	// Most sequence names begin with the name of their table. Try that table first, so that an INSERT need
 	// not read all schemas.
-	for end := len(name); end > 0; end = strings.LastIndexByte(name[:end], '_') {
+	for end := strings.LastIndexByte(strings.TrimSuffix(name, "_seq"), '_'); end > 0; end = strings.LastIndexByte(name[:end], '_') {
 		if t, _ := d.Table(name[:end]); t != nil {
 			if at := slices.IndexFunc(t.sequences(), isNamed); at >= 0 {
 				return t.sequences()[at], nil
