@@ -99,11 +99,6 @@ func Enforce(ctx context.Context, r *plumbing.Repository, t *plumbing.Transition
 // EnforceOnHead calls Enforce for the move of b to a block that c has made. It returns that block, or a
 // commit on top of it that corrects generated columns.
 func EnforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block) (branch.Block, error) {
-	return enforceOnHead(ctx, c, b, head, plumbing.Transition{Combines: true})
-}
-
-// enforceOnHead implements EnforceOnHead. It sets the ledger and the states of t.
-func enforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block, t plumbing.Transition) (branch.Block, error) {
 	r, l := c.Repo, WithWriter(c.Ledger, c.Writer)
 	if has, err := HasConstraints(ctx, r, l, l.State(head)); !has {
 		return head, err
@@ -113,7 +108,7 @@ func enforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head b
 		return head, err
 	}
 
-	t.Ledger, t.Before, t.After = l, l.State(old), l.State(head)
+	t := plumbing.Transition{Ledger: l, Before: l.State(old), After: l.State(head)}
 	err = Enforce(ctx, r, &t, func(corrections [][]table.Spec) error {
 		signer, err := r.Sealer(ctx, l)
 		if err != nil {
@@ -223,7 +218,7 @@ func (m *mergeJob) enforceConstraints(ctx context.Context) error {
 		err = CheckBlock(ctx, m.repo, l, m.plan.Target, merged)
 	} else {
 		c := &plumbing.Change{Repo: m.repo, Ledger: l, Writer: m.writer}
-		head, err = enforceOnHead(ctx, c, m.target, merged, plumbing.Transition{Combines: !m.plan.FastForward})
+		head, err = EnforceOnHead(ctx, c, m.target, merged)
 	}
 	// An earlier release may have left a violation at the remote. It can be mended only after a pull.
 	if IsViolation(err) && m.IsSameBranch && !m.IsPushed && CheckBlock(ctx, m.repo, l, m.plan.Source, head) == nil {

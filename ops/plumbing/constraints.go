@@ -29,9 +29,6 @@ type Transition struct {
 	Before, After state.Tree
 	// IsEdit is set if the rows are being written now. Only then do checks apply that read the clock.
 	IsEdit bool
-	// Combines is set if After joins work whose authors have not seen each other's. Only then must views keep
-	// their tables and columns, since aergo's own commands may drop these.
-	Combines bool
 }
 
 // A Filler computes defaults and generated columns. It is not safe for concurrent use.

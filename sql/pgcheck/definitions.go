@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"aergo/ops/edit"
-	"aergo/ops/plumbing"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -21,11 +20,11 @@ func (x *comparison) checkDefinitions() error {
 	if !x.redefines {
 		return nil
 	}
-	now, err := x.after.findFlaws(x.transition)
+	now, err := x.after.findFlaws()
 	if err != nil || now == nil {
 		return err
 	}
-	old, err := x.before.findFlaws(x.transition)
+	old, err := x.before.findFlaws()
 	if err != nil {
 		return err
 	}
@@ -45,7 +44,7 @@ type survey struct {
 	err    error             // the first failure to read
 }
 
-func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, error) {
+func (s *snapshot) findFlaws() ([]edit.ConstraintError, error) {
 	v := &survey{snapshot: s, owners: map[string]string{}}
 	tables, err := s.definitions.Tables()
 	v.note("", err)
@@ -62,9 +61,6 @@ func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, er
 	v.note("", err)
 	for _, each := range sequences {
 		v.claim(each.Name, "sequence "+each.Name)
-	}
-	if !in.Combines {
-		return v.flaws, v.err
 	}
 	views, err := s.definitions.Views()
 	v.note("", err)

@@ -14,7 +14,7 @@ func (c *compiler) call(e *pgparse.Expr, sc *scope) *expr {
 	switch {
 	case e.Call.Over != nil:
 		return c.windowCall(e, sc)
-	case len(e.Names) > 0:
+	case len(e.Names) > 0, pgtype.IsAddition(e.Text, len(e.Args)):
 	case pgtype.IsAggregate(e.Text):
 		return c.aggregateCall(e, sc)
 	case isWindowFunction(e.Text) && e.Call.Within != nil:
@@ -166,7 +166,7 @@ func (c *compiler) specialCall(e *pgparse.Expr, sc *scope) *expr {
 		return c.coalesce(e, sc.withoutSets("COALESCE"))
 	case e.Text == "ifnull" && n == 2, e.Text == "iif" && n >= 2:
 		return c.looseChoice(e, sc.withoutSets(e.Text))
-	case e.Text == "greatest", e.Text == "least":
+	case e.Text == "greatest", e.Text == "least", e.Text == "max", e.Text == "min":
 		return c.extreme(e.Text, c.exprs(e.Args, sc))
 	case e.Text == "nullif" && n == 2:
 		return c.nullIf(c.expr(e.Args[0], sc), c.expr(e.Args[1], sc))
@@ -212,17 +212,21 @@ func firstValue(args ...*expr) *expr {
 	}, args...))
 }
 
-// extreme compiles GREATEST and LEAST.
+// extreme compiles GREATEST and LEAST, which skip nulls, and max and min of several values, which do not.
 func (c *compiler) extreme(name string, args []*expr) *expr {
 	t := c.unify(strings.ToUpper(name), args)
 	compare := must(pgtype.Comparer(t))
-	sign := 1
-	if name == "least" {
+	sign, isStrict := 1, name == "max" || name == "min"
+	if name == "least" || name == "min" {
 		sign = -1
 	}
 	return inheritFromBranches(args, derive(t, func() (best value) {
 		for _, x := range args {
-			if v := x.eval(); v != nil && (best == nil || sign*compare(v, best) > 0) {
+			v := x.eval()
+			if v == nil && isStrict {
+				return nil
+			}
+			if v != nil && (best == nil || sign*compare(v, best) > 0) {
 				best = v
 			}
 		}

@@ -13,7 +13,13 @@ import (
 // IsAddition reports whether a call is of a scalar function that aergo adds to Postgres' dialect from its
 // own.
 func IsAddition(name string, arguments int) bool {
-	return name == "ifnull" || name == "iif" || SQLiteResult(name) != 0 && (name != "date" || arguments > 1)
+	switch name {
+	case "ifnull", "iif":
+		return true
+	case "date", "max", "min":
+		return arguments > 1
+	}
+	return SQLiteResult(name) != 0
 }
 
 // SQLiteResult returns the result type of an added function that SQLite computes, or 0 for another name.
