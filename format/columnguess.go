@@ -143,8 +143,8 @@ func sentinelOf(q *infer.Question) error {
 	return ErrType
 }
 
-// noteMisfits adds notes on the cells that do not fit their column's type. It returns an error for the first
-// such cell in a column that allows no exceptions.
+// noteMisfits adds notes on the cells that do not fit their column's type. In a column that allows no
+// exceptions, it adds them to t.misfits instead.
 func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	var e cellEncoder
 	var enc []byte
@@ -164,7 +164,7 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.cellError(line, s.index, inputerr.Misfit(r.Type, cell))
+			err = t.misfits.add(t.cellError(line, s.index, inputerr.Misfit(r.Type, cell)))
 		}
 		return true
 	})

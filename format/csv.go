@@ -50,13 +50,13 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	for {
 		more, err := s.scan()
 		if err != nil {
-			return nil, err
+			return nil, c.t.misfits.endWith(err)
 		}
 		if !more || opt.LastRow > 0 && s.line > opt.LastRow {
 			break
 		}
 		if err := c.storeRow(); err != nil {
-			return nil, err
+			return nil, c.t.misfits.endWith(err)
 		}
 	}
 	return c.finish()
@@ -263,7 +263,7 @@ func (c *csvReader) storeRow() error {
 		}
 		if !null || i < c.t.keys {
 			if err := c.observe(i, data, null); err != nil {
-				return s.cellError(at, err)
+				return c.t.misfits.add(s.cellError(at, err))
 			}
 		}
 		dst = arena.AppendCell(dst, data, null)

@@ -110,7 +110,7 @@ func (c *csvReader) finish() (*Table, error) {
 		guesses = append(guesses, plain...)
 		slices.SortFunc(guesses, func(a, b *columnGuess) int { return a.index - b.index })
 	}
-	if err := t.resolveColumns(guesses, e); err != nil {
+	if err := t.misfits.endWith(t.resolveColumns(guesses, e)); err != nil {
 		return nil, err
 	}
 	c.finishColumns(e)

@@ -69,6 +69,15 @@ func (t *Table) locateLine(line int) (part string, number int) {
 	return t.parts[i].Name, line - t.parts[i].from
 }
 
+// DescribeLine names the line of row i, and its file if the table was joined from several.
+func (t *Table) DescribeLine(i int) string {
+	if t.parts == nil {
+		return fmt.Sprintf("line %d", t.Line(i))
+	}
+	name, line := t.locateLine(t.Line(i))
+	return fmt.Sprintf("%s: line %d", name, line)
+}
+
 // duplicateError returns the error for a key that occurs twice. line is the line number of the repetition,
 // and first is the line number of the earlier occurrence.
 func (t *Table) duplicateError(line, first int, key, more string) error {

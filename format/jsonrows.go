@@ -35,7 +35,7 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 	for {
 		text, at, err := s.next()
 		if err != nil {
-			return nil, err
+			return nil, j.t.misfits.endWith(err)
 		}
 		if text == nil {
 			if s.note != "" {
@@ -67,8 +67,11 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 				err = j.readRow(rounded, at)
 			}
 		}
+		if errors.Is(err, ErrType) {
+			err = j.t.misfits.add(err)
+		}
 		if err != nil {
-			return nil, err
+			return nil, j.t.misfits.endWith(err)
 		}
 	}
 }
@@ -315,7 +318,7 @@ func (j *jsonReader) finish() (*Table, error) {
 	if j.tiny.N > 0 {
 		t.notes = append(t.notes, infer.CutNote(j.tiny))
 	}
-	return t, j.surveyColumns()
+	return t, t.misfits.endWith(j.surveyColumns())
 }
 
 // isAcceptable reports whether a column of type t accepts a value. Besides values of its own type, a text

@@ -1,9 +1,9 @@
 package format
 
 import (
-	"sync"
-
+	"cmp"
 	"fmt"
+	"sync"
 
 	"aergo/repo/state/key"
 	"aergo/table/inputerr"
@@ -14,16 +14,19 @@ import (
 // ErrDuplicate, points at the second row and names the first. Rows that are already sorted, as in an export,
 // take a single pass.
 func (t *Table) Sort() error {
-	sorted, twice, err := t.rows.Sort(func(dst []byte, line int, row []byte) ([]byte, error) {
+	sorted, duplicates, err := t.rows.Sort(func(dst []byte, line int, row []byte) ([]byte, error) {
 		tuple, _, err := t.appendTuple(dst, line, row)
 		return tuple, err
 	})
 	t.inputOrder = sync.OnceValue(t.findInputOrder)
 	t.dialect.Unsorted = t.dialect.Unsorted || sorted
-	if twice != nil {
-		return t.duplicateError(twice.Line, twice.First, describeKey(twice.Key), "")
+	var all errorList
+	for _, d := range duplicates {
+		if err := all.add(t.duplicateError(d.Line, d.First, describeKey(d.Key), "")); err != nil {
+			return err
+		}
 	}
-	return err
+	return cmp.Or(err, all.join())
 }
 
 // describeKey formats a row's key for a message.

@@ -118,6 +118,8 @@ type Table struct {
 	members []string // see Members
 	parts   []Part   // the source files, if the table was joined from several
 
+	misfits errorList // collected while the table is read
+
 	inputOrder func() []int // nil before Sort
 }
 

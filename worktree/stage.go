@@ -277,7 +277,11 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	}
 	done, err := t.api.Apply(ctx, addOperation, transactions)
 	for i := range plans {
-		plans[i].addSummary(done)
+		p := &plans[i]
+		p.addSummary(done)
+		if p.edits != nil {
+			err = p.edits.File.ListBadRows(err, p.edits.Table, p.Path+": ")
+		}
 	}
 	return err
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"aergo/cmd/aergo/merges"
-
 	"encoding/json"
 	"fmt"
 	"os"
@@ -14,6 +12,9 @@ import (
 	"sync"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"go.yaml.in/yaml/v3"
+
+	"aergo/cmd/aergo/merges"
 )
 
 // cmdKeepLine puts the only line of stdout into a variable: keep-line VARIABLE
@@ -24,24 +25,42 @@ func cmdKeepLine(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(args[0], strings.TrimSuffix(ts.ReadFile("stdout"), "\n"))
 }
 
-// cmdRecipe writes a script of docs/guides/sharing.md to a file: recipe NAME
+// cmdRecipe writes a script of docs/guides/ci.md to a file: recipe NAME
 func cmdRecipe(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: recipe NAME")
 	}
-	text, err := os.ReadFile("../../docs/guides/sharing.md")
+	text, err := os.ReadFile("../../docs/guides/ci.md")
 	ts.Check(err)
-	found := regexp.MustCompile("(?ms)^```sh " + regexp.QuoteMeta(args[0]) + "\n(.*?)^```$").FindSubmatch(text)
+	found := regexp.MustCompile("(?ms)^```[a-z]+ " + regexp.QuoteMeta(args[0]) + "\n(.*?)^```$").FindSubmatch(text)
 	if found == nil {
-		ts.Fatalf("docs/guides/sharing.md has no script %s", args[0])
+		ts.Fatalf("docs/guides/ci.md has no script %s", args[0])
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), found[1], 0o666))
+}
+
+// cmdSteps writes the commands that a workflow runs for an event to EVENT.sh: steps WORKFLOW EVENT
+func cmdSteps(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: steps WORKFLOW EVENT")
+	}
+	var workflow struct {
+		Jobs map[string]struct{ Steps []struct{ If, Run string } }
+	}
+	ts.Check(yaml.Unmarshal([]byte(ts.ReadFile(args[0])), &workflow))
+	var script []byte
+	for _, step := range workflow.Jobs["check"].Steps {
+		if step.If == "" || step.If == "github.event_name == '"+args[1]+"'" {
+			script = append(script, step.Run...)
+		}
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[1]+".sh"), script, 0o666))
 }
 
 // storyEnviron returns the environment for a story's programs, with add appended.
 func storyEnviron(ts *testscript.TestScript, add ...string) []string {
 	var env []string
-	for _, name := range []string{"AERGO_HOME", "AERGO_IDENTITY", "STORY_CLOCK", "STORY_SERVER", "STORY_EDITION", "TZ", "PATH", "GORACE"} {
+	for _, name := range strings.Fields("AERGO_HOME AERGO_IDENTITY AERGO_KEY STORY_CLOCK STORY_SERVER STORY_EDITION TZ PATH GORACE") {
 		env = append(env, name+"="+ts.Getenv(name))
 	}
 	return append(env, add...)

@@ -85,6 +85,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"has-content": cmdHasContent, "sign-text": cmdSignText,
 			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds, "stores": cmdStores,
 			"keep-line": cmdKeepLine, "keep-word": cmdKeepWord, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
+			"steps":   cmdSteps,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
 			"sign-twice": cmdSignTwice,

@@ -10,16 +10,15 @@ import (
 // AppendKey appends the key of a row to dst, given the row's line number and its cells.
 type AppendKey func(dst []byte, line int, row []byte) ([]byte, error)
 
-// Duplicate describes a key that occurs in two rows. If several keys are duplicated, it describes the key
-// that is repeated earliest in the input.
+// Duplicate describes a key that occurs in two rows.
 type Duplicate struct {
 	Key         []byte
 	Line, First int // lines of the second row and of the first
 }
 
 // Sort sorts the rows by key, and reports whether they were out of order. If they are already sorted, it
-// reads each key only once. If a key occurs twice, Sort returns the duplicate and leaves the rows unchanged.
-func (a *Rows) Sort(key AppendKey) (reordered bool, dup *Duplicate, err error) {
+// reads each key only once. If keys repeat, Sort returns the duplicates by line, and changes nothing.
+func (a *Rows) Sort(key AppendKey) (reordered bool, duplicates []Duplicate, err error) {
 	total, common, ascending, err := a.measureKeys(key)
 	if err != nil || ascending {
 		return false, nil, err
@@ -28,9 +27,9 @@ func (a *Rows) Sort(key AppendKey) (reordered bool, dup *Duplicate, err error) {
 	if err != nil {
 		return false, nil, err
 	}
-	dup = a.findDuplicate(order, keys)
-	if dup != nil {
-		return true, dup, nil
+	duplicates = a.findDuplicates(order, keys)
+	if duplicates != nil {
+		return true, duplicates, nil
 	}
 	for i, o := range order {
 		a.Starts[i] = o.ref
@@ -116,23 +115,16 @@ func (o keyOrder) key(keys []byte) []byte {
 	return keys[from : from+n]
 }
 
-// findDuplicate returns the duplicate key whose second row comes first in the input, or nil if all keys are
-// distinct.
-func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Duplicate {
-	second := -1
+// findDuplicates returns the rows whose key an earlier row has, in the order of the input.
+func (a *Rows) findDuplicates(order []keyOrder, keys []byte) (all []Duplicate) {
 	for i := 1; i < len(order); i++ {
-		a, b := order[i-1], order[i]
-		if a.prefix != b.prefix || second >= 0 && order[second].ref < b.ref {
-			continue
-		}
-		if bytes.Equal(a.key(keys), b.key(keys)) {
-			second = i
+		x, y := order[i-1], order[i]
+		if x.prefix == y.prefix && bytes.Equal(x.key(keys), y.key(keys)) {
+			first, _ := TakeLine(a.At(x.ref))
+			line, _ := TakeLine(a.At(y.ref))
+			all = append(all, Duplicate{Key: y.key(keys), Line: line, First: first})
 		}
 	}
-	if second < 0 {
-		return nil
-	}
-	first, _ := TakeLine(a.At(order[second-1].ref))
-	line, _ := TakeLine(a.At(order[second].ref))
-	return &Duplicate{Key: order[second].key(keys), Line: line, First: first}
+	slices.SortFunc(all, func(x, y Duplicate) int { return cmp.Compare(x.Line, y.Line) })
+	return all
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/net/transfer"
+	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -55,6 +56,7 @@ func faultOf(ctx context.Context, err error) *fault {
 // Values of fault.Type, for the error types that the protocol preserves.
 const (
 	typeApply   = "apply"
+	typeBadRows = "bad-rows"
 	typeInput   = "input"
 	typeColumns = "columns"
 	typeRefused = "refused"
@@ -81,6 +83,9 @@ func encodeFault(err error, depth int) fault {
 	case *repo.ApplyError:
 		f.Type, detail = typeApply, applyDetail{e.Index, e.Exclusion}
 		f.Causes = causesOf(e.Err, depth)
+	case *edit.BadRowsError:
+		f.Type, detail = typeBadRows, e
+		f.Causes = causesOf(e.First, depth)
 	case *format.Error:
 		f.Type, detail = typeInput, inputDetail{e.Line, e.Column, e.Name, format.WiderType(e).String()}
 		f.Causes = causesOf(e.Err, depth)
@@ -190,6 +195,11 @@ func decodeFault(f *fault, depth int) error {
 		var d applyDetail
 		if json.Unmarshal(f.Detail, &d) == nil && len(plain.causes) == 1 {
 			return &repo.ApplyError{Index: d.Index, Exclusion: d.Exclusion, Err: plain.causes[0]}
+		}
+	case typeBadRows:
+		if e := new(edit.BadRowsError); json.Unmarshal(f.Detail, e) == nil && len(plain.causes) == 1 {
+			e.First = plain.causes[0]
+			return e
 		}
 	case typeInput:
 		var d inputDetail

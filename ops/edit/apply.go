@@ -238,7 +238,7 @@ func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
 	}
 	for i, specs := range transactions {
 		if err := a.add(i, specs); err != nil {
-			return err
+			return a.findBadRows(err, transactions[i+1:])
 		}
 	}
 	a.finish()

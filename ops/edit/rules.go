@@ -269,7 +269,11 @@ func RefusedRows(err error) error {
 	}
 	annotated := *x
 	annotated.Found = []byte(where + text)
-	return RefusedError{Exclusion: &annotated}
+	bad := &BadRowsError{First: RefusedError{Exclusion: &annotated}}
+	for i := range excluded.Exclusions {
+		bad.add(&excluded.Exclusions[i])
+	}
+	return bad
 }
 
 // DefaultsOf returns the default values for new rows of a table.

@@ -70,7 +70,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 		out.Prepared, err = api.Apply(ctx, "import", transactions)
 	}
 	out.Unchanged += out.Rows - out.Added - out.Changed
-	return out, err
+	return out, e.File.ListBadRows(err, e.Table, "")
 }
 
 // copyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table

@@ -49,9 +49,15 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		if err := im.read(ctx, in); err != nil {
 			return err
 		}
-		return edit.UpdatePending(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+		err = edit.UpdatePending(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			return im.run(ctx, c, p, head)
 		})
+		if err != nil || !req.DryRun {
+			return im.file.ListBadRows(err, &im.before.Table, "")
+		}
+		im.out.Branch, im.out.Transactions, im.out.Pending = "", 0, 0
+		im.out.Sample, err = sampleOf(im.file.Rows)
+		return cmp.Or(err, errDryRun)
 	})
 	if errors.Is(err, errDryRun) {
 		err = nil
@@ -169,10 +175,6 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	im.out.Unchanged, im.out.Notes = im.out.Rows-im.out.Added-im.out.Changed, append(im.out.Notes, im.notes()...)
 	if p.Count() == pending && im.req.IfChanged {
 		return fmt.Errorf("table %s: %w", t.Name, ErrUnchanged)
-	}
-	if im.req.DryRun {
-		im.out.Sample, err = sampleOf(rows)
-		return cmp.Or(err, errDryRun)
 	}
 	return edit.RefusedRows(im.ingest.Finish(ctx))
 }

@@ -41,6 +41,9 @@ type Request struct {
 	From  ref.Name // empty for the checked-out branch, which a clone pushes to the signer's own branch
 	Into  ref.Name // empty for the remote's protected branch with the source's name, or else master
 	Title string   // empty for the message of the first commit
+	// IsJob names the pushed branch after its first commit, since other jobs of the same identity may be
+	// choosing a name at the same moment.
+	IsJob bool `json:",omitempty"`
 }
 
 // Review signs an action on a proposal (an [Act]), has the repository or its remote accept the action, and
@@ -235,7 +238,11 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 	if err := act.check(); err != nil || req.Remote == "" || req.From != "" {
 		return false, err
 	}
-	return at.push(ctx, source, target, act)
+	suffix := ""
+	if req.IsJob && len(plan.Spans) > 0 {
+		suffix = "+" + plan.Spans[0].Batch.ID.Short()
+	}
+	return at.push(ctx, source, target, suffix, act)
 }
 
 // findSource returns the named branch of the repository that holds the proposals. If name is empty, it
@@ -274,14 +281,14 @@ func titleOf(plan *merge.Plan) string {
 
 // push pushes a branch of this clone to one of the signer's own branches in the remote, and sets act.From and
 // act.Head accordingly. isOpen reports whether that branch already has an open proposal.
-func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
+func (o *origin) push(ctx context.Context, source, target ref.Branch, suffix string, act *Act) (isOpen bool, err error) {
 	who, err := o.findMember(act.By)
 	if err != nil {
 		return false, err
 	}
 	first := string(source.Name)
 	if !who.OwnBranch(first) {
-		first = who.Name + "+" + first
+		first = who.Name + "+" + first + suffix
 	}
 
 	for n, isAccepted := 1, false; !isAccepted; n++ {
@@ -289,7 +296,7 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 		if n > 1 {
 			act.From += ref.Name("+" + strconv.Itoa(n))
 		}
-		if isAccepted, isOpen, err = o.acceptsPush(ctx, act.From, source.Head, target); err != nil {
+		if isAccepted, isOpen, err = o.acceptsPush(ctx, act.From, source, target); err != nil {
 			return false, err
 		}
 	}
@@ -302,27 +309,42 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 	return isOpen, errors.Join(err, pushed.Behind)
 }
 
-// acceptsPush reports whether head may be pushed to the branch called name in the repository that holds the
-// proposals. That is allowed if the branch has an open proposal to merge it into target. It is also allowed
-// if the branch has no proposal, and holds no unrelated transactions that a new proposal would bring along.
-func (o *origin) acceptsPush(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
+// acceptsPush reports whether source may be pushed to the branch called name in the repository that holds the
+// proposals. If that branch has an open proposal, source must continue it. Otherwise the branch must hold no
+// unrelated transactions, which a new proposal would bring along.
+func (o *origin) acceptsPush(ctx context.Context, name ref.Name, source, target ref.Branch) (fits, isOpen bool, err error) {
 	number, err := o.log.readNumber(ctx, tableWaiting, rowkey.Text(string(name)))
 	if err != nil {
 		return false, false, err
 	}
-	if number > 0 {
-		p, err := o.readProposal(ctx, number)
-		isOpen = err == nil && p.State == IsOpen && p.Into == target.Name
-		return isOpen, isOpen, err
+	isOpen = number > 0
+	if isOpen {
+		if p, err := o.readProposal(ctx, number); err != nil || p.State != IsOpen || p.Into != target.Name {
+			return false, false, err
+		}
+	}
+	b, has, err := o.branch(ctx, name)
+	if err != nil || !has || isOpen && source.Name == name {
+		return err == nil, isOpen, err
 	}
 
-	b, has, err := o.branch(ctx, name)
-	if err != nil || !has {
-		return err == nil, false, err
+	var brings [2]map[object.Hash]bool // the batches of b that target and source lack
+	for i, known := range [...]object.Hash{target.Head, source.Head} {
+		plan, err := o.planMerge(ctx, known, b.Head)
+		if plumbing.IsLacking(err) { // a shallow clone has its own commits in full
+			return false, false, nil
+		}
+		if err != nil || len(plan.Spans) == 0 {
+			return err == nil, isOpen, err
+		}
+		brings[i] = map[object.Hash]bool{}
+		for j := range plan.Spans {
+			brings[i][plan.Spans[j].Batch.ID] = true
+		}
 	}
-	for _, known := range [...]object.Hash{target.Head, head} {
-		if plan, err := o.planMerge(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
-			return err == nil, false, err
+	for batch := range brings[0] {
+		if isOpen && !brings[1][batch] {
+			return true, true, nil
 		}
 	}
 	return false, false, nil

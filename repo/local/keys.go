@@ -1,20 +1,27 @@
 package local
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/internal/hint"
 	"aergo/net/rpc"
+	"aergo/net/transfer"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 )
 
 const (
+	keyVariable           = "AERGO_KEY"
 	encryptionKeyVariable = "AERGO_ENCRYPTION_KEY"
 	passphraseVariable    = "AERGO_PASSPHRASE_FILE"
 )
@@ -25,7 +32,58 @@ func (u User) Keys() *key.Keyring {
 	if file := u.getenv(passphraseVariable); file != "" {
 		secrets.Passphrase = func() (string, error) { return ReadPassphrase(file) }
 	}
-	return key.NewKeyring(durable.Disk(filepath.Join(u.Home, rpc.KeysFolder))).WithSecrets(secrets)
+	keys := key.NewKeyring(durable.Disk(filepath.Join(u.Home, rpc.KeysFolder))).WithSecrets(secrets)
+	if name, private, _ := KeyFromEnvironment(u.getenv); name != "" { // withDefaults reports a bad key
+		return keys.With(name, private)
+	}
+	return keys
+}
+
+// KeyFromEnvironment returns the key in AERGO_KEY with the name of its identity, or no name if the variable
+// is empty. It holds the text of a key file. Any blanks may stand for the line breaks, since some services
+// take only secrets of one line.
+func KeyFromEnvironment(getenv func(string) string) (name string, private key.Private, err error) {
+	var text []byte
+	for line := range slices.Chunk(strings.Fields(getenv(keyVariable)), 2) {
+		text = append(text, strings.Join(line, " ")+"\n"...)
+	}
+	if text == nil {
+		return "", private, nil
+	}
+	files := memfs.New()
+	if err := util.WriteFile(files, keyVariable, text, 0o600); err != nil {
+		return "", private, err
+	}
+	if name, private, err = key.ReadFile(files, keyVariable); err != nil {
+		return "", private, hint.With(err, "set "+keyVariable+" to the whole text of a key file without a passphrase: AERGO_HOME/keys/NAME.key")
+	}
+	return name, private, nil
+}
+
+// A strangerError is a host's refusal of a user who had no key before this command.
+type strangerError struct {
+	identity string
+	refusal  error
+}
+
+func (e strangerError) Unwrap() error { return e.refusal }
+
+func (e strangerError) Error() string {
+	return fmt.Sprintf("you had no key for %s, and the host has no public repository at that address", e.identity)
+}
+
+// Hint says how to get access.
+func (strangerError) Hint() string {
+	return "in a CI job, set " + keyVariable + " to the text of its key file; otherwise send the output of aergo directory key to an administrator"
+}
+
+// explainStranger replaces a host's "not found", behind which it hides private repositories.
+func (u User) explainStranger(err error) error {
+	var refusal *transfer.RemoteError
+	if errors.As(err, &refusal) && refusal.Code == transfer.CodeNoRepository && u.getenv("AERGO_TOKENS") == "" {
+		return strangerError{u.Identity, err}
+	}
+	return err
 }
 
 // ReadPassphrase returns the first line of a file, which must not be empty.

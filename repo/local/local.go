@@ -166,6 +166,7 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 	}
 	path := filepath.Join(by.absPath(folder), rpc.RepositoryFolder)
 	return path, inNewFolder(path, func() error {
+		_, missing := by.Keys().Public(ctx, by.Identity)
 		if _, err := by.Key(ctx); err != nil {
 			return err
 		}
@@ -176,6 +177,9 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 			}
 		}
 		if err := fn(path, opts); err != nil {
+			if missing != nil {
+				return by.explainStranger(err)
+			}
 			return err
 		}
 		HideFromGit(path)

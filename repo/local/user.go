@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,8 +64,8 @@ type User struct {
 	Detail   func(line string)
 
 	// Getenv looks up environment variables, like os.Getenv: AERGO_TOKENS and AERGO_AUTHORITIES for https://
-	// addresses, AERGO_MDNS, AERGO_ENCRYPTION_KEY and AERGO_PASSPHRASE_FILE. If it is nil, all are treated as
-	// unset.
+	// addresses, AERGO_MDNS, AERGO_KEY, AERGO_ENCRYPTION_KEY and AERGO_PASSPHRASE_FILE. If it is nil, all are
+	// treated as unset.
 	Getenv func(name string) string
 	// Passphrase is called for the passphrase of protected keys, unless AERGO_PASSPHRASE_FILE is set. It may
 	// be nil, and may be called several times.
@@ -91,6 +92,11 @@ func (u User) withDefaults() (User, error) {
 	if u.Home, err = filepath.Abs(u.Home); err != nil {
 		return u, err
 	}
+	given, _, err := KeyFromEnvironment(u.getenv)
+	if err != nil {
+		return u, err
+	}
+	u.Identity = cmp.Or(u.Identity, given)
 	if u.Identity == "" {
 		if u.Identity, err = UsualIdentity(u.Home, userName); err != nil {
 			return u, err

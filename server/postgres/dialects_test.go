@@ -20,6 +20,7 @@ func TestAddedFunctionsKeepTheirAnswers(t *testing.T) {
 	c.check("SELECT ifnull(name, '-'), ifnull(price, 'n/a'), ifnull(ok, 0), iif(id - 1, 'a', 'b') FROM t", "Red fox|1.50|1|b; wolf|20|0|a; -|n/a|0|a",
 		"SELECT hex(name), instr(name, 'o'), printf('%.1f %03d', price, id), typeof(1.5) FROM t WHERE id = 2", "776F6C66|2|20.0 002|decimal",
 		"SELECT strftime('%Y-%m', day), datetime(day, '+1 day'), date(day, 'start of year') FROM t LIMIT 1", "2024-01|2024-02-01 00:00:00|2024-01-01",
+		"SELECT max(price, 2), min(ifnull(price, 9), id, 2) FROM t", "2|1; 20|2; NULL|2",
 		"SELECT julianday(day), unixepoch(day) FROM t LIMIT 1", "2460340.5|1706659200",
 		"SELECT id FROM t WHERE day >= datetime('2024-01-31 12:00') AND day < datetime('now')", "2",
 		"SELECT id FROM t WHERE json_extract(j, '$.a') > 9 ORDER BY json_extract(j, '$.a')", "2; 1",

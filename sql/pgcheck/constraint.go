@@ -1,10 +1,14 @@
 package pgcheck
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/table"
 )
@@ -90,7 +94,7 @@ func (x *comparison) eachDue(t *relation, list func(*relation) []*constraint, fn
 				continue
 			}
 			if err := plumbing.Ignore(fn(c, now), errErased); err != nil {
-				return t.refuse(now.tuple, c.label, err)
+				return x.addBadRow(t, now.tuple, c, err)
 			}
 		}
 		return nil
@@ -104,6 +108,23 @@ func (x *comparison) eachDue(t *relation, list func(*relation) []*constraint, fn
 		return nil
 	}
 	return t.eachRow(func(r *row) error { return visit(ofAll, nil, r) })
+}
+
+// addBadRow records that a row breaks c. It returns nil if the comparison should look for more such rows.
+func (x *comparison) addBadRow(t *relation, tuple []byte, c *constraint, cause error) error {
+	var coded *pgparse.Error
+	if !errors.As(cause, &coded) {
+		return cause
+	}
+	row := edit.BadRow{Key: rowkey.RowFromEncoded(t.ID, tuple), Table: t.Name, Reason: c.label + ": " + coded.Message}
+	if len(c.columns) == 1 {
+		row.Field = t.Columns[c.columns[0]].ID
+	}
+	x.bad.First, x.bad.Rows = cmp.Or(x.bad.First, t.refuse(tuple, c.label, cause)), append(x.bad.Rows, row)
+	if x.bad.IsFull() || !x.transition.IsEdit {
+		return &x.bad
+	}
+	return nil
 }
 
 // isRowsFault reports whether err comes from the values of a row.

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -75,6 +76,7 @@ type comparison struct {
 	transition    plumbing.Transition
 	changed       []*relation // the tables of after whose rows or definitions may have changed
 	redefines     bool        // a schema, a view or another object has changed
+	bad           edit.BadRowsError
 }
 
 func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plumbing.Transition, fn func(*comparison) error) error {
@@ -85,7 +87,10 @@ func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plum
 	if err := x.findChanged(); err != nil {
 		return err
 	}
-	return fn(x)
+	if err := fn(x); x.bad.First == nil {
+		return err
+	}
+	return &x.bad
 }
 
 func (x *comparison) findChanged() error {

@@ -89,7 +89,7 @@ func (x *comparison) checkUnique(t *relation) error {
 			if claims[c][d] == string(other.tuple) {
 				return nil
 			}
-			return t.refuse([]byte(claims[c][d]), c.label, c.duplicateError(other.tuple, other))
+			return x.addBadRow(t, []byte(claims[c][d]), c, c.duplicateError(other.tuple, other))
 		})
 		if err != nil {
 			return err

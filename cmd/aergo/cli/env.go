@@ -238,10 +238,14 @@ func (a *App) Home() (string, error) {
 // ConfigHome returns the folder where the system keeps a user's configuration.
 func ConfigHome() (string, error) { return local.ConfigHome() }
 
-// identity returns the name of the signing identity: AERGO_IDENTITY if set, otherwise the content of the
-// identity file in home, otherwise the operating system's user name.
+// identity returns the name of the signing identity: AERGO_IDENTITY, the name in AERGO_KEY, the content of
+// the identity file in home, or the operating system's user name, whichever exists first.
 func (a *App) identity(home string) (string, error) {
-	if name := a.Env.Getenv("AERGO_IDENTITY"); name != "" {
+	given, _, err := local.KeyFromEnvironment(a.Env.Getenv)
+	if err != nil {
+		return "", err
+	}
+	if name := cmp.Or(a.Env.Getenv("AERGO_IDENTITY"), given); name != "" {
 		return name, key.CheckName(name)
 	}
 	return local.UsualIdentity(home, a.Env.UserName)

@@ -87,6 +87,7 @@ PATH or beside aergo. To build it, run go install ./cmd/aergo-evm.`
   AERGO_IDENTITY      the name under which you sign (default: the content of
                       the file AERGO_HOME/identity, else your user name)
   AERGO_HOME          the folder of your keys (default: ~/.config/aergo)
+  AERGO_KEY           the text of a key file, with which a CI job signs
   AERGO_ENCRYPTION_KEY
                       a file with your encryption key, in place of the one in
                       AERGO_HOME; see aergo help encryption

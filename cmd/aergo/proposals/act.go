@@ -24,13 +24,14 @@ func (a Commands) Propose() *cobra.Command {
 		Long: `Ask for your commits to be reviewed and merged into master. In a clone, this
 pushes to your own branch on origin, such as ben+master, and opens a proposal
 there. The propose permission is enough. Run it again to add new commits to the
-proposal.
+proposal. Unrelated commits from another clone open another proposal.
 
 In the repository itself, it proposes the current branch, or an existing BRANCH.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.From = ref.Name(cli.Arg(args, 0))
+			req.IsJob = a.Env.Getenv("AERGO_KEY") != ""
 			title, text, _ := strings.Cut(strings.TrimSpace(req.Text), "\n")
 			req.Title, req.Text = strings.TrimSpace(title), strings.TrimSpace(text)
 			return a.review(c.Context(), w, req)

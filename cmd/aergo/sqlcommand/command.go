@@ -92,7 +92,7 @@ func Command(a *cli.App) *cobra.Command {
 	}
 	f := c.Flags()
 	a.RevisionFlag(c, &req.At, "query the tables at `REV` (default: with uncommitted changes)")
-	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
+	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv, jsonl or markdown (default: table)")
 	f.StringVar(&req.Dialect, "dialect", "", "read the SQL of `NAME`: postgres or aergo (default: aergo)")
 	f.StringArrayVar(&params, "param", nil, "set a parameter: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")

@@ -21,7 +21,7 @@ import (
 	"aergo/table/value"
 )
 
-// run runs a script and prints its results as table, csv or jsonl. An empty format selects the default for
+// run runs a script and prints its results in a format. An empty format selects the default for
 // the streams.
 //
 // Procedures are called from here rather than by Execute, so that they use the same code path as the commands
@@ -78,7 +78,7 @@ func syntaxOf(name string) lexer.Syntax {
 func openResults(to *ui.Streams, format string) (*ui.Results, error) {
 	out, err := to.Results(format)
 	if err != nil {
-		return nil, cli.Usagef("use table, csv or jsonl", "%v", err)
+		return nil, cli.Usagef("use table, csv, jsonl or markdown", "%v", err)
 	}
 	return out, nil
 }
@@ -127,8 +127,8 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 		return to.PrintJSON(result)
 	}
 	cli.NoteExceptions(to, done.Exceptions)
-	if format == "csv" {
-		return nil // CSV output must contain only rows
+	if format == "csv" || format == "markdown" {
+		return nil // such output must contain only rows
 	}
 	printEffects(to, done, req)
 	return nil

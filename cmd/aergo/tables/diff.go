@@ -52,6 +52,7 @@ the tables.`,
 	o.view.AddFlags(c)
 	f.BoolVar(&o.cached, "cached", false, "leave out the edits to working files that you have not added")
 	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs; with -q, print nothing")
+	a.AddFormatFlag(c)
 	return c
 }
 
@@ -239,7 +240,15 @@ func (a Commands) DiffStat(
 	right := func(title string, style ui.Style) ui.Column {
 		return ui.Column{Title: title, Right: true, Style: style}
 	}
-	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow))
+	columns := []ui.Column{{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow)}
+	if m := a.UI.Markdown; m != nil {
+		m.Begin("", columns...)
+		for _, c := range counts {
+			m.Row(cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		}
+		return len(counts) > 0, nil
+	}
+	t := a.UI.Table(columns...)
 	for _, c := range counts {
 		t.Item(c, cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
 	}

@@ -5,6 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/display"
 	"aergo/repo"
@@ -16,7 +19,7 @@ import (
 // DiffPrinter returns a function that prints differences whose new side is the revision rev. On a terminal it
 // labels rows with their names at that revision, and lists fields in the order of the table's columns.
 func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(repo.Difference) error {
-	if !a.UI.IsTerminal || a.UI.JSON {
+	if !a.UI.IsTerminal && a.UI.Markdown == nil || a.UI.JSON {
 		return a.PrintDifference
 	}
 
@@ -30,6 +33,24 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 		row.Name = display.DifferenceName(d, func(key string) (repo.Row, error) { return r.Get(ctx, d.Table, key, rev) })
 		a.UI.PrintRowDiff(row)
 		return a.UI.Failed()
+	}
+}
+
+// AddFormatFlag adds --format to a command that prints differences, and whose RunE is set.
+func (a Commands) AddFormatFlag(c *cobra.Command) {
+	format := c.Flags().String("format", "", "print as `FORMAT`: text or markdown (default: text)")
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		switch {
+		case *format == "" || *format == "text":
+		case *format != "markdown":
+			return cli.Usagef("use text or markdown; programs can read --json", "unknown format %q", *format)
+		case a.UI.JSON || c.Flags().Changed("name-only") || c.Flags().Changed("name-status"):
+			return cli.Usagef("leave one of the options out", "--format markdown goes with neither --json nor a list of names")
+		default:
+			defer a.UI.BeginMarkdown()()
+		}
+		return run(c, args)
 	}
 }
 
@@ -78,6 +99,12 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 	switch {
 	case a.UI.JSON:
 		return a.UI.PrintJSON(shape.OfDifference(d))
+	case d.Schema && a.UI.Markdown != nil:
+		row := ui.RowDiff{Table: d.Table, Kind: "columns"}
+		for _, f := range d.Fields {
+			row.Fields = append(row.Fields, ui.FieldDiff{New: new(display.DescribeSchemaField(f))})
+		}
+		a.UI.PrintRowDiff(row)
 	case d.Schema:
 		a.printColumns(d)
 	default:

@@ -38,6 +38,10 @@ type FieldDiff struct {
 //	~ people/42 (Ada)
 //	    city  Bern → Basel
 func (s *Streams) PrintRowDiff(d RowDiff) {
+	if s.Markdown != nil {
+		s.Markdown.RowDiff(d)
+		return
+	}
 	mark, style := "~ ", Yellow
 	switch d.Kind {
 	case Added:

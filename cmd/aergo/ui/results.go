@@ -7,16 +7,17 @@ import (
 	"slices"
 )
 
-// Results prints a sequence of query results as tables, CSV or JSON lines.
+// Results prints a sequence of query results as tables, CSV, JSON lines or Markdown.
 type Results struct {
-	streams *Streams
-	format  string
-	columns []Column
-	table   *Table // the current result, in the format table
-	names   [][]byte
-	line    []byte
-	text    []byte // scratch buffer for a cell's text
-	begun   bool
+	streams  *Streams
+	format   string
+	columns  []Column
+	table    *Table // the current result, in the format table
+	markdown Markdown
+	names    [][]byte
+	line     []byte
+	text     []byte // scratch buffer for a cell's text
+	begun    bool
 }
 
 // Cell is one value in a query result.
@@ -26,8 +27,8 @@ type Cell interface {
 	AppendJSON(dst []byte) []byte
 }
 
-// Results returns a Results that writes to Out. The format is table, csv or jsonl. An empty format means
-// jsonl if JSON is set, and table otherwise.
+// Results returns a Results that writes to Out. The format is table, csv, jsonl or markdown. An empty format
+// means jsonl if JSON is set, and table otherwise.
 func (s *Streams) Results(format string) (*Results, error) {
 	if format == "" {
 		format = "table"
@@ -35,23 +36,25 @@ func (s *Streams) Results(format string) (*Results, error) {
 			format = "jsonl"
 		}
 	}
-	if !slices.Contains([]string{"table", "csv", "jsonl"}, format) {
+	if !slices.Contains([]string{"table", "csv", "jsonl", "markdown"}, format) {
 		return nil, fmt.Errorf("unknown format %q", format)
 	}
 	s.bar.hide()
-	return &Results{streams: s, format: format}, nil
+	return &Results{streams: s, format: format, markdown: Markdown{streams: s}}, nil
 }
 
 // Begin starts a new result with the given columns.
 func (r *Results) Begin(columns []Column) error {
 	r.Close()
 	r.line = r.line[:0]
-	if r.begun && r.format != "jsonl" {
+	if r.begun && r.format != "jsonl" && r.format != "markdown" {
 		r.line = append(r.line, '\n') // a blank line separates results
 	}
 	r.begun, r.columns, r.names = true, columns, nil
 	names := uniqueNames(columns)
 	switch r.format {
+	case "markdown":
+		r.markdown.Begin("", columns...)
 	case "csv":
 		for i, name := range names {
 			r.appendCSV(i, []byte(name))
@@ -91,7 +94,7 @@ func uniqueNames(columns []Column) []string {
 
 // Row adds a row to the current result. It does not retain cells.
 func (r *Results) Row(cells []Cell) error {
-	if r.table != nil {
+	if r.table != nil || r.format == "markdown" {
 		texts := make([]string, len(cells))
 		for i, c := range cells {
 			texts[i] = "NULL"
@@ -102,7 +105,11 @@ func (r *Results) Row(cells []Cell) error {
 				texts[i] = excerpt(texts[i], 0)
 			}
 		}
-		r.table.Row(texts...)
+		if r.table != nil {
+			r.table.Row(texts...)
+		} else {
+			r.markdown.Row(texts...)
+		}
 		return r.streams.failed
 	}
 	r.line = r.line[:0]
@@ -145,6 +152,7 @@ func needsQuotes(b byte) bool { return b == '"' || b == ',' || b == '\n' || b ==
 
 // Close flushes the current result.
 func (r *Results) Close() {
+	r.markdown.Close()
 	if r.table == nil {
 		return
 	}

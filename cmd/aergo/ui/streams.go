@@ -45,6 +45,8 @@ type Streams struct {
 	Verbose bool // print the notes of Detail too
 	JSON    bool // results and errors as JSON
 
+	Markdown *Markdown // nil unless BeginMarkdown is in effect
+
 	// Now is the clock of Progress; nil means time.Now.
 	Now func() time.Time
 

@@ -1,0 +1,83 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// ListBadRows extends a refusal by the rows of t that break rules, each with its line and its values in f.
+// prefix, such as the file's name, begins each line. Other errors are returned as they are.
+func (f File) ListBadRows(refusal error, t *Table, prefix string) error {
+	var bad *edit.BadRowsError
+	if !errors.As(refusal, &bad) || f.Rows == nil {
+		return refusal
+	}
+	if f.IsExcerpt() {
+		data, err := f.Whole()
+		if err != nil {
+			return refusal
+		}
+		if f, err = f.Reread(data); err != nil {
+			return refusal
+		}
+	}
+
+	var found []locatedRow
+	for _, row := range bad.Rows {
+		_, id, tuple, _ := key.Split(row.Key)
+		if t.Name == id || t.Name == row.Table {
+			each := f.locate(tuple, t.Schema.Names(row.Field)[0])
+			each.text += ": " + strings.TrimPrefix(row.Reason, id+": ")
+			found = append(found, each)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b locatedRow) int { return cmp.Compare(a.line, b.line) })
+	var list strings.Builder
+	for _, each := range slices.Compact(found) {
+		fmt.Fprintf(&list, "\n%s%s", prefix, each.text)
+	}
+	if bad.IsFull() && found != nil {
+		fmt.Fprintf(&list, "\n%s", format.MoreErrorsText)
+	}
+	return fmt.Errorf("%w%s", refusal, list.String())
+}
+
+type locatedRow struct {
+	line int // 0 if the file lacks the row
+	text string
+}
+
+// shownValues is the number of cells that describe a row when no single column is at fault.
+const shownValues = 8
+
+// locate describes a row by its line and its value in a column, as in `line 7: price -3`.
+func (f File) locate(tuple []byte, column string) locatedRow {
+	comps, _ := key.Decode(tuple) // the ledger has accepted the key
+	values := []string{"key " + inputerr.Abbreviate(keytext.Format(comps))}
+	i, ok := f.Rows.Find(tuple)
+	if !ok {
+		return locatedRow{text: values[0]}
+	}
+	_ = f.Rows.EachIn(i, i+1, func(_ int, _, row []byte) error { // the row has been read before
+		fields := table.FieldList(row)
+		if enc, ok := table.Lookup(row, column); ok {
+			fields, values = []value.Field{{Name: column, Enc: enc}}, nil
+		}
+		for _, field := range fields[:min(len(fields), shownValues)] {
+			values = append(values, field.Name+" "+inputerr.Abbreviate(string(value.AppendJSON(nil, field.Enc))))
+		}
+		return nil
+	})
+	return locatedRow{f.Rows.Line(i), f.Rows.DescribeLine(i) + ": " + strings.Join(values, ", ")}
+}
