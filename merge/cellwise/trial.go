@@ -26,12 +26,13 @@ type trial struct {
 	byTx          map[cellmerge.Tx]*incomingTx // transactions that take part in the trial
 	includesPlain bool                         // plain transactions take part too
 
-	overlay  *branch.Overlay
-	rest     map[string]state.Edit // changes that no transaction accounts for, with the system rows of rules
-	frozen   map[string]bool       // rows that keep the target's value, since a rule rejects their unaccounted change
-	refusals map[cellmerge.Tx]*object.Exclusion
-	late     []*incomingTx // transactions that run after all others
-	order    callOrder
+	overlay    *branch.Overlay
+	rest       map[string]state.Edit // changes that no transaction accounts for, with the system rows of rules
+	frozen     map[string]bool       // rows that keep the target's value, since a rule rejects their unaccounted change
+	refusals   map[cellmerge.Tx]*object.Exclusion
+	late       []*incomingTx // transactions that run after all others
+	order      callOrder
+	overdrafts map[string]*overdraft // by row
 	// calledRows holds the rows that each contract call has changed in this trial. It covers only the calls
 	// that an incoming revert refers to.
 	calledRows map[cellmerge.Tx][]calledRow
@@ -48,6 +49,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).WithBlock(t.Next)
 	clear(t.found.Rulings)
 	t.order, t.calledRows = t.findCallOrder(), map[cellmerge.Tx][]calledRow{}
+	t.overdrafts = map[string]*overdraft{}
 	t.refreshDependents()
 	t.runRest(t.makeRulings())
 	if t.mustRestart {
@@ -286,13 +288,21 @@ func (t *trial) Might(id cellmerge.IncomingTx) bool {
 		return false
 	}
 	if slices.ContainsFunc(in.ops, func(op operation.Op) bool { return !op.Code.IsDelta() }) || in.ops == nil {
-		return true
+		return !t.isOverdraft(in)
 	}
+	x := t.runAsWritten(in)
+	return x == nil || x.Reason.Conflict()
+}
+
+// runAsWritten returns the exclusion, if any, of a refused transaction if it ran now without a ruling.
+func (t *trial) runAsWritten(in *incomingTx) (x *object.Exclusion) {
 	refusal := t.refusals[in.Tx]
 	delete(t.found.Rulings, in.Tx)
-	might := t.run(in, false) || t.refusals[in.Tx].Reason.Conflict()
+	if !t.run(in, false) {
+		x = t.refusals[in.Tx]
+	}
 	t.refusals[in.Tx] = refusal
-	return might
+	return x
 }
 
 // Late implements cellmerge.Trial.
@@ -308,6 +318,7 @@ func (t *trial) Late(id cellmerge.IncomingTx, before []*cellmerge.RowResult) boo
 	}
 	refusal := t.refusals[in.Tx]
 	if !t.run(in, true) {
+		t.noteOverdraft(in)
 		if refusal != nil { // keep the reason from the first try, in the source's order
 			t.refusals[in.Tx] = refusal
 		}

@@ -1,0 +1,84 @@
+package merges_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/merge/cellwise"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+)
+
+func (p *repoSubject) execute(sql string) error {
+	_, err := p.r.Execute(p.t.Context(), repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+	return err
+}
+
+// forkShop makes a shop with a stock of three items, and two branches on which work changes it.
+func (p *repoSubject) forkShop(stock int, work func(side int)) (heads [2]branch.Block) {
+	p.must(p.execute(fmt.Sprintf(`CREATE TABLE stock (id INTEGER PRIMARY KEY, n INTEGER, held INTEGER, CHECK (n >= held));
+		CREATE TABLE orders (id INTEGER PRIMARY KEY); INSERT INTO stock VALUES (0, %[1]d, 0), (1, %[1]d, 0), (2, %[1]d, 0)`, stock)))
+	start := repotest.Commit(p.t, p.r, "start").Block
+	for side := range heads {
+		_, err := p.r.CheckoutNew(p.t.Context(), ref.Name(fmt.Sprint("side", side)), start.String())
+		p.must(err)
+		work(side)
+		repotest.Commit(p.t, p.r, "work")
+		heads[side], err = p.r.Resolve(p.t.Context(), "HEAD")
+		p.must(err)
+	}
+	return heads
+}
+
+func order(id, item int, change string) string {
+	return fmt.Sprintf("BEGIN; UPDATE stock SET %s WHERE id = %d; INSERT INTO orders VALUES (%d); COMMIT;", change, item, id)
+}
+
+func TestSkippedRetriesAgreeWithCellmerge(t *testing.T) {
+	changes := []string{"n = n - 1", "n = n - 2", "n = n - 3", "n = n - 5", "n = n - 8", "n = n + 4", "held = held + 2", "n = n - 1, held = held + 1"}
+	rare := []string{"UPDATE stock SET n = 25 WHERE id = 0", "DELETE FROM stock WHERE id = 1; INSERT INTO stock VALUES (1, 20, 0)", order(999, 2, "n = n - 2")}
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(max(histories.For(t)/4, 8)); seed++ {
+		p, draw := newRepoSubjectOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0))
+		heads := p.forkShop(30, func(side int) {
+			for i := range 40 {
+				sql := order(100*side+i, draw.IntN(3), changes[draw.IntN(len(changes))])
+				if draw.IntN(20) == 0 {
+					sql = rare[draw.IntN(len(rare))]
+				}
+				_ = p.execute(sql) // the check refuses some
+				if draw.IntN(8) == 0 {
+					_, _ = p.r.Commit(t.Context(), repo.CommitRequest{Message: "some"})
+				}
+			}
+			p.must(p.execute(order(100*side+99, 0, "n = n + 1")))
+		})
+		p.comparePaths(heads[0], heads[1])
+		p.comparePaths(heads[1], heads[0])
+	}
+}
+
+func TestWaitingOrdersCostLinearWork(t *testing.T) {
+	allocations := func(orders int) float64 {
+		p := newRepoSubjectOf(t, editions.Edition3)
+		heads := p.forkShop(orders, func(side int) {
+			var script []byte
+			for i := range orders * (3 + side) / 4 {
+				script = append(script, order(side*orders+i, 0, "n = n - 1")...)
+			}
+			p.must(p.execute(string(script)))
+		})
+		return testing.AllocsPerRun(1, func() {
+			_, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Reconcile(t.Context(), p.ledger, p.sides(heads[0], heads[1]))
+			p.must(err)
+		})
+	}
+	if few, many := allocations(60), allocations(300); many > 7*few {
+		t.Errorf("five times the orders take %.0f allocations instead of %.0f", many, few)
+	}
+}
