@@ -313,6 +313,26 @@ func TestSubmitOnTheNewestBlock(t *testing.T) {
 	busy.Wait()
 }
 
+func TestKeepSealingSealsAtOnceForLoneWaiter(t *testing.T) {
+	r := repotest.New(t)
+	repotest.Put(t, r, "a", "n", 0)
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	var sealer sync.WaitGroup
+	defer sealer.Wait()
+	defer stop()
+
+	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("left", 1)))
+	sealed := make(chan error, 4)
+	policy := repo.SealPolicy{Interval: time.Hour, Report: func(_ repo.SealedSubmissions, err error) { sealed <- err }}
+	sealer.Go(func() { _ = r.KeepSealing(ctx, policy) })
+	must.Do(t, <-sealed) // the sealer is running
+	for i := range 3 {
+		s := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("b", i)))
+		_, err := r.Submission(ctx, "master", s.Batch, repo.UntilBlock)
+		must.Do(t, err)
+	}
+}
+
 // TestKeepSealing submits from many goroutines while KeepSealing runs, and checks that each batch ends up in
 // exactly one block.
 func TestKeepSealing(t *testing.T) {

@@ -36,6 +36,7 @@ type Pool struct {
 	settled     chan struct{}          // closed and replaced whenever the outcome of a submission is known
 	accepted    chan struct{}          // holds a token when a batch was accepted
 	unsealed    int                    // batches accepted since the sealing loop's last pass
+	awaited     map[object.Hash]bool   // the batches for whose block a caller has begun to wait since that pass
 	unrelayed   []Submission           // batches that AwaitSubmissions has not returned yet
 	withdrawn   map[object.Hash]uint64 // when each batch was withdrawn (see reviewUnpaid); replaced, never modified
 	relaying    bool                   // AwaitSubmissions was called

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/backoff"
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -136,8 +137,9 @@ func (p *Pool) notifyOutcomes() {
 	p.settled = make(chan struct{})
 }
 
-// awaitBatches waits until a batch is accepted. It then waits until there are enough batches for a block, but
-// for no longer than pause. If failed is set, it skips the wait for the first batch.
+// awaitBatches waits until a batch is accepted. It then waits until there are enough batches for a block, or
+// their senders are all waiting, but for no longer than pause. If failed is set, it skips the wait for the
+// first batch.
 func (p *Pool) awaitBatches(ctx context.Context, enough int, pause time.Duration, failed bool) error {
 	for !failed && p.countUnsealed() == 0 {
 		select {
@@ -148,7 +150,7 @@ func (p *Pool) awaitBatches(ctx context.Context, enough int, pause time.Duration
 	}
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
-	for p.countUnsealed() < enough {
+	for p.countUnsealed() < enough && (failed || !p.areAllAwaited()) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -169,5 +171,25 @@ func (p *Pool) countUnsealed() int {
 func (p *Pool) resetUnsealed() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unsealed = 0
+	p.unsealed, p.awaited = 0, map[object.Hash]bool{}
+}
+
+// noteAwaited tells RunSealer that a caller sends nothing more until a batch is in a block.
+func (p *Pool) noteAwaited(batch object.Hash) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.awaited == nil {
+		return
+	}
+	p.awaited[batch] = true
+	select {
+	case p.accepted <- struct{}{}:
+	default:
+	}
+}
+
+func (p *Pool) areAllAwaited() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.awaited) >= p.unsealed
 }

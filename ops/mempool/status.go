@@ -190,6 +190,9 @@ func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object
 			}
 			continue
 		}
+		if !r.Capabilities().AwaitsFinality {
+			p.noteAwaited(id)
+		}
 		select {
 		case <-settled:
 		case <-ctx.Done():
