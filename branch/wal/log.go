@@ -126,7 +126,10 @@ func (l Log) Begin(data []byte) (Position, error) {
 	if at.File > KeptFiles {
 		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // on failure, the file is gone or left for a later clean-up
 	}
-	err = errors.Join(durable.Folder(l.fs, l.folder), durable.Folder(l.fs, path.Dir(l.folder)))
+	err = durable.Folder(l.fs, l.folder)
+	if noted, _ := l.durable(); noted == 0 { // the folder's own name may not be durable yet
+		err = errors.Join(err, durable.Folder(l.fs, path.Dir(l.folder)))
+	}
 	if err == nil {
 		l.NoteDurable(at.File, at.LengthBytes)
 	}
