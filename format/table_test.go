@@ -63,8 +63,8 @@ func TestSort(t *testing.T) {
 func TestDuplicateKeys(t *testing.T) {
 	for in, want := range map[string]string{
 		"id,v\n1,a\n2,b\n2,c\n":            "line 4: key 2 is already on line 3",
-		"id,v\nb,1\na,2\nc,3\na,4\nb,5\n":  "line 5: key a is already on line 3",
-		"id,v\nb,1\na,2\nb,4\na,5\na,6\n":  "line 4: key b is already on line 2",
+		"id,v\nb,1\na,2\nc,3\na,4\nb,5\n":  "line 5: key a is already on line 3\nline 6: key b is already on line 2",
+		"id,v\nb,1\na,2\nb,4\na,5\na,6\n":  "line 4: key b is already on line 2\nline 5: key a is already on line 3\nline 6: key a is already on line 5",
 		"id,v\n\"x\ny\",1\nz,2\n\"x\ny\",": "line 5: key x\ny is already on line 2",
 	} {
 		tab, err := ReadCSV(strings.NewReader(in), Options{Key: []string{"id"}})
