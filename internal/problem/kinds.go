@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"aergo/internal/hint"
 )
 
 // groups returns all classes of errors ([Kind]), grouped by topic, in the order in which errors are matched
@@ -95,7 +97,7 @@ func usageKinds() []Kind {
 		{ID: "peer.not-loopback", Exit: ExitUsage, Code: "not-loopback", Hint: "to accept connections from other machines, run aergo daemon --public"},
 		{ID: "founding.invalid", Exit: ExitUsage, Code: "usage", Hint: "aergo init --settings hub --print prints a founding file to start from"},
 		{ID: "directory.bad-change", Exit: ExitUsage, Code: "bad-change", Hint: "aergo directory show lists identities and permissions; aergo directory --help lists the possible changes"},
-		{ID: "repo.erase-reason", Exit: ExitUsage, Code: "usage", Hint: "give a reason, as in aergo erase TABLE KEY FIELD --reason 'a password was pasted'"},
+		{ID: "repo.erase-reason", Exit: ExitUsage, Code: "usage", Hint: `give a reason, as in aergo erase TABLE KEY FIELD --reason "a password was pasted"`},
 		{ID: "repo.bad-ticket", Exit: ExitUsage, Code: "bad-ticket", Hint: "copy the whole output of aergo network ticket"},
 		{ID: "ref.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "use only letters, digits and - _ . +; names of branches and tags may also contain /"},
 		{ID: "key.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "choose a name of letters, digits and . _ - @ +; AERGO_IDENTITY sets your own"},
@@ -235,7 +237,7 @@ func permissionKinds() []Kind {
 		{ID: "branch.foreign", Exit: ExitNotPermitted, Code: "foreign", Summary: "the two repositories are not clones of each other",
 			Hint: "only clones of the same repository can be merged; copy the rows with aergo export and aergo import instead"},
 		{ID: "store.read-only", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "check the permissions of the repository's folder; backups and bundles are read-only, but aergo bundle create writes a new one"},
-		{ID: "file.permission", Sentinel: fs.ErrPermission, Exit: ExitNotPermitted, Code: "not-permitted", Hint: "check the permissions of the file and its folder with ls -l"},
+		{ID: "file.permission", Sentinel: fs.ErrPermission, Exit: ExitNotPermitted, Code: "not-permitted", Hint: "check the permissions of the file and its folder"},
 	}
 }
 
@@ -385,6 +387,11 @@ func storageKinds() []Kind {
 		{ID: "deadline.file", Sentinel: os.ErrDeadlineExceeded, Exit: ExitNetwork, Code: "timeout", Hint: "try again later"},
 		{ID: "errno.eaddrinuse", Sentinel: syscall.EADDRINUSE, Exit: ExitNetwork, Code: "address-in-use", Hint: "choose another port; aergo daemon --listen 127.0.0.1:0 picks a free one"},
 		{ID: "errno.epipe", Sentinel: syscall.EPIPE, Exit: ExitStorage, Code: "storage", Hint: "the program that was reading the output has exited; check the next command in the pipe"},
+		{ID: "file.in-use", Exit: ExitBusy, Code: "busy", Hint: "close the file there and run the command again; if no program has it open, check its permissions"},
+		{ID: "file.name", Exit: ExitUsage, Code: "usage", Hint: "this disk does not allow the name; choose a shorter one, without characters such as * ? : < > |"},
+		{ID: "repo.conflicted-copy", Exit: ExitIntegrity, Code: "damaged", Hint: "once the folder has finished syncing, run aergo fsck --repair to recover the commits in them"},
+		{ID: "system.network", Exit: ExitNetwork, Code: "unreachable", Hint: "check the address, the connection and the firewall, and run the command again"},
+		{ID: "system", Exit: ExitStorage, Code: "storage", Hint: "the operating system reported this; check the path and its disk, then run aergo doctor"},
 	}
 }
 
@@ -460,7 +467,7 @@ func witnessKinds() []Kind {
 	return []Kind{
 		{ID: "witness.needed", Exit: ExitNo, Code: "witnessed", Hint: "its witnesses must run aergo link witness NAME TABLE, or aergo link witness NAME --messages"},
 		{ID: "witness.none", Exit: ExitNotPermitted, Code: "no-witness", Hint: "aergo call aergo.links.witnesses NAME lists the witnesses"},
-		{ID: "witness.value", Exit: ExitNo, Code: "not-quotable", Hint: `write a key of several columns as a JSON array: aergo link witness bank lines '[7,"a"]'`},
+		{ID: "witness.value", Exit: ExitNo, Code: "not-quotable", Hint: `write a key of several columns as a JSON array: aergo link witness bank lines ` + hint.Quote(`[7,"a"]`)},
 		{ID: "witness.database", Exit: ExitNetwork, Code: "database", Hint: "set AERGO_LINK_NAME to the database's address: sqlite:PATH, or postgres://USER:PASSWORD@HOST/DATABASE"},
 		{ID: "witness.headers", Exit: ExitUsage, Code: "usage", Hint: "run aergo link witness NAME, then aergo quote NAME outputs TXID"},
 		{ID: "witness.script", Exit: ExitUsage, Code: "usage", Hint: "for example: aergo link witness btc unspent ADDRESS"},

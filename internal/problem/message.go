@@ -38,7 +38,7 @@ type explainer interface {
 // error knows nothing about the errors around it.
 func explain(k Kind, err error) Kind {
 	e, ok := errors.AsType[explainer](err)
-	if !ok || k.Exit != ExitBug && !errors.Is(e, k.Sentinel) {
+	if !ok || k.Exit != ExitBug && !Is(e, k.Sentinel) {
 		return k
 	}
 	summary, hint := e.Explain()

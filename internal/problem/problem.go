@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 )
 
@@ -83,8 +84,9 @@ func classify(ctx context.Context, err error) Kind {
 		k.Hint = refused.RefusalHint()
 		return k
 	}
+	meaning := meaningOf(err, runtime.GOOS)
 	for _, k := range Kinds() {
-		if k.Sentinel != nil && errors.Is(err, k.Sentinel) {
+		if k.Sentinel != nil && (errors.Is(err, k.Sentinel) || errors.Is(meaning, k.Sentinel)) {
 			return k
 		}
 	}

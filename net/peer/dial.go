@@ -249,7 +249,7 @@ func (h *Host) dialDirect(ctx context.Context, id ID, places []string, preferQUI
 	err = h.net.connect(ctx, p, byTCP)
 	if err != nil && !isWrongKeyError(err) && ctx.Err() == nil {
 		timeout := ctx
-		if errors.Is(err, syscall.ECONNREFUSED) {
+		if problem.Is(err, syscall.ECONNREFUSED) {
 			// The machine is up but refuses TCP. So give up on QUIC quickly if no UDP reply arrives.
 			limited, cancel := context.WithTimeout(ctx, refusedTimeout)
 			defer cancel()
@@ -269,7 +269,7 @@ func (h *Host) dialDirect(ctx context.Context, id ID, places []string, preferQUI
 		return &ChangedKeyError{HostPort: places[0], Known: id, Found: ID(wrong.Actual.String())}
 	case errors.Is(ctx.Err(), context.Canceled):
 		return ctx.Err()
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case problem.Is(err, syscall.ECONNREFUSED):
 		err = syscall.ECONNREFUSED // shorter than libp2p's multi-line error
 	}
 	return fmt.Errorf("%s: %w: %w", places[0], ErrUnreachable, err)
@@ -312,7 +312,7 @@ func refusesPackets(ctx context.Context, place string) bool {
 		return false
 	}
 	_, err = conn.Read(make([]byte, 1))
-	return errors.Is(err, syscall.ECONNREFUSED)
+	return problem.Is(err, syscall.ECONNREFUSED)
 }
 
 // isWrongKeyError reports whether a peer answered, but with an unexpected key.

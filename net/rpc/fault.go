@@ -151,8 +151,9 @@ func typedCauses(err error, depth int) []fault {
 
 func kindsOf(err error) []string {
 	var ids []string
+	own := problem.Of(context.Background(), err) // an error of the operating system may wrap no sentinel
 	for _, k := range problem.Kinds() {
-		if k.Sentinel != nil && errors.Is(err, k.Sentinel) {
+		if k.Sentinel != nil && (k.ID == own.ID || errors.Is(err, k.Sentinel)) {
 			ids = append(ids, k.ID)
 		}
 	}
