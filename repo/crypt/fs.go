@@ -189,7 +189,7 @@ func (i fileInfo) Stored() os.FileInfo { return i.FileInfo }
 // plainInfo takes the FileInfo of an encrypted file on disk, and returns the FileInfo of its decrypted
 // content. Unless the decrypted size is cached, it must read the end of the file to find that size.
 func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, error) {
-	if !stored.Mode().IsRegular() {
+	if !durable.IsFile(stored) {
 		return stored, nil
 	}
 	info := fileInfo{FileInfo: stored, name: path.Base(name)}

@@ -67,7 +67,7 @@ func (w Rewriter) rewriteEntry(ctx context.Context, stored billy.Filesystem, nam
 		return w.Rewrite(ctx, stored, name)
 	}
 	if !info.IsDir() {
-		if !info.Mode().IsRegular() || info.Size() == 0 {
+		if !durable.IsFile(info) || info.Size() == 0 {
 			return nil
 		}
 		if err := ctx.Err(); err != nil {

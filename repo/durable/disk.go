@@ -41,7 +41,7 @@ func (f file) Sync() error { return sync(f.File) }
 func (file) Unlock() error { return errors.ErrUnsupported }
 
 func (d *disk) path(name string) string {
-	return filepath.Join(d.folder, filepath.FromSlash(path.Clean("/"+filepath.ToSlash(name))))
+	return join(d.folder, filepath.FromSlash(path.Clean("/"+filepath.ToSlash(name))))
 }
 
 // Create implements billy.Filesystem.

@@ -54,7 +54,7 @@ func reclaim(root, at string) bool {
 	if info.IsDir() {
 		return os.Remove(at) == nil && makeFolders(at, 0o755) == nil // Remove fails unless the folder is empty
 	}
-	if !info.Mode().IsRegular() || info.Size() > 0 || os.Remove(at) != nil {
+	if !IsFile(info) || info.Size() > 0 || os.Remove(at) != nil {
 		return false
 	}
 	f, err := createFile(root, at, os.O_WRONLY|os.O_CREATE, 0o644)
@@ -120,7 +120,7 @@ func shareEntry(at string, e fs.DirEntry, group int) error {
 	switch {
 	case info.IsDir():
 		mode |= groupFolder | 0o010
-	case !info.Mode().IsRegular():
+	case !IsFile(info):
 		return nil
 	}
 

@@ -34,7 +34,7 @@ func Link(from, to billy.Filesystem, name string) error {
 		return err
 	}
 	info, err := os.Lstat(at)
-	if err == nil && !(info.Mode().IsRegular() && isOwn(info)) {
+	if err == nil && !(IsFile(info) && isOwn(info)) {
 		err = errors.ErrUnsupported
 	}
 	if err != nil {

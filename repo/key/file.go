@@ -163,7 +163,7 @@ func checkMode(fs billy.Filesystem, f billy.File, path string) error {
 	if err != nil {
 		return fmt.Errorf("key file %s: %w", path, err)
 	}
-	if !info.Mode().IsRegular() {
+	if !durable.IsFile(info) {
 		return fmt.Errorf("%s: %w: not a regular file", path, ErrBadKeyFile)
 	}
 	if mode := info.Mode().Perm(); mode&openToOthers != 0 && runtime.GOOS != "windows" {

@@ -1,0 +1,10 @@
+//go:build !linux && !darwin && !windows
+
+package atomicfile
+
+import (
+	"io/fs"
+	"os"
+)
+
+func copyAttributes(*os.File, string, fs.FileInfo) {}
