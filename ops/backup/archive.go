@@ -126,7 +126,7 @@ func checkReplaceable(fs billy.Filesystem, name string) error {
 	if err != nil {
 		return err
 	}
-	if !info.Mode().IsRegular() { // for example, a device
+	if !durable.IsFile(info) { // for example, a device
 		return fmt.Errorf("%s: %w", name, ErrTaken)
 	}
 	if info.Size() == 0 {

@@ -14,9 +14,11 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/atomicfile"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/ref"
 )
 
 // stageSuffix is appended to the name of a repository's folder until the restore is complete.
@@ -49,7 +51,7 @@ func RestoreInto(ctx context.Context, from *ArchiveFolder, folder string) error 
 		return err
 	}
 
-	if err := os.Rename(stage, folder); err != nil {
+	if err := atomicfile.Rename(atomicfile.OS{}, stage, folder); err != nil {
 		return err
 	}
 	return durable.Folder(durable.Disk(filepath.Dir(folder)), ".")
@@ -85,7 +87,7 @@ func restoreFiles(ctx context.Context, from *ArchiveFolder, to billy.Filesystem)
 		if err := restoreFile(from, to, e); err != nil {
 			return err
 		}
-		for at := path.Dir(e.Name); !folders[at]; at = path.Dir(at) {
+		for at := path.Dir(storedName(to, e)); !folders[at]; at = path.Dir(at) {
 			folders[at] = true
 		}
 	}
@@ -109,9 +111,18 @@ func restoreFiles(ctx context.Context, from *ArchiveFolder, to billy.Filesystem)
 	return durable.Folder(to, ".")
 }
 
+// storedName returns the path of a backup's file on a disk that may not tell the tags Q1 and q1 apart.
+func storedName(to billy.Filesystem, e Entry) string {
+	if plumbing.HasRefName(e.Name) || plumbing.HasRefName(path.Dir(e.Name)) {
+		return ref.Locate(to, e.Name)
+	}
+	return e.Name
+}
+
 // restoreFile durably copies a file from the backup, unless the folder already has an intact copy.
 func restoreFile(from *ArchiveFolder, to billy.Filesystem, e Entry) error {
-	if f, err := to.OpenFile(e.Name, os.O_RDWR, 0); err == nil {
+	name := storedName(to, e)
+	if f, err := to.OpenFile(name, os.O_RDWR, 0); err == nil {
 		sum := sha256.New()
 		if _, err := io.Copy(sum, f); err == nil && hex.EncodeToString(sum.Sum(nil)) == e.SHA256 {
 			return durable.Close(f, nil) // the earlier restore may have ended before it synced the file
@@ -119,7 +130,7 @@ func restoreFile(from *ArchiveFolder, to billy.Filesystem, e Entry) error {
 		_ = f.Close()
 	}
 
-	f, err := to.OpenFile(e.Name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	f, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}

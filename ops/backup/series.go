@@ -54,7 +54,7 @@ func OpenPath(path string) (*ArchiveFolder, error) {
 	if err != nil {
 		return nil, nil // not an archive; the caller reports the bad path
 	}
-	if info.Mode().IsRegular() {
+	if durable.IsFile(info) {
 		return OpenArchive(durable.Disk(filepath.Dir(path)), filepath.Base(path))
 	}
 	all, err := SeriesNumbers(durable.Disk(path))

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"aergo/internal/problem"
 )
 
 // An operation changes refs, pools and the configuration one file at a time, and readers take no lock. Every
@@ -160,7 +162,7 @@ func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 		return Ignore(err, os.ErrNotExist)
 	}
 	err := r.waitOrRecover(ctx, r.Opts.Waiting)
-	if !slices.ContainsFunc(unwritable, func(reason error) bool { return errors.Is(err, reason) }) {
+	if !slices.ContainsFunc(unwritable, func(reason error) bool { return problem.Is(err, reason) }) {
 		return err
 	}
 	entry, intentErr := r.unfinishedOperation(ctx)

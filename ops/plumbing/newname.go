@@ -2,7 +2,6 @@ package plumbing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,11 +19,6 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	}
 	if err := name.Check(); err != nil {
 		return err
-	}
-	_, branchErr := r.Refs.Branch(ctx, name)
-	_, tagErr := r.Refs.Tag(ctx, name)
-	if twin := (*ref.TwinError)(nil); errors.As(errors.Join(branchErr, tagErr), &twin) {
-		return twin.Taken()
 	}
 	first, _, slash := strings.Cut(string(name), "/")
 	if !slash {

@@ -16,7 +16,7 @@ import (
 
 // PendingJournal returns the journal that stores a branch's pool, that is, its pending transactions.
 func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
-	return journal.New(r.FS, path.Join(PoolsFolder, name.File()))
+	return journal.New(r.FS, ref.Locate(r.FS, path.Join(PoolsFolder, name.File())))
 }
 
 // LoadPending reads the pending transactions of b. Committing takes two steps: it records the new block
@@ -66,7 +66,7 @@ func ClonePending(p *branch.PendingBatch) *branch.PendingBatch {
 
 // Inbox returns the store of accepted submissions for a branch.
 func (r *Repository) Inbox(name ref.Name) *inbox.Inbox {
-	return inbox.New(r.FS, InboxFile(name))
+	return inbox.New(r.FS, ref.Locate(r.FS, InboxFile(name)))
 }
 
 // InboxFile returns the folder of a branch's inbox.

@@ -18,7 +18,7 @@
 //	remotes/REMOTE/NAME     a branch as it was last seen on a remote
 //
 // In a file name, each slash of NAME becomes "~", which names cannot contain. So the branches a and a/b can
-// coexist.
+// coexist. A name that the disk cannot hold is written as "^" and its bytes in hex: see [Locate].
 //
 // A file begins with the lines "aergo-ref 1" and "kind K", where K is head, branch, tag or remote. One "KEY
 // VALUE" line follows for each field of the record, in the order of the Go struct, with keys in lower case.

@@ -24,7 +24,7 @@ func (s *Store) read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() {
+	if !durable.IsFile(info) {
 		return nil, fmt.Errorf("%s is %w: not a regular file", path, ErrDamaged)
 	}
 	f, err := s.fs.Open(path)

@@ -75,7 +75,7 @@ func (n Name) CheckPart() error {
 // can coexist. No ref's name contains this character.
 const slashInFiles = "~"
 
-// File returns the file or folder name under which n is stored, with its slashes replaced. n must be valid.
+// File returns the file or folder name for n, with its slashes replaced; see [Locate]. n must be valid.
 func (n Name) File() string { return strings.ReplaceAll(string(n), "/", slashInFiles) }
 
 // OfFile returns the ref name that a file name stands for. The error is a *NameError.
@@ -83,7 +83,7 @@ func OfFile(file string) (Name, error) {
 	if strings.Contains(file, "/") {
 		return "", &NameError{Name: file, Rule: "must be the name of a file"}
 	}
-	return ParseName(strings.ReplaceAll(file, slashInFiles, "/"))
+	return ParseName(strings.ReplaceAll(unescape(file), slashInFiles, "/"))
 }
 
 func (n Name) String() string { return string(n) }

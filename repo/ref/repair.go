@@ -86,7 +86,7 @@ func check(file string, text []byte) error {
 
 func checkRecord[R record](file string, text []byte, parse func(*reader) R) error {
 	r, err := decode(text, parse)
-	if err == nil && r.path() != file {
+	if err == nil && r.path() != unescape(file) {
 		return ErrDamaged
 	}
 	return err

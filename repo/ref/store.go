@@ -134,7 +134,7 @@ func (s *Store) RemoteBranches(ctx context.Context, remote Name) ([]RemoteBranch
 	if err := remote.CheckPart(); err != nil {
 		return nil, err
 	}
-	return list(ctx, s, remotesFolder+"/"+string(remote), parseRemote,
+	return list(ctx, s, s.locate(remotesFolder+"/"+string(remote)), parseRemote,
 		func(n Name) RemoteBranch { return RemoteBranch{Remote: remote, Name: n} })
 }
 
@@ -161,10 +161,11 @@ func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(files) > 0 && Name(folder).CheckPart() == nil {
-			remotes = append(remotes, Name(folder))
+		if name := Name(unescape(folder)); len(files) > 0 && name.CheckPart() == nil {
+			remotes = append(remotes, name)
 		}
 	}
+	slices.Sort(remotes)
 	return remotes, nil
 }
 
@@ -248,7 +249,19 @@ func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R)
 	if err := ctx.Err(); err != nil {
 		return none, fmt.Errorf("%s: %w", want.label(), err)
 	}
-	text, err := s.read(want.path())
+	rec, err := getAt(s, want.path(), want, parse)
+	if err != nil {
+		if file := s.locate(want.path()); file != want.path() {
+			return getAt(s, file, want, parse)
+		}
+	}
+	return rec, err
+}
+
+// getAt is get for the file in which the ref is expected.
+func getAt[R record](s *Store, file string, want R, parse func(*reader) R) (R, error) {
+	var none R
+	text, err := s.read(file)
 	if errors.Is(err, os.ErrNotExist) {
 		return none, fmt.Errorf("%s: %w", want.label(), ErrNotFound)
 	}
@@ -257,16 +270,13 @@ func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R)
 	}
 	rec, err := decode(text, parse)
 	if err == nil && rec.path() != want.path() {
-		if s.isTwin(ctx, want.path()) {
-			return none, &TwinError{want.label(), rec.label()}
-		}
 		err = fmt.Errorf("it holds %s", rec.label()) // the file is a copy of another ref
 	}
 	if errors.Is(err, object.ErrLater) {
-		return none, fmt.Errorf("ref file %s: %w", want.path(), err)
+		return none, fmt.Errorf("ref file %s: %w", file, err)
 	}
 	if err != nil {
-		return none, fmt.Errorf("ref file %s is %w: %w", want.path(), ErrDamaged, err)
+		return none, fmt.Errorf("ref file %s is %w: %w", file, ErrDamaged, err)
 	}
 	return rec, nil
 }
@@ -296,7 +306,7 @@ func list[R record](ctx context.Context, s *Store, folder string, parse func(*re
 		}
 	}
 	slices.SortFunc(records, func(a, b R) int { return cmp.Compare(a.label(), b.label()) }) // "/" and "~" sort differently
-	return records, errors.Join(damaged...)
+	return slices.Compact(records), errors.Join(damaged...)
 }
 
 // entries returns the sorted names in a folder, without temporary and stray files. It returns nil if the
@@ -339,7 +349,7 @@ func setBy[R record](ctx context.Context, s *Store, write func(path string, data
 		return err
 	}
 	s.markEdited(new.path())
-	if err := write(new.path(), encode(new)); err != nil {
+	if err := write(s.locate(new.path()), encode(new)); err != nil {
 		return fmt.Errorf("write %s: %w", new.label(), err)
 	}
 	return nil
@@ -356,7 +366,7 @@ func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) 
 		return err
 	}
 	s.markEdited(old.path())
-	if err := s.unlink(old.path()); err != nil {
+	if err := s.unlink(s.locate(old.path())); err != nil {
 		return fmt.Errorf("delete %s: %w", old.label(), err)
 	}
 	return nil
@@ -370,10 +380,7 @@ func expect[R record](ctx context.Context, s *Store, old, new R, parse func(*rea
 		return fmt.Errorf("%s: %w: expected %s", new.label(), ErrConflict, old.label())
 	}
 	current, err := get(ctx, s, new, parse)
-	twin := &TwinError{}
 	switch {
-	case errors.As(err, &twin):
-		return twin.Taken()
 	case old == none && errors.Is(err, ErrNotFound):
 		return nil
 	case err != nil:

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"aergo/repo/object"
 )
 
 // isStray reports whether an entry among the refs was put there by another program, such as a file manager or
@@ -59,4 +61,21 @@ func isDocument(file string, text []byte) bool {
 		return slices.Contains([]string{"ini", "db", "tmp", "txt"}, suffix)
 	}
 	return !bytes.HasPrefix(text, []byte("aergo")) && !strings.HasPrefix(fileHeader, string(text)) && !bytes.Contains(text, []byte("\ncrc "))
+}
+
+// ReadCopy reads a file such as branches/master-LAPTOP. If it is another program's copy of a branch or tag,
+// ReadCopy returns that ref's name, and the block that the copy names.
+func (s *Store) ReadCopy(file string) (name Name, block object.Hash, ok bool) {
+	text, err := s.read(file)
+	if err != nil {
+		return "", block, false
+	}
+	if _, err := OfFile(path.Base(file)); err == nil && !isCopy(folderOf(file), path.Base(file), text) {
+		return "", block, false
+	}
+	if b, err := decode(text, parseBranch); err == nil {
+		return b.Name, b.Head, true
+	}
+	t, err := decode(text, parseTag)
+	return t.Name, t.Block, err == nil
 }
