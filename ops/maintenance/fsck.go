@@ -93,6 +93,7 @@ func writeStamp(r *plumbing.Repository) string {
 // fsckOnce is one pass of Fsck. It assumes that no files change meanwhile.
 func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	f := fsck{repo: r}
+	f.checkConflictedCopies(ctx)
 	if err := f.checkPacks(ctx); err != nil {
 		return f.out, err
 	}

@@ -127,7 +127,7 @@ func (b *poolBackup) String() string {
 }
 
 func (b *poolBackup) journal(t *poolHistory) *journal.Journal {
-	return journal.New(b.files, t.folder())
+	return journal.New(b.files, ref.Locate(b.files, t.folder()))
 }
 
 // includes reports whether the backup was made after the operation s, that is, whether the backup's operation

@@ -67,6 +67,7 @@ type repairJob struct {
 	out  RepairReport
 
 	volumesDone    bool
+	recovered      []ref.Name // branches made for the work in conflicted copies
 	backups        []*poolBackup
 	histories      []*poolHistory  // histories of the pools; set only if there are backups
 	truncatedPools map[string]bool // folders of the pools from which this repair has dropped data
@@ -103,6 +104,9 @@ func (rj *repairJob) run(ctx context.Context) error {
 	if err := rj.repairPacks(ctx); err != nil {
 		return err
 	}
+	if err := rj.absorbPackCopies(ctx); err != nil {
+		return err
+	}
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
@@ -119,6 +123,9 @@ func (rj *repairJob) run(ctx context.Context) error {
 		return err
 	}
 	if err := rj.rewindLostHeads(ctx); err != nil {
+		return err
+	}
+	if err := rj.recoverFromCopies(ctx); err != nil {
 		return err
 	}
 	if err := rj.recordVanished(ctx); err != nil || !erase.IsInterrupted(r) {
@@ -247,7 +254,7 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 				continue
 			}
 			seen[file] = true
-			if _, err := r.FS.Stat(file); ch.After == nil || err == nil {
+			if _, err := r.FS.Stat(ref.Locate(r.FS, file)); ch.After == nil || err == nil {
 				continue
 			}
 			if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {

@@ -102,7 +102,7 @@ func (rj *repairJob) restoreLostPool(ctx context.Context, t *poolHistory) error 
 	if err != nil || int64(len(now)) >= at.LengthBytes {
 		return err
 	}
-	if _, err := rj.repo.FS.Stat(j.Name(at.File)); err == nil && !rj.truncatedPools[t.folder()] {
+	if _, err := rj.repo.FS.Stat(j.Name(at.File)); err == nil && !rj.truncatedPools[path.Dir(j.Name(n))] {
 		return nil // the pool has moved on from that file; only the log has lost data
 	}
 	p, err := rj.patchFromBackups(ctx, t, t.files[0])
@@ -114,7 +114,7 @@ func (rj *repairJob) restoreLostPool(ctx context.Context, t *poolHistory) error 
 			rj.reportf("%s: %s has none of the lost changes%s", t.folder(), b, b.describePending(t))
 		}
 		return nil
-	case t.moved && !rj.truncatedPools[t.folder()], !hasAllFrames(p.data, now):
+	case t.moved && !rj.truncatedPools[path.Dir(j.Name(n))], !hasAllFrames(p.data, now):
 		rj.reportf("%s: not restored, because the branch has changed since the loss%s", t.folder(), p.from.describePending(t))
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
+	"aergo/ops/synced"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -30,6 +31,9 @@ func (g GCReport) FreedBytes() uint64 { return g.BytesBefore - min(g.BytesAfter,
 // caller must hold the lock.
 func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (GCReport, error) {
 	var out GCReport
+	if err := synced.CheckNone(ctx, r); err != nil {
+		return out, err
+	}
 	if _, err := r.Ledger(ctx); err != nil {
 		return out, err
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"aergo/ops/plumbing"
+	"aergo/ops/synced"
 	"aergo/repo/durable"
 	"aergo/repo/store"
 )
@@ -23,6 +24,9 @@ import (
 // from a marked object is marked. Objects never change, so the invariant holds unless a new boundary or an
 // erasure changes reachability. In that case, and after any error in step 2, step 4 marks everything again.
 func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCReport, err error) {
+	if err := synced.CheckNone(ctx, r); err != nil {
+		return GCReport{}, err
+	}
 	var all *liveSet
 	var evacuation *store.Evacuation
 	err = withLock(ctx, r, func() (err error) {

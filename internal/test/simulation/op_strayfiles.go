@@ -2,8 +2,10 @@ package simulation
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
+	"strings"
 )
 
 // strayFile is the file that Windows' file manager leaves in folders.
@@ -15,6 +17,7 @@ func strayFileFamily() family {
 		{"rename-file", 3, (*actor).renameFile},
 		{"file-in-the-way", 2, (*actor).workAroundFile},
 		{"drop-stray-files", 2, (*actor).dropStrayFiles},
+		{"conflicted-copies", 1, (*actor).repairConflictedCopies},
 	}}
 }
 
@@ -87,4 +90,18 @@ func (a *actor) dropStrayFiles() bool {
 		}
 	}
 	return a.must("status")
+}
+
+// repairConflictedCopies gives the checked-out branch and the newest pack the names of a sync client's
+// conflicted copies. The repair must bring everything back.
+func (a *actor) repairConflictedCopies() bool {
+	packs, _ := fs.Glob(os.DirFS(a.path(a.folder)), ".aergo/packs/pack-????????.aergo")
+	if len(packs) == 0 {
+		return false
+	}
+	mark := "-" + a.newWord("PC")
+	pack, branch := strings.TrimSuffix(packs[len(packs)-1], ".aergo"), ".aergo/refs/branches/"+a.repo.current
+	a.move(pack+".aergo", pack+mark+".aergo")
+	a.move(branch, branch+mark)
+	return a.must("fsck --repair")
 }

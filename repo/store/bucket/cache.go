@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aergo/internal/atomicfile"
+	"aergo/repo/durable"
 )
 
 const (
@@ -160,7 +161,7 @@ func (c *cache) evict() {
 	var all []cachedFile
 	total := int64(0)
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && info.Mode().IsRegular() && e.Name() != rootName {
+		if info, err := e.Info(); err == nil && durable.IsFile(info) && e.Name() != rootName {
 			all = append(all, cachedFile{e.Name(), info.ModTime(), info.Size()})
 			total += info.Size()
 		}
