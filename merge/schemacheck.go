@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -61,7 +62,7 @@ func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflic
 	repaired := []value.Field{{Name: d.Field, Enc: d.Repaired}}
 	switch {
 	case d.IsUnreadable:
-		c.Advice = "give it the same definition on both sides with aergo schema " + QuoteArgument(name) + ", commit, and merge again"
+		c.Advice = "give it the same definition on both sides with aergo schema " + hint.Quote(name) + ", commit, and merge again"
 	case column.Dropped: // rows cannot be found without their key, so the column stays whichever side is chosen
 		c.Ours, c.Theirs = repaired, repaired
 		c.Advice = "give the table another key first; or, to keep the column, " + chooseSide
@@ -182,7 +183,7 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 
 	c := SchemaConflict{SchemaField: field, Problem: "both sides changed " + table.DescribeSchemaField(j.Field), Advice: chooseSide}
 	if j.Field == table.KeyField { // a new key requires moving the rows
-		c.Advice = "give both sides the same key with aergo schema " + QuoteArgument(name) + " --key COLUMNS, commit, and merge again"
+		c.Advice = "give both sides the same key with aergo schema " + hint.Quote(name) + " --key COLUMNS, commit, and merge again"
 		w.conflicts = append(w.conflicts, c)
 		return
 	}
@@ -246,6 +247,6 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 	case ours.Name != theirs.Name:
 		c.Problem = fmt.Sprintf("column %q is named %q here and %q on the source", ours.Field(), ours.Name, theirs.Name)
 		c.Advice = fmt.Sprintf("give it the same name on the target (aergo schema %s --rename %s), commit, and merge again; or %s",
-			QuoteArgument(c.Table), QuoteArgument(ours.Name+"="+theirs.Name), chooseSide)
+			hint.Quote(c.Table), hint.Quote(ours.Name+"="+theirs.Name), chooseSide)
 	}
 }

@@ -70,11 +70,3 @@ func newConflictError(conflicts []SchemaConflict) error {
 
 // chooseSide is advice that works for every [SchemaConflict] whose fields Ours and Theirs are set.
 const chooseSide = "merge or pull with --keep-local or --take-other, which resolves all conflicts of the merge in favour of that side"
-
-// QuoteArgument quotes an argument of a suggested command, if a shell needs that.
-func QuoteArgument(s string) string {
-	if !strings.ContainsAny(s, " \t\"'`$&|;<>()*?[]{}\\!#~") {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}

@@ -15,6 +15,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/atomicfile"
 	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -290,7 +291,7 @@ func (s *savedWrite) recordConflicts(ctx context.Context, w *fileState, view sav
 
 	for _, name := range w.Merge.Files {
 		if data, err := s.read(name); err == nil && name == s.sideName(data) && !slices.Contains(m.Files, name) {
-			_ = s.root.Remove(name) // status lists a copy that stays
+			_ = atomicfile.Remove(s.root, name) // status lists a copy that stays
 		}
 	}
 	w.Merge = m

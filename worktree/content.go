@@ -15,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
 	"aergo/internal/pieces"
 	"aergo/ops/importer"
@@ -289,7 +290,7 @@ func (t *Tree) removeOthers(folder string, kept map[string]bool) error {
 		if kept[name] || !isOwnName(name) {
 			continue
 		}
-		if failed := t.own.Remove(path.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) { // storeIndex takes no lock
+		if failed := atomicfile.Remove(t.own, path.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) { // storeIndex takes no lock
 			err = errors.Join(err, failed)
 		}
 	}

@@ -37,6 +37,9 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 	if err != nil {
 		return out, err
 	}
+	if other := t.trackedSpelling(out.Path); other != "" {
+		return out, fmt.Errorf("%w: this disk takes it for %s; rename one of them", ErrPath, other)
+	}
 	data, err := t.read(out.Path)
 	if err == nil && !t.matchesTable(ctx, w, shown, data) {
 		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntracked)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
@@ -28,7 +29,7 @@ var toolFiles = patterns{
 // IsDataFile reports whether a file counts without being named: aergo status lists it, and aergo add FOLDER
 // and aergo import-git take it. name is its path below the top folder.
 func IsDataFile(name string) bool {
-	base := strings.ToLower(path.Base(name))
+	base := strings.ToLower(filepath.Base(name))
 	return CanTrack(name) && path.Ext(base) != ".txt" && !(formats.MayBeDocument(formatOf(name)) && toolFiles.matches(base))
 }
 

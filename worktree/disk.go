@@ -30,6 +30,9 @@ var (
 type openError struct{ Holder }
 
 func (e *openError) Error() string {
+	if e.Lock == "" {
+		return problem.ErrInUse.Error()
+	}
 	return fmt.Sprintf("%s has it open in a spreadsheet, according to %s", cmp.Or(e.Who, "somebody"), e.Lock)
 }
 
@@ -100,7 +103,12 @@ func (t *Tree) read(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return in.ReadFile(base)
+	var data []byte
+	err = atomicfile.Retry(name, func() error {
+		data, err = in.ReadFile(base)
+		return err
+	})
+	return data, err
 }
 
 // writeFile writes a working file atomically. It fails with ErrOpen if a spreadsheet has the file open, and
@@ -123,7 +131,11 @@ func (t *Tree) writeFile(name string, data []byte) error {
 	if err := in.MkdirAll(path.Dir(base), 0o755); err != nil { // the user may have deleted the folder too
 		return err
 	}
-	return replaceFile(in, base, data)
+	err = replaceFile(in, base, data)
+	if errors.Is(err, problem.ErrInUse) {
+		return &openError{}
+	}
+	return err
 }
 
 // recordCopy stores data, which was just read from or written to a working file, as the copy against which
@@ -141,26 +153,10 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 	return err
 }
 
-// replaceFile writes a file atomically. An existing file keeps its permissions.
+// replaceFile writes a file atomically. The caller holds the lock.
 func replaceFile(in *os.Root, name string, data []byte) error {
-	mode := fs.FileMode(0o644)
-	old, missing := in.Stat(name)
-	if missing == nil {
-		mode = old.Mode().Perm()
-	}
-	temp := path.Join(path.Dir(name), "."+path.Base(name)+".new")
-	_ = in.Remove(temp) // a crash may have left a read-only temporary file
-	f, err := in.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
+	return atomicfile.Replace(in, name, atomicfile.Options{Temp: "." + path.Base(name) + ".new"}, func(f *os.File) error {
+		_, err := f.Write(data)
 		return err
-	}
-	if missing == nil {
-		_ = f.Chmod(mode) // undo the umask; some file systems have no permissions
-	}
-
-	_, err = f.Write(data)
-	if err == nil {
-		err = f.Sync()
-	}
-	return atomicfile.Commit(in, temp, name, errors.Join(err, f.Close()))
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 
@@ -49,7 +48,7 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 			if err := t.writeOnly(ctx, name); err != nil {
 				return err
 			}
-			file = File{Name: path.Base(name), Tables: t.tablesOf(t.withOtherTables(name))}
+			file = File{Name: filepath.Base(name), Tables: t.tablesOf(t.withOtherTables(name))}
 			file.Data, err = t.read(name)
 			return err
 		})

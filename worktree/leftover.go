@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 
+	"aergo/internal/atomicfile"
 	"aergo/repo"
 )
 
@@ -17,13 +18,13 @@ func (t *Tree) removeLeftovers(ctx context.Context, tracked map[string]string) (
 			continue
 		}
 		isTracked := tracked[name] == w.Table
-		if !isTracked && tracked[name] != "" && t.isDisposable(ctx, name, false) && t.root.Remove(name) == nil {
+		if !isTracked && tracked[name] != "" && t.isDisposable(ctx, name, false) && atomicfile.Remove(t.root, name) == nil {
 			t.forget(name) // it is written again from its other table
 			delete(t.readStamps, name)
 			continue
 		}
-		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name, true) && t.root.Remove(name) == nil {
-			for folder := path.Dir(name); folder != "." && t.root.Remove(folder) == nil; { // fails unless it is empty
+		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name, true) && atomicfile.Remove(t.root, name) == nil {
+			for folder := path.Dir(name); folder != "." && atomicfile.Remove(t.root, folder) == nil; { // fails unless it is empty
 				folder = path.Dir(folder)
 			}
 			isTracked, removed = false, append(removed, WriteResult{Path: name, Table: w.Table, Removed: true})

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf16"
+
+	"aergo/repo/durable"
 )
 
 // Spreadsheets create a lock file beside an open file: ~$NAME for Excel, and .~lock.NAME# for LibreOffice and
@@ -33,7 +35,7 @@ func findLockHolder(in fs.FS, name string) (Holder, bool) {
 		who  func([]byte) string
 	}{{".~lock." + base + "#", parseLibreOfficeLock}, {"~$" + base, parseExcelLock}} {
 		info, err := fs.Stat(in, folder+kind.lock)
-		if err != nil || !info.Mode().IsRegular() {
+		if err != nil || !durable.IsFile(info) {
 			continue
 		}
 		var data []byte

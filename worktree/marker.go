@@ -7,7 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"syscall"
+
+	"aergo/internal/atomicfile"
+	"aergo/repo/durable"
 )
 
 // Clones on different machines share nothing but the disk. So if a working file lies outside the folder of
@@ -80,7 +84,7 @@ func (t *Tree) readMarker(name string) (*marker, error) {
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case !info.Mode().IsRegular() || info.Size() > maxMarkerBytes:
+	case !durable.IsFile(info) || info.Size() > maxMarkerBytes:
 		return &marker{}, nil
 	}
 
@@ -163,11 +167,12 @@ func createBeside(in *os.Root, name string, data []byte) error {
 	if err != nil {
 		return err
 	}
+	atomicfile.Inherit(f, filepath.Join(in.Name(), name), info)
 	_ = f.Chmod(mode) // some file systems have no permissions
 
 	_, err = f.Write(data)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, in.Remove(markerName(name)))
+		return errors.Join(err, atomicfile.Remove(in, markerName(name)))
 	}
 	return nil
 }
@@ -177,7 +182,7 @@ func createBeside(in *os.Root, name string, data []byte) error {
 func (t *Tree) removeMarker(name string) error {
 	in, base, err := t.folder(name)
 	if err == nil {
-		err = in.Remove(markerName(base))
+		err = atomicfile.Remove(in, markerName(base))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
+	"aergo/repo/durable"
 	"aergo/table/hiddenkey"
 )
 
@@ -262,7 +263,7 @@ func (t *Tree) isCopyOfOwner(name string, m *marker) bool {
 // result is empty if that state is missing or cannot be read.
 func recordIn(folder string) (r record) {
 	name := filepath.Join(folder, ".aergo", ownFolder, recordFile)
-	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
+	if info, err := os.Stat(name); err != nil || !durable.IsFile(info) {
 		return record{}
 	}
 	data, err := os.ReadFile(name)

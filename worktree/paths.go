@@ -12,6 +12,7 @@ import (
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/repo/durable"
 )
 
 // isExternal reports whether a file is outside the repository's parent folder. Such a file is tracked in this
@@ -48,6 +49,9 @@ func (t *Tree) checkPath(name string) error {
 		}
 		return checkExternal(name)
 	}
+	if fs.ValidPath(name) && !filepath.IsLocal(name) {
+		return refuse("Windows does not allow this name")
+	}
 	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, forbiddenInPaths) {
 		return refuse("it is outside the repository's folder")
 	}
@@ -59,7 +63,7 @@ func (t *Tree) checkPath(name string) error {
 		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return refuse(part + " is a symbolic link")
 		}
-		if err == nil && part == name && !info.Mode().IsRegular() {
+		if err == nil && part == name && !durable.IsFile(info) {
 			return refuse("it is not a regular file")
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -87,21 +91,12 @@ func (t *Tree) Path(absolute string) (string, error) {
 	if t.record.Files[absolute] != nil { // its folder may have become a link since it was added
 		return absolute, nil
 	}
-	folder, err := filepath.EvalSymlinks(t.root.Name())
-	if err != nil {
-		return "", err
+	absolute = filepath.Join(followLinks(filepath.Dir(absolute)), filepath.Base(absolute))
+	name, isInside := relativeTo(followLinks(t.root.Name()), absolute)
+	if !isInside {
+		return t.respell(absolute), checkExternal(absolute)
 	}
-	if at, linkErr := filepath.EvalSymlinks(filepath.Dir(absolute)); linkErr == nil {
-		absolute = filepath.Join(at, filepath.Base(absolute))
-	}
-	name, err := filepath.Rel(folder, absolute)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w: %w", absolute, ErrPath, err)
-	}
-	if !filepath.IsLocal(name) {
-		return absolute, checkExternal(absolute)
-	}
-	name = filepath.ToSlash(name)
+	name = t.respell(name)
 	if isOtherTable(name) && t.record.Files[name] == nil {
 		return "", fmt.Errorf("%s: %w", name, ErrUntracked)
 	}
@@ -115,7 +110,7 @@ func checkExternal(name string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 	}
-	if err == nil && !info.Mode().IsRegular() {
+	if err == nil && !durable.IsFile(info) {
 		return hint.With(fmt.Errorf("%s: %w: it is not a regular file", name, ErrPath), "name a file, not a folder, link or device")
 	}
 	return err
@@ -152,15 +147,18 @@ func (t *Tree) isBelow(name, folder string) bool {
 
 // isWithin reports whether folder is other or lies below it, after following symbolic links.
 func isWithin(folder, other string) bool {
-	folder, err := filepath.EvalSymlinks(folder)
-	if err != nil {
-		return false
+	_, missing := os.Stat(folder)
+	_, isInside := relativeTo(followLinks(other), followLinks(folder))
+	return missing == nil && isInside
+}
+
+// followLinks resolves the symbolic links in a path if it can. On Windows that needs the right to list every
+// folder above, which people often lack on a network drive.
+func followLinks(folder string) string {
+	if target, err := filepath.EvalSymlinks(folder); err == nil {
+		return target
 	}
-	if other, err = filepath.EvalSymlinks(other); err != nil {
-		return false
-	}
-	rel, err := filepath.Rel(other, folder)
-	return err == nil && filepath.IsLocal(rel)
+	return folder
 }
 
 // IsFileName reports whether name has the suffix of a format that a working file can have.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/atomicfile"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -188,7 +189,7 @@ func (t *Tree) followRenames(ctx context.Context) (tracked map[string]string, no
 		if name == "" {
 			continue
 		}
-		if !t.isMissing(name) && (!t.isMissing(old) || !t.isRenameOf(ctx, old, name)) {
+		if !t.isMissing(name) && !t.isOtherSpelling(old, name) && (!t.isMissing(old) || !t.isRenameOf(ctx, old, name)) {
 			continue // another file has that name, which create reports
 		}
 		if !t.isMissing(old) {
@@ -232,7 +233,7 @@ func (t *Tree) renameFile(old, name string) error {
 	if err := t.root.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return t.root.Rename(old, name)
+	return atomicfile.Rename(t.root, old, name)
 }
 
 // RestoreName undoes a local rename of a working file whose former path is absolute, by writing the file

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"path"
 	"slices"
+
+	"aergo/internal/atomicfile"
 )
 
 // DamagedCopy describes a content that is stored for a working file, such as its copy, and that is missing or
@@ -180,7 +182,7 @@ func (t *Tree) restoreFrom(data []byte) error {
 	}
 
 	for _, file := range files {
-		if err := t.own.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := atomicfile.Remove(t.own, file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -199,7 +201,7 @@ func (t *Tree) moveAside(name string) (string, error) {
 	aside := name + ".damaged"
 	for n := 2; ; n++ {
 		if _, err := t.root.Lstat(aside); errors.Is(err, fs.ErrNotExist) {
-			return aside, t.root.Rename(name, aside)
+			return aside, atomicfile.Rename(t.root, name, aside)
 		} else if err != nil {
 			return "", err
 		}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -210,6 +211,6 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 
 // tableNameOf returns the name that a table gets from its file.
 func tableNameOf(name string) string {
-	base := strings.TrimSuffix(path.Base(name), path.Ext(name))
+	base := strings.TrimSuffix(filepath.Base(name), path.Ext(name))
 	return cmp.Or(strings.Trim(base, " ."), "table")
 }

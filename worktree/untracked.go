@@ -12,6 +12,7 @@ import (
 	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/ops/importer/change"
+	"aergo/repo/durable"
 )
 
 // ErrConflictedCopy is wrapped when a sync client's copy of a working file would become a table of its own.
@@ -159,8 +160,8 @@ func (t *Tree) listUntracked(tracked map[string]string, limit int) (names []stri
 			case isHiddenName(e.Name()) || ignored.matches(name):
 			case e.IsDir() && !isExternal(folder):
 				folders = append(folders, name)
-			case e.Type().IsRegular() && tracked[name] == "" && formatOf(name) != "" && t.record.Exports[t.absolute(name)].Table == "":
-				if isExternal(name) || !strings.ContainsAny(name, forbiddenInPaths) {
+			case durable.IsFileEntry(e) && tracked[name] == "" && formatOf(name) != "" && t.record.Exports[t.absolute(name)].Table == "":
+				if (isExternal(name) || !strings.ContainsAny(name, forbiddenInPaths)) && t.trackedSpelling(name) == "" {
 					names = append(names, name)
 				}
 			}

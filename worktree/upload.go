@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
+	"path/filepath"
 	"strings"
 	"unicode"
 
@@ -79,7 +79,7 @@ func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) 
 	p := &UploadPlan{Upload: u, repository: repository}
 	p.Table = cmp.Or(u.Table, tracked[u.Name])
 	for _, name := range sortedPaths(tracked) {
-		if p.Table == "" && path.Base(name) == u.Name {
+		if p.Table == "" && filepath.Base(name) == u.Name {
 			p.Table = tracked[name]
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
+	"aergo/internal/hint"
 )
 
 // Reasons why a call may not read a table of rows copied (quoted) from another ledger. In a refusal, the
@@ -165,9 +166,7 @@ func Hint(message string) string {
 func (n Need) Command() string {
 	typed := slices.Concat([]string{n.Link, n.Table}, n.Keys)
 	for i, word := range typed {
-		if word == "" || strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") != "" {
-			typed[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
+		typed[i] = hint.Quote(word)
 	}
 	switch {
 	case n.IsSearch:

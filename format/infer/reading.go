@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/table/value"
 )
 
@@ -99,11 +100,11 @@ func (l *CellList) AsExceptions(name string, t value.Type) string {
 	if l.n == 1 {
 		return fmt.Sprintf("%s: %s is not of type %v, and is kept as an exception", name, l, t)
 	}
-	hint := ""
+	advice := ""
 	if l.gaps == l.n {
-		hint = fmt.Sprintf("; to read them as empty, import with --null '%s'", l.first[0].Text)
+		advice = "; to read them as empty, import with --null " + hint.Quote(l.first[0].Text)
 	}
-	return fmt.Sprintf("%s: %s are not of type %v, and are kept as exceptions%s", name, l, t, hint)
+	return fmt.Sprintf("%s: %s are not of type %v, and are kept as exceptions%s", name, l, t, advice)
 }
 
 // AsErrors returns a note that the cells are spreadsheet errors.

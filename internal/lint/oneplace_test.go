@@ -49,3 +49,11 @@ func TestOperationsAskForCapabilities(t *testing.T) {
 		}
 	})
 }
+
+func TestPlaceholdersCountAsFiles(t *testing.T) {
+	eachOperationExpr(t, func(s *source, e ast.Expr) {
+		if method, ok := e.(*ast.SelectorExpr); ok && method.Sel.Name == "IsRegular" {
+			t.Errorf("%s calls IsRegular, which is false for files in OneDrive; use durable.IsFile", s.path)
+		}
+	})
+}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"aergo/repo/durable"
 )
 
 // On Windows, anyone who may write to a folder can connect to the sockets in it, and creating a link requires
@@ -68,7 +70,7 @@ const maxLeadBytes = 1 << 10
 // isSocketOrLink reports whether a file could have been created by Listen: a socket, or a small file with a
 // socket's path.
 func isSocketOrLink(info fs.FileInfo) bool {
-	return info.Mode()&fs.ModeSocket != 0 || info.Mode().IsRegular() && info.Size() <= maxLeadBytes
+	return info.Mode()&fs.ModeSocket != 0 || durable.IsFile(info) && info.Size() <= maxLeadBytes
 }
 
 // listenAt listens on a socket in a folder that nobody else can enter.

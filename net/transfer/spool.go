@@ -73,7 +73,7 @@ func openSpool(fs billy.Filesystem, maxBytes int64, maxFiles int, c *codec) (*sp
 		return nil, fmt.Errorf("spool: %w", err)
 	}
 	for _, info := range infos {
-		if !strings.HasSuffix(info.Name(), spoolSuffix) || !info.Mode().IsRegular() || len(s.files) == maxFiles {
+		if !strings.HasSuffix(info.Name(), spoolSuffix) || !durable.IsFile(info) || len(s.files) == maxFiles {
 			continue
 		}
 		f, err := fs.Open(info.Name())

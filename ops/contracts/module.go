@@ -64,7 +64,7 @@ func (s *deployment) initModule(function string) error {
 		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: lang.MaxSteps,
 	})
 	if errors.Is(err, edit.ErrContractRefuses) {
-		return hint.With(err, fmt.Sprintf("the contract was not stored; pass the message for %s as the last argument: aergo contract set %s FILE '{...}'", function, s.name))
+		return hint.With(err, fmt.Sprintf("the contract was not stored; pass the message for %s as the last argument: aergo contract set %s FILE %s", function, s.name, hint.Quote("{...}")))
 	}
 	return err
 }
@@ -82,7 +82,7 @@ func addModuleHint(err error, c *vm.Contract, function string) error {
 
 	switch {
 	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
-		return hint.With(err, fmt.Sprintf(`send the module a message with execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
+		return hint.With(err, fmt.Sprintf(`send the module a message with execute or query: aergo call %s.execute %s`, c.Name, hint.Quote(fmt.Sprintf("{%q:{}}", function))))
 	case errors.Is(err, edit.ErrContractRefuses):
 		return hint.With(err, "the module's JSON schema lists its messages; aergo ls "+
 			c.Tables[0].Name+" shows its stored data")

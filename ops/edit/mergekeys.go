@@ -50,7 +50,7 @@ func (t *keyChange) name() string { return cmp.Or(t.ours.Name, t.table) }
 // command returns the command line that sets the table's key to the given fields. s is the table's schema.
 func (t *keyChange) command(s *table.Schema, fields []string) string {
 	columns := strings.Join(columnNames(s, fields), ",")
-	return "aergo schema " + merge.QuoteArgument(cmp.Or(s.Name, t.table)) + " --key " + merge.QuoteArgument(columns)
+	return "aergo schema " + hint.Quote(cmp.Or(s.Name, t.table)) + " --key " + hint.Quote(columns)
 }
 
 // adviseOldKey returns instructions for resolving the conflicts of a refused merge individually. The
@@ -58,7 +58,7 @@ func (t *keyChange) command(s *table.Schema, fields []string) string {
 // that moves a conflicting row to its new key would be held back by the conflict. If both sides changed the
 // key, there is no such procedure.
 func (t *keyChange) adviseOldKey(p *merge.Plan) string {
-	const commit, rest = " && aergo commit -m 'Old key' && aergo merge ", "; then resolve, and change the key again"
+	commit, rest := " && aergo commit -m "+hint.Quote("Old key")+" && aergo merge ", "; then resolve, and change the key again"
 	switch {
 	case t.ours.Note(GuessedKeyNote) != "" && t.theirs.Note(GuessedKeyNote) != "": // the rows no longer fit the old key
 	case !t.theirsRekeyed:

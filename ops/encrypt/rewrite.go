@@ -19,6 +19,7 @@ import (
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
+	"aergo/repo/store"
 	"aergo/repo/store/bucket"
 )
 
@@ -76,6 +77,10 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 		r.Opts.Progress(progress)
 	}}
 
+	if err := closePacks(r); err != nil {
+		return err
+	}
+
 	// Rewrite the configuration first: when other processes see that it has changed, they learn that their
 	// key is outdated.
 	stored := crypt.Stored(r.FS)
@@ -103,6 +108,18 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 		}
 	}
 	return removeCaches(local)
+}
+
+// closePacks closes the stores for good. On exFAT and network drives, Windows replaces no open file.
+func closePacks(r *plumbing.Repository) error {
+	if r.Store == nil {
+		return nil
+	}
+	volumes, err := blobstore.Open(r)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.Store.Close(), volumes.EachStore(func(_ string, disk *store.Disk) error { return disk.Close() }))
 }
 
 // deleteOldParts deletes the replaced files of a folder in an object store. Garbage collection would keep

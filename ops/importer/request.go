@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/table"
@@ -123,5 +124,5 @@ func (e *otherKeyError) Error() string {
 func (e *otherKeyError) Unwrap() error { return edit.ErrColumns }
 
 func (e *otherKeyError) Hint() string {
-	return "omit --key, or recreate the table from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
+	return "omit --key, or recreate the table from the file: aergo sql " + hint.Quote("DROP TABLE NAME") + ", then aergo add FILE --key COLUMN"
 }

@@ -152,7 +152,7 @@ func Walk(folder billy.Filesystem, skip Traits, fn func(name string, info fs.Fil
 
 			if info.IsDir() {
 				err = walk(name)
-			} else if info.Mode().Type()&^fs.ModeIrregular == 0 { // a cloud drive's placeholder is irregular
+			} else if durable.IsFile(info) {
 				err = fn(name, info)
 			}
 			if err != nil {

@@ -30,7 +30,7 @@ func (u *reverter) reviewSchemas(l *branch.Ledger, head, made branch.Block, name
 		return err
 	}
 	return hint.With(fmt.Errorf("revert: %w: %w", merge.ErrSchemaConflict, err),
-		"revert the later changes first, or leave this table as it is with aergo revert --keep-changed "+merge.QuoteArgument(name))
+		"revert the later changes first, or leave this table as it is with aergo revert --keep-changed "+hint.Quote(name))
 }
 
 // keptTables holds the conflicts for which a revert leaves tables alone, by the tables' IDs.

@@ -1,11 +1,13 @@
 package local_test
 
 import (
+	"os"
 	"os/user"
 	"path/filepath"
 	"runtime"
 	"testing"
 
+	"aergo/internal/test/must"
 	"aergo/repo/local"
 )
 
@@ -34,4 +36,22 @@ func TestConfigHomeOfAJob(t *testing.T) {
 	if u, unknown := user.Current(); unknown == nil && runtime.GOOS == "linux" && got != filepath.Join(u.HomeDir, ".config") {
 		t.Errorf("the folder is %q, %v", got, err)
 	}
+}
+
+func TestUsualIdentityFollowsTheLogin(t *testing.T) {
+	home := t.TempDir()
+	expect := func(login, want string) {
+		t.Helper()
+		if got, err := local.UsualIdentity(home, func() (string, error) { return login, nil }); got != want || err != nil {
+			t.Errorf("%s: got %q, %v; want %s", login, got, err, want)
+		}
+	}
+	expect(`PC\ada`, "ada")
+	expect(`AzureAD\José O'Neil`, "Jose-ONeil")
+	expect(`PC\Иван`, "user-cc0781")
+
+	must.Do(t, os.Mkdir(filepath.Join(home, "keys"), 0o700))
+	must.Do(t, os.WriteFile(filepath.Join(home, "keys", "owner.key"), nil, 0o600))
+	expect(`PC\ada`, "owner")
+	expect("ada", "ada")
 }

@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -13,8 +14,11 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/unicode/norm"
+
 	"aergo/internal/hint"
 	"aergo/net/rpc"
+	"aergo/ops/synced"
 	"aergo/repo"
 	"aergo/repo/key"
 )
@@ -146,8 +150,7 @@ func userName() (string, error) {
 }
 
 // UsualIdentity returns the name of the default signing identity. This is the content of IdentityFile in home
-// if that file exists, otherwise the user's login name if that is a valid identity name, and otherwise
-// "owner".
+// if that file exists, otherwise it is made from the user's login name, and without that it is "owner".
 func UsualIdentity(home string, userName func() (string, error)) (string, error) {
 	data, err := os.ReadFile(filepath.Join(home, IdentityFile))
 	if err == nil {
@@ -160,21 +163,54 @@ func UsualIdentity(home string, userName func() (string, error)) (string, error)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	name, err := userName()
-	if err != nil || key.CheckName(name) != nil {
-		return "owner", nil
+	login, err := userName()
+	if err != nil || login == "" {
+		return anonymous, nil
+	}
+	name := identityOfLogin(login)
+	hasKey := func(name string) bool {
+		_, err := os.Stat(filepath.Join(home, rpc.KeysFolder, name+".key"))
+		return err == nil
+	}
+	if name != login && hasKey(anonymous) && !hasKey(name) { // aergo 0.4 gave such users that name
+		return anonymous, nil
 	}
 	return name, nil
+}
+
+const anonymous = "owner"
+
+// identityOfLogin makes a valid name from a login: OFFICE\José Ruiz becomes Jose-Ruiz. A login in another
+// script gets a name from its hash, so that two people still differ.
+func identityOfLogin(login string) string {
+	login = login[strings.LastIndexByte(login, '\\')+1:]
+	name := strings.Map(func(c rune) rune {
+		switch {
+		case c == ' ':
+			return '-'
+		case key.CheckName("a"+string(c)) != nil:
+			return -1
+		}
+		return c
+	}, norm.NFD.String(login))
+	if key.CheckName(name) != nil {
+		return fmt.Sprintf("user-%.3x", sha256.Sum256([]byte(login)))
+	}
+	return name
 }
 
 // Options returns the options for opening a repository as the user u. path is the absolute path of the
 // repository's folder. All fields of u that have defaults must be set.
 func (u User) Options(path string) repo.Options {
 	opts := u.options(path)
-	opts.OpenPath = func(_ context.Context, typed string) (*repo.Repo, error) {
+	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
 		other := u
 		other.Progress = nil // progress is reported only for the repository at path
-		return u.caller().OpenPath(typed, other.options)
+		r, err := u.caller().OpenPath(typed, other.options)
+		if err == nil && u.Note != nil && len(synced.Glance(ctx, r.Inside())) > 0 {
+			u.Note("commits may be hidden in a sync client's conflicted copies; run aergo -C " + hint.Quote(typed) + " fsck --repair")
+		}
+		return r, err
 	}
 	opts.Dial = (&connector{user: u, repository: path, keys: opts.Keys}).dial
 	return opts

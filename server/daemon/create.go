@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/atomicfile"
 	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/repo"
@@ -133,7 +134,7 @@ func (r *Repositories) moveIntoPlace(name, staged string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
-	if err := os.Rename(staged, to); err != nil {
+	if err := atomicfile.Rename(atomicfile.OS{}, staged, to); err != nil {
 		return err
 	}
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/transfer"
@@ -87,7 +88,7 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 		if newName != "" {
 			return repositories.moveIntoPlace(newName, filepath.Dir(folder))
 		}
-		if err := os.Rename(folder, trash); err != nil {
+		if err := atomicfile.Rename(atomicfile.OS{}, folder, trash); err != nil {
 			return err
 		}
 		return durable.Folder(durable.Disk(h.Root()), name)

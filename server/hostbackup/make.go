@@ -251,7 +251,7 @@ func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) er
 // copyFile adds the file with the path at to the archive under name. It follows symbolic links, and skips
 // anything but regular files.
 func (c *backupJob) copyFile(name, at string) error {
-	if info, err := os.Stat(at); err != nil || !info.Mode().IsRegular() {
+	if info, err := os.Stat(at); err != nil || !durable.IsFile(info) {
 		return err
 	}
 	data, err := os.ReadFile(at)

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/ops/backup"
@@ -190,7 +191,7 @@ func (j *restoreJob) finish() error {
 		return err
 	}
 	for _, e := range all {
-		if err := os.Rename(filepath.Join(stage, e.Name()), filepath.Join(j.root, e.Name())); err != nil {
+		if err := atomicfile.Rename(atomicfile.OS{}, filepath.Join(stage, e.Name()), filepath.Join(j.root, e.Name())); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"aergo/consensus/directory"
+	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
 	"aergo/net/rpc"
 	"aergo/ops/admin"
@@ -62,7 +63,7 @@ func Make(ctx context.Context, program Program, dir string, req Request) error {
 	}
 	err = createNodes(ctx, program, tempDir, req)
 	if err == nil {
-		err = os.Rename(tempDir, filepath.Join(dir, nodesFolder))
+		err = atomicfile.Rename(atomicfile.OS{}, tempDir, filepath.Join(dir, nodesFolder))
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(tempDir))

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
-	"runtime"
 	"strings"
 )
 
@@ -22,7 +20,8 @@ func (a *App) CanAskMessage() bool {
 	return a.UI.InIsTerminal && a.UI.IsTerminal || a.Env.Getenv("AERGO_EDITOR") != ""
 }
 
-// AskMessage asks for a message in an editor: AERGO_EDITOR, VISUAL, EDITOR, or vi. An empty one is an error.
+// AskMessage asks for a message in an editor: AERGO_EDITOR, VISUAL, EDITOR, or the system's own. An
+// empty one is an error.
 func (a *App) AskMessage(ctx context.Context) (string, error) {
 	f, err := os.CreateTemp("", "aergo-message-*.txt")
 	if err != nil {
@@ -33,11 +32,8 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	if err = cmp.Or(err, f.Close()); err != nil {
 		return "", err
 	}
-	editor := cmp.Or(a.Env.Getenv("AERGO_EDITOR"), a.Env.Getenv("VISUAL"), a.Env.Getenv("EDITOR"), "vi")
-	cmd := exec.CommandContext(ctx, "sh", "-c", editor+` "$1"`, "sh", f.Name()) // an editor may come with options
-	if runtime.GOOS == "windows" {
-		cmd = exec.CommandContext(ctx, "cmd", "/c", editor+" "+f.Name())
-	}
+	editor := cmp.Or(a.Env.Getenv("AERGO_EDITOR"), a.Env.Getenv("VISUAL"), a.Env.Getenv("EDITOR"), defaultEditor)
+	cmd := editorCommand(ctx, editor, f.Name())
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.UI.In, a.UI.Out, a.UI.Err
 	if _, terminal, ok := a.UI.Terminal(); ok {
 		cmd.Stdout = terminal // Out is buffered, so the editor would get a pipe
@@ -49,7 +45,7 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	message := stripComments(string(text))
+	message := stripComments(strings.TrimPrefix(string(text), "\ufeff")) // Notepad may write a byte order mark
 	if message == "" {
 		return "", Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
 	}

@@ -143,9 +143,9 @@ func (a *App) Path(typed string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		base = filepath.Join(here, base)
+		base = resolvePath(here, base)
 	}
-	return filepath.Join(base, typed), nil
+	return resolvePath(base, typed), nil
 }
 
 // Options returns the options for a repository that the caller opens itself. The caller calls
@@ -226,7 +226,7 @@ func (a *App) Home() (string, error) {
 			return home, nil
 		}
 		here, err := a.Env.WorkFolder()
-		return filepath.Join(here, home), err
+		return resolvePath(here, home), err
 	}
 	config, err := a.Env.ConfigHome()
 	if err != nil {

@@ -41,3 +41,10 @@ func TestIdentity(t *testing.T) {
 		t.Errorf("a bad name: %v", err)
 	}
 }
+
+func TestRequoteAdaptsOnlyExamples(t *testing.T) {
+	text := "Ada's and Ben's\n  aergo put t 'a b' \"it's Cy's\""
+	if got := Requote("windows", text); got != "Ada's and Ben's\n  aergo put t \"a b\" \"it's Cy's\"" || Requote("linux", text) != text {
+		t.Errorf("got %s", got)
+	}
+}

@@ -12,52 +12,31 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/atomicfile"
+	"aergo/repo/durable"
 )
 
 // WriteFile writes a file atomically, with the content that fn produces. It follows symbolic links, and
 // writes directly into anything that is not a regular file, such as a pipe or a device.
 func WriteFile(path string, fn func(io.Writer) error) error {
-	info, err := os.Stat(path)
+	_, err := os.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if !Replaceable(path) {
 		return writeThrough(path, fn)
 	}
-	mode := fs.FileMode(0o644)
-	if err == nil {
-		mode = info.Mode().Perm()
-	}
 	if path, err = resolveLinks(path); err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	var at *fs.PathError
-	if errors.As(err, &at) {
-		at.Path = path // the user does not know the temporary name
-	}
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name()) // does nothing after the rename
-	if err = withBuffer(temp, fn); err == nil {
-		err = temp.Chmod(mode)
-	}
-	if err == nil {
-		err = temp.Sync()
-	}
-	err = cmp.Or(err, temp.Close())
-	if err == nil {
-		err = os.Rename(temp.Name(), path)
-	}
-	return err
+	return atomicfile.Replace(atomicfile.OS{}, path, atomicfile.Options{}, func(f *os.File) error { return withBuffer(f, fn) })
 }
 
 // Replaceable reports whether WriteFile replaces path atomically, so that a failed write can be retried. It
 // is false for a pipe or a device.
 func Replaceable(path string) bool {
 	info, err := os.Stat(path)
-	return (err != nil || info.Mode().IsRegular()) && !isDescriptor(path)
+	return (err != nil || durable.IsFile(info)) && !isDescriptor(path)
 }
 
 // withBuffer runs fn with a large buffer in front of a file.

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -157,8 +158,13 @@ func playInFolder(ctx context.Context, a *cli.App, script demoScript, typed stri
 		return err
 	}
 
-	a.UI.Printf("\nTo continue from here:\n  export AERGO_HOME=%s AERGO_IDENTITY=%s\n  cd %s\n%s",
-		cli.ShellWord(filepath.Join(dir, demoHome)), script.identity, cli.ShellWord(filepath.Join(dir, script.folder)), script.next)
+	home := filepath.Join(dir, demoHome)
+	enter := fmt.Sprintf("export AERGO_HOME=%s AERGO_IDENTITY=%s\n  cd", cli.ShellWord(home), script.identity)
+	if runtime.GOOS == "windows" {
+		enter = fmt.Sprintf("set \"AERGO_HOME=%s\"\n  set AERGO_IDENTITY=%s\n  cd /d", home, script.identity)
+	}
+	a.UI.Printf("\nTo continue from here:\n  %s %s\n%s", enter, cli.ShellWord(filepath.Join(dir, script.folder)),
+		cli.Requote(runtime.GOOS, script.next))
 	return nil
 }
 

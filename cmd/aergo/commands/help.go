@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -90,7 +91,7 @@ func completeHelp(root *cobra.Command, args []string) (names []string) {
 
 // printHelp prints the description of a command, and its usage.
 func printHelp(c *cobra.Command, _ []string) {
-	fmt.Fprintf(c.OutOrStdout(), "%s\n\n", cmp.Or(c.Long, ui.Hang("", c.Short+".", helpColumns)))
+	fmt.Fprintf(c.OutOrStdout(), "%s\n\n", cmp.Or(cli.Requote(runtime.GOOS, c.Long), ui.Hang("", c.Short+".", helpColumns)))
 	if !c.IsAdditionalHelpTopicCommand() {
 		_ = printUsage(c)
 	}
@@ -108,7 +109,7 @@ func printUsage(c *cobra.Command) error {
 
 	fmt.Fprintf(w, "Usage:\n  %s\n", c.UseLine())
 	if c.HasExample() {
-		fmt.Fprintf(w, "\nExamples:\n%s\n", c.Example)
+		fmt.Fprintf(w, "\nExamples:\n%s\n", cli.Requote(runtime.GOOS, c.Example))
 	}
 	printSections(c, []helpSection{{"Commands:", commandNames(c, (*cobra.Command).IsAvailableCommand)}})
 	printOptions(w, "Options:", c.LocalFlags())

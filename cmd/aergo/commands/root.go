@@ -92,6 +92,9 @@ func NewRoot(a *cli.App) *cobra.Command {
 			if err := cli.CheckFlags(c); err != nil {
 				return err
 			}
+			if slices.Contains([]string{"add", "commit", "import", "restore", "file put"}, a.CommandName) {
+				a.ExpandPatterns(c)
+			}
 			if onlyReports(c, args) {
 				a.UI.MuteIfQuiet()
 			}

@@ -93,7 +93,7 @@ PATH or beside aergo. To build it, run go install ./cmd/aergo-evm.`
                       AERGO_HOME; see aergo help encryption
   AERGO_PASSPHRASE_FILE
                       a file with the passphrase of your keys
-  AERGO_EDITOR        the editor for messages (default: VISUAL, EDITOR or vi)
+  AERGO_EDITOR        the editor (default: VISUAL, EDITOR, else vi or notepad)
   AERGO_PAGER         the pager for long output (default: PAGER or less)
   AERGO_SQL_DIALECT   postgres or aergo, for aergo sql (default: aergo)
   AERGO_TOKENS        TOKEN@HOST, to sign in over HTTPS instead of with your key

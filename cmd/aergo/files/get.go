@@ -3,7 +3,6 @@ package files
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -21,6 +20,7 @@ import (
 	"aergo/ops/filetable"
 	"aergo/ops/remote"
 	"aergo/repo"
+	"aergo/repo/durable"
 )
 
 type getOptions struct {
@@ -241,7 +241,7 @@ type WrittenJSON struct {
 // isUpToDate reports whether the file on disk already has the target's content and executable bit.
 func isUpToDate(root *os.Root, t *target) (bool, error) {
 	info, err := root.Lstat(t.name)
-	if err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != t.SizeBytes || info.Mode().Perm()&0o100 != 0 != t.Executable {
+	if err != nil || !durable.IsFile(info) || uint64(info.Size()) != t.SizeBytes || info.Mode().Perm()&0o100 != 0 != t.Executable {
 		return false, nil
 	}
 	f, err := root.Open(t.name)
@@ -259,17 +259,19 @@ func writeFile(ctx context.Context, r repo.API, root *os.Root, t *target) (err e
 			return err
 		}
 	}
-	mode := fs.FileMode(0o644)
-	if t.Executable {
-		mode = 0o755
-	}
-	temp := filepath.Join(filepath.Dir(t.name), "."+t.Hash.Short()+".part")
-	f, err := root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
-		return err
-	}
-	err = errors.Join(copyContent(ctx, r, &t.File, f), f.Chmod(mode), f.Close())
-	return atomicfile.Commit(root, temp, t.name, err)
+	opts := atomicfile.Options{Temp: "." + t.Hash.Short() + ".part", Unsynced: true}
+	return atomicfile.Replace(root, t.name, opts, func(f *os.File) error {
+		info, err := f.Stat()
+		if err != nil {
+			return err
+		}
+		mode := info.Mode().Perm() &^ 0o111
+		if t.Executable {
+			mode |= mode & 0o444 >> 2
+		}
+		_ = f.Chmod(mode) // some file systems have no permissions
+		return copyContent(ctx, r, &t.File, f)
+	})
 }
 
 // copyContent copies the content of a file to a writer.

@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/ops/filetable"
 	"aergo/repo"
+	"aergo/repo/durable"
 )
 
 type putOptions struct {
@@ -161,7 +162,7 @@ func (a Commands) pack(ctx context.Context, p *filetable.Packer, sources []sourc
 				}
 				return nil
 			}
-			if !entry.Type().IsRegular() {
+			if !durable.IsFileEntry(entry) {
 				a.UI.Note("skipped %s: it is not a regular file", name)
 				return nil
 			}

@@ -118,6 +118,9 @@ func (a Commands) init(ctx context.Context, dir string, o initOptions, file *adm
 		return err
 	}
 
+	if store == "" {
+		a.WarnIfSynced(dir)
+	}
 	if a.Encrypt && !made {
 		err = checkEncrypted(ctx, r)
 	}

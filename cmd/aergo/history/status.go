@@ -34,6 +34,9 @@ func (a Commands) Status() *cobra.Command {
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, _ []string) error {
 			if short && !a.UI.JSON {
+				if copies := a.findConflictedCopies(ctx, r); len(copies) > 0 {
+					a.UI.Warn("%s; %s", describeCopies(copies), copiesAdvice)
+				}
 				return a.shortStatus(ctx, r, withBranch)
 			}
 			return a.status(ctx, r)
@@ -65,9 +68,15 @@ type StatusJSON struct {
 	Volumes []string `json:"volumes,omitempty"`
 	Away    []string `json:"volumes_away,omitempty"` // the local volumes that are missing
 	Values  bool     `json:"values_in_volumes,omitempty"`
+	// files in .aergo that a sync client has set aside, with the work of another machine
+	ConflictedCopies []string `json:"conflicted_copies,omitempty"`
 }
 
 func (a Commands) status(ctx context.Context, r repo.API) error {
+	copies := a.findConflictedCopies(ctx, r)
+	if len(copies) > 0 && !a.UI.JSON { // first, since the rest may fail because of them
+		a.UI.Advise(ui.Red, ui.Clean(describeCopies(copies)), copiesAdvice)
+	}
 	st, err := r.Status(ctx)
 	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // through a daemon, only the error is returned
 		return a.printMissing(st)
@@ -87,6 +96,7 @@ func (a Commands) status(ctx context.Context, r repo.API) error {
 	out.Files, out.Behind, out.Damaged = files.Edited, files.Behind, files.Damaged
 	out.InTheWay = files.InTheWay
 	out.Network = netStatus
+	out.ConflictedCopies = copies
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
 	}

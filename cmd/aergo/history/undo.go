@@ -188,10 +188,7 @@ func commandLine(e oplog.Entry) string {
 
 	words := make([]string, len(e.Args))
 	for i, arg := range e.Args {
-		words[i] = arg
-		if arg == "" || strings.ContainsAny(arg, " \t\n'\"$&|;<>()*?[]{}\\`!#~") {
-			words[i] = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-		}
+		words[i] = cli.ShellWord(arg)
 	}
 	return ui.Clean(strings.Join(words, " "))
 }

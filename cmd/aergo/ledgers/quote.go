@@ -71,7 +71,7 @@ A proof reveals some neighbouring rows to everyone who can read this repository.
 
 // parseArgs fills q from the positional arguments, and validates them against the options.
 func (q *quoteOptions) parseArgs(args []string) error {
-	const usage = "usage: aergo quote LINK TABLE KEY..., or aergo quote LINK 'SELECT ... FROM TABLE ...'"
+	const usage = `usage: aergo quote LINK TABLE KEY..., or aergo quote LINK "SELECT ... FROM TABLE ..."`
 	q.link, args = args[0], args[1:]
 	if n := len(args); n > 0 && n <= 2 && regexp.MustCompile(`(?i)^\s*(select|with)\s`).MatchString(args[n-1]) {
 		q.sql, args = args[n-1], args[:n-1]

@@ -66,6 +66,11 @@ func (a Commands) doctor(ctx context.Context) error {
 			return err
 		}
 	}
+	if warning := a.SyncWarning("."); warning != "" {
+		if err := report(FindingJSON{Check: "the disk", Sound: true, Warnings: []string{warning}}); err != nil {
+			return err
+		}
+	}
 	if f, isNode := a.checkNetwork(ctx); isNode {
 		if err := report(f); err != nil {
 			return err

@@ -377,11 +377,7 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 
 // writeReady atomically writes the file by which a waiting script learns that a daemon is ready.
 func writeReady(path string, out DaemonJSON) error {
-	text, err := json.Marshal(out)
-	if err != nil {
-		return err
-	}
-	temp := path + ".new"
-	err = os.WriteFile(temp, append(text, '\n'), 0o644)
-	return atomicfile.Commit(atomicfile.OS{}, temp, path, err)
+	return atomicfile.Replace(atomicfile.OS{}, path, atomicfile.Options{Unsynced: true}, func(f *os.File) error {
+		return json.NewEncoder(f).Encode(out)
+	})
 }

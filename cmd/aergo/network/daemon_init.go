@@ -137,11 +137,9 @@ func (a Commands) installKey(file keyCopy) (copied bool, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return false, err
 	}
-	temp, err := os.CreateTemp(filepath.Dir(to), ".copy-")
-	if err != nil {
-		return false, err
-	}
-	_, err = temp.Write(file.cipher.Encrypt(text))
-	err = atomicfile.Commit(atomicfile.OS{}, temp.Name(), to, errors.Join(err, temp.Sync(), temp.Close()))
+	err = atomicfile.Replace(atomicfile.OS{}, to, atomicfile.Options{Perm: 0o600}, func(f *os.File) error {
+		_, err := f.Write(file.cipher.Encrypt(text))
+		return err
+	})
 	return err == nil, err
 }

@@ -15,6 +15,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/ref"
 )
 
@@ -106,8 +107,8 @@ func (a Commands) defaultCloneName(repository string) string {
 	if n, ok := network.New(a.App).NetworkName(repository); ok {
 		return n.Name
 	}
-	name := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(repository, "/"), "/"+cli.RepositoryFolder))
-	if info, err := a.Stat(repository); err == nil && info.Mode().IsRegular() { // a bundle or a backup
+	name := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(filepath.ToSlash(repository), "/"), "/"+cli.RepositoryFolder))
+	if info, err := a.Stat(repository); err == nil && durable.IsFile(info) { // a bundle or a backup
 		name = strings.TrimSuffix(name, filepath.Ext(name))
 	}
 	return name
@@ -167,6 +168,10 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	})
 	if err != nil {
 		return err
+	}
+	a.WarnIfSynced(path)
+	if info, err := a.Stat(from); err == nil && info.IsDir() && a.SyncClient(from) != "" {
+		a.UI.Warn("%s syncs %s, and hides commits if two machines push there at once", a.SyncClient(from), from)
 	}
 	if err := tables.New(a.App).CloneFiles(ctx, path, noFiles); err != nil {
 		return err

@@ -137,7 +137,7 @@ func (a Commands) vacate(ctx context.Context, r *repo.Repo, to sharing.Destinati
 		return failure
 	}
 
-	unfit := sharing.CheckMove(ctx, r.Inside(), to)
+	unfit := cmp.Or(a.checkNotSynced(to.Address), sharing.CheckMove(ctx, r.Inside(), to))
 	if len(entries) == 0 {
 		return unfit
 	}

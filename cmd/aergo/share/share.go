@@ -49,6 +49,7 @@ type LocationJSON struct {
 // Share returns the command aergo share, with its subcommands add and remove.
 func (a Commands) Share() *cobra.Command {
 	var name, group string
+	var force bool
 	c := &cobra.Command{
 		Use:   "share [FOLDER]",
 		Short: "Share the repository through a folder",
@@ -65,11 +66,15 @@ func (a Commands) Share() *cobra.Command {
 			case len(args) == 0:
 				return a.showPeople(c.Context(), ref.Name(name))
 			}
+			if err := a.checkNotSynced(args[0]); err != nil && !force {
+				return err
+			}
 			return a.share(c.Context(), args[0], ref.Name(cmp.Or(name, string(repo.DefaultRemote))), group)
 		},
 	}
 	c.PersistentFlags().StringVar(&name, "remote", "", "use the remote `NAME` for the shared folder (default: origin)")
 	c.Flags().StringVar(&group, "group", "", "give the files to the Unix `GROUP`")
+	c.Flags().BoolVar(&force, "force", false, "use a folder that a program such as Dropbox syncs")
 	c.AddCommand(a.addPerson(&name), a.removePerson(&name))
 	return c
 }
@@ -109,6 +114,11 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 		return a.printDestination(made)
 	}
 
+	if info.Mode()&fs.ModeSetgid == 0 {
+		defer a.UI.Note("this disk has no Unix permissions, so its own settings decide who can read and write the folder")
+		return a.printDestination(made)
+	}
+
 	made.Group = nameOfGroup(durable.GroupOf(info))
 	if groupName == "" && durable.GroupOf(info) == os.Getgid() {
 		defer a.UI.Note("if the others are not in the group %s, choose another: aergo -C %s share . --group GROUP",
@@ -131,6 +141,16 @@ func (a Commands) checkDestination(typed, groupName string) error {
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
 	}
 	return nil
+}
+
+// checkNotSynced refuses a folder that a sync client copies between machines.
+func (a Commands) checkNotSynced(typed string) error {
+	client := a.SyncClient(typed)
+	if client == "" || strings.Contains(typed, "://") {
+		return nil
+	}
+	return cli.Usagef("use a network drive, s3://BUCKET/PATH or aergo daemon; if only one machine will ever push, run aergo share --force "+
+		cli.ShellWord(typed), "share: %s syncs %s, so pushes from two machines would overwrite each other", client, typed)
 }
 
 // shareInPlace shares a repository without moving it. own is the path of its repository folder.
@@ -214,7 +234,7 @@ func restrictToGroup(files string, isNew bool, group int) error {
 	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
 		return err
 	}
-	if err := os.Chmod(files, 0o770); err != nil {
+	if err := os.Chmod(files, 0o770); err != nil && hasPermissions(files) {
 		return err
 	}
 
@@ -226,10 +246,28 @@ func restrictToGroup(files string, isNew bool, group int) error {
 
 func giveToGroup(folder string, group int) error {
 	err := durable.GiveToGroup(folder, group)
+	if err != nil && !hasPermissions(folder) {
+		if group == durable.KeepGroup {
+			return nil
+		}
+		return cli.WithHint("this disk has no Unix permissions; run aergo share without --group, and use the disk's own", err)
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		return cli.WithHint("you must own the files and belong to the group; id lists your groups", err)
 	}
 	return err
+}
+
+// hasPermissions reports whether a folder's disk lets users change the mode of their own files. The error of
+// chmod does not tell: some mounts answer as if the file were somebody else's.
+func hasPermissions(folder string) bool {
+	f, err := os.CreateTemp(folder, ".probe-")
+	if err != nil {
+		return true
+	}
+	defer os.Remove(f.Name())
+	defer f.Close()
+	return os.Chmod(f.Name(), 0o660) == nil
 }
 
 func isSameFile(one, other string) bool {

@@ -70,7 +70,7 @@ func Command(a *cli.App) *cobra.Command {
 			for _, arg := range params {
 				p, err := param.ParseArgument(arg)
 				if err != nil {
-					return cli.Usagef(`write --param id=5, or --param 'id:="5"' for JSON`, "%v", err)
+					return cli.Usagef(`write --param id=5, or --param `+cli.ShellWord(`id:="5"`)+" for JSON", "%v", err)
 				}
 				req.Params = append(req.Params, p)
 			}

@@ -37,7 +37,7 @@ func editOptions() []Habit {
 		{"add --patch, add -p, add --interactive, add -i, commit --patch, commit -p, commit -i", partly},
 		{"commit -A, commit --ALL", "aergo add ., then aergo commit, includes new files too"},
 		{"commit --author", "aergo commit --as NAME signs as another of your identities"},
-		{"commit --signoff, commit -s", "every commit is signed; to add the line anyway, run aergo commit -m MESSAGE -m 'Signed-off-by: NAME'"},
+		{"commit --signoff, commit -s", "every commit is signed; to add the line anyway, run aergo commit -m MESSAGE -m \"Signed-off-by: NAME\""},
 		{"commit --fixup, commit --squash", squash},
 		{
 			"import -c, import --create-table, import -u, import --update-table",

@@ -18,6 +18,7 @@ import (
 	"aergo/format/formulaguard"
 	"aergo/format/keyless"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/shape"
 	"aergo/repo/state/key"
 	"aergo/table/rowcodec"
@@ -161,14 +162,14 @@ func (a Commands) exportFile(ctx context.Context, r repo.API, path string, o exp
 		}
 		return counts[0], nil
 	}
-	before, err := openExisting(path)
-	if err != nil {
-		return 0, err
-	}
-	if before != nil {
-		defer before.Close()
-	}
 	write := func(w io.Writer) error {
+		before, err := openExisting(path)
+		if err != nil {
+			return err
+		}
+		if before != nil {
+			defer before.Close() // Windows does not replace an open file
+		}
 		n, err = a.exportTo(ctx, r, w, before, o)
 		return err
 	}
@@ -183,7 +184,7 @@ func (a Commands) exportFile(ctx context.Context, r repo.API, path string, o exp
 // openExisting opens the file that an export will replace. It returns nil if there is no such file, or it is
 // empty or not regular.
 func openExisting(path string) (*os.File, error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+	if info, err := os.Stat(path); err != nil || !durable.IsFile(info) || info.Size() == 0 {
 		return nil, nil // cli.WriteFile reports any error
 	}
 	return os.Open(path)

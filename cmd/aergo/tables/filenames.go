@@ -3,7 +3,7 @@ package tables
 import (
 	"cmp"
 	"context"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -76,7 +76,7 @@ func findTableArgument(use string) (first, last int, isList bool) {
 }
 
 func isRevision(ctx context.Context, r repo.API, arg string) bool {
-	if strings.Contains(path.Base(arg), "..") {
+	if strings.Contains(filepath.Base(arg), "..") {
 		return true
 	}
 	_, err := r.Resolve(ctx, arg)

@@ -18,6 +18,7 @@ import (
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/shape"
 	"aergo/table/value"
 	"aergo/worktree"
@@ -184,7 +185,7 @@ func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.I
 func (a Commands) checkFitsMemory(files []string) error {
 	total := int64(0)
 	for _, name := range files {
-		if info, err := a.Stat(name); err == nil && info.Mode().IsRegular() {
+		if info, err := a.Stat(name); err == nil && durable.IsFile(info) {
 			total += info.Size()
 		}
 	}

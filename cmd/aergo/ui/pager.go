@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+
+	"aergo/internal/problem"
 )
 
 // ErrPagerClosed is wrapped by write errors of Out after the user has quit the pager. The rest of the output
@@ -91,7 +93,7 @@ type pagerPipe struct{ io.Writer }
 
 func (p pagerPipe) Write(b []byte) (int, error) {
 	n, err := p.Writer.Write(b)
-	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
+	if problem.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
 		err = fmt.Errorf("%w: %w", ErrPagerClosed, err)
 	}
 	return n, err

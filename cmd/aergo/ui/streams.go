@@ -62,7 +62,7 @@ const outBufferBytes = 64 << 10
 // System returns the streams of the process. getenv is os.Getenv or a test's substitute, and is asked for
 // NO_COLOR, TERM, AERGO_PAGER and PAGER. The caller must call Flush before the process ends.
 func System(getenv func(string) string) *Streams {
-	s := &Streams{In: os.Stdin, Out: bufio.NewWriterSize(os.Stdout, outBufferBytes), Err: os.Stderr, stdout: os.Stdout}
+	s := &Streams{In: os.Stdin, Out: bufio.NewWriterSize(standardOutput(), outBufferBytes), Err: os.Stderr, stdout: os.Stdout}
 	s.InIsTerminal = term.IsTerminal(os.Stdin.Fd())
 	s.IsTerminal = term.IsTerminal(os.Stdout.Fd())
 	s.ErrIsTerminal = term.IsTerminal(os.Stderr.Fd())

@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"aergo/internal/atomicfile"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/key"
@@ -162,7 +163,7 @@ func (b *Box) Move(ctx context.Context, repository, newName string) error {
 		return os.RemoveAll(to)
 	})
 	if err == nil {
-		err = os.Rename(from, to)
+		err = atomicfile.Rename(atomicfile.OS{}, from, to)
 	}
 	if err != nil {
 		return err

@@ -1,0 +1,10 @@
+//go:build !windows
+
+package ui
+
+import (
+	"io"
+	"os"
+)
+
+func standardOutput() io.Writer { return os.Stdout }
