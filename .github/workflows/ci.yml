@@ -32,7 +32,8 @@ jobs:
       - run: make ${{ matrix.target }}
 
   # Many tests of the upper layers measure things that only Linux reports. These jobs check that the program
-  # builds and runs, and that the layers which decide a block's meaning give the same results.
+  # passes the tutorial and the stories of its system, and
+  # that the layers which decide a block's meaning give the same results.
   other-systems:
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
@@ -50,7 +51,19 @@ jobs:
         run: choco install make --no-progress
       - run: make build
       - run: bin/aergo demo
+      - run: .ci/suites interop native
       - run: go test -short ./repo/object ./repo/state/... ./dtt/... ./table/... ./branch/... ./merge/... ./consensus/...
+
+  wine:
+    runs-on: ubuntu-latest
+    container: golang:1.26-bookworm
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - run: apt-get update && apt-get install -y --no-install-recommends wine wine64 gcc-mingw-w64-x86-64-win32 strace
+      - run: make interop SUITE=wine
+      - run: make interop SUITE=native
 
   vulnerabilities:
     runs-on: ubuntu-latest
