@@ -1,10 +1,12 @@
 package importer
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
 	"aergo/format/roworder"
+	"aergo/table"
 )
 
 // Order returns the indexes of the ascending keys tuples, in the shared order of their rows. It returns nil
@@ -14,9 +16,43 @@ func (l *Layout) Order(ctx context.Context, tuples [][]byte, isAdopted bool) ([]
 	if err != nil || !isAdopted && !slices.ContainsFunc(patches, roworder.Patch.IsSort) {
 		return nil, err
 	}
+	return roworder.Arrange(marksOf(tuples), patches), nil
+}
+
+// KeepPlaces returns the transactions that keep rows in their places when their keys change. tuples holds the
+// ascending keys of all rows before the change, and newKeys maps some of them to their new keys.
+func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[string][]byte) ([][]table.Spec, error) {
+	patches, _, err := l.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	before := roworder.Version{Rows: marksOf(tuples)}
+	before.Order = roworder.Arrange(before.Rows, patches)
+
+	inFile := make([][]byte, len(tuples))
+	for position, i := range before.Order {
+		inFile[position] = tuples[i]
+		if tuple, ok := newKeys[string(tuples[i])]; ok {
+			inFile[position] = tuple
+		}
+	}
+	sorted := slices.SortedFunc(slices.Values(inFile), bytes.Compare)
+	after := roworder.Version{Rows: marksOf(sorted), Order: make([]int, len(sorted))}
+	for position, tuple := range inFile {
+		after.Order[position], _ = slices.BinarySearchFunc(sorted, tuple, bytes.Compare)
+	}
+
+	p, needed := roworder.Diff(patches, before, after)
+	if !needed {
+		return nil, nil
+	}
+	return l.orderTransactions(p), nil
+}
+
+func marksOf(tuples [][]byte) []roworder.Mark {
 	marks := make([]roworder.Mark, len(tuples))
 	for i, tuple := range tuples {
 		marks[i] = roworder.MarkOf(tuple)
 	}
-	return roworder.Arrange(marks, patches), nil
+	return marks
 }

@@ -1,7 +1,6 @@
 package sheet
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -51,12 +50,13 @@ type Change struct {
 	Table   string       `json:"table"`
 	Row     string       `json:"row"`             // Row.ID
 	Name    string       `json:"name"`            // the key, or the first cell if the table shows no key
-	Title   string       `json:"title,omitempty"` // see query.RowName
+	Title   string       `json:"title,omitempty"` // see grid.title
 	Kind    Kind         `json:"kind"`
 	Cells   []CellChange `json:"cells,omitempty"`
 	Problem Problem      `json:"problem,omitempty"`
 
 	tuple  []byte // empty in a new row without a key
+	newKey []byte // the key of a new row, or the corrected key of a changed row
 	stored []byte // the row at the head, or as the author saw it if it was deleted since
 }
 
@@ -217,11 +217,12 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 		c.Problem = NoKey
 	default:
 		c.tuple, c.Name = rowkey.Append(nil, key...), keytext.Format(key)
+		c.newKey = c.tuple
 	}
 	return c
 }
 
-// checkKeys sets the Problem of each new row whose key is invalid, or is used by another row in any spelling.
+// checkKeys sets the Problem of each row whose new key is invalid, or is used by another row in any spelling.
 func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	tree := d.ledger.State(d.head)
 	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
@@ -237,10 +238,10 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	}
 
 	for _, c := range changes {
-		if c.Kind != Added || c.tuple == nil {
+		if c.newKey == nil {
 			continue
 		}
-		key, err := rowkey.Decode(c.tuple)
+		key, err := rowkey.Decode(c.newKey)
 		if err == nil {
 			_, err = rowkey.Row(c.Table, key...)
 		}
@@ -270,68 +271,6 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// describeEdited fills in c for an edit or deletion of an existing row. It leaves c.Kind empty if nothing
-// would change.
-func (g *grid) describeEdited(ctx context.Context, c *Change, r *draft.Row) (err error) {
-	if c.tuple, err = tupleOf(r.ID); err != nil {
-		return err
-	}
-	if c.stored, err = g.storedRow(ctx, g.session.head.ID, c.tuple); err != nil {
-		return err
-	}
-
-	switch {
-	case r.Deleted.IsZero():
-		err = g.editedCells(ctx, c, r)
-	case c.stored != nil:
-		var seen []byte
-		c.Kind = Deleted
-		if seen, err = g.storedRow(ctx, r.Deleted, c.tuple); !bytes.Equal(seen, c.stored) {
-			c.Problem = Overtaken
-		}
-	}
-	c.Name = g.label(c.tuple, c.stored)
-	c.Title = g.title(c.Name, c.stored)
-	return err
-}
-
-func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err error) {
-	atHead := c.stored
-	for _, column := range g.columns {
-		cell, typed := r.Cell(column.field)
-		if !typed {
-			continue
-		}
-		authorRow := atHead
-		if cell.At != g.session.head.ID {
-			if authorRow, err = g.storedRow(ctx, cell.At, c.tuple); err != nil {
-				return err
-			}
-		}
-		if atHead == nil {
-			c.stored, c.Problem = authorRow, Gone
-		}
-
-		seen, _ := table.Lookup(authorRow, column.field)
-		was, _ := table.Lookup(c.stored, column.field)
-		now := cell.Value
-		if by, counts := table.Difference(column.declared, seen, was, now); counts {
-			if now, err = value.Add(was, by); err != nil {
-				return err
-			}
-			seen = was
-		}
-
-		if !sameValue(was, now) {
-			c.Kind = Changed
-			x := newCellChange(column, c.tuple, was, now)
-			x.Clash = !sameValue(seen, was)
-			c.Cells = append(c.Cells, x)
-		}
-	}
-	return nil
-}
-
 // label returns the text that identifies a row to users: its key, or its first cell if the table is keyless.
 func (g *grid) label(tuple, row []byte) string {
 	if !g.keyless || len(g.columns) == 0 {
@@ -341,10 +280,17 @@ func (g *grid) label(tuple, row []byte) string {
 	return g.columns[0].text(first)
 }
 
-// title returns the text of a row's field "name" or "title", to show beside the label that identifies the
-// row. It returns "" if the row has no such text, or if the text equals the label.
+// title returns a text to show beside the label that identifies a row: its field "name" or "title", or else
+// its first text. It returns "" if that equals the label.
 func (g *grid) title(label string, row []byte) string {
-	return inputerr.Abbreviate(query.RowName(table.FieldList(g.Schema.Show(row)), label))
+	title := query.RowName(table.FieldList(g.Schema.Show(row)), "")
+	for _, c := range g.columns {
+		if title == "" && !c.Key && c.declared.Type == value.TypeText {
+			enc, _ := table.Lookup(row, c.field)
+			title = c.text(enc)
+		}
+	}
+	return inputerr.Abbreviate(unlessEqual(title, label))
 }
 
 func (g *grid) rowName(tuple, row []byte) string {

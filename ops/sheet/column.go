@@ -15,7 +15,7 @@ import (
 type Column struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`
-	Key     bool   `json:"key,omitempty"`     // can be edited only in new rows
+	Key     bool   `json:"key,omitempty"`
 	Counter bool   `json:"counter,omitempty"` // an edit is applied as an increment
 	// Checkbox holds the texts for false and true, if the column holds booleans.
 	Checkbox []string `json:"checkbox,omitempty"`

@@ -127,7 +127,7 @@ func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message st
 		if err := checkTitle(message); err != nil {
 			return status, 0, err
 		}
-		if s.Branch, err = d.branchFor(ctx, to, f.Sent); err != nil {
+		if s.Branch, err = d.branchFor(ctx, to, message); err != nil {
 			return status, 0, err
 		}
 		f.SentTo = s.Branch
@@ -158,7 +158,7 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	on := mempool.BaseState{Mark: d.head, Head: d.head, Origin: mempool.OwnOrigin(d.r, d.ledger.Directory)}
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
-	if at := new(mempool.LineError); errors.As(err, &at) {
+	if at := new(mempool.LineError); errors.As(err, &at) && at.Line <= len(changes) {
 		c := changes[at.Line-1]
 		err = fmt.Errorf("row %s of %s: %w", inputerr.Abbreviate(c.Name), c.Table, at.Err)
 	}
@@ -199,10 +199,9 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 		}
 
 		// A row must be deleted before a new row takes its key.
-		key := [2]string{c.Table, string(c.tuple)}
-		if c.Kind == Added {
-			added[key] = c
-		} else if other := added[key]; other != nil {
+		if c.newKey != nil {
+			added[[2]string{c.Table, string(c.newKey)}] = c
+		} else if other := added[[2]string{c.Table, string(c.tuple)}]; c.Kind == Deleted && other != nil {
 			changes[slices.Index(changes, other)], changes[i] = c, other
 		}
 	}
@@ -228,7 +227,13 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 			return err
 		}
 		overlaps := !bytes.Equal(row, c.stored)
-		if c.Kind == Changed && row != nil {
+		if c.changesKey() {
+			_, isTaken, err := pending.Get(ctx, rowkey.RowFromEncoded(id, c.newKey))
+			if err != nil {
+				return err
+			}
+			overlaps = overlaps || isTaken
+		} else if c.Kind == Changed && row != nil {
 			overlaps = slices.ContainsFunc(c.Cells, func(x CellChange) bool {
 				was, _ := table.Lookup(c.stored, x.column.field)
 				now, _ := table.Lookup(row, x.column.field)
@@ -243,7 +248,8 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// encodeLines encodes changes as the JSON lines that aergo apply reads.
+// encodeLines encodes changes as the JSON lines that aergo apply reads: a line for each change, and then
+// the changes of layouts.
 func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
 	var out []byte
 	nextKey := map[string]func() string{} // key generators for keyless tables
@@ -266,15 +272,40 @@ func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, e
 			}
 		}
 
-		op := map[Kind]string{Added: "insert", Changed: "put", Deleted: "del"}[c.Kind]
-		out = fmt.Appendf(out, `{"op":%q,"table":%s,"key":`, op, value.AppendJSON(nil, value.AppendText(nil, c.Table)))
-		out = keytext.AppendJSON(out, key)
-		if c.Kind != Deleted {
-			out = value.AppendJSONObject(append(out, `,"fields":`...), fields)
+		code := map[Kind]table.Code{Added: table.Insert, Changed: table.Put, Deleted: table.Del}[c.Kind]
+		tx := []table.Spec{{Code: code, Table: c.Table, Key: key, Fields: fields}}
+		if c.changesKey() {
+			if tx, err = d.grids[c.Table].moveRow(ctx, c, tx[0]); err != nil {
+				return nil, err
+			}
 		}
-		out = append(out, "}\n"...)
+		out = appendLine(out, tx)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(d.grids)) {
+		transactions, err := d.grids[name].keepPlaces(ctx, changes)
+		if err != nil {
+			return nil, err
+		}
+		for _, tx := range transactions {
+			out = appendLine(out, tx)
+		}
 	}
 	return out, nil
+}
+
+// appendLine appends a transaction of puts, insertions and deletions as a JSON line.
+func appendLine(out []byte, tx []table.Spec) []byte {
+	out = append(out, `{"tx":[`...)
+	for _, s := range tx {
+		out = fmt.Appendf(out, `{"op":%q,"table":%s,"key":`, s.Code, value.AppendJSON(nil, value.AppendText(nil, s.Table)))
+		out = keytext.AppendJSON(out, s.Key)
+		if s.Code != table.Del {
+			out = value.AppendJSONObject(append(out, `,"fields":`...), s.Fields)
+		}
+		out = append(out, "},"...)
+	}
+	return append(out[:len(out)-1], "]}\n"...)
 }
 
 // lastKey returns the key of the last row of a keyless table, or "" if the table is empty.

@@ -213,8 +213,6 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 	case err != nil:
 	case sameValue(enc, seen):
 		e.setCell(r, c, nil)
-	case c.Key && !r.IsNew():
-		err = userErrorf("add a row with the new key, and delete this one", "%s is the key, which cannot be edited", c.Name)
 	case !isTypable(seen):
 		err = userErrorf("change it with aergo put", "%s is too large to edit here", c.Name)
 	default:

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -31,7 +30,7 @@ func (g *grid) loadFileOrder(ctx context.Context) error {
 		return nil
 	}
 	order, err := g.readFileOrder(ctx)
-	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
+	if plumbing.IsLacking(err) {
 		return nil
 	}
 	if err != nil {
@@ -45,26 +44,35 @@ func (g *grid) loadFileOrder(ctx context.Context) error {
 	return nil
 }
 
-func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
+// readLayout returns the layout of the table's file, and the table's keys. The layout is nil if none is
+// stored, or if the table is too large.
+func (g *grid) readLayout(ctx context.Context) (_ *importer.Layout, tuples [][]byte, err error) {
 	count, err := g.Count(ctx, nil, nil)
 	if err != nil || count > maxFileOrderRows {
-		return nil, err
+		return nil, nil, err
 	}
 	file := &layoutReader{Reader: g.session.reader, grid: g}
 	layouts, err := importer.ReadLayouts(ctx, file)
 	if err != nil || file.path == "" {
-		return nil, err
+		return nil, nil, err
 	}
 
-	var tuples [][]byte
 	c := g.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
 		tuples = append(tuples, bytes.Clone(c.Tuple()))
 	}
 	if err := c.Err(); err != nil {
+		return nil, nil, err
+	}
+	return layouts.Of(file.table, file.path), tuples, nil
+}
+
+func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
+	layout, tuples, err := g.readLayout(ctx)
+	if layout == nil {
 		return nil, err
 	}
-	indexes, err := layouts.Of(file.table, file.path).Order(ctx, tuples, true)
+	indexes, err := layout.Order(ctx, tuples, true)
 	if err != nil || slices.IsSorted(indexes) {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/ops/display"
+	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -33,7 +34,8 @@ type grid struct {
 	columns    []*Column
 	keyColumns int // number of key columns among columns
 	keyless    bool
-	fileOrder  fileOrder // set by newWindowBuilder
+	counters   change.Counters // by field name
+	fileOrder  fileOrder       // set by newWindowBuilder
 }
 
 func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
@@ -90,6 +92,7 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 func (g *grid) arrangeColumns(found []format.Column) {
 	schema := g.Schema.Copy()
 	g.keyless = hiddenkey.Is(schema.Key)
+	g.counters.Columns = map[string]bool{}
 	var fields []*Column
 	for _, f := range found {
 		declared, ok := schema.Column(f.Name)
@@ -97,6 +100,7 @@ func (g *grid) arrangeColumns(found []format.Column) {
 			declared = table.Column{Name: f.Name}
 		}
 		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: declared.Counter, declared: declared, field: declared.Field()}
+		g.counters.Columns[c.field] = c.Counter
 		c.formats = g.formats.Column(f.Name)
 		c.hasFormats = c.formats.HasFormats()
 		if f.Type == value.TypeBool {

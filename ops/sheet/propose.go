@@ -1,15 +1,18 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/internal/hint"
 	"aergo/ops/access"
+	"aergo/ops/fulltext"
 	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -39,10 +42,31 @@ func checkTitle(message string) error {
 	return nil
 }
 
-// branchFor creates a personal branch of the signer at the head, to hold a batch that will be proposed.
-func (d *Session) branchFor(ctx context.Context, to API, batch object.Hash) (ref.Name, error) {
-	b, err := to.CreateBranch(ctx, ref.Name(d.r.Opts.Identity+"+sheet-"+batch.Short()), d.head.ID.String())
-	return b.Name, err
+// maxBranchWordsBytes limits the part of a title that a branch is named after.
+const maxBranchWordsBytes = 40
+
+// branchFor creates a personal branch of the signer at the head, and names it after a proposal's title, as in
+// pia+dearer-coffee. The name is that of no recent proposal, since hasArrived finds the proposal by it.
+func (d *Session) branchFor(ctx context.Context, to API, title string) (ref.Name, error) {
+	recent, err := proposal.Of(d.r).Proposals(ctx, proposal.Query{All: true, Limit: recentProposals})
+	if err != nil {
+		return "", err
+	}
+	folded := fulltext.AppendFolded(nil, []byte(title))
+	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	words := strings.FieldsFunc(string(folded[:min(len(folded), maxBranchWordsBytes)]), isSeparator)
+	first := d.r.Opts.Identity + "+" + cmp.Or(strings.Join(words, "-"), "edits")
+
+	for n, name := 2, ref.Name(first); ; n, name = n+1, ref.Name(fmt.Sprintf("%s-%d", first, n)) {
+		_, err := d.r.Refs.Branch(ctx, name)
+		if plumbing.Ignore(err, ref.ErrNotFound) != nil {
+			return "", err
+		}
+		if err != nil && !slices.ContainsFunc(recent, func(p proposal.Proposal) bool { return p.From == name }) {
+			b, err := to.CreateBranch(ctx, name, d.head.ID.String())
+			return b.Name, err
+		}
+	}
 }
 
 func (d *Session) propose(ctx context.Context, to API, from ref.Name, title string) (number uint64, err error) {

@@ -20,7 +20,8 @@ func TestRanksOfNumbersSortAsTheirAmounts(t *testing.T) {
 		scale := []int{0, 1, 2, 23, 24, value.MaxScale}[rng.IntN(6)]
 		enc, err := value.AppendDecimal(nil, coefficient, scale)
 		must.Do(t, err)
-		return appendNumberRank(nil, enc), new(big.Rat).SetFrac(coefficient, ten.Exp(ten, big.NewInt(int64(scale)), nil))
+		rank, _ = appendRankStart(nil, value.TypeDecimal, enc)
+		return rank, new(big.Rat).SetFrac(coefficient, ten.Exp(ten, big.NewInt(int64(scale)), nil))
 	}
 
 	var ranks [300][]byte

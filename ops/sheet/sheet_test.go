@@ -137,7 +137,7 @@ func TestWhatIsTypedIsReadAsTheFileWritesIt(t *testing.T) {
 		{"price", "9.35", "refused"}, {"price", "cheap", "refused"}, {"left", "1.234", "refused"}, {"left", "007", "refused"},
 		{"since", "2.3.2025", `"2025-03-02"`}, {"since", "2025-12-31", `"2025-12-31"`}, {"since", "31.02.2025", "refused"},
 		{"name", "0815", `"0815"`}, {"name", " a\tb\n", `" a\tb\n"`}, {"name", strings.Repeat("x", MaxCellBytes+1), "refused"},
-		{"sku", "other", "refused"}, {"nothing", "1", "refused"}, {"left", "2,5", "2.5"},
+		{"nothing", "1", "refused"}, {"left", "2,5", "2.5"},
 	} {
 		got := "refused"
 		if _, err := s.session("Bo").Edit(t.Context(), "prices", []Edit{s.set("a1", c.column, c.typed)}); !errors.Is(err, repo.ErrRefused) {

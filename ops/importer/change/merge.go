@@ -38,15 +38,11 @@ func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 	if !all.Columns[mine.Name] || all.Own && normalize.SamePlain(mine.After, theirs.After) {
 		return nil
 	}
-	if !value.IsNumber(mine.Before) || !value.IsNumber(mine.After) || !value.IsNumber(theirs.After) {
+	by, counts := table.Difference(table.Column{Counter: true}, mine.Before, theirs.After, mine.After)
+	if !counts {
 		return nil
 	}
-	sum, err := value.AppendNegated(nil, mine.Before)
-	for _, n := range [][]byte{mine.After, theirs.After} {
-		if err == nil {
-			sum, err = value.Add(sum, n)
-		}
-	}
+	sum, err := value.Add(theirs.After, by)
 	if err != nil { // overflow: report a conflict instead
 		return nil
 	}
