@@ -48,7 +48,10 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 			if err := t.writeOnly(ctx, name); err != nil {
 				return err
 			}
-			file = File{Name: filepath.Base(name), Tables: t.tablesOf(t.withOtherTables(name))}
+			file = File{Name: filepath.Base(name)}
+			for _, id := range t.tablesOf(t.withOtherTables(name)) {
+				file.Tables = append(file.Tables, presentName(ctx, then, id))
+			}
 			file.Data, err = t.read(name)
 			return err
 		})
@@ -73,7 +76,7 @@ func findFile(ctx context.Context, api repo.API, tableName string) (string, erro
 		return "", err
 	}
 	names := slices.DeleteFunc(sortedPaths(tracked), func(name string) bool { return formatOf(name) == "" })
-	if i := slices.IndexFunc(names, func(name string) bool { return tracked[name] == tableName }); i >= 0 {
+	if i := slices.IndexFunc(names, func(name string) bool { return presentName(ctx, api, tracked[name]) == tableName }); i >= 0 {
 		return names[i], nil
 	}
 
@@ -86,11 +89,21 @@ func findFile(ctx context.Context, api repo.API, tableName string) (string, erro
 			return "", err
 		}
 		m, _ := f.Manifest(formatOf(name)) // a workbook without a readable form has no other tables
-		if slices.ContainsFunc(m.Tables, func(s workbook.TableSheet) bool { return s.Table == tableName }) {
+		if slices.ContainsFunc(m.Tables, func(s workbook.TableSheet) bool { return presentName(ctx, api, s.Table) == tableName }) {
 			return name, nil
 		}
 	}
 	return "", nil
+}
+
+// presentName returns the name of a table that a tracked file refers to. Files keep the name that their table
+// had before it was renamed.
+func presentName(ctx context.Context, api repo.API, tableName string) string {
+	schema, _ := api.Schema(ctx, tableName, "") // reading the table reports the error
+	if schema == nil {
+		return tableName
+	}
+	return cmp.Or(schema.Name, tableName)
 }
 
 // withScratch calls fn with the path of an empty repository folder, inside a temporary folder.

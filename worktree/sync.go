@@ -31,6 +31,8 @@ type SyncRound struct {
 	Listener SyncListener
 	// IsOffline leaves out the pull and the push.
 	IsOffline bool
+	// SkipsPush leaves out the push, for a branch whose commits go into a proposal.
+	SkipsPush bool
 
 	problems []error
 }
@@ -195,7 +197,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	pulled, err := s.pull(ctx, false)
 	// The remote's calls keep their keys and results, so ours must run there. And only the remote can extend
 	// a local erasure to its newer commits.
-	if errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, branch.ErrErased) || errors.Is(err, erase.ErrErased) {
+	if !s.SkipsPush && (errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, branch.ErrErased) || errors.Is(err, erase.ErrErased)) {
 		_, pushErr := s.push(ctx, &pulled, true)
 		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
 		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)
@@ -215,7 +217,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		s.Listener.TagDiffers(c)
 	}
 	hasCommits := err != nil || pulled.Block != pulled.Source
-	if !hasCommits && len(pulled.UnsentTags) == 0 {
+	if s.SkipsPush || !hasCommits && len(pulled.UnsentTags) == 0 {
 		return nil
 	}
 

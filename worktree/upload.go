@@ -83,7 +83,7 @@ func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) 
 			p.Table = tracked[name]
 		}
 	}
-	p.Table = cmp.Or(p.Table, tableNameOf(u.Name))
+	p.Table = presentName(ctx, api, cmp.Or(p.Table, tableNameOf(u.Name)))
 
 	if p.IsNew, err = isMissing(ctx, api, p.Table); err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 	edited, err := t.Status(ctx)
 	for i := range edited {
 		e := &edited[i]
-		if e.Table == p.Table && e.IsUsable() && !e.Respelled {
+		if presentName(ctx, t.api, e.Table) == p.Table && e.IsUsable() && !e.Respelled {
 			return fmt.Errorf("%s: %w", pathOf(e.Path), ErrEdited)
 		}
 	}
@@ -185,6 +185,9 @@ func (p *UploadPlan) withFile(
 		out, err = fn(ctx, t)
 		if p.Force && errors.Is(err, ErrDisputed) { // the first attempt only reports the disputed cells
 			out, err = fn(ctx, t)
+		}
+		for i := range out.Tables {
+			out.Tables[i].Table = presentName(ctx, api, out.Tables[i].Table)
 		}
 		return err
 	}
@@ -247,7 +250,7 @@ func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, 
 		plans, err := t.planAll(ctx, p.names(t), p.request())
 		for i := range plans {
 			out.Tables = append(out.Tables, plans[i].StageResult)
-			if e := plans[i].edits; e != nil && plans[i].Table == p.Table {
+			if e := plans[i].edits; e != nil && presentName(ctx, t.api, plans[i].Table) == p.Table {
 				changes := e.UnderNewNames(e.Changes)
 				out.Sample = changes[:min(len(changes), importer.SampleRows)]
 			}
