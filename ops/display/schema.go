@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/contract/rule"
 	"aergo/ops/query"
 	"aergo/table"
 	"aergo/table/value"
@@ -28,6 +29,9 @@ type schemaColumn struct {
 func DescribeSchemaField(f query.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	was, now := parseColumn(first, f.Old), parseColumn(first, f.New)
+	if text := describeRule(f); text != "" {
+		return text
+	}
 	switch {
 	case f.Name == table.NameField && len(f.New) > 0:
 		return "renamed to " + plainText(f.New)
@@ -63,6 +67,23 @@ func DescribeSchemaField(f query.FieldDifference) string {
 		changes = append(changes, "type now declared instead of inferred")
 	}
 	return was.name + ": " + strings.Join(changes, ", ")
+}
+
+// describeRule puts a new or dropped rule into words. It returns "" for any other change.
+func describeRule(f query.FieldDifference) string {
+	id, isRule := table.RuleID(f.Name)
+	if !isRule || len(f.Old) > 0 && len(f.New) > 0 {
+		return ""
+	}
+	verb, enc := "new rule: ", f.New
+	if len(enc) == 0 {
+		verb, enc = "dropped rule: ", f.Old
+	}
+	r, err := rule.Parse(value.Field{Name: id, Enc: enc})
+	if err != nil {
+		return ""
+	}
+	return verb + r.Describe(new(table.Schema))
 }
 
 // parseColumn decodes enc, the schema field that describes a column. The parameter first is the column's

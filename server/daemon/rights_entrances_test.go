@@ -92,6 +92,7 @@ var entrances = []struct {
 
 	{"forms", startHost, slices.Concat(
 		byPost(stockPage+"columns?table=t&branch=$branch", "do=add&name=$id&type=text", addColumn),
+		byPost(stockPage+"new-table?branch=$branch", "name=$id&key=id&type=text", addTable),
 		byPost(stockPage+"call", "at=$branch&contract=log&function=note&digest=$digest&arg=$id", callContract),
 		byPost(stockPage+"branches", "do=create&name=$branch", createBranch),
 		byPost(stockPage+"branches?branch=$branch", "do=merge&name=$id", mergeBranch),

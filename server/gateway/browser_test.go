@@ -193,7 +193,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 	}
 	r.saveScreenshot("history")
 	r.follow(".graph li:first-child .subject a")
-	r.wantText("Merge spring", "field-changed", "counted again")
+	r.wantText("Merge spring", "both sides changed this field", "counted again")
 	if del, ins := evaluate[int](r, "document.querySelectorAll('.diff del').length"),
 		evaluate[int](r, "document.querySelectorAll('.diff ins').length"); del == 0 || ins == 0 {
 		t.Errorf("%d old values, %d new ones", del, ins)
@@ -201,7 +201,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 	r.saveScreenshot("block")
 	r.open("/r/codecs/-/tx?tx=" + excludedTx(t, w))
 	r.wantText("what the author saw", "namespace", "zeronet", "multiaddr")
-	r.wantText("Transaction", "Status by branch", "spring", "applied")
+	r.wantText("Technical details", "Status by branch", "spring", "applied")
 	r.open("/r/codecs/-/tree?rev=master@6")
 	if size := evaluate[[]float64](r, "(b => [b.width, b.height])(document.querySelector('svg.dtt').getBoundingClientRect())"); size[0] < 600 || size[1] < size[0]/5 { // eight lanes and two text lines: 248 by 1,200
 		t.Errorf("the tree is %v pixels large", size)
@@ -211,7 +211,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 	}
 	r.saveScreenshot("tree")
 	r.open("/r/codecs/-/row?table=codecs&key=0x1000")
-	r.wantText("at commit", "History")
+	r.wantText("as of this commit", "History")
 	r.saveScreenshot("row")
 	r.open("/r/codecs/-/diff?from=june-2019&to=master&table=codecs")
 	r.saveScreenshot("diff")

@@ -48,7 +48,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 		want         int
 		more         string // text that the page must also contain
 	}{
-		{"/", `<h2><a href="/r/`, 1, "More repositories"},
+		{"/", `<li><a href="/r/`, 1, "More repositories"},
 		{"/r/codecs", `<li><a href="/r/codecs\?at=(json|master|messagepack)`, 2, "and 3 more"},
 		{"/r/codecs", `<li><a href="/r/codecs\?at=(june|tag)`, 2, ""},
 		{"/r/codecs/-/history", `<svg class="lanes"`, 2, "Older commits"},

@@ -160,7 +160,7 @@ func (v *visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker 
 		group.Options = append(group.Options, revisionOption{c.Name, c.Name})
 	}
 	for _, b := range recent {
-		title := b.ID.Short() + " " + words.FirstLine(messageOf(b)) + " (" + authorOf(b) + ")"
+		title := words.FirstLine(messageOf(b)) + " (" + authorOf(b) + b.Time.UTC().Format(", 2 Jan") + ")"
 		commits.Options = append(commits.Options, revisionOption{b.ID.String(), cells.Line(title)})
 	}
 

@@ -48,6 +48,10 @@ func hintByID(id string) string {
 		return "move that file out of the repository's folder, and sync again"
 	case "files.key", "format.duplicate":
 		return "choose key columns whose values differ in every row, or correct the file"
+	case "repo.rule":
+		return "check the rule's columns, table and spelling"
+	case "repo.breaks-rule":
+		return "nothing was changed; correct the row or the rule, and try again"
 	case "resolve.changed":
 		return "your choice was not applied; look at the present values, and choose again"
 	case "remote.waits":

@@ -286,7 +286,8 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 conflict", `class="lanes"`, "<path"},
 		"/r/codecs/-/history?rev=spring": {"Correct what was counted"},
 		"/r/codecs/-/block?rev=master@9": {
-			"Merge spring", "Merged from", "field-changed", "<del>", "<ins>", "counted again", "Show the conflicting values",
+			"Merge spring", "Merged from", "both sides changed this field", "<del>", "<ins>", "counted again",
+			"Show the conflicting values",
 		},
 		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<figure class="icicle"`, "critical path", "All changes"},
 		"/r/codecs/-/diff?from=june-2019":              {"3 added", "accounts", "More changes"},

@@ -34,8 +34,19 @@ func (h *sheetDriver) fill(selector, text string) {
 	h.do(chromedp.Click(chromedp.CSS(selector)), chromedp.KeyEvent(text))
 }
 
-// commitPrice opens the only table, and commits a price in its first row.
-func (h *sheetDriver) commitPrice(m *member, price string) {
+// dropFile drops a file on the page, and waits for its preview.
+func (h *sheetDriver) dropFile(name, content string) {
+	h.t.Helper()
+	h.navigateBy(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`{
+		const dataTransfer = new DataTransfer();
+		dataTransfer.items.add(new File([%q], %q));
+		void document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+	}`, content, name)))
+	h.wait(`document.querySelector("#upload").dataset.state === "ready"`)
+}
+
+// commitPrice opens the only table, and commits a price in its first row with a button of the dialog.
+func (h *sheetDriver) commitPrice(m *member, price, button string) {
 	h.t.Helper()
 	h.navigateBy(chromedp.Navigate("http://" + m.host + "/r/shop"))
 	h.activate(".tables a")
@@ -44,31 +55,28 @@ func (h *sheetDriver) commitPrice(m *member, price string) {
 	h.waitForText("#review", "Commit 1 row")
 	h.do(chromedp.Click(chromedp.CSS("#review")))
 	h.waitForText("#drafts", price)
-	h.fill("#pending input[name=message]", "Price "+price+"\r")
-	h.waitForText("#about", "not synced yet")
-	h.waitForText("#sync", "ahead")
+	h.fill("#pending input[name=message]", "Price "+price)
+	h.click("#pending [name=" + button + "]")
 }
 
 func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	ann, ben := newTeam(t)
 	h := newBrowser(t).openWindow(desktop, ann.server.URL())
 
-	h.navigateBy(chromedp.Evaluate[chromedp.Void](`{
-		const dataTransfer = new DataTransfer();
-		dataTransfer.items.add(new File(["id,name,price\n1,Ink,50\n2,Pen,20\n"], "stock.csv"));
-		void document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
-	}`))
-	h.wait(`document.querySelector("#upload").dataset.state === "ready"`)
+	h.dropFile("stock.csv", "id,name,price\n1,Ink,50\n2,Pen,20\n")
 	wantContains(t, h.evaluate("document.body.innerText"), "New table stock", "Ink")
+	h.do(chromedp.Click(chromedp.CSS(`[aria-label="Not negative: price"]`)))
 	h.screenshotAndAudit("upload")
 	h.activate("button[name=commit]")
 	wantContains(t, h.activate("#sync"), "Pushed")
 
 	h.navigateBy(chromedp.Navigate(ben.server.URL()))
 	wantContains(t, h.activate("#sync"), "Pulled")
-	h.commitPrice(ben, "71")
-	h.activate("#sync")
-	h.commitPrice(ann, "75")
+	h.commitPrice(ben, "71", "commit")
+	h.waitForText("#about", "committed and synced")
+	h.commitPrice(ann, "75", "only")
+	h.waitForText("#about", "not synced yet")
+	h.waitForText("#sync", "ahead")
 	wantContains(t, h.activate("#sync"), "1 unresolved conflict")
 	h.screenshotAndAudit("sync")
 	wantContains(t, h.activate(".notice a"), "Ink", "75", "ann", "71", "ben")
@@ -83,9 +91,9 @@ func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	h.activate(".bar .new button")
 	h.activate(".tables a")
 	h.do(chromedp.Click(chromedp.CSS(".table-menu summary")))
-	h.activate(`.table-menu a[href*="/columns"]`)
+	h.activate(`.table-menu a[href*="/columns"]:first-child`)
 	h.fill("#add-column input", "note")
-	wantContains(t, h.activate("#add-column button"), "Add column note")
+	wantContains(t, h.activate("#add-column button"), "Add column note", "price >= 0")
 	h.screenshotAndAudit("columns")
 	h.activate(`nav a[href*="/proposals"]`)
 	wantContains(t, h.activate("#propose + form button"), "Add column note to stock")

@@ -117,9 +117,13 @@ func (h *sheetDriver) middle(selector string) (x, y float64) {
 	return x, y
 }
 
-// click clicks on an element, or taps it on a phone.
+// click clicks on an element, or taps it on a phone. There it first unfolds the tools, if the element is one.
 func (h *sheetDriver) click(selector string) {
 	h.t.Helper()
+	isFolded := fmt.Sprintf(`String(document.querySelector(%q)?.closest("#tools")?.checkVisibility() === false)`, selector)
+	if h.evaluate(isFolded) == "true" {
+		h.click("#show-tools")
+	}
 	if x, y := h.middle(selector); h.width == phone {
 		h.do(chromedp.TapXY(x, y))
 	} else {

@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -48,6 +49,8 @@ type Options struct {
 	Edit func(ctx context.Context, identity, command string, fn func(r repo.API) error) error
 	// Clone gives access to the working files and the remotes.
 	Clone workspace.Clone
+	// Create is set if Clone.Folder does not exist yet: see workspace.Start. There can be no guests then.
+	Create func(ctx context.Context, address string) error
 	// Committed is called within Edit after an action on a web page has moved a branch or HEAD. It may be
 	// nil.
 	Committed func(ctx context.Context, r repo.API)
@@ -77,6 +80,9 @@ type Server struct {
 func Listen(ctx context.Context, opts Options) (*Server, error) {
 	if err := ref.Name(opts.Name).CheckPart(); err != nil {
 		return nil, err
+	}
+	if opts.Create != nil && len(opts.Guests) > 0 {
+		return nil, fmt.Errorf("%w: there is no repository yet", ErrGuests)
 	}
 	guests, err := newGuests(opts.Guests, opts.Owner.Name)
 	if err != nil {
@@ -202,10 +208,23 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It changes each time aergo web starts.")
 	case opens:
 		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
+	case (r.URL.Path == "/" || strings.HasPrefix(r.URL.Path, gateway.Link(s.opts.Name, ""))) && s.lacksRepository():
+		http.Redirect(w, r, workspace.StartPath, http.StatusSeeOther)
+	case r.URL.Path == workspace.StartPath && !s.lacksRepository():
+		http.Redirect(w, r, gateway.Link(s.opts.Name, ""), http.StatusSeeOther)
 	default:
 		r.Header.Set("Authorization", "Bearer "+token)
 		s.pages.ServeHTTP(w, r)
 	}
+}
+
+// lacksRepository reports whether the repository has yet to be created, by a page or in a terminal.
+func (s *Server) lacksRepository() bool {
+	if s.opts.Create == nil {
+		return false
+	}
+	_, err := os.Stat(s.opts.Clone.Folder)
+	return err != nil
 }
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }

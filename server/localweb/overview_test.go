@@ -82,7 +82,7 @@ func TestSheetShowsOldCommitsReadOnly(t *testing.T) {
 	repotest.Apply(t, r, `{"op":"put","table":"prices","key":"a","fields":{"price":3}}`)
 	repotest.Commit(t, r, "Raise the price")
 	s := serveTo(t, r, "Bo")
-	wantText(t, signInOwner(t, s)("/-/table?table=prices&at=master~1"), "At commit", "Latest version")
+	wantText(t, signInOwner(t, s)("/-/table?table=prices&at=master~1"), "Old version", "Latest")
 
 	bo := signInGuest(t, s, s.Guests()[0])
 	bo.set(bo.window(), 0, "price", "9")

@@ -14,12 +14,22 @@ import (
 
 // parts returns the pages that other packages contribute.
 func (s *Server) parts() []gateway.Part {
-	return []gateway.Part{
+	parts := []gateway.Part{
 		sheets.Part(sheets.Options{As: s.asCaller, Local: true}),
 		review.Part(s.review),
 		workspace.Part(workspace.Options{As: s.runCommand, Clone: &s.opts.Clone}),
 		networkpage.Part(s.network),
 	}
+	if s.opts.Create != nil {
+		parts = append(parts, workspace.Start{Name: s.opts.Name, Folder: s.opts.Clone.Folder, Create: s.create}.Part())
+	}
+	return parts
+}
+
+func (s *Server) create(ctx context.Context, address string) error {
+	s.editing.Lock()
+	defer s.editing.Unlock()
+	return s.opts.Create(ctx, address)
 }
 
 // network returns the status of the repository's consensus network. It uses the same API as commands do, so

@@ -52,3 +52,41 @@ func TestBrowserShowsConflict(t *testing.T) {
 	}
 	h.screenshotAndAudit("conflict")
 }
+
+// TestBrowserShowsDay uploads a table, edits it, and reviews the edit on a phone. `make pictures` saves the
+// pages for the guide.
+func TestBrowserShowsDay(t *testing.T) {
+	const width = 860
+	ann, _ := newTeam(t)
+	h := newBrowser(t).openWindow(width, ann.server.URL())
+	h.do(chromedp.EmulateViewport(width, 480))
+	h.dropFile("stock.csv", stockList)
+	for _, box := range []string{"Counter", "Not negative"} {
+		h.do(chromedp.Click(chromedp.CSS(`[aria-label="` + box + `: left"]`)))
+	}
+	h.evaluate(`document.querySelector("#summary").scrollIntoView(), scrollBy(0, -12), ""`)
+	h.screenshotAndAudit("upload")
+	h.activate("button[name=commit]")
+	h.activate("#sync")
+
+	h.do(chromedp.Click(chromedp.CSS(".bar summary")))
+	h.fill(".new [required]", "spring")
+	h.activate(".bar .new button")
+	h.activate(".tables a")
+	h.do(chromedp.EmulateViewport(width, 460))
+	h.click(cell(0, 2))
+	h.press("8.40", "Enter", "ArrowDown", "ArrowRight", "55", "Enter", "ArrowUp")
+	h.waitForText("#only-pending", "2 rows edited by you")
+	h.waitForText("#about", "is a counter")
+	h.screenshotAndAudit("draft")
+	h.click(".table-menu summary")
+	h.waitForText("#left-out", "leaves out your uncommitted edits")
+	h.press("Escape", "Ctrl+s", "Spring prices", "Enter")
+	h.waitForText("#about", "committed and synced")
+
+	h.navigateBy(chromedp.Navigate("http://" + ann.host + "/r/shop/-/proposals"))
+	wantContains(t, h.activate("#propose + form button"), "Sea salt", "0.80")
+	h.width = phone
+	h.do(chromedp.EmulateViewport(phone, 640, chromedp.EmulateMobile))
+	h.screenshotAndAudit("review")
+}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"aergo/ops/admin"
 	"aergo/ops/filetable"
 	"aergo/repo"
+	"aergo/repo/local"
 	"aergo/repo/shape"
 )
 
@@ -109,6 +111,12 @@ const frameFaults = `[
 	...[...document.querySelectorAll(".tabs > div")].filter((tabs) => tabs.scrollWidth > tabs.clientWidth),
 ].map((e) => e.outerHTML).join("\n")`
 
+// controlsHeight is a script that measures the header, and on a sheet everything but the cells.
+const controlsHeight = `(innerHeight - document.querySelector("#scroller")?.offsetHeight || document.querySelector("header").offsetHeight)`
+
+// engineWords matches hashes, and terms that belong under "Technical details".
+var engineWords = regexp.MustCompile(`(?i)\b([0-9a-f]{8}|[0-9a-f]{64}|transactions?|batch|blocks?|leaf|height \d+|excluded)\b`)
+
 // inspect checks the page on a wide light screen and on a dark phone. With AERGO_SCREENSHOTS it also checks
 // the other two combinations, and saves all four.
 func (h *sheetDriver) inspect(name string) {
@@ -127,6 +135,9 @@ func (h *sheetDriver) inspect(name string) {
 		h.audit(name + ", " + view.scheme)
 		if faults := h.evaluate(frameFaults); faults != "" {
 			h.t.Errorf("%s at %d:\n%s", name, h.width, faults)
+		}
+		if h.width == phone && h.evaluate("String("+controlsHeight+" <= innerHeight / 5)") != "true" {
+			h.t.Errorf("the controls of %s take more than a fifth of a phone's screen", name)
 		}
 		if folder != "" {
 			data, err := chromedp.Run(h.ctx, chromedp.FullScreenshot(100))
@@ -157,6 +168,7 @@ func TestBrowserEveryPage(t *testing.T) {
 		{"conflicts", "/-/excluded", "6.90"},
 		{"upload", "/-/upload", "file"},
 		{"columns", "/-/columns?table=prices", "price"},
+		{"new-table", "/-/new-table", "Key column"},
 		{"branches", "/-/branches", "nuts"},
 		{"uncommitted", "/-/commit", "commit"},
 		{"revert", "/-/revert?rev=counted~1", hostileText},
@@ -193,6 +205,9 @@ func TestBrowserEveryPage(t *testing.T) {
 			if strings.Contains(text, "aergo-files") || strings.Contains(text, "aergo.proposals") {
 				sub.Errorf("an internal name is shown in\n%s", text)
 			}
+			if word := engineWords.FindString(text); word != "" && page.name != "tree" && page.name != "network" {
+				sub.Errorf("%q is shown in\n%s", word, text)
+			}
 			h.inspect(page.name)
 		})
 	}
@@ -227,5 +242,11 @@ func TestBrowserEveryPage(t *testing.T) {
 	t.Run("empty", func(*testing.T) {
 		h.navigateBy(chromedp.Navigate(serveTo(t, repotest.New(t)).URL()))
 		h.inspect("empty")
+
+		m := &member{t: t, user: local.User{Home: t.TempDir(), Identity: "ann"}, folder: t.TempDir()}
+		m.serveNewFolder()
+		h.navigateBy(chromedp.Navigate(m.server.URL()))
+		h.inspect("start")
+		wantContains(t, h.activate("[value=init]"), "your first table")
 	})
 }

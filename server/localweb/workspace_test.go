@@ -84,11 +84,13 @@ func (m *member) useRepo(fn func(r repo.API) error) {
 	must.Do(m.t, m.edit(m.t.Context(), m.user.Identity, "", fn))
 }
 
-func (m *member) serve() {
+func (m *member) serve() { m.listen(m.options()) }
+
+func (m *member) options() Options {
 	own := filepath.Join(m.folder, ".aergo")
 	key, err := m.user.Key(m.t.Context())
 	must.Do(m.t, err)
-	m.listen(Options{
+	return Options{
 		Name: "shop", Owner: object.Identity{Key: key.Public(), Name: m.user.Identity}, Edit: m.edit,
 		Guests: []string{"Gus"}, GuestsAt: "127.0.0.1",
 		Open: func(context.Context) (*repo.Repo, error) {
@@ -103,7 +105,7 @@ func (m *member) serve() {
 				_, _ = files.Write(ctx) // the tests check the files
 			}
 		},
-	})
+	}
 }
 
 func (m *member) listen(opts Options) {
@@ -278,7 +280,7 @@ func TestConflictsAreResolvedAsShown(t *testing.T) {
 	ben.save("stock.csv", "id;name;price\n2;Pen;15\n1;Ink;50\n3;Nib;2\n")
 	ben.sync("Pushed")
 	ann.sync("unresolved conflict")
-	old := ann.shownConflict("Pen", "24", "15", "ben", "Keep both rows")
+	old := ann.shownConflict("name: Pen", "24", "15", "ben", "Keep both rows")
 
 	ben.save("stock.csv", "id;name;price\n2;Pen;16\n1;Ink;50\n3;Nib;2\n")
 	ben.page("commit", "message=Again", http.StatusOK)
@@ -312,6 +314,7 @@ func TestChangesAreGuarded(t *testing.T) {
 	onBranch := map[string]string{
 		"/r/shop/-/columns?table=stock": "do=add&name=x&type=text", "/r/shop/-/revert?rev=master": "message=x",
 		"/r/shop/-/commit": "message=x", uploadRoute + "name=x.csv": stockFile, "/r/shop/-/branches": "do=merge&name=master",
+		"/r/shop/-/new-table": "name=x&key=id&type=text", "/r/shop/-/columns?table=stock&branch=master": "do=delete-table&sure=on",
 	}
 	refuse := func(m *member, routes map[string]string, code string, header ...string) {
 		t.Helper()

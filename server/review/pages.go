@@ -94,6 +94,7 @@ type proposalView struct {
 	May      rights
 	IsOwn    bool // the viewer opened the proposal, or signed one of its commits
 	MayEnd   bool
+	MayEdit  bool // the viewer can commit to the proposal's branch here
 }
 
 // tableChange holds a proposal's changes to one table, with the comments on its rows.
@@ -122,6 +123,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 	isByViewer := func(c proposal.Commit) bool { return c.Signer == m.May.name }
 	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isByViewer)
 	m.MayEnd = m.May.name == d.Author || m.May.Write
+	m.MayEdit = m.May.name == d.Author && d.State == proposal.IsOpen && remoteOf(v) == ""
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
 			m.InTheWay = append(m.InTheWay, proposal.Cell{Table: c.Table, Row: keytext.Format(c.Key), Field: c.Field})

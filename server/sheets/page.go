@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
 	"aergo/ops/query"
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -23,6 +24,7 @@ type pageView struct {
 	Tables      []repo.Table
 	Uncommitted []string
 	Branches    []ref.Branch
+	Proposal    *proposal.Proposal // the open proposal of the branch, if any
 }
 
 func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
@@ -48,11 +50,28 @@ func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 	if m.Table == "" && len(m.Tables) > 0 {
 		m.Table = m.Tables[0].Name
 	}
+	m.Proposal = findProposal(v, b.Name)
 	title := cmp.Or(m.Table, "Tables")
 	if slices.Contains(m.Uncommitted, m.Table) {
 		m.Table = ""
 	}
 	return v.Render(gateway.Page{Template: "sheet", Title: title, Tab: "overview", At: m.Branch, Fetches: true, Main: m})
+}
+
+// searchedProposals is the number of open proposals among which the page looks for that of its branch.
+const searchedProposals = 20
+
+// findProposal returns the open proposal of a branch, or nil. Proposals reveal all branches, so the caller
+// must be allowed to read all of them.
+func findProposal(v gateway.Visit, from ref.Name) *proposal.Proposal {
+	if from == "" || from == plumbing.DefaultBranch || v.Allow(gateway.Read, "") != nil {
+		return nil
+	}
+	open, _ := v.Repository().Proposals(v.Context(), proposal.Query{Limit: searchedProposals}) // the Proposals page reports the error
+	if i := slices.IndexFunc(open, func(p proposal.Proposal) bool { return p.From == from }); i >= 0 {
+		return &open[i]
+	}
+	return nil
 }
 
 // revisionViewer returns a read-only viewer for a request whose parameter "branch" names a tag or a commit

@@ -110,12 +110,17 @@ func commitChanges(ctx context.Context, api repo.API, stage func() (message stri
 
 	commit, err := stageAndCommit(ctx, api, stage)
 	if err != nil {
-		_, failed := api.Restore(context.WithoutCancel(ctx), repo.RestoreRequest{})
-		if failed != nil && !errors.Is(failed, repo.ErrNothing) {
+		if failed := discardChanges(ctx, api); failed != nil {
 			err = errors.Join(err, failed)
 		}
 	}
 	return commit, err
+}
+
+// discardChanges discards the uncommitted changes, even if the request has been cancelled.
+func discardChanges(ctx context.Context, api repo.API) error {
+	_, err := api.Restore(context.WithoutCancel(ctx), repo.RestoreRequest{})
+	return plumbing.Ignore(err, repo.ErrNothing)
 }
 
 func stageAndCommit(ctx context.Context, api repo.API, stage func() (message string, err error)) (object.Hash, error) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -33,14 +34,17 @@ type columnsView struct {
 	Branch  ref.Name
 	Columns []columnItem
 	Types   []typeChoice
+	Rules   []ruleItem
+	Typed   url.Values // the form that has failed, if any
 	// ReadOnly says why the caller cannot change the columns, and is nil if they can.
 	ReadOnly *gateway.Problem
 }
 
 type columnItem struct {
 	table.Column
-	Escaped string // URL-escaped name, since browsers rewrite line breaks in form fields
-	IsKey   bool
+	Escaped  string // URL-escaped name, since browsers rewrite line breaks in form fields
+	IsKey    bool
+	MayCount bool
 	// Choice is the column's type. IsRare is set if the menu of types does not normally offer that type.
 	Choice typeChoice
 	IsRare bool
@@ -85,7 +89,8 @@ func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) 
 		return gateway.Answer{}, err
 	}
 
-	m := columnsView{notice: n, Table: v.Param("table"), Branch: b.Name, Types: typeChoices()}
+	m := columnsView{notice: n, Table: v.Param("table"), Branch: b.Name, Types: typeChoices(), Rules: listRules(schema)}
+	m.Typed = v.Request().PostForm
 	if err := checkRight(v, Change, b); err != nil {
 		m.ReadOnly = new(v.Explain(err))
 	}
@@ -94,6 +99,7 @@ func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) 
 			continue
 		}
 		item := columnItem{Column: c, Escaped: url.QueryEscape(c.Name), IsKey: slices.Contains(schema.Key, c.Name)}
+		item.MayCount = c.CanCount() && !item.IsKey
 		item.Choice, item.IsRare = typeChoice{c.Type.String(), c.Type.String()}, true
 		if i := slices.IndexFunc(m.Types, func(t typeChoice) bool { return t.Name == c.Type.String() }); i >= 0 {
 			item.Choice, item.IsRare = m.Types[i], false
@@ -109,22 +115,45 @@ func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	var commit object.Hash
+	name, stage := v.Param("table"), stageColumn
+	switch field(v, "do") {
+	case "rule", "drop-rule":
+		stage = stageRule
+	case "key":
+		stage = stageKey
+	case "rename-table":
+		name, stage = strings.TrimSpace(field(v, "name")), stageTableName
+	case "delete-table":
+		commit, err := s.commitSchema(v, b, stageDeletion)
+		return gateway.SeeOther(gateway.Link(v.Name(), "block", "rev", commit)), err
+	}
+	commit, err := s.commitSchema(v, b, stage)
+	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", name, "branch", b.Name, "done", hashParam(commit))), err
+}
+
+// stageFunc makes the uncommitted changes that a form asks for, and returns their commit message.
+type stageFunc func(v gateway.Visit, api repo.API) (message string, err error)
+
+// commitSchema commits the changes of stage to a branch, if the caller may change it.
+func (s *server) commitSchema(v gateway.Visit, b ref.Branch, stage stageFunc) (commit object.Hash, err error) {
 	err = s.change(v, Change, b, "schema", func(api repo.API) (err error) {
-		commit, err = commitChanges(v.Context(), api, func() (string, error) {
-			schema, err := api.Schema(v.Context(), v.Param("table"), "")
-			if err != nil {
-				return "", err
-			}
-			req, message, err := parseColumnChange(v, schema.Copy())
-			if err == nil {
-				_, err = api.ChangeSchema(v.Context(), req)
-			}
-			return message, err
-		})
+		commit, err = commitChanges(v.Context(), api, func() (string, error) { return stage(v, api) })
 		return err
 	})
-	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", v.Param("table"), "branch", b.Name, "done", hashParam(commit))), err
+	return commit, err
+}
+
+func stageColumn(v gateway.Visit, api repo.API) (string, error) {
+	schema, err := api.Schema(v.Context(), v.Param("table"), "")
+	if err != nil {
+		return "", err
+	}
+	req, message, err := parseColumnChange(v, schema.Copy())
+	if err != nil {
+		return "", err
+	}
+	_, err = api.ChangeSchema(v.Context(), req)
+	return message, err
 }
 
 // hashParam formats a hash as a URL parameter. It returns "" for the zero hash.
@@ -167,6 +196,12 @@ func parseColumnChange(v gateway.Visit, schema *table.Schema) (req repo.SchemaCh
 	case action == "rename":
 		req.Rename = []repo.ColumnRename{{From: column, To: name}}
 		return req, fmt.Sprintf("Rename column %s of %s to %s", column, req.Table, name), nil
+	case action == "counter":
+		req.Counters = []string{column}
+		return req, fmt.Sprintf("Make %s of %s a counter", column, req.Table), nil
+	case action == "no-counter":
+		req.NoCounters = []string{column}
+		return req, fmt.Sprintf("Make %s of %s a plain number", column, req.Table), nil
 	case action == "drop":
 		req.Drop = []string{column}
 		return req, fmt.Sprintf("Drop column %s of %s", column, req.Table), nil

@@ -51,6 +51,7 @@ type sampleJSON struct {
 	Key   string     `json:"key"`
 	Kind  string     `json:"kind"`
 	Cells []cellJSON `json:"cells"`
+	Rest  string     `json:"rest,omitempty"` // the other cells of a changed row
 }
 
 type cellJSON struct {
@@ -75,7 +76,7 @@ func (out *uploadJSON) describePlan(p *worktree.UploadPlan) {
 	}
 }
 
-func (out *uploadJSON) describeResult(done worktree.UploadResult) {
+func (out *uploadJSON) describeResult(v gateway.Visit, done worktree.UploadResult) {
 	out.Tables = done.Tables
 	var key []string
 	for i := range out.Tables {
@@ -93,7 +94,15 @@ func (out *uploadJSON) describeResult(done worktree.UploadResult) {
 		}
 	}
 	for _, c := range done.Sample {
-		out.Sample = append(out.Sample, sampleOf(c, key))
+		row := sampleOf(c, key)
+		if parts, err := rowkey.Decode(c.Tuple); err == nil && !c.Added && !c.Removed {
+			var shown []string
+			for _, f := range c.Fields {
+				shown = append(shown, f.Name)
+			}
+			row.Rest = describeRest(v, out.Head, out.Table, parts, shown...)
+		}
+		out.Sample = append(out.Sample, row)
 	}
 }
 

@@ -24,6 +24,7 @@ type conflict struct {
 	ID                      conflictID
 	Table, Key, Name, Field string
 	Summary                 string
+	Rest                    string // the row's other cells
 	Sides                   []side // the branch's own side comes first
 	Tx                      string // ID of the waiting transaction, if Table is empty
 	IsSchema                bool
@@ -56,6 +57,9 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows(),
 	}
 	item.MayType = len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table)
+	if item.MayType {
+		item.Rest = describeRest(v, at, c.Table, c.Key, c.Field)
+	}
 	d := sideDescriber{cell: c, formats: &display.Table{}}
 	if c.Table != "" {
 		var err error

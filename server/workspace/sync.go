@@ -89,7 +89,7 @@ func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syn
 			API: api, Repository: s.Clone.Folder, Message: strings.TrimSpace(field(v, "message")), Describe: s.Clone.Describe,
 			Listener: report, IsOffline: command == "commit",
 		}
-		problems, err := round.Run(v.Context())
+		problems, err := s.runWithProposal(v, &round, shown, report)
 
 		// A pull brings one branch, but the pages also list origin's other branches and its proposals.
 		if err == nil && !round.IsOffline && len(s.remoteBranches(v)) > 0 {
@@ -195,16 +195,22 @@ func withoutCommands(notes []string) (out []string) {
 	return out
 }
 
+// addressField returns the form's field "address". It refuses a relative path, since the page does not show
+// the folder that it would be relative to.
+func addressField(v gateway.Visit) (string, error) {
+	address, err := nameField(v, "address")
+	if err == nil && !strings.Contains(address, "://") && !filepath.IsAbs(address) {
+		return "", usageError(fmt.Sprintf("%q is neither a folder's full path nor an address", address),
+			"write it like /mnt/team/prices or https://tables.example.org/prices")
+	}
+	return address, err
+}
+
 // addRemote makes an existing repository the remote origin, or creates one.
 func (s *server) addRemote(v gateway.Visit) error {
-	address, err := nameField(v, "address")
+	address, err := addressField(v)
 	if err != nil {
 		return err
-	}
-	// Refuse a relative path, since the page does not show the folder that it would be relative to.
-	if !strings.Contains(address, "://") && !filepath.IsAbs(address) {
-		return usageError(fmt.Sprintf("%q is neither a folder's full path nor an address", address),
-			"write it like /mnt/team/prices or https://tables.example.org/prices")
 	}
 	if field(v, "do") == "publish" {
 		return s.Clone.Publish(v.Context(), address)

@@ -21,6 +21,7 @@ import (
 
 var uploadParams = []string{
 	"name", "branch", "table", "key", "types", "sheet", "header_row", "dates", "decimal", "encoding", "base", "force", "head", "message",
+	"counters", "rules",
 }
 
 type uploadView struct {
@@ -114,6 +115,7 @@ type uploadJob struct {
 	visit  gateway.Visit
 	branch ref.Branch
 	plan   *worktree.UploadPlan
+	rules  *repo.SchemaChange // of a new table; may be nil
 	out    uploadJSON
 }
 
@@ -129,6 +131,12 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 	j.out.describePlan(j.plan)
 	if err := checkTableName(j.plan.Table); err != nil {
 		return err
+	}
+	if j.rules, err = readUploadRules(v, j.plan.Table); err != nil {
+		return err
+	}
+	if j.rules != nil && !j.plan.IsNew {
+		return usageError("an upload sets counters and rules only for a new table", "set them on the table's Columns page")
 	}
 	if err := j.chooseBase(); err != nil {
 		return err
@@ -154,7 +162,7 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 		switch v.Param("head") {
 		case "":
 			done, err := j.plan.Preview(v.Context(), api)
-			j.out.describeResult(done)
+			j.out.describeResult(v, done)
 			return err
 		case st.Head.String():
 			return j.commit(api)
@@ -200,21 +208,45 @@ func hasTable(v gateway.Visit, at object.Hash, name string) bool {
 	return slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == name })
 }
 
+// stage turns the file, its counters and its rules into uncommitted changes.
+func (j *uploadJob) stage(api repo.API, plan *worktree.UploadPlan) (worktree.UploadResult, error) {
+	done, err := plan.Stage(j.visit.Context(), api)
+	if err != nil || j.rules == nil {
+		return done, err
+	}
+	_, err = api.ChangeSchema(j.visit.Context(), *j.rules)
+	return done, err
+}
+
+// tryRules checks the rules on a copy of a working file, and discards the changes.
+func (j *uploadJob) tryRules(api repo.API) error {
+	if j.rules == nil {
+		return nil
+	}
+	onCopy := *j.plan
+	onCopy.IsInPlace = false
+	_, err := j.stage(api, &onCopy)
+	return cmp.Or(discardChanges(j.visit.Context(), api), err)
+}
+
 func (j *uploadJob) commit(api repo.API) (err error) {
 	v, ctx := j.visit, j.visit.Context()
 	var done worktree.UploadResult
 	stage := func() (_ string, err error) {
-		done, err = j.plan.Stage(ctx, api)
+		done, err = j.stage(api, j.plan)
 		return cmp.Or(strings.TrimSpace(v.Param("message")), j.out.Message), err
 	}
 
 	var commit object.Hash
 	if j.plan.IsInPlace { // discarding the changes after a failure would remove them from the file
+		if err := j.tryRules(api); err != nil {
+			return err
+		}
 		commit, err = stageAndCommit(ctx, api, stage)
 	} else {
 		commit, err = commitChanges(ctx, api, stage)
 	}
-	j.out.describeResult(done)
+	j.out.describeResult(v, done)
 	if err != nil || commit.IsZero() {
 		return err
 	}

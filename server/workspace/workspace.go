@@ -1,6 +1,6 @@
 // Package workspace adds the pages for everyday work to a gateway: uploading and downloading files, changing
-// columns, branches, commits and reverts, syncing, and resolving conflicts. API.md in server/gateway
-// documents the routes.
+// tables, columns and rules, branches, commits and reverts, syncing, and resolving conflicts. API.md in
+// server/gateway documents the routes.
 //
 // The package holds no key. Every change goes through server.change, which checks the caller's rights, and is
 // committed before the page answers. Only the owner of a clone, in aergo web, may touch its remotes, its
@@ -72,6 +72,7 @@ func Part(opts Options) gateway.Part {
 	for _, f := range []form{
 		{"conflicts", []string{"rev", "skip", "done"}, s.conflictsPage, s.resolve},
 		{"columns", []string{"table", "branch", "done"}, s.columnsPage, s.changeColumn},
+		{"new-table", []string{"branch"}, s.newTablePage, s.createTable},
 		{"branches", []string{"branch"}, s.branchesPage, s.changeBranch},
 		{"revert", []string{"rev", "branch"}, s.revertPage, s.revert},
 		{"commit", []string{"branch", "done"}, s.commitPage, s.commit},

@@ -16,3 +16,8 @@ func (a Commands) Publish(ctx context.Context, address string) error {
 	}
 	return a.share(ctx, address, repo.DefaultRemote, "")
 }
+
+// CloneHere clones the repository at address into the current folder.
+func (a Commands) CloneHere(ctx context.Context, address string) error {
+	return a.clone(ctx, address, ".", repo.CloneRequest{CopyFromBytes: copyFromBytes}, false)
+}

@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
 	"aergo/repo"
+	"aergo/repo/local"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/localweb"
@@ -44,7 +45,8 @@ func (a Commands) Web() *cobra.Command {
 		Short: "Open this repository in your browser",
 		Long: `Open this repository in your browser, where you can edit tables like a
 spreadsheet and resolve conflicts. Your edits stay drafts until you press
-Commit; aergo drafts lists them.
+Commit; aergo drafts lists them. In a folder without a repository, the page
+offers to start or clone one.
 
 The printed address signs in the first person who opens it, so do not share it.
 Only this machine can reach it. Ctrl-C stops the server.
@@ -87,6 +89,11 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		return cli.Usagef(guestsHint(), "--guest and --listen must be used together")
 	}
 	path, err := a.Find()
+	var create func(context.Context, string) error
+	if errors.Is(err, repo.ErrNoRepository) && !a.UI.JSON && len(o.guests) == 0 {
+		create = a.create
+		path, err = a.prepareFolder(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -117,7 +124,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.edit, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
+		Edit: a.edit, Create: create, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
 		Clone: workspace.Clone{Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish},
 	})
 	if errors.Is(err, localweb.ErrGuests) {
@@ -143,6 +150,37 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		}
 	}
 	return server.Serve(ctx)
+}
+
+// prepareFolder returns the path of the repository that the current folder will get. It creates the user's
+// key if there is none, since the pages need an owner.
+func (a Commands) prepareFolder(ctx context.Context) (string, error) {
+	user, done, err := a.User()
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	if _, err := user.Key(ctx); err != nil {
+		return "", err
+	}
+	a.UI.Note("there is no repository here yet; the page offers to start or clone one")
+	return a.Path(cli.RepositoryFolder)
+}
+
+// create clones the repository at address into the current folder, or creates an empty one.
+func (a Commands) create(ctx context.Context, address string) error {
+	if address != "" {
+		return share.New(a.App).CloneHere(ctx, address)
+	}
+	user, err := a.SilentUser()
+	if err != nil {
+		return err
+	}
+	r, err := local.Init(ctx, ".", user)
+	if err != nil {
+		return err
+	}
+	return r.Close()
 }
 
 // edit opens the repository as identity and calls fn, for a change made on a page. If command is not empty,

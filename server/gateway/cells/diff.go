@@ -2,26 +2,28 @@ package cells
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"aergo/ops/display"
+	"aergo/ops/edit"
 	"aergo/ops/query"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
-// TableDiff is the diff of one table, laid out as a grid: a row for each changed row, and a column for each
-// changed field.
+// TableDiff is the diff of one table, laid out as a grid: each changed row with all its fields.
 type TableDiff struct {
 	Table   string
 	Columns []string
 	Rows    []RowDiff
 	Schema  []string // changes of its columns and rules, in words
-	Wide    bool     // there are more columns than are shown
+	Wide    bool     // more columns have changed than are shown
 	// Notes describe changes to internal tables. If there are any, the other fields are empty.
 	Notes []Note
 }
@@ -35,7 +37,7 @@ type RowDiff struct {
 	Cells    []FieldDiff // one for each column
 }
 
-// FieldDiff holds the old and the new value of a field.
+// FieldDiff holds the old and the new value of a field. Unless it differs, only New is set.
 type FieldDiff struct {
 	Name     string
 	Old, New Cell
@@ -78,28 +80,65 @@ func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) 
 	return tables, nil
 }
 
-// tableDiff lays out the differences of one table as a grid with at most maxColumns columns.
+// tableDiff lays out the differences of one table as a grid with at most maxColumns columns. Unchanged
+// columns get the room that the changed ones leave.
 func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxColumns int) TableDiff {
 	out := TableDiff{Table: list[0].Table}
 	out.Columns, out.Wide = changedColumns(list, maxColumns)
-	slices.SortStableFunc(out.Columns, formats.CompareColumns)
 
+	var rows []wholeRow
 	for _, d := range list {
 		if d.Schema {
-			for _, f := range d.Fields {
-				out.Schema = append(out.Schema, Line(display.DescribeSchemaField(f)))
-			}
+			out.Schema = append(out.Schema, describeSchema(d)...)
 			continue
 		}
-		row := s.nameRow(formats, d)
-		row.Cells = make([]FieldDiff, len(out.Columns))
-		for _, f := range d.Fields {
-			at := slices.Index(out.Columns, f.Name)
-			if at >= 0 {
-				row.Cells[at] = FieldDiffOf(formats.Column(f.Name).Format(rowkey.Append(nil, d.Key...)), f)
+		row := wholeRow{d, display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })}
+		named := row.name(formats)
+		rows, out.Rows = append(rows, row), append(out.Rows, named)
+		for _, f := range row.fields {
+			isName := named.Name != "" && Of(f.Enc).Text == named.Name // the row's title shows it already
+			if len(out.Columns) < maxColumns && !isName && !slices.Contains(out.Columns, f.Name) {
+				out.Columns = append(out.Columns, f.Name)
 			}
 		}
-		out.Rows = append(out.Rows, row)
+	}
+
+	slices.SortStableFunc(out.Columns, formats.CompareColumns)
+	for i := range rows {
+		out.Rows[i].Cells = rows[i].cells(formats, out.Columns)
+	}
+	return out
+}
+
+func describeSchema(d repo.Difference) (lines []string) {
+	for _, f := range d.Fields {
+		if f.Name != table.NoteField(edit.GuessedKeyNote) {
+			lines = append(lines, Line(display.DescribeSchemaField(f)))
+		}
+	}
+	return lines
+}
+
+// wholeRow is the difference of a row, with all the row's fields.
+type wholeRow struct {
+	repo.Difference
+	fields []value.Field
+}
+
+func (r *wholeRow) cells(formats *display.Table, columns []string) []FieldDiff {
+	out, tuple := make([]FieldDiff, len(columns)), rowkey.Append(nil, r.Key...)
+	for i, name := range columns {
+		format := formats.Column(name).Format(tuple)
+		changed := slices.IndexFunc(r.Fields, func(f repo.FieldDifference) bool { return f.Name == name })
+		kept := slices.IndexFunc(r.fields, func(f value.Field) bool { return f.Name == name })
+		switch {
+		case changed >= 0:
+			out[i] = FieldDiffOf(format, r.Fields[changed])
+		case kept >= 0 && value.KindOf(r.fields[kept].Enc) != value.KindNull:
+			out[i] = FieldDiff{Name: name, New: InFormat(format, r.fields[kept].Enc)}
+		default:
+			out[i] = FieldDiff{Name: name, New: Of(nil)}
+		}
 	}
 	return out
 }
@@ -119,11 +158,10 @@ func changedColumns(list []repo.Difference, limit int) (columns []string, isTrun
 	return columns, false
 }
 
-// nameRow returns a RowDiff with its key and name, but no cells. In a keyless table, a row without a name is
+// name returns a RowDiff with its key and name, but no cells. In a keyless table, a row without a name is
 // labeled by its first cell, as in a sheet.
-func (s Source) nameRow(formats *display.Table, d repo.Difference) RowDiff {
-	row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind}
-	fields := display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })
+func (r *wholeRow) name(formats *display.Table) RowDiff {
+	row, fields := RowDiff{Key: keytext.Format(r.Key), Kind: r.Kind}, r.fields
 	row.Name = Line(query.RowName(fields, row.Key))
 	if formats.Schema == nil || !hiddenkey.Is(formats.Schema.Key) || len(fields) == 0 {
 		return row
@@ -152,6 +190,10 @@ func InFormat(format display.Format, enc []byte) Cell {
 func formatted(format display.Format, enc []byte, shown string) Cell {
 	c := Of(enc)
 	if c.Kind == "null" || c.Kind == "none" {
+		return c
+	}
+	if file, ok := value.AsFile(enc); ok {
+		c.Text, c.Exact = fmt.Sprintf("file of %d bytes", file.SizeBytes), c.Text
 		return c
 	}
 	c.Text = Line(shown)

@@ -23,6 +23,7 @@ func templateFuncs() template.FuncMap {
 		"first":   func(message string) string { return words.Clean(words.FirstLine(message)) },
 		"lines":   cells.Lines,
 		"cell":    cells.Of,
+		"reason":  shape.Rule,
 		"txid":    shape.TxID,
 		"keyText": txview.KeyText,
 		"args":    namedArgs,

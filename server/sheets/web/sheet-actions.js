@@ -29,7 +29,6 @@ export class Actions {
     if (this.#rows.readOnly) return `This table is read-only: ${this.#rows.readOnly}.`;
     if (row.kind === "deleted" || row.hidden) return "This row is deleted.";
     if (row.marks?.[column]?.cut) return "This value is too large to edit here. Change it with aergo put.";
-    if (this.#rows.columns[column].key && row.kind !== "added") return "A key cannot be edited. Add a row with the new key, and delete this one.";
   }
 
   // type stores a text in a cell. If the cell has a merge conflict, the text resolves it immediately instead.
@@ -143,7 +142,8 @@ export class Actions {
 
   // #isSkipped reports whether clearing or filling a range skips the cell.
   #isSkipped(row, column) {
-    return !!this.obstacle(row, column) || this.#rows.isBlank(row);
+    const isKey = this.#rows.columns[column].key && row.kind !== "added";
+    return isKey || !!this.obstacle(row, column) || this.#rows.isBlank(row);
   }
 
   // #fill sets each cell of an area to the text that textOf returns for it. It skips cells for which textOf returns
@@ -155,6 +155,9 @@ export class Actions {
       const changes = edits.filter(({ row, column, text }) => text !== undefined && text !== this.#rows.exact(row, column));
 
       const obstacle = changes.map(({ row, column }) => this.obstacle(row, column)).find(Boolean);
+      if (right > left && changes.some(({ row, column }) => this.#rows.columns[column].key && row.kind !== "added")) {
+        throw new Refusal({ message: "The pasted rows have other keys than these rows", hint: "paste new rows into the last line" });
+      }
       if (obstacle) throw new Refusal({ message: obstacle.slice(0, -1) });
       return changes;
     });

@@ -15,7 +15,7 @@ export class Pending {
     this.#parts = parts;
 
     const { close, drop } = this.#form.elements;
-    this.#form.addEventListener("submit", (event) => (event.preventDefault(), this.#commit()));
+    this.#form.addEventListener("submit", (event) => (event.preventDefault(), this.#commit(event.submitter?.name !== "only")));
     close.addEventListener("click", () => dialog.close());
     drop.addEventListener("click", () => this.#drop());
   }
@@ -27,7 +27,8 @@ export class Pending {
 
     this.#showError("");
     this.#form.elements.commit.disabled = false; // the user may submit before the list has loaded
-    this.#form.elements.commit.textContent = rows.proposes ? "Propose" : "Commit";
+    this.#form.elements.commit.textContent = rows.proposes ? "Propose" : this.#syncForm ? "Commit and sync" : "Commit";
+    Object.assign(this.#form.elements.only, { hidden: !this.#syncForm, disabled: false });
     this.#form.elements.drop.textContent = "Discard my changes";
     this.#dialog.lastElementChild.replaceChildren();
     grid.focus(); // a closing dialog restores the earlier focus; its "close" event comes too late to set the focus
@@ -35,30 +36,51 @@ export class Pending {
     await this.#step(async () => this.#list(await api.drafts()));
   }
 
+  // #syncForm is the form of the Sync button, if that would share a commit of this sheet.
+  get #syncForm() {
+    const { api, rows } = this.#parts;
+    const form = document.getElementById("sync")?.form;
+    return !rows.proposes && form?.elements.branch.value === api.branch ? form : undefined;
+  }
+
   #list(drafts) {
     const mine = drafts.find((draft) => draft.mine);
     const others = drafts.filter((draft) => !draft.mine);
-    this.#form.elements.commit.disabled = this.#form.elements.drop.disabled = !mine;
+    this.#form.elements.commit.disabled = this.#form.elements.only.disabled = this.#form.elements.drop.disabled = !mine;
     this.#dialog.lastElementChild.replaceChildren(...(mine ? section(mine) : [make("h3", "You have no uncommitted changes.")]), ...others.flatMap(section));
   }
 
-  async #commit() {
+  async #commit(maySync) {
     const { api, rows, status } = this.#parts;
-    const { message, commit } = this.#form.elements;
+    const { message, commit, only } = this.#form.elements;
     let done;
-    commit.disabled = true;
+    commit.disabled = only.disabled = true;
     const succeeded = await this.#step(async () => (done = await api.commit(message.value)));
-    commit.disabled = false;
+    commit.disabled = only.disabled = false;
     if (!succeeded) return;
 
     message.value = "";
-    document.dispatchEvent(new Event("committed"));
     this.#finish();
     if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, api.page(`proposals/${done.proposal}`));
     else status.announce(`${counted(done.rows, "row")} committed${document.getElementById("sync") ? ", not synced yet" : ""}.`, api.page("block", { rev: done.block }));
     if (done.excluded) this.#parts.alert.show(`Someone changed ${counted(done.excluded, "row")} at the same time. Resolve this on the Conflicts tab.`);
     if (done.removed_columns) this.#parts.alert.show(`Someone dropped ${done.removed_columns.join(", ")}, so your edits there were not committed.`);
     if (rows.view.only) this.#parts.view.only("");
+    if (maySync && this.#syncForm) await rows.step(() => this.#sync(done));
+    document.dispatchEvent(new Event("committed"));
+  }
+
+  // #sync posts the form of the Sync button without leaving the sheet, and shows the problems that its page reports.
+  async #sync({ rows, block }) {
+    const { api, status } = this.#parts;
+    const answer = await fetch(location.origin + api.page("sync"), { method: "POST", body: new URLSearchParams(new FormData(this.#syncForm)) });
+    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const isSynced = answer.ok && !page.querySelector("[role=alert]");
+    if (isSynced) status.announce(`${counted(rows, "row")} committed and synced.`, api.page("block", { rev: block }));
+
+    const problems = [...page.querySelectorAll(".notice.failed")].map((notice) => [...notice.children].map((p) => p.textContent).join("; "));
+    if (!isSynced) problems.unshift("Committed, but the sync did not finish:");
+    if (problems.length > 0) throw new Error(problems.join(" "));
   }
 
   // #drop discards the draft. It needs a second click, since this cannot be undone.
@@ -90,7 +112,7 @@ function section({ name, mine, changes }) {
 }
 
 function line({ table, name, title, kind, cells = [], problem }) {
-  const item = make("li", make("b", `${table} / ${title ? `${title} (${short(name)})` : short(name)}`));
+  const item = make("li", make("b", `${table} / ${title ? `${short(name)} (${title})` : short(name)}`));
   if (kind !== "changed") item.append(make("em", kind));
 
   for (const cell of cells) item.append(" ", make("span", make("i", cell.column), ...valueChange(cell)));

@@ -3,6 +3,8 @@
 
 import { byId, counted, make } from "./sheet-dom.js";
 
+const describeDraft = ({ mine, name, rows }) => `${counted(rows, "row")} edited by ${mine ? "you" : name}`;
+
 export class Status {
   #parts;
   #announcedAt; // the cursor at the last announcement, which replaces the cell's description until the cursor moves
@@ -34,7 +36,12 @@ export class Status {
     const verb = rows.proposes ? "Propose" : "Commit";
     byId("review").textContent = mine ? `${verb} ${counted(mine.rows, "row")}` : verb;
     this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
-    this.#chip("pending", rows.pending.length > 0, "Drafts: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
+    this.#chip("pending", rows.pending.length > 0, rows.pending.map(describeDraft).join("; ") || "No uncommitted edits");
+    const leftOut = byId("left-out");
+    if (leftOut) {
+      leftOut.hidden = rows.pending.length === 0;
+      leftOut.textContent = `A download leaves out ${mine ? "your" : "the"} uncommitted edits.`;
+    }
 
     if (this.#announcedAt !== JSON.stringify(grid.cursor) || rows.offline) {
       const text = this.#about(row, grid.cursor.column);

@@ -47,9 +47,13 @@ for (const [id, press] of Object.entries(buttons)) {
 
 byId("show-history").addEventListener("click", () => parts.history.toggle());
 
+// On a phone, the tools are folded away until they are needed.
+const showTools = (isShown) => (byId("show-tools").ariaExpanded = String(isShown));
+byId("show-tools").addEventListener("click", ({ target }) => showTools(target.ariaExpanded !== "true"));
+
 // Ctrl+F and Ctrl+S go to the sheet. The browser's own search would find only the rows that are drawn.
 addEventListener("keydown", (event) => {
-  const press = (event.ctrlKey || event.metaKey) && !event.altKey && { f: () => byId("find").select(), s: () => pending.open() }[event.key];
+  const press = (event.ctrlKey || event.metaKey) && !event.altKey && { f: () => (showTools(true), byId("find").select()), s: () => pending.open() }[event.key];
   if (!press) return;
   event.preventDefault();
   press();
@@ -59,5 +63,6 @@ addEventListener("beforeunload", (event) => (rows.isSaving || editor.isOpen) && 
 
 grid.focus();
 await view.begin();
+if (rows.view.search || rows.view.filter || rows.view.only) showTools(true);
 rows.watch();
 if (location.hash === "#commit") pending.open();

@@ -10,8 +10,17 @@ const fields = form.elements;
 let file;
 let key = []; // the key columns that the user has chosen; if empty, the server detects the key
 let types = new Map();
+let ticked = new Set(); // the labels of the ticked counters and rules
 let head; // the branch's head at the time of the displayed preview
 let latest = 0; // numbers the requests, so that the answer to an older one is dropped
+
+// The check boxes below a new column's name. All but "Counter" are rules.
+const OPTIONS = [
+  { title: "Counter", forNumbers: true },
+  { title: "Not negative", forNumbers: true, rule: { is: "min", value: "0" } },
+  { title: "Required", rule: { is: "required" } },
+  { title: "Unique", rule: { is: "unique" } },
+];
 
 function make(tag, ...children) {
   const element = document.createElement(tag);
@@ -85,12 +94,14 @@ function showRows({ columns, sample = [], new: isNew }) {
   const focused = document.activeElement.ariaLabel;
   const table = byId("preview").firstElementChild;
   byId("preview").hidden = !isNew && sample.length === 0;
+  byId("about-rules").hidden = !isNew;
   if (isNew) {
     const line = (row) => make("tr", ...columns.map(({ name }) => make("td", row.cells.find((cell) => cell.column === name)?.now)));
     table.replaceChildren(make("thead", make("tr", ...columns.map((column) => heading(column, columns)))), make("tbody", ...sample.map(line)));
   } else {
+    const rest = (row) => row.rest && Object.assign(make("p", row.rest), { className: "note" });
     const cell = ({ column, was, now }) => make("p", column + " ", was && make("del", was), now && make("ins", now));
-    const line = (row) => make("tr", make("td", row.key), make("td", row.kind), make("td", ...row.cells.map(cell)));
+    const line = (row) => make("tr", make("td", row.key), make("td", row.kind), make("td", ...row.cells.map(cell), rest(row)));
     table.replaceChildren(make("thead", make("tr", make("th", "First rows"), make("th", "Change"), make("th", "Cells"))), make("tbody", ...sample.map(line)));
   }
   [...table.querySelectorAll("input, select")].find((control) => control.ariaLabel === focused)?.focus();
@@ -102,17 +113,37 @@ function heading({ name, type, key: isKey }, columns) {
   Object.assign(select, { value: type, ariaLabel: `Type of ${name}` });
   select.addEventListener("change", () => types.set(name, select.value));
 
-  const box = Object.assign(make("input"), { type: "checkbox", checked: isKey, ariaLabel: `Key: ${name}` });
+  const box = Object.assign(make("input"), { type: "checkbox", className: "key-box", checked: isKey, ariaLabel: `Key: ${name}` });
   box.addEventListener("change", () => {
-    const boxes = byId("preview").querySelectorAll("[type=checkbox]");
+    const boxes = byId("preview").querySelectorAll(".key-box");
     key = columns.filter((_, i) => boxes[i].checked).map((column) => column.name);
   });
-  return make("th", make("b", name), select, make("label", box, " Key"));
+  const options = OPTIONS.filter(({ forNumbers }) => !isKey && (!forNumbers || ["integer", "decimal"].includes(type)));
+  return make("th", make("b", name), select, make("label", box, " Key"), ...options.map((option) => optionBox(name, option)));
+}
+
+function optionBox(column, { title, rule }) {
+  const ariaLabel = `${title}: ${column}`;
+  const box = Object.assign(make("input"), { type: "checkbox", className: "option-box", checked: ticked.has(ariaLabel), ariaLabel, column, rule });
+  box.addEventListener("change", (event) => {
+    event.stopPropagation(); // the preview does not depend on it
+    ticked[box.checked ? "add" : "delete"](ariaLabel);
+  });
+  return make("label", box, ` ${title}`);
+}
+
+// chosenOptions returns the parameters for the ticked boxes that the preview shows.
+function chosenOptions() {
+  const boxes = [...byId("preview").querySelectorAll(".option-box:checked")];
+  return {
+    counters: JSON.stringify(boxes.filter(({ rule }) => !rule).map(({ column }) => column)),
+    rules: JSON.stringify(boxes.filter(({ rule }) => rule).map(({ column, rule }) => ({ column, ...rule }))),
+  };
 }
 
 function choose(chosen) {
   if (!chosen) return;
-  [file, key, types] = [chosen, [], new Map()];
+  [file, key, types, ticked] = [chosen, [], new Map(), new Set()];
   form.reset();
   fields.base.replaceChildren();
   fields.table.value = form.dataset.table;
@@ -135,7 +166,7 @@ form.addEventListener("submit", async (event) => {
   event.preventDefault();
   if (fields.commit.disabled) return;
   fields.commit.disabled = true;
-  const answer = await send({ head });
+  const answer = await send({ head, ...chosenOptions() });
   if (answer.error) return preview(answer.error);
   location.assign(`/r/${repository}/-/sheet?${new URLSearchParams({ table: answer.table, branch })}`);
 });

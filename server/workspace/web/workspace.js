@@ -14,7 +14,7 @@ document.addEventListener("submit", (event) => {
   if (!form.dataset.busy) return;
   if (form.ariaBusy) return event.preventDefault();
   form.ariaBusy = "true";
-  form.querySelector("button").textContent = form.dataset.busy;
+  (event.submitter ?? form.querySelector("button")).textContent = form.dataset.busy;
 });
 addEventListener("pageshow", (event) => event.persisted && document.querySelector("form[aria-busy]") && location.reload());
 

@@ -1,0 +1,135 @@
+package workspace
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/table"
+	"aergo/table/hiddenkey"
+	"aergo/table/value"
+	"aergo/worktree"
+)
+
+type newTableView struct {
+	notice
+	Branch ref.Name
+	Types  []typeChoice
+	Typed  url.Values // the form that has failed, if any
+}
+
+func (s *server) newTablePage(v gateway.Visit, n notice) (gateway.Answer, error) {
+	b, err := findBranch(v, v.Param("branch"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if err := checkRight(v, Change, b); err != nil {
+		n.Problems = []gateway.Problem{v.Explain(err)}
+	}
+	m := newTableView{notice: n, Branch: b.Name, Types: keyChoices(), Typed: v.Request().PostForm}
+	return v.Render(gateway.Page{Template: "new-table", Title: "New table", Tab: "overview", At: string(b.Name), Main: m})
+}
+
+// keyChoices returns the types that a new table's key can have.
+func keyChoices() []typeChoice {
+	return slices.DeleteFunc(typeChoices(), func(t typeChoice) bool { return !slices.Contains([]string{"text", "integer", "date"}, t.Name) })
+}
+
+// createTable commits a table that has only its key column, and redirects to the page that adds the others.
+func (s *server) createTable(v gateway.Visit) (gateway.Answer, error) {
+	b, err := findBranch(v, v.Param("branch"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	commit, err := s.commitSchema(v, b, stageNewTable)
+	name := strings.TrimSpace(field(v, "name"))
+	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", name, "branch", b.Name, "done", hashParam(commit))), err
+}
+
+func stageNewTable(v gateway.Visit, api repo.API) (string, error) {
+	name, err := freeTableName(v, api)
+	if err != nil {
+		return "", err
+	}
+	key, err := nameField(v, "key")
+	if err != nil {
+		return "", err
+	}
+	t, err := value.ParseType(field(v, "type"))
+	if err != nil || !slices.ContainsFunc(keyChoices(), func(c typeChoice) bool { return c.Name == t.String() }) {
+		return "", errBadForm
+	}
+	_, err = api.ChangeSchema(v.Context(), repo.SchemaChange{Table: name, Columns: []table.Column{{Name: key, Type: t}}, Key: []string{key}})
+	return "Create table " + name, err
+}
+
+// freeTableName returns the form's field "name", unless a table has that name or it is reserved.
+func freeTableName(v gateway.Visit, api repo.API) (string, error) {
+	name, err := nameField(v, "name")
+	if err != nil {
+		return "", err
+	}
+	tables, err := api.Tables(v.Context(), "")
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == name }) {
+		return "", gateway.NewError(http.StatusConflict, "exists", fmt.Sprintf("there is already a table %q", name), "choose another name")
+	}
+	return name, checkTableName(name)
+}
+
+func stageTableName(v gateway.Visit, api repo.API) (string, error) {
+	name, err := freeTableName(v, api)
+	if err != nil {
+		return "", err
+	}
+	_, err = api.ChangeSchema(v.Context(), repo.SchemaChange{Table: v.Param("table"), RenameTo: name})
+	return fmt.Sprintf("Rename table %s to %s", v.Param("table"), name), err
+}
+
+func stageDeletion(v gateway.Visit, api repo.API) (string, error) {
+	name := v.Param("table")
+	if field(v, "sure") == "" {
+		return "", usageError("the table was not deleted", "tick the box to confirm")
+	}
+	_, err := api.Execute(v.Context(), repo.ExecuteRequest{SQL: "DROP TABLE " + quoteName(name)}, func(repo.QueryRow) error { return nil })
+	return "Delete table " + name, err
+}
+
+// quoteName quotes the name of a table or a column for SQL.
+func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+func stageKey(v gateway.Visit, api repo.API) (string, error) {
+	req := repo.SchemaChange{Table: v.Param("table")}
+	schema, err := api.Schema(v.Context(), req.Table, "")
+	if err != nil {
+		return "", err
+	}
+	for _, escaped := range v.Request().PostForm["column"] {
+		name, err := url.QueryUnescape(escaped)
+		if _, exists := schema.Column(name); err != nil || !exists || name == hiddenkey.Column || slices.Contains(req.Key, name) {
+			return "", errBadForm
+		}
+		req.Key = append(req.Key, name)
+	}
+
+	if len(req.Key) == 0 {
+		return "", usageError("the key needs a column", "tick the columns that identify a row")
+	}
+	if slices.Equal(slices.Sorted(slices.Values(req.Key)), slices.Sorted(slices.Values(schema.Key))) {
+		req.Key = schema.Key // check boxes have no order
+	}
+	if err := worktree.ChangeKey(v.Context(), api, req); err != nil {
+		return "", err
+	}
+	if hiddenkey.Is(schema.Key) {
+		_, err = api.ChangeSchema(v.Context(), repo.SchemaChange{Table: req.Table, Drop: []string{hiddenkey.Column}})
+	}
+	return fmt.Sprintf("Make %s the key of %s", strings.Join(req.Key, ", "), req.Table), err
+}
