@@ -50,9 +50,9 @@ lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
 
-pictures: ## draw the README's pictures into docs/pictures; needs chromium and Graphviz
+pictures: ## draw the manual's pictures into docs/pictures; needs chromium and Graphviz
 	dot -Tsvg -o docs/pictures/design.svg docs/pictures/design.dot
-	AERGO_SCREENSHOTS=$(CURDIR)/docs/pictures $(GO) test -tags browser -count 1 -run '^TestBrowserShowsConflict$$' ./server/localweb
+	AERGO_SCREENSHOTS=$(CURDIR)/docs/pictures $(GO) test -tags browser -count 1 -run '^TestBrowserShows(Conflict|Day)$$' ./server/localweb
 
 clean: ## remove bin/ and dist/
 	rm -rf bin dist

@@ -135,7 +135,7 @@ func TestLongAgentExamples(t *testing.T) {
 }
 
 func TestLongProposalsGuide(t *testing.T) {
-	runTour(t, "docs/guides/browser.md", 15)
+	runTour(t, "docs/guides/browser.md", 11)
 }
 
 func TestLongDatasetExamples(t *testing.T) {
