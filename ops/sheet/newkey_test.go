@@ -80,7 +80,9 @@ func TestCommitRefusesCorrectedKey(t *testing.T) {
 
 func TestBranchForNamesBranchAfterTitle(t *testing.T) {
 	s := newShop(t)
-	for _, c := range [][2]string{{"Dearer éclairs!", "ada+dearer-eclairs"}, {"dearer eclairs", "ada+dearer-eclairs-2"}, {"../値", "ada+edits"}} {
+	for _, c := range [][2]string{
+		{"Dearer éclairs!", "ada+dearer-eclairs"}, {"dearer eclairs", "ada+dearer-eclairs-2"}, {"../値", "ada+edits"},
+	} {
 		got, err := s.session("ada").branchFor(t.Context(), s.r, c[0])
 		if err != nil || string(got) != c[1] {
 			t.Errorf("%q gets the branch %q, %v; want %s", c[0], got, err, c[1])

@@ -1,5 +1,5 @@
-// Package change represents the differences between two versions of a table, and merges the changes of a file,
-// or of a sheet's draft, with those of its table. When both sides changed a cell, it reports the cell instead
+// Package change represents the differences between two versions of a table, and merges the changes of a file
+// or of a sheet's draft with those of its table. When both sides changed a cell, it reports the cell instead
 // of choosing a value. It accesses neither files nor repositories.
 package change
 
