@@ -488,6 +488,9 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	if _, err = walk.Collect(ctx, r, keep...); err != nil {
 		return err
 	}
+	if err := purgeStore(ctx, r); err != nil {
+		return err
+	}
 	return unmarkErasing(r)
 }
 

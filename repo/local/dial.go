@@ -10,10 +10,12 @@ import (
 	"sync"
 
 	"aergo/net/transfer"
+	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
+	"aergo/repo/store/bucket/site"
 )
 
 // connector connects a local repository to remotes that daemons or object stores serve.
@@ -26,7 +28,7 @@ type connector struct {
 // dial opens the remote repository at the address typed. Networking is started only here, so purely local
 // commands do not pay for it.
 func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error) {
-	if strings.HasPrefix(typed, backend.StoreScheme) {
+	if backend.IsStore(typed) {
 		return c.openStore(typed)
 	}
 	way, err := c.transportFor(ctx, typed)
@@ -37,7 +39,11 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 	client, err := c.open(ctx, way, c.extraDialer(typed))
 	if err != nil {
 		_ = os.Remove(c.spoolFolder())
-		return nil, errors.Join(err, way.Close())
+		err = errors.Join(err, way.Close())
+		if errors.Is(err, tunnel.ErrIntercepted) {
+			return c.openSite(ctx, typed, err)
+		}
+		return nil, err
 	}
 	return &daemonRemote{Client: client, transport: way, user: c.user, spool: c.spoolFolder()}, nil
 }
@@ -45,20 +51,43 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 // openStore opens a repository in an object store. Its cache is in the user's home, shared by all of the
 // user's repositories that fetch from it.
 func (c *connector) openStore(typed string) (repo.Remote, error) {
-	at, err := bucket.ParseAddress(typed)
+	at, err := backend.ParseStored(typed)
 	if err != nil {
 		return nil, err
 	}
+	return c.openCached(at, func(cache string) *bucket.FS { return backend.OpenBucket(at, cache, c.user.Detail) })
+}
+
+// openSite opens the repository that a web site publishes as plain files. If there is none, it returns
+// noDaemon, the failure to reach a daemon at that address.
+func (c *connector) openSite(ctx context.Context, typed string, noDaemon error) (repo.Remote, error) {
+	authorities, err := c.user.certPool()
+	if err != nil {
+		return nil, err
+	}
+	client := site.NewClient(strings.TrimRight(typed, "/"), authorities)
+	if _, _, err := client.Load(ctx, "root", ""); err != nil {
+		client.Close()
+		return nil, noDaemon
+	}
+	// Without Options.Open, the site cannot send the reader's credentials to an object store.
+	return c.openCached(bucket.Address{Carrier: typed}, func(cache string) *bucket.FS {
+		return bucket.New(context.WithoutCancel(ctx), client, bucket.Options{Cache: cache, Closed: client.Close})
+	})
+}
+
+// openCached opens the repository in the files that open returns, given the cache of their address.
+func (c *connector) openCached(at bucket.Address, open func(cache string) *bucket.FS) (repo.Remote, error) {
 	cache := backend.CachePath(filepath.Join(c.user.Home, storesFolder), at)
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		return nil, err
 	}
-	files := backend.OpenBucket(at, cache, c.user.Detail)
+	files := open(cache)
 	other := c.user
 	other.Progress = nil // progress is reported only for the local repository
 	r, err := repo.Open(files, other.options(cache))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", typed, errors.Join(err, files.Close()))
+		return nil, errors.Join(err, files.Close())
 	}
 	return repo.AsRemote(r), nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -14,10 +15,12 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 
 	"aergo/internal/test/faultfs"
+	"aergo/internal/test/gitserver"
 	"aergo/internal/test/must"
 	"aergo/internal/test/objectstore"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
+	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
 	"aergo/repo/store/bucket/s3"
 )
@@ -79,6 +82,22 @@ func TestConformanceInObjectStores(t *testing.T) {
 			return open(), open
 		})
 	})
+}
+
+func TestConformanceInCarriers(t *testing.T) {
+	for _, prefix := range gitserver.Carriers() {
+		t.Run(strings.Trim(prefix, "+:/"), func(t *testing.T) {
+			runConformance(t, func(t *testing.T) (compacter, func() compacter) {
+				folder := t.TempDir()
+				if prefix == "git+" {
+					gitserver.Git(t, folder, "init", "--bare")
+				}
+				at := bucket.Address{Carrier: backend.Expand(prefix+folder, "")}
+				open := func() compacter { return mustOpen(t, backend.OpenBucket(at, t.TempDir(), nil), smallOptions()) }
+				return open(), open
+			})
+		})
+	}
 }
 
 func TestConformance(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotUnderRace(
+TestConformanceInCarriers,
 		TestConformanceInObjectStores,
 		TestCrashAtEveryOperation,
 		TestEveryDamageIsFound,
@@ -16,6 +17,6 @@ func TestMain(m *testing.M) {
 		TestNamedTailsAreKept,
 		TestRepairSetsBitsRight,
 	)
-	tier.NotShort(TestCrashAtEveryOperation, TestFaultAtEveryOperation, TestConformance)
+	tier.NotShort(TestCrashAtEveryOperation, TestFaultAtEveryOperation, TestConformance, TestConformanceInCarriers)
 	m.Run()
 }

@@ -103,7 +103,7 @@ func checkAddress(typed string) (err error) {
 		_, err = tunnel.ParseAddress(typed)
 	case strings.HasPrefix(typed, peer.Scheme):
 		_, err = peer.ParseAddress(typed)
-	case !strings.HasPrefix(typed, backend.StoreScheme) && !filepath.IsAbs(typed):
+	case !backend.IsStore(typed) && !filepath.IsAbs(typed):
 		err = fmt.Errorf("%q is neither an address nor an absolute path", typed)
 	}
 	return err

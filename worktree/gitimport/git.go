@@ -9,10 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
+	"aergo/internal/gitcmd"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
@@ -41,7 +41,7 @@ type source struct {
 func open(ctx context.Context, from string, env []string) (*source, error) {
 	s := &source{ctx: ctx, folder: from}
 	if env != nil {
-		s.env = append(slices.DeleteFunc(slices.Clone(env), altersGit), "LC_ALL=C")
+		s.env = gitcmd.Environment(env)
 	}
 	if info, err := os.Stat(from); err != nil || !info.IsDir() {
 		if err := s.clone(from); err != nil {
@@ -93,17 +93,6 @@ func (s *source) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// altersGit reports whether an environment variable, given as NAME=VALUE, may change git's output or its
-// choice of repository. Git sets several such variables when it runs a hook or an alias.
-func altersGit(variable string) bool {
-	name, isOfGit := strings.CutPrefix(strings.ToUpper(variable), "GIT_")
-	kept := []string{
-		"CONFIG_", "EXEC_PATH=", "SSH", "SSL_", "HTTP_", "PROXY_", "ASKPASS=",
-		"TERMINAL_PROMPT=", "ALLOW_PROTOCOL=", "PROTOCOL_FROM_USER=", "NO_LAZY_FETCH=",
-	}
-	return isOfGit && !slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(name, k) })
-}
-
 // run runs git with in as its standard input, and returns its standard output. in may be nil.
 func (s *source) run(in io.Reader, args ...string) ([]byte, error) {
 	cmd := s.command(args...)
@@ -111,7 +100,7 @@ func (s *source) run(in io.Reader, args ...string) ([]byte, error) {
 	cmd.Stdin, cmd.Stderr = in, &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, failureLine(stderr.String()))
+		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, gitcmd.FailureLine(stderr.String()))
 	}
 	return out, nil
 }
@@ -167,7 +156,7 @@ func (s *source) startCatFile() error {
 // exitError returns the error of a cat-file that has ended early, with its output.
 func (s *source) exitError(err error) error {
 	s.stopCatFile()
-	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, failureLine(s.stderr.String()))
+	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, gitcmd.FailureLine(s.stderr.String()))
 }
 
 func (s *source) stopCatFile() {
@@ -183,15 +172,6 @@ func (s *source) close() {
 	if s.isTemporary {
 		_ = os.RemoveAll(s.folder) // a leftover temporary folder is harmless
 	}
-}
-
-// failureLine returns the line of git's standard error that says why it failed.
-func failureLine(text string) string {
-	if at := strings.Index(text, "fatal: "); at >= 0 {
-		text = text[at:]
-	}
-	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return line
 }
 
 // hintGitOutput is the hint for errors where git runs, but prints inconsistent output.

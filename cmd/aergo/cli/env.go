@@ -18,6 +18,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
+	"aergo/repo/store/bucket"
 )
 
 // RepositoryFolder is the name of the folder that holds a repository, next to its working files.
@@ -274,14 +275,23 @@ type Environment struct {
 
 // Address returns a repository's location in the form in which it is stored: an absolute path or a URL.
 func (a *App) Address(typed string) (string, error) {
-	if strings.HasPrefix(typed, backend.StoreScheme) {
-		at, err := backend.ParseAddress(typed, a.Env.Getenv)
+	if backend.IsStore(typed) {
+		at, err := a.StoreAddress(typed)
 		return at.String(), err
 	}
 	if strings.Contains(typed, "://") {
 		return typed, nil
 	}
 	return a.Path(typed)
+}
+
+// StoreAddress parses the address of an object store, a git remote or a site as the user typed it.
+func (a *App) StoreAddress(typed string) (bucket.Address, error) {
+	here, err := a.Path(".")
+	if err != nil {
+		return bucket.Address{}, err
+	}
+	return backend.ParseAddress(backend.Expand(typed, here), a.Env.Getenv)
 }
 
 // InNewRepository creates the folder for a new repository in dir, and runs fn with its path and the user's

@@ -16,7 +16,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/ref"
-	"aergo/repo/store/backend"
 	"aergo/worktree"
 )
 
@@ -107,7 +106,7 @@ func (a Commands) init(ctx context.Context, dir string, o initOptions, file *adm
 	case store == "":
 		r, err = local.Init(ctx, dir, user)
 	default:
-		at, parseErr := backend.ParseAddress(store, a.Env.Getenv)
+		at, parseErr := a.StoreAddress(store)
 		if parseErr != nil {
 			return parseErr
 		}

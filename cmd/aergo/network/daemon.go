@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 
@@ -290,11 +289,11 @@ func (a Commands) unlockKeys() error {
 // joinStore connects a folder below the root to a repository in an object store, unless it is connected
 // already.
 func (a Commands) joinStore(ctx context.Context, typed, root string) error {
-	at, err := backend.ParseAddress(typed, a.Env.Getenv)
+	at, err := a.StoreAddress(typed)
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(root, path.Base(at.Path))
+	dir := filepath.Join(root, backend.NameOf(at))
 	there, err := backend.StoreOf(filepath.Join(dir, cli.RepositoryFolder))
 	if err != nil || there != nil && *there == at {
 		return err

@@ -17,6 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
+	"aergo/repo/store/backend"
 )
 
 // copyFromBytes is the size of history at or above which a clone copies the blocks and executes them only
@@ -106,6 +107,9 @@ func (a Commands) Clone() *cobra.Command {
 func (a Commands) defaultCloneName(repository string) string {
 	if n, ok := network.New(a.App).NetworkName(repository); ok {
 		return n.Name
+	}
+	if at, err := a.StoreAddress(repository); err == nil && at.Carrier != "" {
+		return backend.NameOf(at)
 	}
 	name := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(filepath.ToSlash(repository), "/"), "/"+cli.RepositoryFolder))
 	if info, err := a.Stat(repository); err == nil && durable.IsFile(info) { // a bundle or a backup

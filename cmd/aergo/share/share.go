@@ -22,7 +22,6 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
-	"aergo/repo/store/bucket"
 )
 
 const aboutShare = `Share the repository through a folder on a shared disk. The people that you add
@@ -32,7 +31,8 @@ private key is stored there.
 FOLDER receives all commits and the Directory, which holds the permissions. This
 repository then becomes a clone of FOLDER, with the remote name origin. If
 FOLDER is this repository's own folder, it is shared in place. FOLDER can also
-be s3://BUCKET/PATH.
+be s3://BUCKET/PATH; git+URL, for a ref of its own in any git remote; or
+site://FOLDER, for plain files that a web server can publish.
 
 The files there belong to a Unix group, which can read and write them regardless
 of the umask. Without --group, it is the default group of a new folder there.
@@ -55,6 +55,7 @@ func (a Commands) Share() *cobra.Command {
 		Short: "Share the repository through a folder",
 		Long:  aboutShare,
 		Example: `  aergo share /mnt/team/prices --group staff
+  aergo share git+https://example.org/team/prices.git
   aergo share add ben 4f0c...
   aergo share remove ben
   aergo share`,
@@ -135,8 +136,8 @@ func (a Commands) checkDestination(typed, groupName string) error {
 	case isStore && groupName != "":
 		return cli.Usagef("leave out --group", "share: files in an object store have no group")
 	case !isStore && strings.Contains(typed, "://"):
-		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
-	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // a bare word, such as "list" or a person's name
+		return cli.Usagef("name a folder, git+URL or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
+	case typed == "" || !isStore && missing != nil && !strings.ContainsAny(typed, `/\`): // a bare word, such as "list" or a person's name
 		hint := "aergo share lists the people, and aergo share add NAME KEY adds one; to share through a new folder, write " + cli.ShellWord("./"+typed)
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
 	}
@@ -170,7 +171,7 @@ func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (Loc
 
 // moveToStore checks an object store, and moves the repository there.
 func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Destination) error {
-	at, err := bucket.ParseAddress(to.Address)
+	at, err := backend.ParseStored(to.Address)
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type Plan struct {
 	// IsInStore keeps the hub in an object store. The process must have the credentials of package
 	// objectstore in its environment.
 	IsInStore bool
+	// Carrier, if it is "git+" or "site://", puts a git remote or a site in the place of the object store.
+	Carrier string
 	// HasDeputy makes the second person an administrator of the hub. The other colleagues are writers.
 	HasDeputy bool
 	Steps     []Step

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/gitcmd"
 	"aergo/internal/test/objectstore"
 	"aergo/repo/store/backend"
 )
@@ -86,8 +88,16 @@ func (a *actor) shareHub() (address string) {
 		return "../" + hubFolder
 	}
 
-	a.store = objectstore.Start()
-	a.setStoreVariable("store", "hub")
+	if a.plan.Carrier == "git+" {
+		a.script.add("git init -q --bare carrier")
+		a.check(gitcmd.Command(context.Background(), "init", "-q", "--bare", a.path("carrier")).Run())
+	}
+	if a.plan.Carrier != "" {
+		a.setVariable("store", `echo "`+a.plan.Carrier+`$PWD/carrier"`, a.plan.Carrier+a.path("carrier"))
+	} else {
+		a.store = objectstore.Start()
+		a.setStoreVariable("store", "hub")
+	}
 	a.prepare("share $store")
 	a.prepare("init --store $store ../" + hubFolder)
 	return "$store"

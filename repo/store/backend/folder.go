@@ -28,14 +28,11 @@ const (
 	cacheFolder = "cache"
 )
 
-// StoreScheme begins the addresses of object stores.
-const StoreScheme = bucket.Scheme
-
 // ParseAddress parses the address of an object store as a user typed it. Omitted server settings come from
 // the AWS environment variables and profile.
 func ParseAddress(typed string, getenv func(string) string) (bucket.Address, error) {
-	at, err := bucket.ParseAddress(typed)
-	if err != nil {
+	at, err := ParseStored(typed)
+	if err != nil || at.Carrier != "" {
 		return at, err
 	}
 	return bucket.ParseAddress(s3.Complete(at, getenv).String()) // parse again to validate the configured endpoint
@@ -69,7 +66,7 @@ func StoreOf(path string) (*bucket.Address, error) {
 	if err != nil {
 		return nil, err
 	}
-	at, err := bucket.ParseAddress(strings.TrimSpace(string(text)))
+	at, err := ParseStored(strings.TrimSpace(string(text)))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(path, addressFile), err)
 	}
@@ -95,6 +92,9 @@ const (
 
 // CheckServer fails if a server does not enforce conditional writes; see bucket.Check.
 func CheckServer(ctx context.Context, at bucket.Address) error {
+	if at.Carrier != "" {
+		return nil
+	}
 	_, _, err := Check(ctx, at, quickRounds)
 	return err
 }
@@ -110,6 +110,9 @@ func CheckAddress(ctx context.Context, place string) error {
 
 // Check tests a server's conditional writes, and returns the work done and the cost of the requests.
 func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.CheckResult, bucket.Usage, error) {
+	if _, err := bucket.ParseAddress(at.String()); err != nil {
+		return bucket.CheckResult{}, bucket.Usage{}, err
+	}
 	client := s3.Open(at)
 	defer client.Close()
 	done, err := bucket.Check(ctx, client, rounds)
@@ -122,6 +125,10 @@ func OpenBucket(at bucket.Address, cache string, detail func(line string)) *buck
 }
 
 func openBucket(at bucket.Address, cache string, cacheBytes int64, detail func(line string)) *bucket.FS {
+	if at.Carrier != "" {
+		return openCarrier(at.Carrier, cache)
+	}
+
 	var mu sync.Mutex
 	var clients []*s3.Client
 	reach := func(at bucket.Address) *s3.Client {
@@ -173,8 +180,8 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 	return places, errors.Join(err, files.Close())
 }
 
-// IsStore reports whether a location is in an object store rather than on this machine.
-func IsStore(place string) bool { return strings.HasPrefix(place, StoreScheme) }
+// IsStore reports whether a location is an object store or a carrier, rather than an ordinary folder.
+func IsStore(place string) bool { return strings.HasPrefix(place, bucket.Scheme) || isCarrier(place) }
 
 // OpenBelow returns the named folder below a location, which is an absolute path or the address of an object
 // store. Data from an object store is cached below the folder caches, or not at all if caches is empty.

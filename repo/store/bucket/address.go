@@ -21,6 +21,8 @@ type Address struct {
 	Path     string // no leading or trailing slash
 	Endpoint string // URL of the server; empty for Amazon's
 	Region   string // empty for the server's default region
+	// Carrier is the whole address of a [Carrier]. The other fields are then empty.
+	Carrier string `json:",omitempty"`
 }
 
 // ParseAddress parses an address. Its errors quote nothing that could be a secret.
@@ -62,6 +64,9 @@ func ParseAddress(text string) (Address, error) {
 
 // String returns the canonical form of the address, in which it is stored.
 func (a Address) String() string {
+	if a.Carrier != "" {
+		return a.Carrier
+	}
 	u := url.URL{Scheme: "s3", Host: a.Bucket, Path: "/" + a.Path}
 	q := url.Values{}
 	if a.Endpoint != "" {

@@ -23,6 +23,8 @@
 // because a single object must decide each commit. The other locations hold only parts, and a root that
 // redirects to the first. Each part records its location.
 //
+// A [Carrier] holds the same objects in a git remote (package gitref) or a web site (package site).
+//
 // # Commits
 //
 // Writes stay in this process until they are published: the parts are uploaded, and then the root is replaced

@@ -31,7 +31,7 @@ type Options struct {
 	// Cache is a local folder that caches data read from the store, or empty for no cache. It is created on
 	// demand. Processes that share the cache exclude each other with the local locks that they pass to Lock.
 	Cache string
-	// CacheBytes bounds the size of the cache. The default is 1 GiB.
+	// CacheBytes bounds the size of the cache. The default is 1 GiB. If it is negative, no parts are cached.
 	CacheBytes int64
 	// Patience is how long a lock may go without renewal before another process takes it over. The default is
 	// 20 seconds. Holders renew their locks four times per period.
@@ -115,7 +115,7 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 	opts.CacheBytes = cmp.Or(opts.CacheBytes, 1<<30)
 	opts.Patience = cmp.Or(opts.Patience, 20*time.Second)
 	blocks := ""
-	if opts.Cache != "" {
+	if opts.Cache != "" && opts.CacheBytes > 0 {
 		blocks = filepath.Join(opts.Cache, "parts")
 	}
 	from, sender := &stores{open: opts.Open, home: opts.Location, root: objects, opened: map[string]Objects{}}, newUploader()

@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"compress/gzip"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -254,7 +255,15 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 // version tag in next.tag.
 func (f *Folder) write(ctx context.Context, next *view) error {
 	var err error
-	if next.packed, err = next.root.pack(); err != nil {
+	if to, ok := f.stores.withRoot().(Carrier); ok {
+		if next.packed, err = next.root.pack(gzip.NoCompression); err != nil {
+			return err
+		}
+		next.tag, err = to.Commit(ctx, Commit{Tag: next.tag, Root: next.packed, Parts: next.objects(), Forgets: next.root.forgets})
+		return err
+	}
+
+	if next.packed, err = next.root.pack(gzip.BestSpeed); err != nil {
 		return err
 	}
 	if next.tag == "" {
@@ -406,7 +415,7 @@ func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 			table[path] = now
 		}
 	}
-	data, err := pack(table)
+	data, err := pack(table, gzip.BestSpeed)
 	if err != nil {
 		return err
 	}

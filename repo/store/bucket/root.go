@@ -48,6 +48,8 @@ type root struct {
 	Files   map[string]*file  `json:"files"`            // by path; nil marks a file of Table as deleted
 	Stores  []string          `json:"stores,omitempty"` // other locations with parts; new parts go to the last
 	Home    string            `json:"home,omitempty"`   // set only in a redirect: the location of the real root
+
+	forgets bool // see Commit.Forgets
 }
 
 // holder identifies the process that holds a lock.
@@ -131,19 +133,19 @@ func (r *root) next(change string) *root {
 }
 
 // pack encodes r, using the lowest format version that can represent it.
-func (r *root) pack() ([]byte, error) {
+func (r *root) pack(level int) ([]byte, error) {
 	r.Version = 1
 	if len(r.Stores) > 0 || r.Home != "" {
 		r.Version = 2
 	}
-	return pack(r)
+	return pack(r, level)
 }
 
 // pack encodes v as compressed JSON with a checksum. That is the format of the folder's metadata in the
 // object store, such as its [root].
-func pack(v any) ([]byte, error) {
+func pack(v any, level int) ([]byte, error) {
 	var out bytes.Buffer
-	w, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
+	w, err := gzip.NewWriterLevel(&out, level)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,7 @@ func FuzzRoot(f *testing.F) {
 			}
 		}
 		next := r.next("fuzz")
-		if _, err := next.pack(); err != nil || next.Number <= r.Number {
+		if _, err := next.pack(gzip.BestSpeed); err != nil || next.Number <= r.Number {
 			t.Fatalf("root %d follows %d: %v", next.Number, r.Number, err)
 		}
 	})

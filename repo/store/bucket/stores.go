@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -135,7 +136,7 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 // same redirect exists already.
 func writeRedirect(ctx context.Context, objects Objects, home string) error {
 	r := &root{Number: 1, Home: home}
-	packed, err := r.pack()
+	packed, err := r.pack(gzip.BestSpeed)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"compress/gzip"
 	"context"
 	"errors"
 	"io/fs"
@@ -15,12 +16,16 @@ const Grace = 24 * time.Hour
 // Sweep deletes the uploaded pieces of files (parts) that no file has referred to for the duration Grace, and
 // returns their number. It also removes all unreferenced parts from the local cache. It needs permission to
 // list and to delete, and fails with fs.ErrPermission otherwise. The caller holds the lock under which files
-// change, and passes the current time.
+// change, and passes the current time. In a [Carrier] it is the same as Purge.
 func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
 	}
-	named := f.referencedObjects()
+	if _, ok := f.stores.withRoot().(Carrier); ok {
+		_, err := f.Purge(ctx)
+		return 0, err
+	}
+	named := f.currentView().objects()
 	f.reader.retain(named)
 	found := map[string]int64{} // for each unreferenced part, the Unix time at which a sweep first found it
 	home := f.stores.withRoot()
@@ -62,7 +67,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 			deleted++
 		}
 	}
-	if packed, err = pack(left); err != nil {
+	if packed, err = pack(left, gzip.BestSpeed); err != nil {
 		return deleted, err
 	}
 	if tag == "" {
@@ -82,25 +87,4 @@ func asPermissionError(err error) error {
 		return errors.Join(fs.ErrPermission, err)
 	}
 	return err
-}
-
-// referencedObjects returns the names of the stored objects that the folder's current list of files refers
-// to. If that list is an object of its own, it is included.
-func (f *Folder) referencedObjects() map[string]bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	out := map[string]bool{}
-	if f.view.root.Table != nil {
-		out[f.view.root.Table.Object] = true
-	}
-	for _, files := range []map[string]*file{f.view.root.Files, f.view.table} {
-		for path := range files {
-			if now := f.view.file(path); now != nil {
-				for _, p := range now.Parts {
-					out[p.Object] = true
-				}
-			}
-		}
-	}
-	return out
 }
