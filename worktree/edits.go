@@ -75,6 +75,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	w := t.record.Files[name]
 	r := e.Copy.Reading // includes the date formats, and the columns that do not fit
 	r.Order = w.Reading.Order
+	e.IsCommitted = t.InGit
 	readErr := e.findEdits(w, r, data, asIs)
 	lacksSheet := e.isSheetGone(data, readErr)
 	if readErr == nil {

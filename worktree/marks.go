@@ -113,6 +113,10 @@ func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks 
 // conflictMarks returns the notes that mark conflicts in a workbook. It covers the cells with unresolved
 // merge conflicts in the file's table, and the cells in which the file conflicts with the table.
 func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflictMark, err error) {
+	advice := "run aergo resolve."
+	if t.InGit {
+		advice = "correct the cell, delete this note, and run git add."
+	}
 	errEnough := errors.New("enough marks")
 	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: w.Table}, func(c repo.OpenCell) error {
 		if len(marks) == maxMarks {
@@ -125,7 +129,7 @@ func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflic
 		for _, other := range c.Others {
 			sides = append(sides, describeClaim(other, c.Field))
 		}
-		text := strings.Join(sides, ", ") + ". To resolve the conflict, run aergo resolve."
+		text := strings.Join(sides, ", ") + ". To resolve the conflict, " + advice
 		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text})
 		return nil
 	})

@@ -63,6 +63,8 @@ type Tree struct {
 	Unattended bool
 	// Prunes is set if the branch has moved to other commits. Write then removes the files that these lack.
 	Prunes bool
+	// InGit is set if the files are versions from git, whose user has no aergo repository.
+	InGit bool
 
 	keepsContents bool // an earlier record may come back; see atomically
 	isRepairing   bool // see OpenToRepair

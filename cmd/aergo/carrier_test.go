@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +17,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/internal/test/gitserver"
 	"aergo/internal/test/must"
-"aergo/internal/test/tier"
+	"aergo/internal/test/tier"
 )
 
 // mustAll runs command lines that are separated by semicolons.

@@ -32,6 +32,7 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/encryptioncmd"
+	"aergo/cmd/aergo/gitdriver"
 	"aergo/cmd/aergo/peoplecmd"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/sheet"
@@ -62,6 +63,7 @@ func shapes() map[string]any {
 		"commit, revert":        &cli.CommittedJSON{},
 		"revert --keep-changed": &merges.RevertedJSON{},
 		"undo, op log":          &history.OperationJSON{},
+		"git setup":             &gitdriver.SetupJSON{},
 		"import-git":            &gitimport.Result{},
 		"restore":               &history.RestoredJSON{},
 		"reset":                 &history.ResetJSON{},

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/gitserver"
 	"aergo/internal/test/must"
 )
 
@@ -37,6 +38,12 @@ func TestFromGitExamples(t *testing.T) {
 		return
 	}
 	runTour(t, "docs/start/from-git.md", 12)
+}
+
+func TestGitGuide(t *testing.T) {
+	if gitserver.HasGit(t) {
+		runTour(t, "docs/guides/git.md", 6)
+	}
 }
 
 func TestTutorial(t *testing.T) {

@@ -39,7 +39,11 @@ type Edits struct {
 	// WasCalled maps fields to the outdated column names that the file still uses.
 	WasCalled change.Names
 
-	asIs   bool     // see Find
+	asIs bool // see Find
+
+	// IsCommitted is set if the file is a version from git, in which Find always looks for renamed columns.
+	IsCommitted bool
+
 	damage []string // examples of the changes that look like a spreadsheet's work, and that Changes leaves out
 }
 
@@ -56,7 +60,7 @@ func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error
 	if err == nil && !asIs {
 		e.File = e.File.restoreKeyZeros(e.Copy)
 	}
-	if err == nil && !asIs && r.once == nil {
+	if err == nil && (!asIs || e.IsCommitted) && r.once == nil {
 		err = e.detectRenames(v)
 	}
 	if err != nil {

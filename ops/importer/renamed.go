@@ -8,6 +8,7 @@ import (
 	"aergo/format"
 	"aergo/ops/importer/change"
 	"aergo/table"
+	"aergo/table/hiddenkey"
 )
 
 // Renaming a column in a spreadsheet leaves a file that lacks the old column and has a new one with the same
@@ -30,8 +31,9 @@ const (
 )
 
 // findRenamed returns the columns that were renamed between the versions a and b of a file. Such a column is
-// missing from b under its old name, and appears there under a name that is new to the table.
-func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
+// missing from b under its old name, and appears there under a name that is new to the table. If anyRow is
+// set, its values may be in other rows, since rows without a key cannot be matched after a thorough rewrite.
+func findRenamed(a, b File, schema *table.Schema, anyRow bool) (out []ColumnRename) {
 	gone, fresh := a.columnsMissingFrom(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
@@ -46,11 +48,28 @@ func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
 			2*alike[0][0].same >= alike[0][0].all {
 			best = 0 // the only new column is in the old column's position
 		}
+		if best < 0 && anyRow {
+			best = slices.IndexFunc(fresh, func(to string) bool { return hasSameValues(a, b, from, to) })
+		}
 		if best >= 0 && !slices.ContainsFunc(out, func(r ColumnRename) bool { return r.To == fresh[best] }) {
 			out = append(out, ColumnRename{from, fresh[best]})
 		}
 	}
 	return out
+}
+
+// hasSameValues reports whether two columns have mostly the same values, which are mostly unique.
+func hasSameValues(a, b File, from, to string) bool {
+	unmatched := map[string]bool{}
+	for i := range a.Rows.Len() {
+		unmatched[change.PlainText(cellIn(a.rowAt(i, true).data, from))] = true
+	}
+	distinct := len(unmatched)
+	for i := range b.Rows.Len() {
+		delete(unmatched, change.PlainText(cellIn(b.rowAt(i, true).data, to)))
+	}
+	same := distinct - len(unmatched)
+	return (&columnSimilarity{same: same, all: a.Rows.Len(), hasSeveralValues: same > 2}).isSameColumn()
 }
 
 // mostSimilarColumn returns the index of the best candidate for a renamed column, given its similarity to
@@ -173,7 +192,7 @@ func (e *Edits) detectRenames(v *View) (err error) {
 			as.Columns[field], e.WasCalled[field] = old, old
 		}
 	}
-	for _, r := range findRenamed(e.Copy, e.File, e.Table.Schema) {
+	for _, r := range findRenamed(e.Copy, e.File, e.Table.Schema, e.IsCommitted && hiddenkey.Is(e.Table.Schema.Key)) {
 		column, _ := e.Table.Schema.Column(e.Copy.Names[r.From])
 		if e.WasCalled[column.Field()] != "" {
 			continue

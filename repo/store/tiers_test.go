@@ -8,7 +8,7 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotUnderRace(
-TestConformanceInCarriers,
+		TestConformanceInCarriers,
 		TestConformanceInObjectStores,
 		TestCrashAtEveryOperation,
 		TestEveryDamageIsFound,

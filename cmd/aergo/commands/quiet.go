@@ -14,7 +14,7 @@ add, apply, backup, backup restore, bundle create, bundle verify, checkout, cher
 contract new, contract open, contract set, create, daemon backup, daemon restore, del, directory add, directory adopt,
 directory allot, directory candidate, directory grant, directory limit, directory name, directory resign,
 directory revoke, directory rotate, directory stake, directory vote, drafts commit, drafts drop, erase, excluded drop,
-excluded replay, fetch, file cp, file get, file put, file rm, gc, hooks redeliver, hooks remove, hooks test,
+excluded replay, fetch, file cp, file get, file put, file rm, gc, git setup, hooks redeliver, hooks remove, hooks test,
 hooks watch, import, import-git, incr, init, link add, link follow, link remove, link resume, link set, link witness,
 merge, network admit, network approve, network change, network init, network join, network known add, network known rm,
 network reject, network replace, people add, people invite, people join, people key, people leave, people mail,

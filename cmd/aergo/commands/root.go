@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/encryptioncmd"
 	"aergo/cmd/aergo/files"
+	"aergo/cmd/aergo/gitdriver"
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/hostcmd"
 	"aergo/cmd/aergo/ledgers"
@@ -156,6 +157,7 @@ func versioningFactories(a *cli.App) []commandFactory {
 		{"init", groupCreate, h.Init},
 		{"clone", groupCreate, s.Clone},
 		{"import-git", groupCreate, h.ImportGit},
+		{"git", groupCreate, func() *cobra.Command { return gitdriver.Command(a) }},
 		{"create", groupCreate, s.Create},
 		{"ls", groupRead, t.Ls},
 		{"get", groupRead, t.Get},

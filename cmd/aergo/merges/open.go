@@ -28,6 +28,18 @@ func cellTitle(c repo.OpenCell) string {
 	return strings.TrimSpace(title + " " + c.Field)
 }
 
+// ConflictLine describes a conflict between two files in git's words.
+func ConflictLine(c repo.OpenCell) string {
+	if column, ok := strings.CutPrefix(c.Field, "dropped."); ok && len(c.Key) == 0 {
+		return c.Table + ": one side has deleted column " + column + ", and the other has edited it"
+	}
+	line := cellTitle(c) + ": ours " + briefClaim(c, repo.Claim{Version: c.Ours})
+	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+		line += ", theirs " + briefClaim(c, x)
+	}
+	return line
+}
+
 // briefMax is the maximum width of a value in the report of a merge.
 const briefMax = 60
 

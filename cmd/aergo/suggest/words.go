@@ -103,7 +103,7 @@ func jujutsuHabits() []Habit {
 		{"bookmark create, bookmark set", "aergo branch NAME REV makes a branch"},
 		{"bookmark delete, bookmark forget", "aergo branch -d NAME deletes a branch"},
 		{"bookmark rename", "aergo branch -m OLD NEW gives a branch another name"},
-		{"git, git import", "aergo import-git PATH imports a git repository; aergo help from-git lists the equivalent commands"},
+		{"git import", "aergo import-git PATH imports a git repository; aergo help from-git lists the equivalent commands"},
 		{"git init", "aergo init makes a repository"},
 		{"git clone", "aergo clone REPOSITORY copies one"},
 		{"git fetch", "aergo fetch downloads a remote's branches, and aergo pull merges one"},

@@ -39,7 +39,8 @@ parted from A. The time depends on the number of differences, not on the size of
 the tables.`,
 		Example: `  aergo diff
   aergo diff master feature accounts
-  aergo diff v1 v2 --stat`,
+  aergo diff v1 v2 --stat
+  aergo diff --no-index old.csv new.csv`,
 		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.RevisionNames, cli.TableNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -52,6 +53,7 @@ the tables.`,
 	o.view.AddFlags(c)
 	f.BoolVar(&o.cached, "cached", false, "leave out the edits to working files that you have not added")
 	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs; with -q, print nothing")
+	a.addNoIndex(c, &o)
 	a.AddFormatFlag(c)
 	return c
 }

@@ -1,0 +1,123 @@
+// Package gitdriver implements aergo git, by which git compares and merges data files by cell.
+package gitdriver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/internal/gitcmd"
+	"aergo/worktree"
+	"aergo/worktree/filemerge"
+	"aergo/worktree/gitimport"
+)
+
+type driver struct{ *cli.App }
+
+// Command returns the command aergo git.
+func Command(a *cli.App) *cobra.Command {
+	d := driver{a}
+	return cli.NewGroup("git", "Make git compare and merge data files by cell",
+		"Make git compare and merge data files by cell. This needs no aergo repository.",
+		&cobra.Command{
+			Use: "setup [PATTERN...]", Short: "Set up the git repository here", Long: aboutSetup,
+			Example: "  aergo git setup\n  aergo git setup 'data/*.csv'",
+			Args:    cli.ExpectArgs(0, -1),
+			RunE:    func(c *cobra.Command, args []string) error { return d.setUp(c.Context(), args) },
+		},
+		&cobra.Command{
+			Use: "diff PATH [OLD ID MODE NEW ID MODE [PATH HEADER]]", Short: "Compare two versions for git",
+			Hidden: true, Args: cli.ExpectArgs(1, 9),
+			RunE: func(c *cobra.Command, args []string) error { return d.diff(c.Context(), args) },
+		},
+		&cobra.Command{
+			Use: "merge OURS BASE THEIRS PATH MARKER-SIZE", Short: "Merge three versions for git",
+			Hidden: true, Args: cli.ExpectArgs(5, 5),
+			RunE: func(c *cobra.Command, args []string) error { return d.merge(c.Context(), args[:3], args[3], args[4]) },
+		})
+}
+
+// git runs git in the user's git repository. Names of files must follow "--".
+func (d driver) git(ctx context.Context, args ...string) (out []byte, err error) {
+	cmd := exec.CommandContext(ctx, "git", args...)
+	if cmd.Dir, err = d.Path("."); err != nil {
+		return nil, err
+	}
+	if out, err = gitcmd.Output(cmd); err != nil {
+		err = cli.WithHint("check that git status works here", fmt.Errorf("%w: %w", gitimport.ErrGit, err))
+	}
+	return out, err
+}
+
+// isDifference reports whether git has failed only to say that files differ or conflict.
+func isDifference(err error) bool {
+	failure := new(gitcmd.Error)
+	return errors.As(err, &failure) && failure.Exit > 0 && failure.Exit < 128
+}
+
+// readAll returns the contents of the files that git has named.
+func (d driver) readAll(names ...string) (all [][]byte, _ error) {
+	for _, name := range names {
+		if name == "/dev/null" { // on every system
+			all = append(all, nil)
+			continue
+		}
+		path, err := d.Path(name)
+		if err != nil {
+			return nil, err
+		}
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, data)
+	}
+	return all, nil
+}
+
+// attributes are what .gitattributes says about a file.
+type attributes struct {
+	filemerge.File
+	isTable, isList bool
+}
+
+func (d driver) attributesOf(ctx context.Context, path string) (attributes, error) {
+	out, err := d.git(ctx, "check-attr", "-z", "--all", "--", path)
+	a := attributes{File: filemerge.File{Name: path}, isTable: worktree.IsDataFile(path)}
+	for fields := strings.Split(string(out), "\x00"); len(fields) > 3; fields = fields[3:] {
+		name, isOurs := strings.CutPrefix(fields[1], "aergo-")
+		if !isOurs || fields[2] == "unset" {
+			continue
+		}
+		value := fields[2]
+		if text, err := url.PathUnescape(value); err == nil { // an attribute cannot have spaces
+			value = text
+		}
+
+		texts := map[string]*string{
+			"sheet": &a.Reading.Sheet, "encoding": &a.Reading.Encoding, "delimiter": &a.Reading.Delimiter, "decimal": &a.Reading.Decimal,
+		}
+		switch {
+		case name == "key":
+			a.Key = strings.Split(value, ",")
+		case name == "counter":
+			a.Counters = strings.Split(value, ",")
+		case name == "format":
+			a.Name, a.isList = strings.TrimSuffix(path, filepath.Ext(path))+"."+value, value == "lines"
+		case texts[name] != nil:
+			*texts[name] = value
+		default:
+			return a, cli.Usagef("aergo help git setup lists the attributes", "%s: unknown attribute aergo-%s", path, name)
+		}
+		a.isTable = !a.isList
+	}
+	return a, err
+}
