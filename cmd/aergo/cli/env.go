@@ -303,6 +303,9 @@ func (a *App) InNewRepository(ctx context.Context, dir string, fn func(path stri
 		return "", err
 	}
 	defer done()
+	if dir, err = a.Path(dir); err != nil {
+		return "", err
+	}
 	return local.Make(ctx, dir, user, fn)
 }
 

@@ -29,7 +29,7 @@ func TestIdentity(t *testing.T) {
 	}
 	expect("grace")
 	user = "DOMAIN\\grace hopper"
-	expect("owner")
+	expect("grace-hopper")
 	if err := os.WriteFile(filepath.Join(home, local.IdentityFile), []byte("ada\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -98,20 +98,24 @@ func (a Commands) init(ctx context.Context, dir string, o initOptions, file *adm
 	}
 	defer done()
 
+	folder, err := a.Path(dir)
+	if err != nil {
+		return err
+	}
 	var r repo.API
 	made := true
 	switch {
 	case file != nil:
-		r, err = local.InitFrom(ctx, dir, user, file)
+		r, err = local.InitFrom(ctx, folder, user, file)
 	case store == "":
-		r, err = local.Init(ctx, dir, user)
+		r, err = local.Init(ctx, folder, user)
 	default:
 		at, parseErr := a.StoreAddress(store)
 		if parseErr != nil {
 			return parseErr
 		}
 		store = at.String()
-		r, made, err = local.InitIn(ctx, at, dir, user)
+		r, made, err = local.InitIn(ctx, at, folder, user)
 	}
 	if err != nil {
 		return err
