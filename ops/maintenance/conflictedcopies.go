@@ -47,11 +47,27 @@ func (rj *repairJob) absorbPackCopies(ctx context.Context) error {
 		if plumbing.Ignore(err, fs.ErrNotExist) != nil {
 			return err
 		}
+		if err := rj.removeOrphanIndexes(folder, names); err != nil {
+			return err
+		}
 		for _, name := range names {
 			if path.Ext(synced.OriginalOf(strings.TrimSuffix(name, damagedSuffix))) != ".aergo" {
 				continue
 			}
 			if err := rj.absorbPack(ctx, folder, name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// removeOrphanIndexes removes each index among names whose pack is gone. A new pack of that number would seem
+// damaged.
+func (rj *repairJob) removeOrphanIndexes(folder string, names []string) error {
+	for _, name := range names {
+		if pack, ok := strings.CutSuffix(name, ".idx"); ok && !slices.Contains(names, pack+".aergo") {
+			if err := rj.repo.FS.Remove(path.Join(folder, name)); err != nil {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"os"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/ops/synced"
@@ -12,16 +13,20 @@ const copiesAdvice = "run aergo fsck --repair"
 
 // findConflictedCopies returns the files in the repository's folder that a sync client has set aside.
 func (a Commands) findConflictedCopies(ctx context.Context, api repo.API) (files []string) {
-	find := func(r *repo.Repo) error {
+	if r, ok := api.(*repo.Repo); ok {
 		for _, c := range synced.Glance(ctx, r.Inside()) {
 			files = append(files, c.File)
 		}
-		return nil
+		return files
 	}
-	if r, ok := api.(*repo.Repo); ok {
-		_ = find(r)
-	} else if folder, err := a.Find(); err == nil && a.SyncClient(folder) != "" {
-		_ = a.WithFolder(ctx, find) // only the daemon may be able to read it
+
+	// Perhaps only the daemon can read the files. But every conflict leaves a copy of the operation log.
+	folder, _ := a.Find()
+	entries, _ := os.ReadDir(folder)
+	for _, e := range entries {
+		if synced.OriginalOf(e.Name()) != "" {
+			files = append(files, e.Name())
+		}
 	}
 	return files
 }
