@@ -19,6 +19,7 @@ type Account struct {
 	Email  string // empty if there is no verified address
 	Groups []string
 
+	FormerID      string   // the ID that earlier releases gave the account, if that was another
 	MemberOf      []string // the DNs of all groups, if the provider is an LDAP server
 	Ambiguous     []string // group names that also belong to a group which the account is not in
 	GroupsUnknown bool     // the provider did not report groups, which differs from having none
@@ -95,7 +96,7 @@ func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 		if err != nil {
 			return nil, err
 		}
-		e := Entry{Verb: SignIn, Person: p.Name, Account: a.ID, Email: cmp.Or(a.Email, p.Email), Teams: a.teamsFor(p)}
+		e := Entry{Verb: SignIn, Person: p.Name, Login: p.Login, Account: a.ID, Email: cmp.Or(a.Email, p.Email), Teams: a.teamsFor(p)}
 		name = p.Name
 
 		switch {
@@ -123,7 +124,13 @@ func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 // findHolder returns the person to whom the sign-in account a belongs or will be assigned. If that person is
 // new to the registry, they have no key yet.
 func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
-	p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
+	p, err := viewState(r, func(s *state) *Person {
+		// Only the first sign-in after the upgrade can claim a former ID.
+		if p := s.person(s.accounts[a.FormerID]); p != nil && p.Accounts[len(p.Accounts)-1] == a.FormerID {
+			return p
+		}
+		return s.person(s.accounts[a.ID])
+	})
 	isNew := p == nil
 	if isNew && err == nil {
 		p, err = r.ByUserName(a.Name)
@@ -135,25 +142,25 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	case p != nil && p.Left:
 		return nil, errNotPermitted("ask an administrator to run aergo people restore "+p.Name,
 			"the access of %s to this host was revoked", p.Name)
-	case p != nil && isNew && (!p.Invited || !strings.EqualFold(p.UserName(), a.Name)):
+	case p != nil && isNew && (!p.Invited || foldLogin(p.UserName()) != foldLogin(a.Name)):
 		return nil, errNotPermitted("if that is you, ask an administrator to run aergo people invite "+p.Name, "the name %s is already taken", p.Name)
 	case p != nil:
 		return p, nil
 	}
 
-	if err := checkName(a.Name); err != nil {
+	if p, err = r.newPerson(a.Name); err != nil {
 		return nil, errNotPermitted("ask the operator to take names from another field, with oidc_name or ldap_name", "%v", err)
 	}
 	if r.opts.Own == nil {
-		return &Person{Name: a.Name}, nil
+		return p, nil
 	}
 
 	own, err := r.opts.Own.List(ctx)
-	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, a.Name) }) {
+	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, p.Name) }) {
 		hint := "if that is you, ask the operator to run aergo people add " + a.Name + " --invite"
-		return nil, errNotPermitted(hint, "the name %s belongs to one of the daemon's own keys", a.Name)
+		return nil, errNotPermitted(hint, "the name %s belongs to one of the daemon's own keys", p.Name)
 	}
-	return &Person{Name: a.Name}, err
+	return p, err
 }
 
 func errNotPermitted(hint, format string, args ...any) error {

@@ -60,8 +60,19 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 	var secret string
 	var before *Person
 	e, err := r.write(ctx, by, func() (e Entry, err error) {
-		if before, err = r.ByName(req.Person); err != nil {
+		find, isLogin := r.ByName, checkName(req.Person) != nil
+		if isLogin {
+			find = r.ByUserName
+		}
+		if before, err = find(req.Person); err != nil {
 			return e, err
+		}
+		named := &Person{Name: req.Person}
+		if isLogin && before == nil && req.Verb == Add && req.Invite {
+			if named, err = r.newPerson(req.Person); err != nil {
+				return e, err
+			}
+			req.Person, req.ByOperator = named.Name, false // a similar spelling gives no key of the daemon
 		}
 		if err := checkPresence(before, req); err != nil {
 			return e, err
@@ -73,7 +84,7 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 			}
 		}
 
-		e = Entry{Verb: req.Verb, Person: req.Person, Label: req.Label}
+		e = Entry{Verb: req.Verb, Person: req.Person, Login: named.Login, Label: req.Label}
 		if before != nil {
 			e.Person = before.Name
 		}
@@ -102,9 +113,9 @@ func (r *Registry) checkHoldersFit(p *Person, by string) error {
 	}
 	roles := (&Person{Holders: p.holdersWith(maker)}).HolderRoles()
 	isInvalid := func(role string) bool { return directory.CheckIdentity(role) != nil }
-	if slices.ContainsFunc(roles, isInvalid) || !fitsTeams(p.Joined, p.Groups, p.Provisioned, roles) {
+	if slices.ContainsFunc(roles, isInvalid) || len(roles) >= MaxRoles {
 		return problem.WithHint("ask the operator to run aergo people token "+p.Name,
-			fmt.Errorf("%s: %w: it has too many teams, or the name %s is too long, to record who can sign as it", p.Name, repo.ErrTooLarge, by))
+			fmt.Errorf("%s: %w: too many people hold its tokens, or the name %s is too long, to record who can sign as it", p.Name, repo.ErrTooLarge, by))
 	}
 	return nil
 }

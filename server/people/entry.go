@@ -58,6 +58,7 @@ type Entry struct {
 	Key     key.Public `json:"key,omitzero"`
 	Own     bool       `json:"own,omitempty"` // Key is in the keyring of the daemon's user
 	Invited bool       `json:"invited,omitempty"`
+	Login   string     `json:"login,omitempty"`
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
 	Token   string     `json:"token,omitempty"` // the token's ID
@@ -143,7 +144,7 @@ type state struct {
 	teams    map[string]bool     // every team that has ever been used
 
 	groups    map[string]Group  // by ID
-	userNames map[string]string // names of people, by their SCIM userName in lower case
+	userNames map[string]string // names of people, by foldLogin of their Login and their SCIM userName
 	children  map[string]bool   // names of people who have had a key or token with a parent
 }
 
@@ -177,7 +178,7 @@ func (s *state) apply(e Entry) error {
 	case known == nil && (e.Verb != Add && e.Verb != SignIn || e.Key.IsZero()):
 		return fmt.Errorf("it refers to %q, who was never added", e.Person)
 	case known == nil:
-		known = &Person{Name: e.Person, Key: e.Key, Kept: !e.Own}
+		known = &Person{Name: e.Person, Login: e.Login, Key: e.Key, Kept: !e.Own}
 	}
 
 	p := *known
@@ -192,10 +193,13 @@ func (s *state) apply(e Entry) error {
 		p.Provisioned = s.teamsOfGroups(p.Memberships)
 	}
 	if known.Profile != nil {
-		delete(s.userNames, strings.ToLower(known.Profile.UserName))
+		delete(s.userNames, foldLogin(known.Profile.UserName))
 	}
 	if p.Profile != nil {
-		s.userNames[strings.ToLower(p.Profile.UserName)] = p.Name
+		s.userNames[foldLogin(p.Profile.UserName)] = p.Name
+	}
+	if p.Login != "" {
+		s.userNames[foldLogin(p.Login)] = p.Name
 	}
 	if e.Parent != (Parent{}) {
 		s.children[p.Name] = true
@@ -260,7 +264,7 @@ func (p *Person) apply(e Entry) bool {
 		p.Sessions = e.N
 	case Revoke:
 		*p = Person{
-			Name: p.Name, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders,
+			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders,
 			Left: true, Former: with(p.Former, p.Keys()...), Sessions: e.N,
 		}
 	case Restore:

@@ -17,7 +17,8 @@ const (
 
 // Limits for one person.
 const (
-	MaxTeams    = 63 // a Directory's limit on an identity's roles, less one for Everyone
+	MaxTeams    = 1024
+	MaxRoles    = 64 // in a Directory, for teams and holders together
 	MaxMachines = 16
 	MaxTokens   = 64
 )
@@ -25,6 +26,7 @@ const (
 // Person is a user or a program in the registry. It is immutable: each change creates a new Person.
 type Person struct {
 	Name     string
+	Login    string // the name at the provider, if it differs from Name
 	Email    string
 	Accounts []string // the person's sign-in accounts; see Account.ID
 	Invited  bool     // the next new account with this name is linked to this person
@@ -111,8 +113,7 @@ func (p *Person) holdersWith(maker *Person) []string {
 // IsActive reports whether the person has neither left nor been suspended.
 func (p *Person) IsActive() bool { return !p.Left && len(p.Suspensions) == 0 }
 
-// fitsTeams reports whether the union of the lists has at most MaxTeams teams, so that a Directory can list
-// them as one person's roles.
+// fitsTeams reports whether the union of the lists has at most MaxTeams teams.
 func fitsTeams(teams ...[]string) bool { return len(sortedSet(slices.Concat(teams...))) <= MaxTeams }
 
 // In reports whether the person is in a team.

@@ -44,13 +44,21 @@ func (p *Person) UserName() string {
 	if p.Profile != nil {
 		return p.Profile.UserName
 	}
-	return p.Name
+	return cmp.Or(p.Login, p.Name)
 }
 
-// ByUserName returns the person whose SCIM userName is name or, failing that, the person with that name in
-// the registry. It ignores case, and returns nil if there is no such person.
+// ByUserName returns the person whom a provider knows, or first knew, by a name. It ignores case, and returns
+// nil if there is no such person.
 func (r *Registry) ByUserName(name string) (*Person, error) {
-	return viewState(r, func(s *state) *Person { return s.person(cmp.Or(s.userNames[strings.ToLower(name)], name)) })
+	return viewState(r, func(s *state) *Person {
+		if p := s.person(s.userNames[foldLogin(name)]); p != nil {
+			return p
+		}
+		if p := s.person(name); p != nil && p.Login == "" && checkName(name) == nil {
+			return p
+		}
+		return nil
+	})
 }
 
 // Provision sets the named person's profile to the result of edit. If name is empty, it adds a person, who is
@@ -72,11 +80,10 @@ func (r *Registry) Provision(ctx context.Context, by, name string, edit func(*Pe
 		}
 
 		if name == "" {
-			name, p.Name = profile.UserName, profile.UserName
-			entries = []Entry{{Verb: Add, Person: name, Invited: true}}
-			if err := checkName(name); err != nil {
+			if p, err = r.newPerson(profile.UserName); err != nil {
 				return nil, err
 			}
+			name, entries = p.Name, []Entry{{Verb: Add, Person: p.Name, Login: p.Login, Invited: true}}
 			if err := r.assignKey(ctx, &entries[0], false); err != nil {
 				return nil, err
 			}

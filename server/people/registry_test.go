@@ -217,3 +217,28 @@ func FuzzProof(f *testing.F) {
 		}
 	})
 }
+
+func TestAdmitSpellsNamesAndKeepsThemApart(t *testing.T) {
+	t.Parallel()
+	b := Open(t.TempDir(), Options{})
+	do(t, b, Request{Verb: Add, Person: "jose", Teams: []string{Admins}, Invite: true})
+	do(t, b, Request{Verb: Add, Person: "o'neill", Invite: true})
+	for range 2 {
+		for _, names := range [][2]string{
+			{"josé", "jose-2"}, {"oneill", "oneill-2"}, {"O'Neill", "oneill"}, {"李", "person"},
+			{"kim_a.org#EXT#@b.org", "kim_a.org_EXT_@b.org"}, {strings.Repeat("a", 70), strings.Repeat("a", maxStemBytes)},
+		} {
+			p, err := b.Admit(t.Context(), Account{ID: "oidc " + names[0], Name: names[0]})
+			if err != nil || p.Name != names[1] || p.In(Admins) {
+				t.Errorf("%s is %+v: %v", names[0], p, err)
+			}
+		}
+	}
+
+	do(t, b, Request{Verb: Revoke, Person: "josé"})
+	for _, name := range []string{"jose\u0301", "o'neill", "a\nb", ""} {
+		if _, err := b.Admit(t.Context(), Account{ID: "oidc new", Name: name}); !errors.Is(err, repo.ErrNotPermitted) {
+			t.Errorf("a new account %q: %v", name, err)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package host_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -68,6 +69,20 @@ func TestADirectoryFollowsAPersonFromHiringToReturn(t *testing.T) {
 	d = syncedDirectory(t, h)
 	if d.Identity("ben").Key != hostedKey(t, h, "ben") || d.KeyState(machine) != directory.Revoked {
 		t.Errorf("after returning the keys are %v", d.Keys("ben"))
+	}
+}
+
+func TestADirectoryListsTheGrantedOfManyTeams(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t)
+	groups := []string{"finance"}
+	for i := range 80 {
+		groups = append(groups, fmt.Sprint("club", i))
+	}
+	_, err := h.People.Admit(t.Context(), people.Account{ID: "oidc 1", Name: "ben", Groups: groups})
+	must.Do(t, err)
+	if roles := syncedDirectory(t, h).Identity("ben").Roles; !slices.Contains(roles, "finance") {
+		t.Errorf("ben's roles are %v", roles)
 	}
 }
 

@@ -111,6 +111,12 @@ func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
 	cyd.Wants(401, "", shopStatus, nil)
 	dan.Wants(404, "", shopStatus, nil)
 
+	expired := person("uid=dan", "dan", "id-3")
+	expired["shadowExpire"] = []string{"1"}
+	must.Do(t, serve(person("uid=ben", "ben", "id-1"), expired, group("staff", "groups", "uid=ben", "uid=dan")).CheckDirectory(t.Context()))
+	dan.Wants(401, "", shopStatus, nil)
+	h.Visitor().Wants(403, "", "/signin", url.Values{"name": {"dan"}, "password": {"pw"}})
+
 	// The directory's last group has lost its last member.
 	empty := accounts.Entry{"dn": {"cn=staff,ou=groups"}, "cn": {"staff"}, "objectClass": {"groupOfNames"}}
 	must.Do(t, serve(person("uid=ben,ou=new", "ben", "id-1"), empty).CheckDirectory(t.Context()))
@@ -145,11 +151,21 @@ func TestSCIM(t *testing.T) {
 	patch(200, `"familyName":"B"`, "Users/ben", `{"op":"Add","path":"emails[type eq \"work\"].value","value":"ben@example.org"},
 		{"op":"replace","value":{"name.familyName":"B","userName":"benjamin"}},
 		{"op":"add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department","value":"Sales"}`)
-	for _, filter := range []string{`userName eq "Benjamin"`, `externalId eq "7"`, `emails.value sw "ben@" and active eq true`} {
+	for _, filter := range []string{
+		`userName eq "Benjamin"`, `externalId eq "7"`, `emails.value sw "ben@" and active eq true`,
+		`emails[type eq "work"].value eq "ben@example.org"`,
+	} {
 		if found := send(200, `"totalResults":1`, "GET", "Users?filter="+url.QueryEscape(filter), ""); strings.Contains(found, "secret") {
 			t.Error("the password is stored")
 		}
 	}
+
+	for _, filter := range []string{`emails[type eq "home"].value eq "ben@example.org"`, `emails[type eq "work"].value eq "b].value pr"`} {
+		send(200, `"totalResults":0`, "GET", "Users?filter="+url.QueryEscape(filter), "")
+	}
+	send(201, `"id":"zoe.oneill"`, "POST", "Users", user+`"zoë.o'neill"}`)
+	provider.Say(claimsOf("zoë.o'neill"), nil)
+	h.Visitor().Wants(200, `"name":"zoe.oneill"`, "/signin-oidc?next="+accountAPI, nil)
 
 	var finance struct{ ID string }
 	send(400, "no user", "POST", "Groups", group+`"nobody"}]}`)

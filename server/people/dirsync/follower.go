@@ -159,7 +159,7 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			return nil, err
 		}
 		if p != nil && !p.Left && p.Name == name {
-			all = slices.Insert(all, 0, admissionChange(p))
+			all = slices.Insert(all, 0, admissionChange(p, nil))
 		}
 	}
 	return all, nil

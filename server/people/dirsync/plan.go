@@ -68,26 +68,31 @@ func (d *planner) next(p *people.Person) step {
 	case known != nil:
 		s.trouble = fmt.Sprintf("its Directory has a different %s; if that is the same person, run aergo people key %[1]s %x", p.Name, known.Key)
 	default:
-		return d.addIfAllowed(s, admissionChange(p))
+		return d.addIfAllowed(s, admissionChange(p, d.granted))
 	}
 	return s
 }
 
 // admissionChange returns the change that makes a person known to a Directory.
-func admissionChange(p *people.Person) directory.Change {
-	who := &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: rolesOf(p, nil), Since: sinceOf(p, 0)}
+func admissionChange(p *people.Person, granted []string) directory.Change {
+	who := &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: rolesOf(p, nil, granted), Since: sinceOf(p, 0)}
 	return directory.Change{Add: who, Kept: p.Kept}
 }
 
 // rolesOf returns a person's sorted roles for a Directory. localRoles are roles that the Directory has
-// assigned by itself, which are kept.
-func rolesOf(p *people.Person, localRoles []string) []string {
-	roles := slices.Concat(localRoles, p.Teams(), p.HolderRoles())
-	if p.IsActive() {
-		roles = append(roles, people.Everyone)
+// assigned by itself, which are kept. If not all teams fit, the granted teams come first, and then the teams
+// that an administrator has assigned.
+func rolesOf(p *people.Person, localRoles, granted []string) []string {
+	roles := slices.Concat(localRoles, p.HolderRoles())
+	slices.Sort(roles)
+	roles = slices.Compact(roles)
+	for _, team := range slices.Concat([]string{people.Everyone}, granted, p.Joined, p.Teams()) {
+		if len(roles) < people.MaxRoles && p.In(team) && !slices.Contains(roles, team) {
+			roles = append(roles, team)
+		}
 	}
 	slices.Sort(roles)
-	return slices.Compact(roles)
+	return roles
 }
 
 // suspensionMillis is 4,400 years. A suspension postpones the start of an identity's validity by that much,
@@ -157,7 +162,10 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 		return s
 	}
 
-	roles := rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam))
+	roles := rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), d.granted)
+	if slices.ContainsFunc(d.granted, func(team string) bool { return p.In(team) && !slices.Contains(roles, team) }) {
+		s.trouble = fmt.Sprintf("%s is in more teams with rights here than the %d that a Directory can list", p.Name, people.MaxRoles)
+	}
 	since := sinceOf(p, known.Since)
 	if !slices.Equal(roles, known.Roles) || since != known.Since {
 		known.Roles = roles

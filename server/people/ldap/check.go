@@ -6,8 +6,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
+	"time"
 
 	client "github.com/go-ldap/ldap/v3"
 
@@ -50,6 +50,7 @@ func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Accoun
 		a := people.Account{ID: id, GroupsUnknown: true}
 		if person != nil && seesGroups {
 			a = s.accountOf(person)
+			a.ID = id
 			err = s.readGroups(conn, &a, person.DN, namesakes)
 		}
 		if err == nil {
@@ -70,9 +71,12 @@ func findsAny(conn *client.Conn, base, filter string) bool {
 }
 
 // findAccount returns the entry of the account with the given ID, or nil if the account does not match filter
-// or is disabled.
+// or is disabled, expired or locked.
 func (s Server) findAccount(conn *client.Conn, filter, id string) (*client.Entry, error) {
 	stable := strings.TrimPrefix(id, AccountPrefix)
+	if stamp, dn, ok := strings.Cut(stable, " "); ok && !strings.Contains(stamp, "=") {
+		stable = dn
+	}
 	if strings.Contains(stable, "=") {
 		s.Base = stable
 	} else if guid, err := hex.DecodeString(stable); err == nil {
@@ -81,15 +85,13 @@ func (s Server) findAccount(conn *client.Conn, filter, id string) (*client.Entry
 		filter = fmt.Sprintf("(&%s(entryUUID=%s))", filter, Escape(stable))
 	}
 
-	found, err := s.search(conn, filter, s.NameAttribute, "entryUUID", "objectGUID", "userAccountControl", "nsAccountLock")
+	found, err := s.search(conn, filter, s.attributes()...)
 	if s.Base == stable && client.IsErrorWithCode(errors.Unwrap(err), client.LDAPResultNoSuchObject) {
 		return nil, nil
 	}
 	for _, person := range found {
-		const accountDisable = 2 // Active Directory's flag
-		flags, _ := strconv.Atoi(person.GetEqualFoldAttributeValue("userAccountControl"))
-		isLocked := strings.EqualFold(person.GetEqualFoldAttributeValue("nsAccountLock"), "true")
-		if s.accountOf(person).ID == id && flags&accountDisable == 0 && !isLocked {
+		a := s.accountOf(person)
+		if (a.ID == id || a.FormerID == id) && !hasEnded(person, time.Now()) && !isLockedOut(person) {
 			return person, nil
 		}
 	}

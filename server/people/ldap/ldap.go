@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
@@ -101,11 +100,11 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 		return people.Account{}, err
 	}
 
-	found, err := s.search(conn, fillFilter(s.Filter, name, ""), s.NameAttribute, "mail", "entryUUID", "objectGUID")
+	found, err := s.search(conn, fillFilter(s.Filter, name, ""), s.attributes()...)
 	if err != nil {
 		return people.Account{}, err
 	}
-	if len(found) != 1 { // no match, or an ambiguous name
+	if len(found) != 1 || hasEnded(found[0], time.Now()) { // not every server refuses an expired account
 		return people.Account{}, ErrPassword
 	}
 	person := found[0]
@@ -124,16 +123,6 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 	}
 	err = s.readGroups(conn, &a, person.DN, map[string][]string{})
 	return a, err
-}
-
-func (s Server) accountOf(person *client.Entry) people.Account {
-	// Use the DN as the account's ID only if there is no UUID or GUID, because a DN can be reused for a later
-	// person of the same name.
-	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"),
-		hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
-	return people.Account{
-		ID: AccountPrefix + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail"),
-	}
 }
 
 // connect returns a connection that is closed when ctx is done.

@@ -2,6 +2,8 @@ package scim
 
 import (
 	"maps"
+	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,6 +37,27 @@ func passes(v filter.Validator, of schema.Schema, resource object) bool {
 	expression := v.GetFilter()
 	rewrite(&expression)
 	return filter.NewFilterValidator(expression, of).PassesFilter(resource) == nil
+}
+
+// acceptSelectedValue accepts Microsoft Entra's filter emails[type eq "work"].value eq "x", which the grammar
+// of RFC 7644 lacks, as emails[type eq "work" and value eq "x"].
+func acceptSelectedValue(next http.Handler) http.Handler {
+	const quoted = `"(?:[^"\\]|\\.)*"`
+	pattern := regexp.MustCompile(quoted + `|\[(\w+ +\w\w +(?:` + quoted + `|\w+))\]\.(\w+ +(?:pr\b|\w\w +(?:` + quoted + `|\w+)))`)
+	rewrite := func(match string) string {
+		if match[0] == '"' {
+			return match
+		}
+		return pattern.ReplaceAllString(match, "[$1 and $2]")
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if query := r.URL.Query(); query.Has("filter") {
+			query.Set("filter", pattern.ReplaceAllStringFunc(query.Get("filter"), rewrite))
+			r = r.Clone(r.Context())
+			r.URL.RawQuery = query.Encode()
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // keyOf returns the key of o that equals name, ignoring case, or name if there is none.

@@ -57,7 +57,7 @@ func New(o Options) (http.Handler, error) {
 			{ID: optional.NewString("Group"), Name: "Group", Endpoint: "/Groups", Schema: schema.CoreGroupSchema(), Handler: groups{o}},
 		},
 	}, protocol.WithBaseURL(o.BaseURL))
-	return countItems(acceptPlainManager(server)), err
+	return countItems(acceptPlainManager(acceptSelectedValue(server))), err
 }
 
 // explain converts err to a SCIM error for the client. Details of internal failures go to the log only.

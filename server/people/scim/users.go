@@ -21,11 +21,11 @@ type users struct {
 }
 
 func describeUser(p *people.Person) object {
-	user := object{"userName": p.Name}
+	user := object{"userName": p.UserName()}
 	if p.Profile != nil {
 		_ = json.Unmarshal(p.Profile.Attributes, &user) // valid JSON, since it comes from the journal
 	} else if p.Email != "" {
-		user["emails"] = []any{object{"value": p.Email, "primary": true}}
+		user["emails"] = []any{object{"value": p.Email, "type": "work", "primary": true}}
 	}
 	user["id"], user["active"] = p.Name, !slices.Contains(p.Suspensions, people.ByProfile)
 	return user

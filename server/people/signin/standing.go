@@ -90,7 +90,7 @@ func (s *Service) CheckDirectory(ctx context.Context) error {
 
 	return s.LDAP.Check(ctx, ids, func(a people.Account, isGone bool) error {
 		if isGone {
-			return s.registry.Update(ctx, a, "the LDAP account is deleted or disabled")
+			return s.registry.Update(ctx, a, "the LDAP account is deleted, disabled, expired or locked")
 		}
 		return s.applyAccount(ctx, a)
 	})

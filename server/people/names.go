@@ -1,0 +1,59 @@
+package people
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+const (
+	maxLoginBytes = 256
+	maxStemBytes  = 56 // leaves room for a number
+)
+
+// foldLogin returns the form in which the names that providers use are compared.
+func foldLogin(login string) string { return strings.ToLower(norm.NFC.String(login)) }
+
+// plainName spells a provider's name with the characters that a Directory accepts: "Zoë O'Neill" becomes
+// "Zoe_ONeill". It leaves a text that is nobody's name as it is, for checkName to refuse.
+func plainName(login string) string {
+	isOdd := func(c rune) bool { return strings.ContainsRune(`/<>"`, c) || !unicode.IsGraphic(c) }
+	if checkName(login) == nil || login == "" || login[0] == '@' || len(login) > maxLoginBytes || strings.ContainsFunc(login, isOdd) {
+		return login
+	}
+
+	spelled := strings.NewReplacer("'", "", "’", "", "ß", "ss", "æ", "ae", "Æ", "Ae",
+		"ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "ı", "i")
+	name := strings.Map(func(c rune) rune {
+		switch {
+		case unicode.IsMark(c):
+			return -1
+		case c < unicode.MaxASCII && (unicode.IsLetter(c) || unicode.IsDigit(c) || strings.ContainsRune(".-@", c)):
+			return c
+		}
+		return '_'
+	}, spelled.Replace(norm.NFD.String(login)))
+	return cmp.Or(strings.Trim(name[:min(len(name), maxStemBytes)], "_.-@"), "person")
+}
+
+// newPerson returns a person with an unused name, for a login that ByUserName does not know. Two logins never
+// become one person because they are spelled alike: the second name gets a number.
+func (r *Registry) newPerson(login string) (*Person, error) {
+	stem := plainName(login)
+	if err := checkName(stem); err != nil {
+		return nil, err
+	}
+	return viewState(r, func(s *state) *Person {
+		p := &Person{Name: stem}
+		for n := 2; s.person(p.Name) != nil; n++ {
+			p.Name = fmt.Sprintf("%.*s-%d", maxStemBytes, stem, n)
+		}
+		if p.Name != login {
+			p.Login = login
+		}
+		return p
+	})
+}
