@@ -310,17 +310,15 @@ func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {
 // WithErasures calls write, which should update the working files. It first arranges for that update to
 // remove erased values from the files, and afterwards removes erased values from the files' stored history.
 func (t *Tree) WithErasures(ctx context.Context, write func() error) error {
-	tags, err := t.api.Tags(ctx)
+	erased, err := t.erasureTags(ctx)
 	if err != nil {
-		return errors.Join(err, write())
+		return err
 	}
-	var erased []string
-	for _, tag := range tags {
-		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
-			erased = append(erased, string(tag.Name))
+	if t.isOnEncryptedHost && !slices.Equal(erased, t.record.Erased) { // write would leave the files as they are
+		if _, _, err := t.Withdraw(ctx); err != nil {
+			return err
 		}
 	}
-
 	if err := t.NoticeErasures(erased); err != nil {
 		return err
 	}
@@ -328,4 +326,14 @@ func (t *Tree) WithErasures(ctx context.Context, write func() error) error {
 		return err
 	}
 	return t.PurgeErased(erased)
+}
+
+func (t *Tree) erasureTags(ctx context.Context) (names []string, err error) {
+	tags, err := t.api.Tags(ctx)
+	for _, tag := range tags {
+		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
+			names = append(names, string(tag.Name))
+		}
+	}
+	return names, err
 }

@@ -70,6 +70,8 @@ type Tree struct {
 	isRepairing   bool // see OpenToRepair
 	isRecordLost  bool // recordFile is damaged
 
+	isOnEncryptedHost bool
+
 	editsCache    map[string]*edits   // cached comparisons, by path
 	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
 	readStamps    map[string]Stamp    // the size and time of files when they were read, by path
@@ -99,6 +101,7 @@ func openTree(api repo.API, repository, command string, isRepairing bool) (*Tree
 		editsCache: map[string]*edits{}, externalRoots: map[string]*os.Root{}, isRepairing: isRepairing,
 	}
 	t.readStamps = map[string]Stamp{}
+	t.isOnEncryptedHost = crypt.HostAbove(repository) != ""
 	t.cipher = sync.OnceValues(func() (*crypt.Cipher, error) { return repo.CipherOf(context.Background(), api) })
 	t.scale = pieces.ScaleIn(context.Background())
 	own := filepath.Join(repository, ownFolder)

@@ -128,7 +128,7 @@ func isMissing(ctx context.Context, api repo.API, tableName string) (bool, error
 // compareWithFolder determines whether the upload is the working file itself, and fails if it would collide
 // with that file.
 func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
-	if t.record.None {
+	if t.isOff() {
 		return nil
 	}
 	if p.path != "" && t.checkPath(p.path) == nil {

@@ -38,7 +38,7 @@ type WriteResult struct {
 // Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
 // changed or had to skip.
 func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
-	if t.record.None {
+	if t.isOff() {
 		return nil, nil
 	}
 	if tracked, err := t.trackedFiles(ctx); err != nil || len(tracked)+len(t.record.Files)+len(t.record.Claims) == 0 {

@@ -187,14 +187,14 @@ func (n *Node) send(out consensus.Send) {
 // broadcast sends a message to all peers. An error is treated as a lost message.
 func (n *Node) broadcast(message []byte) {
 	if err := n.opts.Peers.Spread(message); err != nil {
-		n.log.Debug("cannot send a message", "error", err.Error())
+		n.log.Debug("cannot send a message", "error", err)
 	}
 }
 
 // sendTo sends a message to one peer. An error is treated as a lost message.
 func (n *Node) sendTo(id peer.ID, message []byte) {
 	if err := n.opts.Peers.Send(id, message); err != nil {
-		n.log.Debug("cannot send a message", "peer", string(id), "error", err.Error())
+		n.log.Debug("cannot send a message", "peer", string(id), "error", err)
 	}
 }
 

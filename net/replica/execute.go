@@ -144,7 +144,7 @@ func (n *Node) fetchAndExecute(
 	v, err = n.executeFromAny(ctx, b, parent, from, fetchWait<<min(attempt, 6))
 	n.log.Debug("block", "id", b.ID.Short(), "height", b.Height, "slot", b.Slot, "elapsed", n.opts.Clock().Sub(began), "valid", err == nil)
 	if attempt == 0 && (errors.Is(err, ipc.ErrMissing) || errors.Is(err, ipc.ErrVersion) || errors.Is(err, ipc.ErrEnded)) {
-		n.log.Error("cannot execute a block", "block", b.ID.Short(), "error", err.Error(),
+		n.log.Error("cannot execute a block", "block", b.ID.Short(), "error", err,
 			"hint", "install the aergo-evm of this release beside aergo")
 	}
 	return v, err
@@ -165,7 +165,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 			return err
 		})
 		if err != nil {
-			n.log.Debug("cannot fetch erasures", "peer", string(id), "error", err.Error())
+			n.log.Debug("cannot fetch erasures", "peer", string(id), "error", err)
 		}
 		if followed.Load() || ctx.Err() != nil {
 			return
@@ -201,7 +201,7 @@ func (n *Node) executeFromAny(
 			if a.err == nil || isInvalid(a.err) || ctx.Err() != nil {
 				return a.executionResult, a.err
 			}
-			n.log.Debug("cannot fetch a block", "block", b.ID.Short(), "peer", string(a.from), "error", a.err.Error())
+			n.log.Debug("cannot fetch a block", "block", b.ID.Short(), "peer", string(a.from), "error", a.err)
 			inFlight, err = inFlight-1, a.err
 		case <-idle.C:
 			if quiet := time.Since(time.Unix(0, lastProgress.Load())); quiet < stallSlots*n.slotDuration() {

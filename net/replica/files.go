@@ -87,7 +87,7 @@ func (n *Node) sendFiles(ctx context.Context, to key.Public, files []object.File
 		if err == nil || errors.Is(err, repo.ErrTakesNoFiles) {
 			return err
 		}
-		n.log.Debug("cannot send files", "key", to.Short(), "error", err.Error())
+		n.log.Debug("cannot send files", "key", to.Short(), "error", err)
 		if err := backOff(ctx, attempt); err != nil {
 			return err
 		}

@@ -64,7 +64,7 @@ func (p *mempool) take() []repo.Submission {
 func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
 	m, err := readMessage(consensus.DecodeHeader, message)
 	if err != nil {
-		n.log.Debug("invalid message", "peer", string(from), "error", err.Error())
+		n.log.Debug("invalid message", "peer", string(from), "error", err)
 		return gossip.Bad
 	}
 	select {

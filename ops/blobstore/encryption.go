@@ -2,6 +2,7 @@ package blobstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/go-git/go-billy/v5"
@@ -63,7 +64,12 @@ func encryptLeftovers(ctx context.Context, r *plumbing.Repository, location stri
 	if err != nil {
 		return err
 	}
-	if err := RewriteVolume(ctx, crypt.Rewriter{Cipher: r.Cipher()}, crypt.Stored(v.fs)); err != nil {
+	err = RewriteVolume(ctx, crypt.Rewriter{Cipher: r.Cipher()}, crypt.Stored(v.fs))
+	if errors.Is(err, crypt.ErrChanged) {
+		return hint.With(fmt.Errorf("%w: %s has an old copy, whose key is retired", ErrVolume, location),
+			"delete this repository's folder there, and run aergo store add again")
+	}
+	if err != nil {
 		return err
 	}
 	_, err = reopenVolume(r, location, end)

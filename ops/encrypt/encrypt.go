@@ -11,10 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
@@ -117,6 +119,11 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 	if err != nil {
 		return Status{}, err
 	}
+	if state == crypt.Complete {
+		if err := checkRoom(append(volumes, stored)); err != nil {
+			return Status{}, err
+		}
+	}
 	if state != crypt.Adding {
 		if err := prepare(ctx, r, next); err != nil {
 			return Status{}, err
@@ -126,8 +133,12 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 		return Status{}, err
 	}
 	if err := rewriteAll(ctx, r, next, volumes); err != nil {
+		if errors.Is(err, syscall.ENOSPC) {
+			err = problem.Explain(err, "the disk is full, and only some files are rewritten", "free some space, and run aergo encryption on")
+		}
 		return Status{}, err
 	}
+	next = next.Retire(!r.IsDurableWhenSynced())
 	return StatusOf(next, crypt.Complete), next.Save(stored, crypt.Complete)
 }
 

@@ -19,14 +19,16 @@ const keyBytes = chacha20poly1305.KeySize
 // A Cipher holds the data keys of a folder. It encrypts with the newest key and decrypts with any of them. It
 // is immutable, and safe for concurrent use. A nil Cipher means no encryption.
 type Cipher struct {
-	set   keySet
-	keys  []dataKey
-	sizes sizeCache
+	set     keySet
+	keys    []dataKey
+	sizes   sizeCache
+	current *Cipher // the cipher without its retired keys
 }
 
 // keySet is the secret part of a key file.
 type keySet struct {
-	Keys [][]byte `json:"keys"` // newest first
+	Keys    [][]byte `json:"keys"`              // newest first
+	Retired [][]byte `json:"retired,omitempty"` // see Retire
 
 	// Recipients are the public keys for which the key file is encrypted. They are stored in its encrypted
 	// part. Otherwise an attacker with only write access to the folder could add a public key, and the next
@@ -49,7 +51,11 @@ func InUse() bool { return inUse.Load() }
 
 func newCipher(set keySet) *Cipher {
 	c := &Cipher{set: set}
-	for _, secret := range set.Keys {
+	c.current = c
+	if len(set.Retired) > 0 {
+		c.current = newCipher(keySet{Keys: set.Keys})
+	}
+	for _, secret := range slices.Concat(set.Keys, set.Retired) {
 		aead, _ := chacha20poly1305.NewX(secret) // callers have checked the length
 		c.keys = append(c.keys, dataKey{idOf(secret), aead})
 	}
@@ -67,21 +73,30 @@ func New(recipients ...string) *Cipher {
 	return new(Cipher).Rotate().WithRecipients(recipients)
 }
 
-// Rotate returns a cipher with a new data key. It keeps the older keys, since copies on other machines and
-// open files may still need them.
+// Rotate returns a cipher with a new data key. It keeps the older keys until Retire.
 func (c *Cipher) Rotate() *Cipher {
 	secret := make([]byte, keyBytes)
 	for {
 		_, _ = rand.Read(secret) // never fails
 		if c.find(idOf(secret)) == nil {
-			return newCipher(keySet{append([][]byte{secret}, c.set.Keys...), c.set.Recipients})
+			return newCipher(keySet{append([][]byte{secret}, c.set.Keys...), c.set.Retired, c.set.Recipients})
 		}
 	}
 }
 
+// Retire returns a cipher with only the newest key. If the folder is shared by machines that have local files
+// too, the older keys are kept for these files, but Wrap and WrapFolder no longer accept them.
+func (c *Cipher) Retire(isShared bool) *Cipher {
+	set := keySet{Keys: c.set.Keys[:1], Recipients: c.set.Recipients}
+	if isShared {
+		set.Retired = slices.Concat(c.set.Keys[1:], c.set.Retired)
+	}
+	return newCipher(set)
+}
+
 // WithRecipients returns a cipher with the same keys for other recipients.
 func (c *Cipher) WithRecipients(recipients []string) *Cipher {
-	return newCipher(keySet{c.set.Keys, slices.Compact(slices.Sorted(slices.Values(recipients)))})
+	return newCipher(keySet{c.set.Keys, c.set.Retired, slices.Compact(slices.Sorted(slices.Values(recipients)))})
 }
 
 // Recipients returns the public keys that can decrypt the key file, sorted.
@@ -117,7 +132,7 @@ func (c *Cipher) Export() []byte {
 func Import(data []byte) (*Cipher, error) {
 	var set keySet
 	isBad := func(secret []byte) bool { return len(secret) != keyBytes }
-	if json.Unmarshal(data, &set) != nil || len(set.Keys) == 0 || slices.ContainsFunc(set.Keys, isBad) {
+	if json.Unmarshal(data, &set) != nil || len(set.Keys) == 0 || slices.ContainsFunc(slices.Concat(set.Keys, set.Retired), isBad) {
 		return nil, fmt.Errorf("%w: invalid list of data keys", ErrDamaged)
 	}
 	inUse.Store(true)

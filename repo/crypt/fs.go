@@ -85,7 +85,11 @@ func (s *filesystem) OpenFile(name string, flag int, perm os.FileMode) (billy.Fi
 		return stored, nil
 	}
 
-	f := newFile(s.cipher, stored, name)
+	cipher := s.cipher.current
+	if s.isMixed {
+		cipher = s.cipher
+	}
+	f := newFile(cipher, stored, name)
 	f.folder, f.path = s.Filesystem, at
 	f.appends = flag&os.O_APPEND != 0
 	return f, nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/test/faultfs"
@@ -133,6 +134,21 @@ func TestRewriteSurvivesACrashAtEveryWrite(t *testing.T) {
 			if !bytes.Equal(salvage(t, newest.Wrap(disk.SyncedClone()), name), want) {
 				t.Fatalf("crash at write %d: %s has changed", n, name)
 			}
+		}
+	}
+}
+
+func TestRetiredKeysReadOnlyLocalFiles(t *testing.T) {
+	old, disk := New(), memfs.New()
+	must.Do(t, util.WriteFile(old.Wrap(disk), "a", []byte("old"), 0o600))
+	for _, isShared := range []bool{false, true} {
+		next, err := Import(old.Rotate().Retire(isShared).Export())
+		must.Do(t, err)
+		if _, err := util.ReadFile(next.Wrap(disk), "a"); err == nil {
+			t.Errorf("shared %v: the folder accepts the old key", isShared)
+		}
+		if _, err := util.ReadFile(next.WrapMixed(disk), "a"); (err == nil) != isShared {
+			t.Errorf("shared %v: a local file: %v", isShared, err)
 		}
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
 	"path"
+	"syscall"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -113,6 +115,9 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 		return errors.Join(err, old.Close())
 	}
 	n, err := w.Cipher.copyFile(to, old)
+	if err == nil {
+		err = compareCopy(newFile(w.Cipher, to, temp), old, n)
+	}
 	err = errors.Join(durable.Close(to, err), old.Close())
 	if err := atomicfile.Commit(stored, temp, name, err); err != nil {
 		return fmt.Errorf("encrypt %s: %w", name, err)
@@ -120,6 +125,22 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 
 	if w.Done != nil {
 		w.Done(n)
+	}
+	return nil
+}
+
+// compareCopy reads a copy back, before it replaces the only other one.
+func compareCopy(copied, original io.ReaderAt, sizeBytes int64) error {
+	var sums [2]uint32
+	for i, f := range [...]io.ReaderAt{copied, original} {
+		sum := crc32.NewIEEE()
+		if _, err := io.Copy(sum, io.NewSectionReader(salvager{f}, 0, sizeBytes)); err != nil {
+			return err
+		}
+		sums[i] = sum.Sum32()
+	}
+	if sums[0] != sums[1] {
+		return fmt.Errorf("the disk returns other bytes than were written: %w", syscall.EIO)
 	}
 	return nil
 }

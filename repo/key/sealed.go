@@ -85,3 +85,17 @@ func (s sealedKey) unseal(identities func() (*crypt.Identities, error)) (Private
 	}
 	return Private{}, fmt.Errorf("4: %w: the seed does not match the public key", ErrBadKeyFile)
 }
+
+// IsSameFile reports whether two key files hold the same key under the same name, sealed or not.
+func IsSameFile(a, b []byte) bool {
+	identify := func(text []byte) (string, Public, error) {
+		if name, private, err := decodeFile(text); err == nil {
+			return name, private.Public(), nil
+		}
+		sealed, err := decodeSealed(text)
+		return sealed.name, sealed.public, err
+	}
+	nameA, keyA, errA := identify(a)
+	nameB, keyB, errB := identify(b)
+	return errA == nil && errB == nil && nameA == nameB && keyA == keyB
+}

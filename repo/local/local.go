@@ -12,6 +12,7 @@ import (
 	"aergo/ops/admin"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
@@ -171,6 +172,13 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 			return err
 		}
 		opts := by.Options(path)
+		if root := crypt.HostAbove(path); root != "" {
+			host, _, err := crypt.Load(durable.Disk(root), crypt.HostKeyFile, opts.Keys.Identities)
+			if err != nil {
+				return fmt.Errorf("host %s: %w", root, err)
+			}
+			opts.Encrypt, opts.Recipients = true, host.Recipients()
+		}
 		if by.Encrypt { // create the encryption key first, so that a clone encrypts its spool
 			if _, err := plumbing.EnsureIdentities(opts.Keys, by.Note); err != nil {
 				return err

@@ -94,6 +94,7 @@ type Daemon struct {
 	unlock       func()
 
 	ready               atomic.Bool
+	isEncrypted         atomic.Bool
 	activeConversations atomic.Int64
 	activeMerges        atomic.Int64
 
@@ -114,7 +115,8 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	if opts.Log == nil {
 		opts.Log = io.Discard
 	}
-	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*trackedStream]bool{}, unlock: func() {}}
+	d := &Daemon{opts: opts, streams: map[*trackedStream]bool{}, unlock: func() {}}
+	d.log = d.newLogger(level)
 	if d.topology, err = opts.Settings.topology(); err != nil {
 		return nil, err
 	}
@@ -145,14 +147,6 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.notifyManager(stateReady)
 	d.log.Info("ready", "root", opts.Settings.Root, "peer", string(d.peers.ID()), "repositories", len(names))
 	return d, nil
-}
-
-func newLogger(opts Options, level slog.Level) *slog.Logger {
-	handlerOpts := &slog.HandlerOptions{Level: level, ReplaceAttr: explainError}
-	if opts.Settings.LogFormat == "json" {
-		return slog.New(slog.NewJSONHandler(opts.Log, handlerOpts))
-	}
-	return slog.New(slog.NewTextHandler(opts.Log, handlerOpts))
 }
 
 // start starts the daemon's components in dependency order.
@@ -234,7 +228,7 @@ func peerLimits(conversations int) peer.Limits {
 // repositoryOptions returns the options for opening a repository. Its notices go to the log.
 func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts, err := d.opts.Repository(folder)
-	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
+	opts.Note = func(line string) { d.logNote(line, folder) }
 	opts.Changed = func() { d.hosting.markChanged(folder) }
 	opts.Command = ""
 	opts.Daemon = true
@@ -365,31 +359,6 @@ func outcomeLevel(ctx context.Context, err error) slog.Level {
 		return slog.LevelInfo
 	}
 	return max(logLevel(ctx, err), slog.LevelWarn)
-}
-
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
-}
-
-// explainError formats an error attribute as a command would print it, with its summary and hint. An error
-// that lacks either is logged as plain text, because in a log most such errors are failed connections, not
-// bugs.
-func explainError(_ []string, a slog.Attr) slog.Attr {
-	if a.Value.Kind() != slog.KindAny {
-		return a
-	}
-	err, ok := a.Value.Any().(error)
-	if !ok {
-		return a
-	}
-	kind := problem.Of(context.Background(), err)
-	if kind.Summary == problem.Unexpected || kind.Hint == "" {
-		return slog.String(a.Key, err.Error())
-	}
-	return slog.Group("", a.Key, kind.Message(err), "hint", kind.Hint)
 }
 
 // Addresses returns where peers reach the daemon.

@@ -51,6 +51,7 @@ func (d *Daemon) startEncryption(ctx context.Context) error {
 		return err
 	}
 
+	d.isEncrypted.Store(true)
 	h, err := HostAt(root, func(folder string) (repo.Options, error) {
 		opts, err := d.opts.Repository(folder)
 		opts.Note = func(line string) { d.log.Warn(line, "folder", folder) }

@@ -129,7 +129,7 @@ func askDelegates[T any](ctx context.Context, s servedRepo, refusal error, ask f
 				return out, err
 			}
 		}
-		m.log.Debug("cannot pass on a change", "peer", string(id), "error", err.Error())
+		m.log.Debug("cannot pass on a change", "peer", string(id), "error", err)
 	}
 	return none, refusal
 }

@@ -101,7 +101,7 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 		_ = os.Remove(filepath.Join(h.Root(), filepath.FromSlash(at))) // fails harmlessly if the folder is not empty
 	}
 	if err := hostbackup.RecordRemoval(h.Root(), name, config); err != nil {
-		h.Log().Warn("the repository's last backup will not expire", "repository", name, "error", err.Error())
+		h.Log().Warn("the repository's last backup will not expire", "repository", name, "error", err)
 	}
 	service.ReportMove(ctx, h, name, newName)
 	return nil

@@ -129,7 +129,7 @@ func (l *ledgerCollector) Collect(to chan<- prometheus.Metric) {
 	for _, name := range l.d.repositories.Open() {
 		err := l.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return l.collect(ctx, to, name, r) })
 		if err != nil {
-			l.d.log.Debug("metrics", "repository", name, "error", err.Error())
+			l.d.log.Debug("metrics", "repository", name, "error", err)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"aergo/ops/maintenance"
 	"aergo/repo"
 	"aergo/repo/store/backend"
+	"aergo/server/hostcrypt"
 )
 
 // repositoryFolder is the name of the subfolder that holds a repository's data. The repository is named after
@@ -224,6 +225,9 @@ func (r *Repositories) load(o *openRepo, name, at string) {
 	defer close(o.ready)
 	opts, err := r.options(at)
 	var files billy.Filesystem
+	if err == nil {
+		err = hostcrypt.Host{Root: r.root, Options: r.options}.Adopt(context.Background(), name)
+	}
 	if err == nil {
 		files, err = backend.OpenWithCache(at, r.cacheBytes, nil)
 	}

@@ -148,6 +148,9 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 		}
 		return out, err
 	})
+	if len(out.Tags) > 0 {
+		s.d.eraseFromFiles(ctx, s.name)
+	}
 	elapsed := time.Since(began)
 	s.reportPeerRefusal(ctx, req.Branch, err)
 	s.d.metrics.merges.WithLabelValues(outcomeLabel(err)).Observe(elapsed.Seconds())
@@ -222,7 +225,7 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs a busy network once
 		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(s.peer),
-			"repository", s.name, "branch", string(submission.Branch), "error", err.Error())
+			"repository", s.name, "branch", string(submission.Branch), "error", err)
 	}
 	s.reportPeerRefusal(ctx, submission.Branch, err)
 	s.d.metrics.submissions.WithLabelValues(outcomeLabel(err)).Observe(time.Since(began).Seconds())

@@ -48,11 +48,13 @@ func (d *Daemon) startSockets() error {
 	}
 	d.sockets = s
 	s.all.Go(func() {
+		var unerased []string
 		jobs.Every(s.ctx, scanInterval, func() {
 			if err := s.refresh(); err != nil {
 				d.log.Warn("cannot scan for repositories", "error", err)
 			}
 			d.joinPacks(s.ctx)
+			unerased = d.sweepFiles(s.ctx, unerased)
 		})
 	})
 	return nil
@@ -112,7 +114,7 @@ func (s *socketSet) listen(name string) {
 		if errors.Is(err, rpc.ErrServed) {
 			level = s.d.log.Debug
 		}
-		level("cannot open the repository's socket", "repository", name, "error", err.Error())
+		level("cannot open the repository's socket", "repository", name, "error", err)
 		return
 	}
 	ctx, end := context.WithCancel(s.ctx)

@@ -251,7 +251,7 @@ func (s *Server) toRPCError(ctx context.Context, err error) error {
 	kind := problem.Of(ctx, err)
 	switch {
 	case kind.Exit == problem.ExitStorage, kind.Exit == problem.ExitIntegrity, kind.Exit == problem.ExitBug:
-		s.opts.Log.Error("ethereum", "error", err.Error())
+		s.opts.Log.Error("ethereum", "error", err)
 		return errors.New("internal error; see the daemon's log")
 	case kind.Hint != "":
 		return fmt.Errorf("%w (%s)", err, kind.Hint)

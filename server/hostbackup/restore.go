@@ -21,6 +21,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store/backend"
 )
@@ -262,11 +263,14 @@ func checkEmpty(root string) error {
 }
 
 // checkHome returns an error if restoring the wanted files would overwrite a file in home that has different
-// content.
+// content. It takes the keys that home has in another form out of wanted.
 func checkHome(home string, wanted files) error {
 	for name, data := range wanted {
 		at := filepath.Join(home, filepath.FromSlash(name))
-		if existing, err := os.ReadFile(at); err == nil && !bytes.Equal(existing, data) {
+		existing, err := os.ReadFile(at)
+		if err == nil && key.IsSameFile(existing, data) {
+			delete(wanted, name)
+		} else if err == nil && !bytes.Equal(existing, data) {
 			return errOverwrite(at, "the backup has a different version of this file; move this one away, or set AERGO_HOME to an empty folder")
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -24,6 +24,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/store/backend"
+	"aergo/worktree"
 )
 
 const (
@@ -140,6 +141,7 @@ func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
 		if err != nil {
 			return err
 		}
+		h.withdrawFiles(ctx, name)
 	}
 	if nextState == crypt.Complete && slices.Equal(next.Recipients(), current.Recipients()) {
 		return nil
@@ -147,14 +149,78 @@ func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
 	return h.rewriteDaemonFiles(ctx, next, nextState)
 }
 
+// Adopt encrypts a plain repository that was moved or restored into an encrypted host. A daemon may serve the
+// host meanwhile, but must not have the repository open.
+func (h Host) Adopt(ctx context.Context, name string) error {
+	if _, err := daemonFS(h.Root).Stat(keyFile); err != nil {
+		return plumbing.Ignore(err, os.ErrNotExist)
+	}
+	isPlain := false
+	err := h.withRepository(name, func(files billy.Filesystem, opts repo.Options) error {
+		if _, err := plumbing.ReadConfig(files); err != nil {
+			return nil //nolint:nilerr // it is encrypted, or opening it reports the error
+		}
+		host, err := Load(h.Root, opts.Keys)
+		if err != nil {
+			return err
+		}
+		isPlain = true
+		return applyToRepository(ctx, files, opts, encrypt.Change{}, host.Recipients())
+	})
+	if err == nil && isPlain {
+		h.withdrawFiles(ctx, name)
+	}
+	return err
+}
+
+// withdrawFiles removes a repository's working files, which are clear text, and names those that stay.
+func (h Host) withdrawFiles(ctx context.Context, name string) {
+	folder := filepath.Join(h.Root, filepath.FromSlash(name), ".aergo")
+	opts, err := h.Options(folder)
+	if _, missing := os.Stat(filepath.Join(folder, "files")); err != nil || missing != nil {
+		return
+	}
+	removed, kept, err := withdraw(ctx, folder, opts)
+	if opts.Note == nil {
+		return
+	}
+	if err != nil {
+		opts.Note(fmt.Sprintf("%s may have working files in clear: %v", name, err))
+	}
+	for _, file := range removed {
+		opts.Note("removed the working file " + path.Join(name, file) + ", which was clear text; a clone has it")
+	}
+	for _, file := range kept {
+		opts.Note(path.Join(name, file) + " stays in clear, because it has edits or is in use; commit them, and remove it")
+	}
+}
+
+func withdraw(ctx context.Context, folder string, opts repo.Options) (removed, kept []string, err error) {
+	files, err := backend.Open(folder, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := repo.Open(files, opts)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer r.Close()
+	t, err := worktree.Open(r, folder, "aergo encryption")
+	if err != nil {
+		return nil, nil, err
+	}
+	removed, kept, err = t.Withdraw(ctx)
+	return removed, kept, errors.Join(err, t.Close())
+}
+
 func applyToRepository(ctx context.Context, files billy.Filesystem, opts repo.Options, change encrypt.Change, recipients []string) error {
 	isEmpty := !change.Rotate && len(change.Add)+len(change.Remove) == 0
-	if _, err := plumbing.ReadConfig(files); err != nil && isEmpty {
+	current, state, err := plumbing.LoadCipher(files, opts.Keys)
+	if _, err := plumbing.ReadConfig(files); err != nil && isEmpty && state == crypt.Complete {
 		// The repository is either encrypted already or unusable. In both cases a daemon must still be able
 		// to serve the other repositories.
 		return nil //nolint:nilerr // opening the repository reports it
 	}
-	current, _, err := plumbing.LoadCipher(files, opts.Keys)
 	if err != nil {
 		return err
 	}
@@ -170,6 +236,7 @@ func applyToRepository(ctx context.Context, files billy.Filesystem, opts repo.Op
 
 func (h Host) rewriteDaemonFiles(ctx context.Context, c *crypt.Cipher, state crypt.State) error {
 	own := daemonFS(h.Root)
+	_ = os.Chmod(own.Root(), 0o700) // for crypt.HostAbove; not every disk has modes
 	save := func(state crypt.State) error {
 		data, err := c.Encode(state)
 		if err != nil {
@@ -192,5 +259,6 @@ func (h Host) rewriteDaemonFiles(ctx context.Context, c *crypt.Cipher, state cry
 			return err
 		}
 	}
+	c = c.Retire(false)
 	return save(crypt.Complete)
 }

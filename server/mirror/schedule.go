@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
 	"aergo/server/jobs"
@@ -161,6 +162,9 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 	}
 	if failed != nil {
 		state.Outcome, state.Failures, state.Error, state.Hint = Failed, state.Failures+1, failed.Error(), problem.Of(ctx, failed).Hint
+		if crypt.HostAbove(s.folder) != "" {
+			state.Error, state.Hint = service.Brief(failed), ""
+		}
 		log.Error("schedule failed", "failures", state.Failures, "error", state.Error)
 	} else {
 		state.Outcome, state.Succeeded, state.Failures, state.Error, state.Hint = Current, state.Tried, 0, "", ""

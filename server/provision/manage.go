@@ -46,7 +46,7 @@ func (s *Service) Rename(ctx context.Context, who object.Identity, repository, n
 func (s *Service) logEdit(kind string, err error, who object.Identity, attributes ...any) {
 	log := s.host.Log().With("identity", who.Name, "key", fmt.Sprintf("%x", who.Key[:4]))
 	if err != nil {
-		log.Warn("cannot delete or rename a "+kind, append(attributes, "error", err.Error())...)
+		log.Warn("cannot delete or rename a "+kind, append(attributes, "error", err)...)
 		return
 	}
 	log.Info("deleted or renamed a "+kind, attributes...)

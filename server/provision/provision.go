@@ -126,7 +126,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	}
 
 	if err != nil {
-		s.host.Log().Warn("cannot create a repository", "repository", name, "identity", who.Name, "key", k.Short(), "error", err.Error())
+		s.host.Log().Warn("cannot create a repository", "repository", name, "identity", who.Name, "key", k.Short(), "error", err)
 		return err
 	}
 	s.host.Log().Info("created", "repository", name, "identity", who.Name, "key", k.Short())

@@ -126,7 +126,7 @@ func (s *Service) folder(repository string) string {
 func (s *Service) measureLoop(ctx context.Context) {
 	jobs.Every(ctx, measureInterval, func() {
 		if err := s.measureAll(); err != nil {
-			s.host.Log().Warn("quota", "error", err.Error())
+			s.host.Log().Warn("quota", "error", err)
 		}
 	})
 }

@@ -20,7 +20,7 @@ func (s *Service) noteChange(ctx context.Context, repository string) {
 
 	err := s.host.Peek(ctx, repository, func(r *repo.Repo) error { return s.reclaim(ctx, repository, r) })
 	if err != nil && ctx.Err() == nil {
-		s.host.Log().Warn("cannot free the space of deleted branches", "repository", repository, "error", err.Error())
+		s.host.Log().Warn("cannot free the space of deleted branches", "repository", repository, "error", err)
 	}
 }
 

@@ -92,7 +92,7 @@ func (s *Retention) Start(host service.Host) error {
 func (s *Retention) pruneAll(ctx context.Context) {
 	names, err := s.host.Names()
 	if err != nil {
-		s.host.Log().Warn("cannot list the repositories to prune", "error", err.Error())
+		s.host.Log().Warn("cannot list the repositories to prune", "error", err)
 	}
 	for _, name := range names {
 		s.prune(ctx, name, 0)
@@ -124,7 +124,7 @@ func (s *Retention) prune(ctx context.Context, repository string, growthBytes in
 		return err
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
-		s.host.Log().Error("cannot prune", "repository", repository, "error", err.Error())
+		s.host.Log().Error("cannot prune", "repository", repository, "error", err)
 	}
 }
 

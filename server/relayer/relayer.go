@@ -31,7 +31,7 @@ import (
 func linkTasks(log *slog.Logger) []links.Task {
 	report := func(r relay.Report) {
 		if r.Trouble != nil {
-			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
+			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble)
 		}
 	}
 	return []links.Task{
@@ -202,7 +202,7 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 		OnResult: func(name string, err error) {
 			log := s.host.Log().With("repository", repository, "link", name)
 			if err != nil {
-				log.Warn("link is stuck", "error", err.Error())
+				log.Warn("link is stuck", "error", err)
 			} else {
 				log.Info("link is no longer stuck")
 			}

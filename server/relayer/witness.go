@@ -129,7 +129,7 @@ func (s *Service) startWitnesses() error {
 		}
 		loop.OnResult = func(_ string, err error) {
 			if err != nil {
-				w.log.Warn("witness is stuck", "error", err.Error())
+				w.log.Warn("witness is stuck", "error", err)
 			} else {
 				w.log.Info("witness is no longer stuck")
 			}

@@ -44,6 +44,8 @@ type LocationJSON struct {
 	Place  string `json:"place"`
 	Remote string `json:"remote,omitempty"` // omitted if the repository is shared in place
 	Group  string `json:"group,omitempty"`  // omitted if files have no Unix group there
+
+	isEncrypted bool
 }
 
 // Share returns the command aergo share, with its subcommands add and remove.
@@ -102,9 +104,11 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 		if isSameFile(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = shareInPlace(ctx, r, own, group)
-			return err
+		} else {
+			err = a.move(ctx, r, to, group)
 		}
-		return a.move(ctx, r, to, group)
+		made.isEncrypted = r.Inside().Cipher() != nil
+		return err
 	})
 	if err != nil {
 		return err
@@ -321,6 +325,15 @@ func (a Commands) printDestination(made LocationJSON) error {
 	}
 	if made.Remote != "" && made.Remote != string(repo.DefaultRemote) {
 		flag = " --remote " + made.Remote
+	}
+
+	if made.isEncrypted {
+		text += "\n\nIt is encrypted. First each of the others sends you the output of:\n  aergo encryption key\nYou let them decrypt it:\n"
+		folder := ui.Clean(cli.ShellWord(made.Place))
+		if backend.IsStore(made.Place) {
+			text, folder = text+"  aergo init --store "+folder+" DIR\n", "DIR"
+		}
+		text += "  aergo -C " + folder + " encryption add RECIPIENT"
 	}
 
 	a.UI.Printf(`%s

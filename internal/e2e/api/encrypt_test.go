@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -218,4 +221,39 @@ func TestAlteredSegmentOfARefIsAnError(t *testing.T) {
 	if _, err := r.Status(t.Context()); !errors.Is(err, crypt.ErrSegment) || !errors.Is(err, ref.ErrDamaged) {
 		t.Errorf("error is %v", err)
 	}
+}
+
+// fullDisk reports little free space.
+type fullDisk struct{ billy.Filesystem }
+
+func (fullDisk) FreeBytes() (int64, bool) { return 10_000, true }
+
+// lossyDisk changes the first byte of each write to the copies that encryption makes.
+type lossyDisk struct{ billy.Filesystem }
+
+type lossyFile struct{ billy.File }
+
+func (d lossyDisk) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
+	f, err := d.Filesystem.OpenFile(name, flag, perm)
+	if err == nil && strings.HasSuffix(name, ".encrypting.tmp") {
+		f = lossyFile{f}
+	}
+	return f, err
+}
+
+func (f lossyFile) Write(b []byte) (int, error) { return f.File.Write(append([]byte{^b[0]}, b[1:]...)) }
+
+func TestEncryptChecksForRoomAndReadsItsCopiesBack(t *testing.T) {
+	t.Parallel()
+	opts := repotest.Options(t)
+	fs, head := newFolderWithSecrets(t, opts)
+	before := repotest.Snapshot(t, fs)
+	_, err := repo.Encrypt(t.Context(), fullDisk{fs}, opts, repo.EncryptionChange{})
+	if !errors.Is(err, syscall.ENOSPC) || repotest.Snapshot(t, fs) != before {
+		t.Errorf("on a full disk: %v", err)
+	}
+	if _, err := repo.Encrypt(t.Context(), lossyDisk{fs}, opts, repo.EncryptionChange{}); !errors.Is(err, syscall.EIO) {
+		t.Errorf("on a disk that changes bytes: %v", err)
+	}
+	checkSecrets(t, fs, opts, head)
 }

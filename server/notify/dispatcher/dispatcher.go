@@ -216,6 +216,6 @@ func (s *Service) change(ctx context.Context, repository string, fn func(*outbox
 // logError logs err, unless it is nil or the daemon is stopping.
 func (s *Service) logError(ctx context.Context, repository string, err error) {
 	if err != nil && ctx.Err() == nil {
-		s.host.Log().Error("notifications", "repository", repository, "error", err.Error())
+		s.host.Log().Error("notifications", "repository", repository, "error", err)
 	}
 }

@@ -1,0 +1,64 @@
+package worktree
+
+import (
+	"context"
+	"slices"
+)
+
+// isOff reports whether aergo writes no working files here. On an encrypted host they would be clear text.
+func (t *Tree) isOff() bool { return t.record.None || t.isOnEncryptedHost }
+
+// Withdraw removes the working files that a commit can bring back, and returns the paths of the others.
+func (t *Tree) Withdraw(ctx context.Context) (removed, kept []string, err error) {
+	if !t.HasFiles() {
+		return nil, nil, nil
+	}
+	err = t.update(ctx, func() error {
+		status, err := t.api.Status(ctx)
+		if err != nil {
+			return err
+		}
+		for _, name := range sortedPaths(t.record.Files) {
+			switch {
+			case isOtherTable(name):
+			case t.isMissing(name):
+				t.forget(name)
+			case t.isDisposable(ctx, name, status.Pending > 0) && t.root.Remove(name) == nil:
+				t.forget(name)
+				removed = append(removed, name)
+			default:
+				kept = append(kept, name)
+			}
+		}
+		return nil
+	})
+	return removed, kept, err
+}
+
+// LacksErasure reports whether the working files have not been updated since an erasure.
+func (t *Tree) LacksErasure(ctx context.Context) (bool, error) {
+	if !t.HasFiles() {
+		return false, nil
+	}
+	tags, err := t.erasureTags(ctx)
+	return err == nil && !slices.Equal(tags, t.record.Erased), err
+}
+
+// ApplyErasures takes erased values out of the working files, and out of their saved copies. It is for a
+// served folder, where no command may ever run. It returns the files that it could not update.
+func (t *Tree) ApplyErasures(ctx context.Context) (left []string, err error) {
+	t.Unattended, t.Prunes = true, true
+	err = t.WithErasures(ctx, func() error {
+		if t.isOff() {
+			left = sortedPaths(t.record.Files)
+		}
+		written, err := t.Write(ctx)
+		for _, w := range written {
+			if w.Left != nil {
+				left = append(left, w.Path)
+			}
+		}
+		return err
+	})
+	return left, err
+}
