@@ -163,6 +163,7 @@ func CheckPresent(ctx context.Context, r *plumbing.Repository, enc []byte) error
 	if err != nil {
 		return err
 	}
+	Release(r, ref)
 	has, err := disk.Has(ctx, ref.Hash)
 	if err == nil && !has {
 		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)

@@ -74,21 +74,10 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 	if err != nil {
 		return err
 	}
-	keep := map[object.Hash]struct{}{}
-	kept := func(h object.Hash) bool {
-		_, ok := keep[h]
-		return ok
+	needed, err := disk.findNeeded(ctx, live, others)
+	if err != nil {
+		return err
 	}
-	for ref := range live {
-		err := disk.walkFile(ctx, ref, kept, func(h object.Hash) error {
-			keep[h] = struct{}{}
-			return nil
-		})
-		if err := plumbing.Ignore(err, store.ErrNotFound); err != nil { // absent parts need no protection
-			return fmt.Errorf("file %s: %w", ref.Hash.Short(), err)
-		}
-	}
-	needed := func(h object.Hash) bool { return kept(h) || others(h) }
 	own, garbage, err := disk.findGarbage(ctx, needed)
 	if err != nil {
 		return err
@@ -112,6 +101,21 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		}
 	}
 	return nil
+}
+
+// findNeeded returns a function that accepts the objects of the files, and those that others accepts.
+func (s *Volumes) findNeeded(ctx context.Context, files Set, others func(object.Hash) bool) (func(object.Hash) bool, error) {
+	keep := map[object.Hash]bool{}
+	for ref := range files {
+		err := s.walkFile(ctx, ref, func(h object.Hash) bool { return keep[h] }, func(h object.Hash) error {
+			keep[h] = true
+			return nil
+		})
+		if err := plumbing.Ignore(err, store.ErrNotFound); err != nil { // absent parts need no protection
+			return nil, fmt.Errorf("file %s: %w", ref.Hash.Short(), err)
+		}
+	}
+	return func(h object.Hash) bool { return keep[h] || others(h) }, nil
 }
 
 // findGarbage returns the volumes that belong to the repository alone, and whether they hold anything to

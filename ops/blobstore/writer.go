@@ -10,16 +10,17 @@ import (
 
 // Writer stores objects of files, many at a time. It holds the lock of the repository only while it writes.
 type Writer struct {
-	ctx      context.Context
-	repo     *plumbing.Repository
-	cutter   *object.FileCutter
-	buffers  bufferPool
-	objects  []piece    // buffered for the next write
-	bytes    int        // total size of objects
-	open     *batch     // the batch that still accepts objects, or nil
-	writing  chan error // delivers the result of the write in progress, or is nil
-	begun    bool
-	gcMarker string // contents of collectedFile at the first write
+	ctx       context.Context
+	repo      *plumbing.Repository
+	cutter    *object.FileCutter
+	buffers   bufferPool
+	objects   []piece    // buffered for the next write
+	bytes     int        // total size of objects
+	open      *batch     // the batch that still accepts objects, or nil
+	writing   chan error // delivers the result of the write in progress, or is nil
+	begun     bool
+	gcMarker  string // contents of collectedFile at the first write
+	endUpload func()
 }
 
 // piece is one of the objects into which a stored file's content is split.
@@ -31,10 +32,12 @@ type piece struct {
 
 // NewWriter returns a new Writer. The caller must call Flush to make its writes durable.
 func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
-	_, err := Open(r)
-	w := &Writer{ctx: ctx, repo: r, cutter: object.NewFileCutter()}
+	if _, err := Open(r); err != nil {
+		return nil, err
+	}
+	w := &Writer{ctx: ctx, repo: r, cutter: object.NewFileCutter(), endUpload: beginUpload(r)}
 	w.cutter.Memory = w.buffers.get
-	return w, err
+	return w, nil
 }
 
 // Put implements object.PutBlob. The writer takes ownership of data.
@@ -110,7 +113,10 @@ func (w *Writer) write() error {
 }
 
 // Close waits for the write in progress. Objects that have not been flushed are lost.
-func (w *Writer) Close() { _ = w.wait() }
+func (w *Writer) Close() {
+	_ = w.wait()
+	w.endUpload()
+}
 
 func (w *Writer) commit(b *batch) (err error) {
 	unlock, err := w.repo.Acquire(w.ctx)

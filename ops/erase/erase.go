@@ -273,7 +273,7 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 		if !unpruned[b.ID] && (affected.Of(b.ID) != nil || affected.Resolve(b.Header.State) != b.Header.State) {
 			return hint.With(fmt.Errorf("erase: a value was written %w", r.WhyBeyond()),
 				"to erase it everywhere, first get the history back with aergo fetch --unshallow ARCHIVE; "+
-					"to remove it only here, prune the commits that have it with aergo gc --keep")
+					"to remove it only here, prune the commits that have it with aergo gc --keep, and then run aergo gc")
 		}
 	}
 	return nil

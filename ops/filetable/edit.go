@@ -119,10 +119,11 @@ func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, err
 	}
 	defer w.Close()
 	ref, err := w.Store(in)
-	if err == nil {
-		err = w.Flush()
+	if err != nil {
+		return ref, err
 	}
-	return ref, err
+	blobstore.Hold(v.in, ref)
+	return ref, w.Flush()
 }
 
 // progressReader is an io.Reader that reports the total number of bytes read so far.

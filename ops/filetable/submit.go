@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/table"
@@ -29,6 +30,7 @@ func (p *Placement) Store(ctx context.Context, r *plumbing.Repository, at, reade
 	if err := w.store(ctx, &p.File, from); err != nil {
 		return err
 	}
+	blobstore.Hold(r, p.File.Ref())
 	return w.Flush()
 }
 

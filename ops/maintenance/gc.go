@@ -18,20 +18,24 @@ import (
 // GC removes the objects that are not reachable from branches, tags, remote branches, pools or the newest
 // operations. These operations can still be undone afterwards. GC fails, and removes nothing, if a reachable
 // object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory grows with
-// the number of objects that stay.
+// the number of objects that stay. Other writers continue meanwhile.
 func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	if err := finishErasing(ctx, r); err != nil {
 		return walk.GCReport{}, err
 	}
-	unlock, err := r.Acquire(ctx)
-	if err != nil {
-		return walk.GCReport{}, err
-	}
-	defer unlock()
-	report, err := walk.Collect(ctx, r)
+	return collect(ctx, r, walk.AllGarbage)
+}
+
+func collect(ctx context.Context, r *plumbing.Repository, how walk.Thoroughness) (walk.GCReport, error) {
+	report, err := walk.CollectConcurrently(ctx, r, how)
 	if err != nil {
 		return report, err
 	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return report, err
+	}
+	defer unlock()
 	return report, sweepAll(ctx, r)
 }
 

@@ -99,16 +99,8 @@ func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out P
 	if err := p.moveBoundary(ctx); err != nil || req.IfNeeded && p.out.Commits == 0 && !p.isMoved {
 		return p.out, err
 	}
-	if p.out.GCReport, err = walk.CollectConcurrently(ctx, r); err != nil {
-		return p.out, err
-	}
-
-	unlock, err := r.Acquire(ctx)
-	if err != nil {
-		return p.out, err
-	}
-	defer unlock()
-	return p.out, sweepAll(ctx, r)
+	p.out.GCReport, err = collect(ctx, r, walk.MostGarbage)
+	return p.out, err
 }
 
 // pruneJob is a running Prune.

@@ -58,10 +58,16 @@ func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchan
 // TakeFiles implements FileTaker.
 func (l localRemote) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
 	missing, _, err := fetchContents(ctx, l.repo, l.bindRecipient(ctx, from), blobstore.SetOf(files...))
-	if err == nil && len(missing) > 0 {
-		err = missingError(missing)
+	if err != nil {
+		return err
 	}
-	return err
+	if len(missing) > 0 {
+		return missingError(missing)
+	}
+	for _, ref := range files {
+		blobstore.Hold(l.repo, ref)
+	}
+	return nil
 }
 
 // Close implements Remote.

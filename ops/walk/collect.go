@@ -70,6 +70,9 @@ type liveSet struct {
 	live   HashSet
 	values []object.Hash // objects of long values, each after the objects that it refers to
 	files  blobstore.Set
+
+	sparedPieces map[object.Hash]bool // garbage that stays in the volumes
+	isUploading  bool                 // no content may be removed
 }
 
 // newLiveSet returns a set of reachable objects for garbage collection. The set is still empty, but holds the
@@ -116,7 +119,10 @@ func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository) (values i
 	if err := r.Store.Compact(r.WithStoreProgress(ctx, "packing"), func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
 		return 0, 0, err
 	}
-	if err := blobstore.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
+	others := func(h object.Hash) bool { return inVolumes && lives(h) || all.sparedPieces[h] }
+	if all.isUploading {
+		r.Opts.Note("unused file contents were kept, because files are being stored; run aergo gc again afterwards")
+	} else if err := blobstore.Collect(ctx, r, all.files, others); err != nil {
 		return 0, 0, err
 	}
 	if pools, err = removePools(r, all.roots); err != nil {

@@ -4,10 +4,23 @@ import (
 	"context"
 	"maps"
 
+	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/synced"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/store"
+)
+
+// Thoroughness says how much garbage a collection removes.
+type Thoroughness int
+
+const (
+	// AllGarbage leaves none.
+	AllGarbage Thoroughness = iota
+	// MostGarbage leaves the packs that are nearly all in use. Pruning frees a few rows in every pack of a
+	// table, and a backup would have to copy each rewritten pack again.
+	MostGarbage
 )
 
 // CollectConcurrently is like Collect, for a caller that does not hold the lock. It takes the lock only for
@@ -23,7 +36,7 @@ import (
 // complete collection, and relies on one invariant from the earlier steps: every object that is reachable
 // from a marked object is marked. Objects never change, so the invariant holds unless a new boundary or an
 // erasure changes reachability. In that case, and after any error in step 2, step 4 marks everything again.
-func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCReport, err error) {
+func CollectConcurrently(ctx context.Context, r *plumbing.Repository, how Thoroughness) (out GCReport, err error) {
 	if err := synced.CheckNone(ctx, r); err != nil {
 		return GCReport{}, err
 	}
@@ -45,8 +58,8 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 	boundary, erasures := all.walker.Boundary, all.erasures
 	all.onObject = r.CountProgress("scanning", int(out.ObjectsBefore))
 	isMarked := all.roots.Walk(ctx, all.walker) == nil // may fail if another collection removes objects meanwhile
-	for isMarked && !evacuation.IsDone() {
-		if err := withLock(ctx, r, func() error { return evacuation.Step(ctx, all.live.Contains) }); err != nil {
+	if isMarked {
+		if err := all.evacuate(ctx, r, evacuation, how); err != nil {
 			return out, err
 		}
 	}
@@ -65,6 +78,8 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 			return err
 		}
 
+		all.isUploading = blobstore.AddUploads(r, all.files)
+
 		// Create IncomingFile, so that the repository is cleaned up after a crash. A crash between the
 		// removal of two packs would leave pruned blocks with some of their objects missing.
 		if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
@@ -81,6 +96,38 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 	out.ObjectsAfter, out.BytesAfter, err = measureStorage(ctx, r)
 	out.ObjectsAfter += uint64(moved)
 	return out, err
+}
+
+// evacuate is step 3 of CollectConcurrently, for the packs and then for each volume.
+func (all *liveSet) evacuate(ctx context.Context, r *plumbing.Repository, packs *store.Evacuation, how Thoroughness) error {
+	var spared int64
+	if how == MostGarbage {
+		for _, g := range packs.NearlyLive(all.live.Contains) {
+			spared += all.spare(ctx, r, g)
+		}
+	}
+	// Unlike the last step, these steps would leave their copies behind on a full disk.
+	stored, err := r.Store.StoredBytes()
+	hasRoom := err == nil && stored < durable.FreeBytes(crypt.Stored(r.FS))
+	for hasRoom && !packs.IsDone() {
+		if err := withLock(ctx, r, func() error { return packs.Step(ctx, all.live.Contains) }); err != nil {
+			return err
+		}
+	}
+
+	if !blobstore.AddUploads(r, all.files) {
+		contents := blobstore.Evacuation{
+			Files: all.files, Others: all.live.Contains, Spares: how == MostGarbage,
+			WithLock: func(fn func() error) error { return withLock(ctx, r, fn) },
+		}
+		if all.sparedPieces, err = contents.Run(ctx, r); err != nil {
+			return err
+		}
+	}
+	if spared > 0 || len(all.sparedPieces) > 0 {
+		r.Opts.Note("a little pruned data stays in packs that are otherwise in use; aergo gc without --keep removes it too")
+	}
+	return nil
 }
 
 // withLock acquires the lock, rolls back any interrupted change, opens the store, and calls fn.

@@ -158,7 +158,8 @@ func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, verbat
 	return large, rewritten
 }
 
-func (d *Disk) isSmall(p *pack) bool { return p.size < d.opt.SealPackBytes/2 }
+// isSmall reports whether a pack is worth joining with others. Each rewritten pack has to be backed up again.
+func (d *Disk) isSmall(p *pack) bool { return p.size < min(d.opt.SealPackBytes/2, 8<<20) }
 
 func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 	live := true

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
+	"aergo/repo/store/packfile"
 )
 
 // An Evacuation does the copying of a Compact in advance, in steps between which other writers may commit.
@@ -20,12 +21,14 @@ type Evacuation struct {
 	// type.
 	steps interface {
 		isDone() bool
+		nearlyLive(keep func(object.Hash) bool) []Garbage
 		step(ctx context.Context, keep func(object.Hash) bool) error
 	}
 }
 
 type evacuation struct {
-	d *Disk
+	d      *Disk
+	sealed []*pack
 	// packs lists the pack files that were closed to new objects when the Evacuation began, and have not been
 	// fully copied yet. The first pack is being copied if frames is not nil.
 	packs  []*pack
@@ -54,6 +57,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 			total += p.size
 		}
 	}
+	e.sealed = e.packs
 	if total < d.opt.SealPackBytes {
 		e.packs = nil
 	}
@@ -67,6 +71,46 @@ func (e *Evacuation) IsDone() bool { return e.steps == nil || e.steps.isDone() }
 // lock.
 func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) error {
 	return e.steps.step(ctx, keep)
+}
+
+// Garbage lists the unneeded objects of a pack.
+type Garbage struct {
+	Objects []Info
+	// MaxBytes is the amount of garbage that is cheaper to keep than the pack is to rewrite.
+	MaxBytes int64
+}
+
+// NearlyLive returns the garbage of each pack that would be rewritten only to free an eighth of it or less,
+// oldest first. A caller who keeps that garbage too leaves the pack as it is.
+func (e *Evacuation) NearlyLive(keep func(object.Hash) bool) []Garbage {
+	if e.steps == nil {
+		return nil
+	}
+	return e.steps.nearlyLive(keep)
+}
+
+func (e *evacuation) nearlyLive(keep func(object.Hash) bool) (all []Garbage) {
+	keep = e.d.withReplacements(keep)
+	present := e.d.allPacks()
+	for _, p := range e.sealed {
+		if !slices.Contains(present, p) || e.d.isSmall(p) || e.d.wasCompressedFast(p) || e.d.wasCompressedLightly(p) {
+			continue
+		}
+		var dead []Info
+		var total, deadBytes int64
+		p.each(func(h object.Hash, entry packfile.Entry) bool {
+			total += int64(entry.Size)
+			if !keep(h) {
+				dead = append(dead, Info{Hash: h, Kind: entry.Kind, SizeBytes: int(entry.Size)})
+				deadBytes += int64(entry.Size)
+			}
+			return true
+		})
+		if len(dead) > 0 && deadBytes <= total/8 {
+			all = append(all, Garbage{dead, total / 8})
+		}
+	}
+	return all
 }
 
 func (e *evacuation) isDone() bool { return len(e.packs) == 0 }

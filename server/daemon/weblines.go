@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/internal/problem"
+	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -49,6 +50,7 @@ func (s gatewayRepos) SubmitFile(
 ) (repo.SubmitResult, error) {
 	var out repo.SubmittedLines
 	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
+		defer blobstore.Release(r.Inside(), p.File.Ref())
 		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))
 		if err != nil {
 			return err
