@@ -100,7 +100,10 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 			return fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}
-	return nil
+	if !garbage {
+		return nil
+	}
+	return WriteUnsent(r, slices.DeleteFunc(ReadUnsent(r), func(u Unsent) bool { return !needed(u.File.Hash) }))
 }
 
 // findNeeded returns a function that accepts the objects of the files, and those that others accepts.

@@ -28,6 +28,11 @@ func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	if err != nil {
 		return st, err
 	}
+	if len(r.Config().Remotes) > 0 && !r.Capabilities().OwesContents {
+		for _, u := range UnsentFiles(ctx, r, st.Head.String()) {
+			st.UnsentFiles = append(st.UnsentFiles, u.Path)
+		}
+	}
 	return st, r.CheckVanished(ctx)
 }
 

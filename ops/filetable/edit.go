@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"aergo/ops/blobstore"
@@ -67,7 +68,8 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 		return out, err
 	}
 	defer w.Close()
-	edits := rowEdits{table: name, schema: newSchema(), check: w.Check}
+	w.fetchRoot = v.FetchRoot
+	edits := rowEdits{table: name, schema: newSchema(), check: func() error { return w.finish(ctx, name) }}
 	received := map[string]bool{}
 	err = unpack(in, func(h Header, from io.Reader) error {
 		if err := CheckPath(h.Path); err != nil {
@@ -218,7 +220,13 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 		copies = append(copies, f)
 		return CheckPath(f.Path)
 	})
-	edits := rowEdits{table: name}
+	edits := rowEdits{table: name, check: func() error {
+		isUnsent := map[object.FileRef]bool{}
+		for _, u := range blobstore.ReadUnsent(v.in) {
+			isUnsent[u.File] = true
+		}
+		return recordUnsent(ctx, v.in, name, columns.content, slices.DeleteFunc(copies, func(f File) bool { return !isUnsent[f.Ref()] }))
+	}}
 	if err == nil && req.Readers != "" {
 		edits.check, err = v.storeForReaders(ctx, name, copies, req.Readers)
 	}
@@ -239,7 +247,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 }
 
 // storeForReaders stores the contents of files again, for the readers in readerList, and updates the elements
-// of files. It returns the Check method of the contentWriter that has stored them.
+// of files. It returns the finish method of the contentWriter that has stored them.
 func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []File, readerList string) (check func() error, err error) {
 	w, err := newContentWriter(ctx, v.in, tableName, "", readerList)
 	if err != nil {
@@ -253,7 +261,7 @@ func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []Fi
 			return nil, fmt.Errorf("%s: %w", f.Path, err)
 		}
 	}
-	return w.Check, w.Flush()
+	return func() error { return w.finish(ctx, tableName) }, w.Flush()
 }
 
 // tableAt returns the name of a table, and the columns that it has at a revision or would be created with.

@@ -1,10 +1,13 @@
 package filetable
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"aergo/internal/hint"
 	"aergo/ops/blobstore"
@@ -28,6 +31,11 @@ type contentWriter struct {
 	tableID string
 	column  string
 
+	committed  query.Snapshot // state without the uncommitted changes
+	wasStored  func(object.Hash) bool
+	newPrivate []File                            // the private files that this writer has made
+	fetchRoot  func(object.Hash) ([]byte, error) // may be nil
+
 	keepsReaders bool   // a file gets the readers of the file that it replaces
 	readers      string // readers of all files unless keepsReaders is set; empty for everybody
 }
@@ -47,10 +55,16 @@ func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at
 	if w.state, err = query.StateAt(ctx, r, at); err != nil {
 		return nil, err
 	}
+	if w.committed, err = query.StateAt(ctx, r, cmp.Or(at, "HEAD")); err != nil {
+		return nil, err
+	}
 	if w.tableID, err = w.state.TableID(ctx, name); err != nil {
 		return nil, err
 	}
 	if w.stored, err = blobstore.NewReader(r, governance.CallerGate(ctx, r)); err != nil {
+		return nil, err
+	}
+	if w.wasStored, err = blobstore.PresenceFunc(r); err != nil {
 		return nil, err
 	}
 	w.Writer, err = blobstore.NewWriter(ctx, r)
@@ -64,6 +78,13 @@ func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at
 // shows whether it has changed.
 func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err error) {
 	oldRef, old, err := w.findReplaced(ctx, f.Path)
+	if errors.Is(err, errReadersUnknown) { // only the same public content has the same hash, as when a lost file is stored again
+		ref, storeErr := w.Store(from)
+		f.Hash, f.SizeBytes = ref.Hash, ref.SizeBytes
+		if storeErr != nil || ref == oldRef {
+			return storeErr
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -87,7 +108,18 @@ func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err
 		ref, err = w.storeSalted(from, f.Readers)
 	}
 	f.Hash, f.SizeBytes = ref.Hash, ref.SizeBytes
+	if f.Readers != "" && ref != oldRef {
+		w.newPrivate = append(w.newPrivate, *f)
+	}
 	return err
+}
+
+// finish is called with the lock held, before rows name the stored files.
+func (w *contentWriter) finish(ctx context.Context, tableName string) error {
+	if err := w.Check(); err != nil {
+		return err
+	}
+	return recordUnsent(ctx, w.repo, tableName, w.column, w.newPrivate)
 }
 
 // findReplaced returns the file that is currently at path, and its privacy. It returns zero values if there
@@ -98,19 +130,67 @@ func (w *contentWriter) findReplaced(ctx context.Context, path string) (object.F
 		return object.FileRef{}, blobstore.Privacy{}, err
 	}
 	row, _, err := w.state.Tree.Get(ctx, k)
+	if err == nil && row == nil { // to remove a file and store it again is to replace it
+		row, _, err = w.committed.Tree.Get(ctx, k)
+	}
 	enc, _ := table.Lookup(row, w.column)
 	ref, exists := value.AsFile(enc)
 	if err != nil || !exists {
 		return object.FileRef{}, blobstore.Privacy{}, err
 	}
 
-	if w.keepsReaders && (w.repo.Config().Files != "" || blobstore.IsIncomplete(w.repo)) {
-		if absent, err := blobstore.FindAbsent(w.repo, blobstore.SetOf(ref)); err == nil && len(absent) > 0 {
-			w.repo.Opts.Note(path + " was not downloaded, so its readers are unknown; everybody can read the new version unless you give --readers")
-		}
+	if w.keepsReaders && !w.wasStored(ref.Hash) {
+		privacy, err := w.fetchPrivacy(ref)
+		return ref, privacy, err
 	}
 	privacy, err := w.stored.Describe(ctx, ref)
 	return ref, privacy, err
+}
+
+// fetchPrivacy returns the readers of a file that is not stored here.
+func (w *contentWriter) fetchPrivacy(ref object.FileRef) (p blobstore.Privacy, err error) {
+	var root []byte
+	if w.fetchRoot != nil {
+		root, err = w.fetchRoot(ref.Hash)
+	}
+	if err != nil || object.Sum(root) != ref.Hash {
+		return p, errReadersUnknown
+	}
+	if head, err := object.DecodePrivateHead(root); err == nil {
+		p.Readers = head.Readers
+	}
+	return p, nil
+}
+
+var errReadersUnknown = hint.With(fmt.Errorf("%w: the version that it replaces is not here, and may be private", governance.ErrInvalidReaders),
+	"run aergo file put again with --readers NAMES, or with --readers anyone")
+
+// recordUnsent adds files to the list of those that no remote has. The caller holds the lock.
+func recordUnsent(ctx context.Context, r *plumbing.Repository, tableName, column string, files []File) error {
+	if len(files) == 0 {
+		return nil
+	}
+	s, err := query.StateAt(ctx, r, "")
+	if err != nil {
+		return err
+	}
+	id, err := s.TableID(ctx, tableName)
+	if err != nil {
+		return err
+	}
+	all := blobstore.ReadUnsent(r)
+	for _, f := range files {
+		k, err := rowkey.Row(id, rowkey.Text(f.Path))
+		if err != nil {
+			return err
+		}
+		all = append(all, blobstore.Unsent{Path: f.Path, Row: k, Column: column, File: f.Ref()})
+	}
+	order := func(a, b blobstore.Unsent) int {
+		return cmp.Or(bytes.Compare(a.Row, b.Row), a.File.Hash.Compare(b.File.Hash))
+	}
+	slices.SortFunc(all, order)
+	return blobstore.WriteUnsent(r, slices.CompactFunc(all, func(a, b blobstore.Unsent) bool { return order(a, b) == 0 }))
 }
 
 // inheritReaders returns the readers of a file that replaces another one.

@@ -112,9 +112,20 @@ func resolveOne(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 	}
 
 	for _, prefix := range []string{"@", directory.RolePrefix} {
-		if team, ok := strings.CutPrefix(word, prefix); ok && directory.CheckIdentity(team) == nil {
+		if team, ok := strings.CutPrefix(word, prefix); ok && hasTeam(d, team) {
 			return directory.RolePrefix + team, nil
 		}
 	}
 	return "", fmt.Errorf("%w: the Directory has nobody called %.60q", ErrInvalidReaders, word)
+}
+
+// hasTeam reports whether a Directory, or its source, has a member of a team or a grant to it.
+func hasTeam(d *directory.Directory, team string) bool {
+	for ; d != nil; d = d.Source() {
+		if slices.ContainsFunc(d.Identities(), func(who *directory.Identity) bool { return slices.Contains(who.Roles, team) }) ||
+			slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool { return g.Subject == directory.RolePrefix+team }) {
+			return true
+		}
+	}
+	return false
 }

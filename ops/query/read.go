@@ -389,6 +389,8 @@ type Status struct {
 	Unexecuted *plumbing.UnexecutedBlocks
 	// HasUnsentErasure is set if an erasure that was made here has not reached the origin.
 	HasUnsentErasure bool `json:",omitempty"`
+	// UnsentFiles are the paths of the committed private files whose content no remote is known to have.
+	UnsentFiles []string `json:",omitempty"`
 	// Open is the number of excluded transactions that wait for a decision. The search is bounded, so old
 	// transactions may not be counted.
 	Open uint64

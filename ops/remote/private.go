@@ -3,12 +3,17 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/filetable"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -98,4 +103,63 @@ func deferPrivate(ctx context.Context, r *plumbing.Repository, files blobstore.S
 		return err
 	}
 	return blobstore.Defer(r, slices.Collect(maps.Keys(lacking)))
+}
+
+// noteUnsentFiles asks a remote after a push which private contents it has taken, and names the others.
+func noteUnsentFiles(ctx context.Context, r *plumbing.Repository, remote exchange.Source, pushed object.Hash) {
+	sent := map[object.FileRef]bool{}
+	var left []string
+	for _, u := range explain.UnsentFiles(ctx, r, pushed.String()) {
+		if u.IsAt(ctx, r, remote) {
+			sent[u.File] = true
+		} else {
+			left = append(left, u.Path)
+		}
+	}
+	if len(left) > 0 {
+		r.Opts.Note("the private content of " + NameFiles(left) + " stays in this clone, because the remote is no reader's; " +
+			"to send it, add the remote's owner with aergo file cp PATH PATH --readers NAMES")
+	}
+	if len(sent) == 0 {
+		return
+	}
+
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return // the next push asks again
+	}
+	defer unlock()
+	_ = r.Atomically(ctx, func() error {
+		return blobstore.WriteUnsent(r, slices.DeleteFunc(blobstore.ReadUnsent(r), func(u blobstore.Unsent) bool { return sent[u.File] }))
+	})
+}
+
+// NameFiles lists the first few paths for a message, and counts the rest.
+func NameFiles(paths []string) string {
+	const maxNamed = 5
+	if len(paths) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(paths[:maxNamed], ", "), len(paths)-maxNamed)
+	}
+	return strings.Join(paths, ", ")
+}
+
+// PutFiles is filetable's PutFiles, which asks the origin for the readers of files that were not downloaded.
+func (v Files) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (filetable.ChangeResult, error) {
+	var origin exchange.Remote
+	defer func() {
+		if origin != nil {
+			origin.Close()
+		}
+	}()
+	v.FetchRoot = func(h object.Hash) ([]byte, error) {
+		if origin == nil {
+			other, _, err := dial(ctx, v.repo, "")
+			if err != nil {
+				return nil, err
+			}
+			origin = other
+		}
+		return origin.Objects().Get(ctx, h)
+	}
+	return v.Verbs.PutFiles(ctx, in, req)
 }

@@ -160,6 +160,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, fmt.Errorf("remote: %w", advisePusher(err))
 	}
 
+	noteUnsentFiles(ctx, r, other.Objects(), b.Head)
 	out.settleErasures(ctx, r, req.Remote)
 	if out.Left != "" {
 		return out, nil

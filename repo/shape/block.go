@@ -27,6 +27,8 @@ type Status struct {
 	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // set in a repository of an earlier edition
 	// UnsentErasure is set if an erasure that was made here has not reached the origin.
 	UnsentErasure bool `json:"unsent_erasure,omitempty"`
+	// UnsentFiles are the paths of the private files whose content no remote is known to have.
+	UnsentFiles []string `json:"unsent_files,omitempty"`
 }
 
 // Upgrade says that a repository can be upgraded to a later edition.
@@ -152,6 +154,7 @@ func OfStatus(st repo.Status) Status {
 	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
 		Lacking: OfPartialClone(st.Lacking), Unexecuted: OfUnexecutedBlocks(st.Unexecuted), Open: st.Open, UnsentErasure: st.HasUnsentErasure,
+		UnsentFiles: st.UnsentFiles,
 	}
 	if o := st.Outdated; o != nil {
 		out.Upgrade = &Upgrade{From: o.Edition, To: repo.NewEdition, Missing: o.Missing}

@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/ref"
@@ -129,6 +130,9 @@ func (a Commands) status(ctx context.Context, r repo.API) error {
 	}
 	for _, paragraph := range tables.DescribeUntracked(out.Untracked) {
 		a.printParagraph(paragraph)
+	}
+	if len(st.UnsentFiles) > 0 {
+		a.UI.Printf("No remote has the private content of %s\n", ui.Clean(remote.NameFiles(st.UnsentFiles)))
 	}
 	if st.HasUnsentErasure {
 		a.UI.Printf("An erasure has not reached origin, which still has the values: run aergo sync\n")

@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
 	"aergo/format/fieldargs"
+	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table"
@@ -100,6 +101,9 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 		if spec.Key, err = r.ParseKey(ctx, tableName, key); err != nil {
 			return err
 		}
+		if err := checkStaysPrivate(ctx, r, tableName, spec, fields); err != nil {
+			return err
+		}
 		if spec.Fields, err = a.ReadFields(ctx, r, tableName, fields); err != nil {
 			return err
 		}
@@ -126,6 +130,33 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
+}
+
+// checkStaysPrivate refuses FIELD:=@FILE, which stores a public file, in place of a private file.
+func checkStaysPrivate(ctx context.Context, r repo.API, tableName string, spec table.Spec, args []string) error {
+	if len(spec.Key) != 1 || !slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg, ":=@") }) {
+		return nil
+	}
+	schema, err := r.Schema(ctx, tableName, "")
+	if err != nil || schema == nil {
+		return err
+	}
+	at := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type == value.TypeFile })
+	if at < 0 || !slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, schema.Columns[at].Name+":=@") }) {
+		return nil
+	}
+
+	path, mayBePrivate := spec.Key[0].String(), false
+	// The listing fails for a new row, and for a table in which file put cannot have stored anything.
+	_ = r.ListFiles(ctx, filetable.ListRequest{Table: tableName, Path: path, Here: true}, func(f filetable.File) error {
+		mayBePrivate = mayBePrivate || f.Path == path && (f.Readers != "" || !f.Here)
+		return nil
+	})
+	if !mayBePrivate {
+		return nil
+	}
+	return cli.Usagef("to keep its readers, run aergo file put FILE --table "+cli.ShellWord(tableName)+" --to "+cli.ShellWord(path),
+		"%s is private or was not downloaded, and :=@ would store a public file", path)
 }
 
 // ReadFields parses the field arguments of aergo put: FIELD=VALUE, FIELD:=JSON, FIELD:=@FILE and @FILE.
