@@ -9,13 +9,13 @@ import (
 	"aergo/repo/object"
 )
 
-// incompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
+// IncompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
 // clone.
-const incompleteFile = plumbing.ContentsFolder + "/incomplete"
+const IncompleteFile = plumbing.ContentsFolder + "/incomplete"
 
 // IsIncomplete reports whether file contents have yet to be fetched.
 func IsIncomplete(r *plumbing.Repository) bool {
-	_, err := r.FS.Stat(incompleteFile)
+	_, err := r.FS.Stat(IncompleteFile)
 	return err == nil
 }
 
@@ -26,12 +26,12 @@ func SetIncomplete(r *plumbing.Repository, yes bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !yes && len(d.files) == 0 {
-		return plumbing.Ignore(r.FS.Remove(incompleteFile), os.ErrNotExist)
+		return plumbing.Ignore(r.FS.Remove(IncompleteFile), os.ErrNotExist)
 	}
 	if err := r.FS.MkdirAll(plumbing.ContentsFolder, 0o755); err != nil {
 		return err
 	}
-	f, err := r.FS.Create(incompleteFile)
+	f, err := r.FS.Create(IncompleteFile)
 	if err != nil {
 		return err
 	}

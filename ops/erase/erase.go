@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"unicode"
 	"unicode/utf8"
 
@@ -22,13 +23,16 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/draft"
 	"aergo/ops/index"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -87,13 +91,16 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	case r.Boundary() != nil && !r.IsPruned():
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
-	isResumed := r.Capabilities().Persists && IsInterrupted(r)
+	isResumed := r.Capabilities().Persists && (IsInterrupted(r) || HasUnerasedForms(r))
 	if isResumed {
 		if err := Finish(ctx, r); err != nil {
 			return out, err
 		}
+		if err := FinishForms(ctx, r); err != nil {
+			return out, err
+		}
 	}
-	out, found, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
+	out, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
 		return resolveTarget(ctx, r, req)
 	})
 	if errors.Is(err, errNoValues) && isResumed {
@@ -104,7 +111,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
 	}
 	if err == nil && r.Capabilities().Persists {
-		err = out.eraseFromForms(ctx, r, req.Reason, found)
+		err = out.eraseFromForms(ctx, r)
 	}
 	return out, err
 }
@@ -116,25 +123,24 @@ var errNoValues = errors.New("nothing to erase")
 type targetResolver func(context.Context, *plumbing.Repository) (Target, error)
 
 // eraseRow performs a single erasure.
-func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, found Findings, err error) {
+func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, err error) {
 	if !r.Capabilities().Persists {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
 			d, err := out.findAndRewrite(ctx, c, resolve)
 			if err != nil {
 				return err
 			}
-			found = d.out
-			return out.sign(ctx, c, reason, found.Record)
+			return out.sign(ctx, c, reason, d.out.Record)
 		})
-		return out, found, err
+		return out, err
 	}
 	unlock, err := AcquireAll(ctx, r)
 	if err != nil {
-		return out, found, err
+		return out, err
 	}
 	defer unlock()
 
-	wasInterrupted := IsInterrupted(r)
+	wasInterrupted, reachesForms := IsInterrupted(r), false
 	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
 		if err := CheckNonePending(r); err != nil {
 			return err
@@ -146,11 +152,10 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err != nil {
 			return err
 		}
-		found = d.out
 		err = recommitUnpushed(ctx, c, d)
 		if errors.Is(err, errNeedsTag) {
 			out.Here = hasNetwork(c.Ledger.Directory)
-			err = out.sign(ctx, c, reason, found.Record)
+			err = out.sign(ctx, c, reason, d.out.Record)
 		}
 		if err != nil {
 			return err
@@ -160,15 +165,24 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err := d.eraseTypedValues(ctx, r); err != nil {
 			return err
 		}
+		reachesForms = d.reachesForms
+		if reachesForms {
+			if err := saveFormsJob(ctx, r, reason, d.out); err != nil {
+				return err
+			}
+		}
 		return markErasing(r)
 	})
+	if err != nil && reachesForms {
+		_ = removeFormsJob(r) // err says more
+	}
 	switch {
 	case err == nil:
-		return out, found, Purge(ctx, r)
+		return out, Purge(ctx, r)
 	case wasInterrupted: // keep the marker of the earlier, unfinished erasure
-		return out, found, err
+		return out, err
 	}
-	return out, found, errors.Join(err, unmarkErasing(r))
+	return out, errors.Join(err, unmarkErasing(r))
 }
 
 // eraseTypedValues removes the found values from records of user input: the command arguments in the
@@ -329,7 +343,7 @@ func IsInterrupted(r *plumbing.Repository) bool {
 // resolveTarget returns the [Target] that says which values a request erases: every value of the requested
 // fields except their current values.
 func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
-	out := Target{Table: req.Table, Reason: req.Reason, KeepsCalls: req.KeepsCalls, Nulls: map[string]bool{}}
+	out := Target{Table: req.Table, Reason: req.Reason, KeepsCalls: req.KeepsCalls, Nulls: map[string]bool{}, reachesForms: true}
 	now, err := query.StateAt(ctx, r, "HEAD")
 	if err != nil {
 		return out, err
@@ -491,7 +505,32 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	if err := purgeStore(ctx, r); err != nil {
 		return err
 	}
+	if err := checkPurged(ctx, r); err != nil {
+		return err
+	}
 	return unmarkErasing(r)
+}
+
+// checkPurged lists the stored objects anew, and fails if an erased one is among them. It names the files of
+// other programs, which may be copies.
+func checkPurged(ctx context.Context, r *plumbing.Repository) error {
+	r.Store.Forget()
+	erasures := r.Erasures()
+	err := r.Store.Each(ctx, func(o store.Info) error {
+		if erasures.Resolve(o.Hash) != o.Hash {
+			return hint.With(fmt.Errorf("the erased object %s is still on the disk: %w", o.Hash.Short(), syscall.EIO), "run aergo gc to try again")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return inventory.Walk(crypt.Stored(r.FS), inventory.Local, func(name string, _ fs.FileInfo) error {
+		if inventory.Of(name).Has(inventory.Foreign) {
+			r.Opts.Note(fmt.Sprintf("%q in the repository's folder was not made by aergo, so nothing was erased from it", name))
+		}
+		return nil
+	})
 }
 
 // Finish takes the repository's locks and calls [Purge], which removes the objects that erasures have

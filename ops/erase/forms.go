@@ -2,39 +2,102 @@ package erase
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/format/form"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/durable"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 )
 
-// eraseFromForms erases the found values from the stored parts of their table's files other than the rows.
+// FormsFile holds a formsJob from just before a row's values are erased until the forms have lost them too.
+// Nothing else would tell a retry which values to look for.
+const FormsFile = "erasing-forms.json"
+
+type formsJob struct {
+	Table  string   `json:"table"`
+	Key    []byte   `json:"key"`
+	Reason string   `json:"reason"`
+	Words  []string `json:"words"`
+}
+
+// saveFormsJob writes FormsFile, unless there are no forms.
+func saveFormsJob(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
+	err := query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(query.Row) error { return nil })
+	if err != nil {
+		return plumbing.Ignore(plumbing.Ignore(err, query.ErrNoTable), plumbing.ErrOtherTable)
+	}
+	erased := found.Record.Values[0]
+	data, err := json.Marshal(formsJob{erased.Table, []byte(erased.Key), reason, found.Words})
+	if err != nil {
+		return err
+	}
+	return durable.Replace(r.FS, FormsFile, data, 0o666)
+}
+
+func removeFormsJob(r *plumbing.Repository) error {
+	if err := r.FS.Remove(FormsFile); err != nil {
+		return plumbing.Ignore(err, fs.ErrNotExist)
+	}
+	return durable.Folder(r.FS, ".")
+}
+
+// HasUnerasedForms reports whether an erasure was interrupted before it had reached the forms of files.
+func HasUnerasedForms(r *plumbing.Repository) bool {
+	_, err := r.FS.Stat(FormsFile)
+	return err == nil
+}
+
+// FinishForms completes such an erasure. The caller must hold no lock.
+func FinishForms(ctx context.Context, r *plumbing.Repository) error {
+	return new(Result).eraseFromForms(ctx, r)
+}
+
+// eraseFromForms erases FormsFile's values from the stored parts of their table's files other than the rows.
 // For a workbook that is its form; see form.Search. For a text file it is the text around the rows (package
 // frame) and the stored template of a YAML, TOML or JSON file. Each file gets a separate erasure.
-func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
-	targets, err := formTargets(ctx, r, reason, found)
+func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository) error {
+	data, err := util.ReadFile(r.FS, FormsFile)
+	if err != nil {
+		return plumbing.Ignore(err, fs.ErrNotExist)
+	}
+	var job formsJob
+	if err := json.Unmarshal(data, &job); err != nil {
+		return fmt.Errorf("%s: %w: %w", FormsFile, object.ErrMalformed, err)
+	}
+	targets, err := formTargets(ctx, r, job)
 	if err != nil {
 		return err
 	}
 	for _, want := range targets {
-		done, _, err := eraseRow(ctx, r, reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
+		done, err := eraseRow(ctx, r, job.Reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
 		if err != nil && !errors.Is(err, errNoValues) {
 			return hint.With(fmt.Errorf("erased the row, but not the copy that keeps its formatting in the imported file: %w", err),
 				"run the same aergo erase again to finish")
 		}
 		e.Tags, e.Values, e.Blocks = append(e.Tags, done.Tags...), e.Values+done.Values, max(e.Blocks, done.Blocks)
 	}
-	return nil
+
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return r.Atomically(ctx, func() error { return removeFormsJob(r) })
 }
 
-func formTargets(ctx context.Context, r *plumbing.Repository, reason string, found Findings) (targets []Target, err error) {
-	erased, words := found.Record.Values[0], wordPattern(found.Words)
+func formTargets(ctx context.Context, r *plumbing.Repository, erased formsJob) (targets []Target, err error) {
+	reason, words := erased.Reason, wordPattern(erased.Words)
 	readValue := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
 	err = query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
 		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
@@ -49,7 +112,7 @@ func formTargets(ctx context.Context, r *plumbing.Repository, reason string, fou
 			want.Reason = reason
 			targets = append(targets, want)
 		}
-		search := form.NewSearch(path[0].String(), &current, string(main), erased.Table, []byte(erased.Key), found.Words)
+		search := form.NewSearch(path[0].String(), &current, string(main), erased.Table, erased.Key, erased.Words)
 		if search == nil {
 			return nil
 		}

@@ -73,7 +73,7 @@ func ExtendUnsent(ctx context.Context, r *plumbing.Repository, tags []ref.Tag) e
 		resolve := func(context.Context, *plumbing.Repository) (Target, error) {
 			return targetOf(e), nil
 		}
-		if _, _, err := eraseRow(ctx, r, e.Message, resolve); err != nil && !errors.Is(err, errNoValues) {
+		if _, err := eraseRow(ctx, r, e.Message, resolve); err != nil && !errors.Is(err, errNoValues) {
 			return err
 		}
 	}

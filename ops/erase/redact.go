@@ -51,6 +51,8 @@ type Target struct {
 	versions []erasure.Value // the saved versions that the tag empties
 	listed   *erasure.Set    // the tag's replacements
 	covered  *erasure.Set    // lists the blocks about whose calls a tag has decided; nil for all blocks
+
+	reachesForms bool // eraseFromForms follows
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.

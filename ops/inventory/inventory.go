@@ -61,6 +61,7 @@ var list = [...]struct {
 	{plumbing.UnexecutedFile, Whole | JSON},
 	{plumbing.GitIgnoreFile, Plain | Local},
 	{"erasing", Local},
+	{"erasing-forms.json", Whole | JSON},
 	{"unsent-erasure", 0},
 	{"unsent-files.json", Whole | JSON},
 	{"remote-tags.json", Whole | JSON},

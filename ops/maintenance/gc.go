@@ -9,6 +9,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/blobstore"
+	"aergo/ops/erase"
 	"aergo/ops/index"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -21,6 +22,9 @@ import (
 // the number of objects that stay. Other writers continue meanwhile.
 func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	if err := finishErasing(ctx, r); err != nil {
+		return walk.GCReport{}, err
+	}
+	if err := erase.FinishForms(ctx, r); err != nil {
 		return walk.GCReport{}, err
 	}
 	return collect(ctx, r, walk.AllGarbage)

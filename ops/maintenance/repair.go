@@ -56,6 +56,9 @@ func Repair(ctx context.Context, r *plumbing.Repository, from ...string) (Repair
 	if err := m.repairTables(ctx); err != nil {
 		return m.out, err
 	}
+	if err := erase.FinishForms(ctx, r); err != nil {
+		m.reportf("erasing: %v", err)
+	}
 	m.out.Left, err = Fsck(ctx, r)
 	return m.out, err
 }

@@ -166,14 +166,13 @@ func (cl *cloneJob) create(
 	if err != nil {
 		return nil, CloneResult{}, err
 	}
-	_ = fs.Remove(plumbing.IncomingFile)
-
 	if blobstore.IsIncomplete(r) {
 		if err := cl.fetchFiles(ctx, r); err != nil {
 			_ = discardClone(r, fs) // err says more
 			return nil, CloneResult{}, fmt.Errorf("download stored files: %w", err)
 		}
 	}
+	_ = fs.Remove(plumbing.IncomingFile)
 	return r, cl.out, nil
 }
 
@@ -213,7 +212,7 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 		return err
 	}
 	defer unlock()
-	if err := plumbing.CheckUnused(fs); err != nil {
+	if err := plumbing.CheckUnused(fs); err != nil && !lacksOnlyFiles(fs) {
 		return err
 	}
 	interrupted, err := isReceiving(fs)
@@ -233,6 +232,21 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 		}
 	}
 	return nil
+}
+
+// lacksOnlyFiles reports whether a folder holds a clone that was interrupted while it fetched the contents of
+// files, and in which nobody has worked since.
+func lacksOnlyFiles(fs billy.Filesystem) bool {
+	isMissing := func(name string) bool {
+		_, err := fs.Stat(name)
+		return errors.Is(err, os.ErrNotExist)
+	}
+	for _, name := range [...]string{plumbing.OperationsFile, plumbing.OperationsNote, plumbing.DraftsFolder, plumbing.InboxesFolder} {
+		if !isMissing(name) {
+			return false
+		}
+	}
+	return !isMissing(plumbing.IncomingFile) && !isMissing(blobstore.IncompleteFile)
 }
 
 // removeContents empties a folder, except for the lock and the objects that an interrupted transfer has

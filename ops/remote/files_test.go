@@ -100,3 +100,30 @@ func TestCloneFailsIfItsFilesDoNotFit(t *testing.T) {
 		}
 	}
 }
+
+func TestCloneCanBeRepeatedAfterDyingInItsFiles(t *testing.T) {
+	w := repotest.NewWorld(t)
+	commitFile(t, w.Init("hub", "ada"), strings.NewReader("a scan"))
+	disk := faultfs.New()
+	disk.SetPlan(func(_ int, _ faultfs.Op, name string) faultfs.Fault {
+		return faultfs.Fault{Crash: strings.Contains(name, "contents/pack")}
+	})
+	req := repo.CloneRequest{From: "hub"}
+	if _, _, err := repo.Clone(t.Context(), disk, w.Options("ada"), req); !errors.Is(err, faultfs.ErrCrashed) {
+		t.Fatal(err)
+	}
+
+	clone, _, err := repo.Clone(t.Context(), disk.Clone(), w.Options("ada"), req)
+	must.Do(t, err)
+	defer clone.Close()
+	repotest.Sound(t, clone)
+
+	used := disk.Clone()
+	r, err := repo.Open(used, w.Options("ada"))
+	must.Do(t, err)
+	defer r.Close()
+	repotest.Put(t, r, "mine", "n", 1)
+	if _, _, err := repo.Clone(t.Context(), used, w.Options("ada"), req); !errors.Is(err, repo.ErrExists) {
+		t.Errorf("a clone over somebody's work: %v", err)
+	}
+}

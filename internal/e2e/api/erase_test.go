@@ -3,6 +3,7 @@ package api_test
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -466,5 +467,61 @@ func wantErasureRefused(t *testing.T, r *repo.Repo) {
 	must.Do(t, err)
 	if len(pushed.Tags) > 0 || len(pushed.Conflicts) != 1 {
 		t.Errorf("the remote takes the tags %v, and refuses %v", pushed.Tags, pushed.Conflicts)
+	}
+}
+
+func TestEraseReachesTheFormsAfterAnInterruption(t *testing.T) {
+	t.Parallel()
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	for _, text := range []string{secret, "call back"} {
+		repotest.Apply(t, r, noteLine("x", text))
+		repotest.Apply(t, r, `{"op":"put","table":"aergo-files","key":"t.csv","fields":{"table":"t","title":"On `+text+`"}}`)
+		repotest.Commit(t, r, "c")
+	}
+	fs.SetPlan(func(_ int, op faultfs.Op, name string) faultfs.Fault {
+		return faultfs.Fault{Crash: op == faultfs.OpRemove && strings.HasSuffix(name, "erasing")}
+	})
+	req := repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"}
+	if _, err := r.Erase(t.Context(), req); !errors.Is(err, faultfs.ErrCrashed) {
+		t.Fatal(err)
+	}
+
+	after := fs.SyncedClone()
+	r, err := repo.Open(after, repotest.Options(t))
+	must.Do(t, err)
+	defer r.Close()
+	_, err = r.Erase(t.Context(), req)
+	must.Do(t, err)
+	if in := repotest.Holders(t, after, secret); len(in) > 0 {
+		t.Errorf("the secret is in %v", in)
+	}
+}
+
+// stickyDisk only pretends to remove packs.
+type stickyDisk struct{ billy.Filesystem }
+
+func (d stickyDisk) Chroot(name string) (billy.Filesystem, error) {
+	below, err := d.Filesystem.Chroot(name)
+	return stickyDisk{below}, err
+}
+
+func (d stickyDisk) Remove(name string) error {
+	if strings.HasSuffix(name, ".aergo") {
+		return nil
+	}
+	return d.Filesystem.Remove(name)
+}
+
+func TestEraseFailsIfTheValueStaysOnTheDisk(t *testing.T) {
+	t.Parallel()
+	r := repotest.Init(t, stickyDisk{faultfs.New()}, repotest.Options(t))
+	for _, text := range []string{secret, "call back"} {
+		repotest.Apply(t, r, noteLine("x", text))
+		repotest.Commit(t, r, "c")
+	}
+	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
+	if !errors.Is(err, syscall.EIO) || !redact.IsInterrupted(r.Inside()) {
+		t.Errorf("the erasure ends with %v", err)
 	}
 }
