@@ -9,6 +9,7 @@ import (
 	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
 )
@@ -31,9 +32,7 @@ type tipCache struct {
 	// writing is held from before a change of RunOnTip appears in the log until its tip is cached.
 	writing sync.Mutex
 
-	mu       sync.Mutex
-	nodes    *state.Cache
-	erasures uint64 // the repository's ErasureChanges when nodes was made
+	nodes state.LastingCache
 }
 
 const (
@@ -46,13 +45,8 @@ func tipsOf(r *plumbing.Repository) *tipCache {
 }
 
 // nodeCache returns a cache that holds no node from before the last erasure.
-func (c *tipCache) nodeCache(r *plumbing.Repository) *state.Cache {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now := r.ErasureChanges(); c.nodes == nil || c.erasures != now {
-		c.nodes, c.erasures = state.NewCache(nil, tipCacheBytes), now
-	}
-	return c.nodes
+func (c *tipCache) nodeCache(r *plumbing.Repository, head object.Hash) *state.Cache {
+	return c.nodes.For(head, r.ErasureChanges(), tipCacheBytes)
 }
 
 // find returns the tip of a branch if it is cached and up to date, and the stamp that it must have.
@@ -86,7 +80,7 @@ func (c *tipCache) load(ctx context.Context, r *plumbing.Repository, name ref.Na
 	if t.head, err = l.Block(ctx, b.Head); err != nil {
 		return nil, err
 	}
-	t.state.cache = c.nodeCache(r)
+	t.state.cache = c.nodeCache(r, b.Head)
 	on, err := t.base(l).Load(ctx, r)
 	if err != nil {
 		return nil, err
@@ -137,7 +131,7 @@ func ReadBlock(ctx context.Context, r *plumbing.Repository, head branch.Block) (
 	if err != nil {
 		return Base{}, err
 	}
-	return Base{Ledger: l, Head: head, state: memoryState{cache: tipsOf(r).nodeCache(r)}}.Load(ctx, r)
+	return Base{Ledger: l, Head: head, state: memoryState{cache: tipsOf(r).nodeCache(r, head.ID)}}.Load(ctx, r)
 }
 
 // RunOnTip is like RunScript, for a server that runs many small scripts on any branch. Its cost does not
