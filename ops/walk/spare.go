@@ -7,6 +7,7 @@ import (
 
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -19,7 +20,7 @@ var errTooMuchGarbage = errors.New("too much garbage to keep")
 // long values below it.
 func (all *liveSet) spare(ctx context.Context, r *plumbing.Repository, g store.Garbage) (sizeBytes int64) {
 	added := HashSet{}
-	w := Walker{From: all.walker.From, scansRows: true}
+	w := Walker{From: all.walker.From}
 	w.Known = func(_ context.Context, h object.Hash) (bool, error) {
 		return added.Contains(h) || all.live.Contains(h), nil
 	}
@@ -34,7 +35,7 @@ func (all *liveSet) spare(ctx context.Context, r *plumbing.Repository, g store.G
 	}
 
 	for _, o := range g.Objects {
-		if o.Kind == object.KindStateNode && w.State(ctx, o.Hash) != nil {
+		if o.Kind == object.KindStateNode && w.visitSubtree(ctx, o.Hash) != nil {
 			return 0
 		}
 	}
@@ -45,4 +46,28 @@ func (all *liveSet) spare(ctx context.Context, r *plumbing.Repository, g store.G
 	}
 	maps.Copy(all.live, added)
 	return sizeBytes
+}
+
+// visitSubtree visits any node with all that is below it. State would refuse a node with one child as a root.
+func (w *Walker) visitSubtree(ctx context.Context, h object.Hash) error {
+	if known, err := w.Known(ctx, h); err != nil || known {
+		return err
+	}
+	data, err := w.From.Get(ctx, h)
+	if err != nil {
+		return err
+	}
+	level, children, err := state.ChildrenWithin(data, []state.Span{{}})
+	if err != nil {
+		return err
+	}
+	if level == 0 {
+		return w.visitRowLeaf(ctx, h)
+	}
+	for _, child := range children {
+		if err := w.visitSubtree(ctx, child); err != nil {
+			return err
+		}
+	}
+	return w.Found(ctx, object.KindStateNode, h)
 }

@@ -17,9 +17,9 @@ import (
 	"aergo/ops/backup"
 	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
-	"aergo/ops/walk"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -56,9 +56,17 @@ func TestPruneLeavesPacksThatAreNearlyAllInUse(t *testing.T) {
 		}
 		return nil
 	}))
-	complete := walk.HashSet{}.Stored(r.Inside())
 	for _, h := range nodes {
-		must.Do(t, complete.State(ctx, h))
+		data, err := r.Inside().Store.Get(ctx, h)
+		must.Do(t, err)
+		level, children, err := state.ChildrenWithin(data, []state.Span{{}})
+		if err != nil || level > 0 && len(children) == 0 {
+			t.Fatalf("node %s: %v", h.Short(), err)
+		}
+		for _, child := range children {
+			_, err := r.Inside().Store.Stat(ctx, child)
+			must.Do(t, err)
+		}
 	}
 	if g := collect(t, r); g.ObjectsAfter >= g.ObjectsBefore {
 		t.Errorf("gc without --keep removes nothing: %+v", g)
