@@ -9,7 +9,7 @@ import (
 )
 
 // A checkedPool identifies the last pool that has met the constraints at each step in this process. Its
-// commit need not check them again. Any other pool may come from an earlier release.
+// commit need not check its rows again. Any other pool may come from an earlier release.
 type checkedPool struct {
 	base, lastChunk object.Hash
 	count           uint64

@@ -121,7 +121,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
 func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (_ CommitResult, err error) {
-	needsCheck := !isChecked(c.Repo, on.Pending, on.Head)
+	areRowsChecked := isChecked(c.Repo, on.Pending, on.Head)
 	if req.Squashes && !isOneImport(ctx, c.Repo, on) {
 		if on.Pending, err = Squash(ctx, c.Repo, c.Ledger, c.Writer, on.Head, on.Pending); err != nil {
 			return CommitResult{}, err
@@ -132,10 +132,10 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 		return CommitResult{}, err
 	}
 
-	if needsCheck {
-		if err := CheckBlock(ctx, c.Repo, WithWriter(c.Ledger, c.Writer), on.Head, block); err != nil {
-			return CommitResult{}, err
-		}
+	l := WithWriter(c.Ledger, c.Writer)
+	t := plumbing.Transition{Ledger: l, Before: l.State(on.Head), After: l.State(block), RowsAreChecked: areRowsChecked}
+	if err := checkTransition(ctx, c.Repo, t); err != nil {
+		return CommitResult{}, err
 	}
 	if err := warnOfRefusal(ctx, c, on.Head, block, batch.Actor()); err != nil {
 		return CommitResult{}, err

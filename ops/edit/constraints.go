@@ -65,10 +65,20 @@ func HasConstraints(ctx context.Context, r *plumbing.Repository, l *branch.Ledge
 
 // CheckBlock fails if moving a branch between two blocks of l breaks a constraint.
 func CheckBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to branch.Block) error {
-	if has, err := HasConstraints(ctx, r, l, l.State(to)); !has {
-		return err
+	return checkTransition(ctx, r, plumbing.Transition{Ledger: l, Before: l.State(from), After: l.State(to)})
+}
+
+func checkTransition(ctx context.Context, r *plumbing.Repository, t plumbing.Transition) error {
+	for _, tree := range [...]state.Tree{t.After, t.Before} { // a view may outlive the last table with constraints
+		has, err := HasConstraints(ctx, r, t.Ledger, tree)
+		if err != nil {
+			return err
+		}
+		if has {
+			return r.Opts.Constraints.Check(ctx, r, t)
+		}
 	}
-	return r.Opts.Constraints.Check(ctx, r, plumbing.Transition{Ledger: l, Before: l.State(from), After: l.State(to)})
+	return nil
 }
 
 // Enforce checks t. If generated columns are out of date, it passes their corrections to write, which
@@ -143,7 +153,7 @@ func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *
 		return err
 	}
 
-	t := plumbing.Transition{Ledger: on.Ledger, Before: on.Ledger.State(on.Head), IsEdit: edited != nil}
+	t := plumbing.Transition{Ledger: on.Ledger, Before: on.Ledger.State(on.Head), IsEdit: edited != nil, IsPending: true}
 	if edited != nil {
 		if t.Before, err = on.Ledger.PendingState(ctx, edited, on.Head); err != nil {
 			return err

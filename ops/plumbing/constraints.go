@@ -29,6 +29,10 @@ type Transition struct {
 	Before, After state.Tree
 	// IsEdit is set if the rows are being written now. Only then do checks apply that read the clock.
 	IsEdit bool
+	// IsPending lets views lack their tables until the commit, so that a script can drop and reload a table.
+	IsPending bool
+	// RowsAreChecked leaves only the definitions to check.
+	RowsAreChecked bool
 }
 
 // A Filler computes defaults and generated columns. It is not safe for concurrent use.

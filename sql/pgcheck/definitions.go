@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -20,11 +21,11 @@ func (x *comparison) checkDefinitions() error {
 	if !x.redefines {
 		return nil
 	}
-	now, err := x.after.findFlaws()
+	now, err := x.after.findFlaws(x.transition)
 	if err != nil || now == nil {
 		return err
 	}
-	old, err := x.before.findFlaws()
+	old, err := x.before.findFlaws(x.transition)
 	if err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ type survey struct {
 	err    error             // the first failure to read
 }
 
-func (s *snapshot) findFlaws() ([]edit.ConstraintError, error) {
+func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, error) {
 	v := &survey{snapshot: s, owners: map[string]string{}}
 	tables, err := s.definitions.Tables()
 	v.note("", err)
@@ -61,6 +62,9 @@ func (s *snapshot) findFlaws() ([]edit.ConstraintError, error) {
 	v.note("", err)
 	for _, each := range sequences {
 		v.claim(each.Name, "sequence "+each.Name)
+	}
+	if in.IsPending {
+		return v.flaws, v.err
 	}
 	views, err := s.definitions.Views()
 	v.note("", err)

@@ -41,7 +41,7 @@ func (Constraints) IsDefinition(field []byte) bool {
 // Check implements [plumbing.Constraints].
 func (c Constraints) Check(ctx context.Context, r *plumbing.Repository, t plumbing.Transition) error {
 	return c.compare(ctx, r, t, func(x *comparison) error {
-		if err := x.checkDefinitions(); err != nil {
+		if err := x.checkDefinitions(); err != nil || t.RowsAreChecked {
 			return err
 		}
 		for _, check := range []func(*relation) error{x.checkRows, x.checkUnique, x.checkReferences} {
