@@ -146,6 +146,9 @@ type Author struct {
 // NewAuthor returns an Author whose payloads refer to table and field names by their indices in names.
 func NewAuthor(names Namer) *Author { return &Author{builder: NewBuilder(names)} }
 
+// ParseWith makes a call parse instead of [ParseSchema], so that short-lived authors can share a cache.
+func (a *Author) ParseWith(parse func(row []byte) (*Schema, error)) { a.runner.schemas.parser = parse }
+
 // Follow sets the edition by whose rules a encodes transactions, and returns a. The default is edition 0.
 func (a *Author) Follow(edition uint64) *Author {
 	a.runner.schemas.setEdition(edition)

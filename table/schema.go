@@ -383,6 +383,7 @@ func ComponentType(t value.Type) (want key.Type, stated bool) {
 // schemaCache holds the most recently parsed schema of each table that a Runner has used.
 type schemaCache struct {
 	edition uint64 // the edition whose rules the schemas follow
+	parser  func(row []byte) (*Schema, error)
 	byTable map[string]cachedSchema
 	last    string
 	lastHit cachedSchema
@@ -399,7 +400,7 @@ const maxCachedSchemas = 256
 // setEdition selects the edition for parsed schemas, and empties the cache if the edition changes.
 func (c *schemaCache) setEdition(edition uint64) {
 	if c.edition != edition {
-		*c = schemaCache{edition: edition}
+		*c = schemaCache{edition: edition, parser: c.parser}
 	}
 }
 
@@ -410,7 +411,10 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	}
 	hit, ok := c.byTable[table]
 	if !ok || !bytes.Equal(hit.row, row) {
-		shared, err := SharedSchema(row)
+		if c.parser == nil {
+			c.parser = ParseSchema
+		}
+		shared, err := c.parser(row)
 		if err != nil {
 			return nil, fmt.Errorf("table %q: %w", table, err)
 		}

@@ -226,7 +226,7 @@ func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
 	normalizer := NewNormalizer(ctx, on.Ledger.Edition, tree, overlay)
-	normalizer.schemas.Share()
+	normalizer.schemas.SharedIn(c.Repo)
 	normalizer.exceptions = out.Exceptions
 	return &specAuthor{normalizer: normalizer, counter: NewCounterWriter(ctx, normalizer, tree), out: out, writer: write}, err
 }
@@ -352,6 +352,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 
 	if w.author == nil {
 		w.author = table.NewAuthor(p.Open).Follow(l.Edition)
+		w.author.ParseWith(query.SchemaParser(w.change.Repo))
 		w.dict = nil
 	}
 	w.payload, err = w.author.AppendUntried(w.payload[:0], w.overlay, specs)

@@ -75,7 +75,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := CheckCanRead(ctx, q.r, name, rev); err != nil {
 		return nil, err
 	}
-	schemas := s.Schemas(ctx).Share()
+	schemas := s.Schemas(ctx).SharedIn(q.r)
 	id, err := schemas.CurrentTableID(name)
 	if err != nil {
 		return nil, err

@@ -24,9 +24,9 @@ func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
 	return &Schemas{ctx: ctx, view: view, byID: map[string]*table.Schema{}, ids: map[string]string{}, parse: table.ParseSchema}
 }
 
-// Share makes s share its parsed schemas with other readers, so they must not be modified.
-func (s *Schemas) Share() *Schemas {
-	s.parse = table.SharedSchema
+// SharedIn makes s share its parsed schemas with the other readers of r, so they must not be modified.
+func (s *Schemas) SharedIn(r *plumbing.Repository) *Schemas {
+	s.parse = SchemaParser(r)
 	return s
 }
 
