@@ -178,7 +178,7 @@ func (c *backupJob) refuseMissingKey(keys keySet, required requiredKey) error {
 	case c.daemon.hasHome(c.Home):
 		return problem.WithHint("restore an earlier backup into empty folders with aergo daemon restore, and copy the key from there", err)
 	}
-	return problem.WithHint("use the daemon's home: AERGO_HOME="+c.daemon.Home+" aergo daemon backup "+c.dest, err)
+	return problem.WithHint("set AERGO_HOME to "+c.daemon.Home+", then run aergo daemon backup "+c.dest, err)
 }
 
 // protectKey returns the form in which a key file from the home folder is stored in a backup, or nil if the

@@ -200,7 +200,7 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
 	for _, t := range others {
 		if slices.Contains(keys, directory.Key(t.Key)) {
-			return nil, cli.Usagef("each delegate needs its own key; get a new ticket: AERGO_IDENTITY=NAME aergo network ticket",
+			return nil, cli.Usagef("each delegate needs its own key; set AERGO_IDENTITY to another name, then run aergo network ticket",
 				"network init: two delegates have the key %s", t.Key.Short())
 		}
 		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, t.Name) }) {
