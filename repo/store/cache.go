@@ -54,7 +54,7 @@ func (c *cache) add(s *slot, f *packfile.Frame) *packfile.Frame {
 		return first
 	}
 	c.sweep()
-	for size := f.MemoryBytes(); c.first < len(c.queue) && c.bytes+size > c.maxBytes; {
+	for size := f.MemoryBytes(); c.first < len(c.queue) && (c.bytes+size > c.maxBytes || isCrowded(c)); {
 		c.evict()
 	}
 	s.used.Store(false)
@@ -118,3 +118,10 @@ func (c *cache) clear() {
 	}
 	c.queue, c.bytes, c.first = nil, 0, 0
 }
+
+// usualFrames is the number of full frames that a cache of the default size holds.
+const usualFrames = 2048
+
+// isCrowded reports whether c has as many frames as it would if they were full. Each commit leaves a small
+// frame that is soon of no use, and these would otherwise take all the memory of a busy daemon's cache.
+func isCrowded(c *cache) bool { return int64(len(c.queue)-c.first) >= max(usualFrames, c.maxBytes>>14) }

@@ -29,3 +29,17 @@ func TestIdleFramesGo(t *testing.T) {
 		t.Errorf("%d frames with %d bytes are left", n, c.bytes)
 	}
 }
+
+func TestCacheBoundsTheNumberOfSmallFrames(t *testing.T) {
+	c, used := cache{maxBytes: 32 << 20}, &slot{}
+	c.add(used, &packfile.Frame{})
+	for range 3 * usualFrames {
+		if used.cached() == nil {
+			t.Fatal("a frame that is used is gone")
+		}
+		c.add(&slot{}, &packfile.Frame{})
+	}
+	if n := len(c.queue) - c.first; n > usualFrames {
+		t.Errorf("the cache has %d frames", n)
+	}
+}
