@@ -58,6 +58,14 @@ func (c *ChangeResult) count(f *File) {
 // PutFiles stores the files of a stream written by a Packer, and adds a pending transaction for each that is
 // new or differs. Contents are stored first, so repeating an interrupted call resumes it.
 func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (ChangeResult, error) {
+	return PutFetching(ctx, v, in, req, nil)
+}
+
+// PutFetching is like [Verbs.PutFiles]. It calls fetchRoot for the topmost object of a replaced file that was
+// not downloaded.
+func PutFetching(
+	ctx context.Context, v Verbs, in io.Reader, req PutRequest, fetchRoot func(object.Hash) ([]byte, error),
+) (ChangeResult, error) {
 	var out ChangeResult
 	name, columns, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
@@ -68,7 +76,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 		return out, err
 	}
 	defer w.Close()
-	w.fetchRoot = v.FetchRoot
+	w.fetchRoot = fetchRoot
 	edits := rowEdits{table: name, schema: newSchema(), check: func() error { return w.finish(ctx, name) }}
 	received := map[string]bool{}
 	err = unpack(in, func(h Header, from io.Reader) error {

@@ -198,14 +198,10 @@ type API interface {
 }
 
 // Verbs implements API for one repository.
-type Verbs struct {
-	in *plumbing.Repository
-	// FetchRoot gets the topmost object of a file that was not downloaded. It may be nil.
-	FetchRoot func(object.Hash) ([]byte, error)
-}
+type Verbs struct{ in *plumbing.Repository }
 
 // Of returns a [Verbs] that runs this package's operations on r.
-func Of(r *plumbing.Repository) Verbs { return Verbs{in: r} }
+func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
 // ListFiles calls List on the repository.
 func (v Verbs) ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error {

@@ -151,7 +151,7 @@ func (v Files) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequ
 			origin.Close()
 		}
 	}()
-	v.FetchRoot = func(h object.Hash) ([]byte, error) {
+	fetchRoot := func(h object.Hash) ([]byte, error) {
 		if origin == nil {
 			other, _, err := dial(ctx, v.repo, "")
 			if err != nil {
@@ -161,5 +161,5 @@ func (v Files) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequ
 		}
 		return origin.Objects().Get(ctx, h)
 	}
-	return v.Verbs.PutFiles(ctx, in, req)
+	return filetable.PutFetching(ctx, v.Verbs, in, req, fetchRoot)
 }
