@@ -295,14 +295,16 @@ func TestChangeSchemaRefusesInvalidDefinitions(t *testing.T) {
 	}
 }
 
-// countedChecks counts the states that are checked.
+// countedChecks counts the states whose rows are checked.
 type countedChecks struct {
 	plumbing.Constraints
 	count atomic.Int64
 }
 
 func (c *countedChecks) Check(ctx context.Context, r *plumbing.Repository, t plumbing.Transition) error {
-	c.count.Add(1)
+	if !t.RowsAreChecked {
+		c.count.Add(1)
+	}
 	return c.Constraints.Check(ctx, r, t)
 }
 
