@@ -70,7 +70,8 @@ func TestGitDriverMergesText(t *testing.T) {
 			want: `[{"id":1,"a":5,"b":null}]`},
 		"YAML around the rows": {name: "s.yaml", base: "v: 1|r:|- id: a|- id: b|w: 1|", ours: "v: 2|r:|- id: a|- id: b|w: 1|",
 			theirs: "v: 1|r:|- id: a|- id: b|w: 2|", want: "v: 2|r:|- id: a|- id: b|w: 2|", diff: "w: 2"},
-		"list": {name: "s.conf", attributes: "merge=aergo aergo-format=lines", base: "a|b|c|", ours: "a|c|", theirs: "a|b|bb|c|", want: "a|bb|c|"},
+		"list": {name: "s.conf", attributes: "merge=aergo aergo-format=lines",
+			base: "a|b|c|", ours: "a|c|", theirs: "a|b|bb|c|", want: "a|bb|c|"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()

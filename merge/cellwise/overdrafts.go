@@ -84,10 +84,10 @@ func checkedRow(x *object.Exclusion) string {
 	return string(x.Key)
 }
 
-func (in *incomingTx) fieldsOn(row string) (fields []operation.Arg) {
-	for i := range in.ops {
-		if string(in.ops[i].Key) == row {
-			fields = append(fields, in.ops[i].Fields...)
+func (t *incomingTx) fieldsOn(row string) (fields []operation.Arg) {
+	for i := range t.ops {
+		if string(t.ops[i].Key) == row {
+			fields = append(fields, t.ops[i].Fields...)
 		}
 	}
 	return fields

@@ -142,8 +142,8 @@ type logCopy struct {
 
 func (rj *repairJob) readLogCopies(ctx context.Context, copies []synced.Copy) (logs []logCopy) {
 	isOwn := map[string]bool{}
-	for e := range rj.repo.Log.List(ctx) { // it has just been repaired
-		isOwn[operationKey(e)] = true
+	for e, err := range rj.repo.Log.List(ctx) {
+		isOwn[operationKey(e)] = err == nil
 	}
 	for _, c := range copies {
 		if c.Original != plumbing.OperationsFile {

@@ -47,7 +47,10 @@ type hiddenPool struct {
 // recoverPending puts hidden uncommitted changes on a branch, where they stay uncommitted.
 func (rj *repairJob) recoverPending(ctx context.Context, copies []synced.Copy, logs []logCopy) error {
 	var own []oplog.Entry
-	for e := range rj.repo.Log.List(ctx) { // it has just been repaired
+	for e, err := range rj.repo.Log.List(ctx) {
+		if err != nil {
+			return err
+		}
 		own = append(own, e)
 	}
 	ends := poolEndsIn(own)

@@ -13,14 +13,14 @@ import (
 
 func TestCorrectedKeyKeepsCellsAndPlace(t *testing.T) {
 	s := &shop{t: t, r: repotest.New(t)}
-	s.add("prices", "month,n,note\nJanuary,1,a\nFebuary,2,b\nMarch,3,c\nApril,4,d\n", "month")
-	s.edit("Bo", s.set("Febuary", "month", "February"), s.set("Febuary", "n", "5"))
-	s.edit("Cy", s.set("Febuary", "note", "new"))
+	s.add("prices", "month,n,note\nJanuary,1,a\nFebx,2,b\nMarch,3,c\nApril,4,d\n", "month")
+	s.edit("Bo", s.set("Febx", "month", "February"), s.set("Febx", "n", "5"))
+	s.edit("Cy", s.set("Febx", "note", "new"))
 	must.Do(t, s.commit("Cy"))
-	s.edit("Cy", s.set("Febuary", "month", "Feb"))
+	s.edit("Cy", s.set("Febx", "month", "Feb"))
 	must.Do(t, s.commit("Bo"))
 	s.shows("Bo", Request{}, "January|1|a", "February|5|new", "March|3|c", "April|4|d")
-	if got := s.row("Cy", "Febuary").Problem; got != Gone {
+	if got := s.row("Cy", "Febx").Problem; got != Gone {
 		t.Errorf("Cy's row has the problem %q", got)
 	}
 

@@ -132,7 +132,8 @@ func (j mergeJob) mergeLines(ctx context.Context, v filemerge.Versions, options 
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 
-	args := slices.Concat(options, strings.Fields("merge-file --stdout -L ours -L base -L theirs"), []string{"--marker-size=" + j.markerSize, "--"})
+	args := slices.Concat(options, strings.Fields("merge-file --stdout -L ours -L base -L theirs"),
+		[]string{"--marker-size=" + j.markerSize, "--"})
 	for i, data := range [][]byte{v.Ours, v.Base, v.Theirs} {
 		if bytes.IndexByte(data[:min(len(data), 8000)], 0) >= 0 { // git's test
 			return v.Ours, cli.ErrNo

@@ -33,11 +33,11 @@ func ConflictLine(c repo.OpenCell) string {
 	if column, ok := strings.CutPrefix(c.Field, "dropped."); ok && len(c.Key) == 0 {
 		return c.Table + ": one side has deleted column " + column + ", and the other has edited it"
 	}
-	line := cellTitle(c) + ": ours " + briefClaim(c, repo.Claim{Version: c.Ours})
+	sides := []string{briefClaim(c, repo.Claim{Version: c.Ours})}
 	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
-		line += ", theirs " + briefClaim(c, x)
+		sides = append(sides, briefClaim(c, x))
 	}
-	return line
+	return cellTitle(c) + ": ours " + strings.Join(sides, ", theirs ")
 }
 
 // briefMax is the maximum width of a value in the report of a merge.

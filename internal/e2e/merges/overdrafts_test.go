@@ -40,8 +40,13 @@ func order(id, item int, change string) string {
 }
 
 func TestSkippedRetriesAgreeWithCellmerge(t *testing.T) {
-	changes := []string{"n = n - 1", "n = n - 2", "n = n - 3", "n = n - 5", "n = n - 8", "n = n + 4", "held = held + 2", "n = n - 1, held = held + 1"}
-	rare := []string{"UPDATE stock SET n = 25 WHERE id = 0", "DELETE FROM stock WHERE id = 1; INSERT INTO stock VALUES (1, 20, 0)", order(999, 2, "n = n - 2")}
+	changes := []string{
+		"n = n - 1", "n = n - 2", "n = n - 3", "n = n - 5", "n = n - 8", "n = n + 4", "held = held + 2", "n = n - 1, held = held + 1",
+	}
+	rare := []string{
+		"UPDATE stock SET n = 25 WHERE id = 0", "DELETE FROM stock WHERE id = 1; INSERT INTO stock VALUES (1, 20, 0)",
+		order(999, 2, "n = n - 2"),
+	}
 	first := random.Seed(t)
 	for seed := first; seed < first+uint64(max(histories.For(t)/4, 8)); seed++ {
 		p, draw := newRepoSubjectOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0))

@@ -34,7 +34,8 @@ func ParseAddress(text string) (Address, error) {
 		remote, checked = m[1]+":"+m[2], "ssh://"+m[1]+"/"+m[2]
 	}
 	u, err := url.Parse(checked)
-	if err != nil || !slices.Contains([]string{"https", "http", "ssh", "git", "file"}, u.Scheme) || !strings.HasPrefix(checked, u.Scheme+"://") {
+	if err != nil || !slices.Contains([]string{"https", "http", "ssh", "git", "file"}, u.Scheme) ||
+		!strings.HasPrefix(checked, u.Scheme+"://") {
 		return Address{}, addressError("its URL must begin with https://, http://, ssh://, git:// or file://")
 	}
 
