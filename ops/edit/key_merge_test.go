@@ -211,18 +211,3 @@ func TestRowsMoveToAKeyChangedInAClone(t *testing.T) {
 		repotest.Verify(t, side)
 	}
 }
-
-func TestRekeyOfLargeUncommittedTableKeepsItsRows(t *testing.T) {
-	r := repotest.New(t)
-	file, want := []byte("id,name\n"), []byte(nil)
-	for i := range 300 {
-		file, want = fmt.Appendf(file, "%d,n%03d\n", i, i), fmt.Appendf(want, "n%03d id=%d\n", i, i)
-	}
-	_, err := r.Import(t.Context(), strings.NewReader(string(file)), repo.ImportRequest{Table: "people", Format: "csv", Key: []string{"id"}})
-	must.Do(t, err)
-	setKey(t, r, "name")
-	if got := dumpPeople(t, r); got != string(want) {
-		t.Errorf("the rows are\n%s", got)
-	}
-	repotest.Verify(t, r)
-}

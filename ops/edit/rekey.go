@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/branch"
 	"aergo/format"
 	"aergo/internal/hint"
 	"aergo/ops/query"
@@ -187,31 +186,22 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 
 	ch.moving = oldKeys
 	// Each row moves in one transaction. But if a new key is still another row's old key, all deletions must
-	// come before all insertions. That form also executes faster, which suits a large table that nobody else
-	// can have edited yet, as when a dump is restored.
-	isApart := len(dels) > branch.MaterialiseTransactions && ch.isUncommitted() ||
-		slices.ContainsFunc(inserts, func(s table.Spec) bool { return oldKeys[string(rowkey.Append(nil, s.Key...))] })
+	// come before all insertions.
+	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return oldKeys[string(rowkey.Append(nil, s.Key...))] })
 	var out [][]table.Spec
 	for i := range dels {
-		if isApart {
+		if crossing {
 			out = append(out, []table.Spec{dels[i]})
 			continue
 		}
 		out = append(out, []table.Spec{dels[i], inserts[i]})
 	}
 	for i := range inserts {
-		if isApart {
+		if crossing {
 			out = append(out, []table.Spec{inserts[i]})
 		}
 	}
 	return out, nil
-}
-
-// isUncommitted reports whether the branch's head is known to have no row of the table.
-func (ch *schemaChanger) isUncommitted() bool {
-	prefix := rowkey.TablePrefix(ch.req.Table)
-	rows, err := ch.committed.CountRange(ch.ctx, prefix, rowkey.PrefixEnd(prefix))
-	return err == nil && rows == 0
 }
 
 // rekeyRow returns the new key and fields of a row. ok is false if the row has no value for the new key.

@@ -119,7 +119,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 	}
 	ch := &schemaChanger{
 		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
-		write: writer.write, committed: on.Ledger.State(on.Head),
+		write: writer.write,
 	}
 	if err := ch.matchReferencedKeys(); err != nil {
 		return err
@@ -129,20 +129,19 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 
 // schemaChanger holds the state of one SchemaChange.
 type schemaChanger struct {
-	ctx       context.Context
-	req       schemaStep
-	edition   uint64
-	tree      state.Tree
-	committed state.Tree // the state of the branch's head
-	schemas   *query.Schemas
-	before    *table.Schema // nil if the table has no schema yet
-	next      *table.Schema
-	unset     []string               // schema fields to remove; only in edition 0
-	retyped   []string               // columns whose values must be checked
-	dates     map[string]*dateColumn // the retyped columns that become dates
-	moving    map[string]bool        // encoded keys of the rows that move to a new key
-	out       *SchemaChangeResult
-	write     func(i int, specs []table.Spec) (bool, error)
+	ctx     context.Context
+	req     schemaStep
+	edition uint64
+	tree    state.Tree
+	schemas *query.Schemas
+	before  *table.Schema // nil if the table has no schema yet
+	next    *table.Schema
+	unset   []string               // schema fields to remove; only in edition 0
+	retyped []string               // columns whose values must be checked
+	dates   map[string]*dateColumn // the retyped columns that become dates
+	moving  map[string]bool        // encoded keys of the rows that move to a new key
+	out     *SchemaChangeResult
+	write   func(i int, specs []table.Spec) (bool, error)
 }
 
 func (ch *schemaChanger) run() error {
