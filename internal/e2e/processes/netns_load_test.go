@@ -105,24 +105,16 @@ func (l *faultLoad) choose(random *rand.Rand) *delegate {
 
 // work sends batches until ctx is done.
 func (c *faultClient) work(ctx context.Context) {
-	for n := range maxBatchesPerRound * *faultRounds {
+	for range maxBatchesPerRound * *faultRounds {
 		to := c.load.choose(c.random)
-		h := &clientBatch{began: time.Now()}
-		var lines strings.Builder
-		for i := range 1 + c.random.IntN(maxMovesPerBatch) {
-			move := fmt.Sprintf("%s-%d-%d", c.name, n, i)
-			h.moves = append(h.moves, move)
-			fmt.Fprintf(&lines, `{"tx":[{"op":"insert","table":"from","key":%[1]q,"fields":{"n":1}},{"op":"insert","table":"to","key":%[1]q,"fields":{"n":1}},`+
-				`{"op":"incr","table":"totals","key":"all","fields":{"moves":1}}]}`+"\n", move)
-		}
-		c.sent = append(c.sent, h)
+		h, lines := c.addBatch()
 		switch {
 		case c.pushes:
-			c.push(h, to, lines.String())
+			c.push(h, to, lines)
 		case c.random.IntN(2) == 0:
-			c.submit(h, to, lines.String(), byReceipt)
+			c.submit(h, to, lines, byReceipt)
 		default:
-			c.submit(h, to, lines.String(), byFinal)
+			c.submit(h, to, lines, byFinal)
 		}
 		if h.err != nil {
 			c.t.Logf("%s, to %s: %v", c.name, to.name, h.err)
@@ -132,6 +124,30 @@ func (c *faultClient) work(ctx context.Context) {
 			return
 		case <-time.After(clientPause):
 		}
+	}
+}
+
+// addBatch records a new batch of moves, and returns it with its transactions as lines of JSON.
+func (c *faultClient) addBatch() (*clientBatch, string) {
+	h := &clientBatch{began: time.Now()}
+	var lines strings.Builder
+	for i := range 1 + c.random.IntN(maxMovesPerBatch) {
+		move := fmt.Sprintf("%s-%d-%d", c.name, len(c.sent), i)
+		h.moves = append(h.moves, move)
+		fmt.Fprintf(&lines, `{"tx":[{"op":"insert","table":"from","key":%[1]q,"fields":{"n":1}},{"op":"insert","table":"to","key":%[1]q,"fields":{"n":1}},`+
+			`{"op":"incr","table":"totals","key":"all","fields":{"moves":1}}]}`+"\n", move)
+	}
+	c.sent = append(c.sent, h)
+	return h, lines.String()
+}
+
+// submitOne submits one batch, and waits only for its receipt.
+func (l *faultLoad) submitOne() {
+	c := l.clients[1] // one that does not push
+	h, lines := c.addBatch()
+	c.submit(h, l.choose(c.random), lines, byReceipt)
+	if h.err != nil {
+		c.t.Errorf("a healthy network refuses a batch: %v", h.err)
 	}
 }
 

@@ -187,6 +187,10 @@ func runFaults(t *failureRecorder, folder string) {
 	phase("nothing, and no more work, until all have the same", watch.awaitSettled)
 	for _, d := range delegates {
 		d.awaitMetric("healthy", "", 1)
+	}
+	load.submitOne() // with no other work to wake the delegates
+	watch.awaitSettled()
+	for _, d := range delegates {
 		d.awaitMetric("final_height", "", float64(watch.final()))
 	}
 	watch.stop()

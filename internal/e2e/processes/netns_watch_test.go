@@ -24,6 +24,7 @@ type finalityWatcher struct {
 
 	mu        sync.Mutex
 	last      map[*delegate]repo.NetworkInfo // the latest status of each daemon
+	askedAt   map[*delegate]time.Time        // when that status was requested
 	steps     []finalStep                    // from whichever daemon reported a height first
 	convicted map[string]bool
 }
@@ -36,7 +37,10 @@ type finalStep struct {
 
 func watchFinality(t *failureRecorder, delegates []*delegate) *finalityWatcher {
 	ctx, cancel := context.WithCancel(t.Context())
-	w := &finalityWatcher{t: t, delegates: delegates, last: map[*delegate]repo.NetworkInfo{}, convicted: map[string]bool{}}
+	w := &finalityWatcher{
+		t: t, delegates: delegates,
+		last: map[*delegate]repo.NetworkInfo{}, askedAt: map[*delegate]time.Time{}, convicted: map[string]bool{},
+	}
 	var all sync.WaitGroup
 	for _, d := range delegates {
 		all.Go(func() {
@@ -62,18 +66,19 @@ func (w *finalityWatcher) watch(ctx context.Context, d *delegate) {
 	}
 	defer api.Close()
 	for bench.WaitUntil(ctx, time.Now().Add(watchEvery)) == nil {
+		askedAt := time.Now()
 		n, err := api.Network(ctx)
 		if err != nil {
 			return
 		}
-		w.record(d, n)
+		w.record(d, n, askedAt)
 	}
 }
 
-func (w *finalityWatcher) record(d *delegate, n repo.NetworkInfo) {
+func (w *finalityWatcher) record(d *delegate, n repo.NetworkInfo, askedAt time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.last[d] = n
+	w.last[d], w.askedAt[d] = n, askedAt
 	if len(w.steps) == 0 || n.Final > w.steps[len(w.steps)-1].height {
 		w.steps = append(w.steps, finalStep{time.Now(), n.Final})
 	}
@@ -124,13 +129,19 @@ func (w *finalityWatcher) awaitCaughtUp(d *delegate) {
 	w.await(d.name+" has caught up", catchUpTimeout, func() bool { return w.last[d].Final >= final && w.last[d].Running })
 }
 
-// awaitSettled waits until all delegates are idle and have the same final heads.
+// awaitSettled waits until all delegates are idle and have the same final heads. An engine still rests
+// while a new batch waits for the next slot, so the queues must be empty too, in a status that is newer than
+// the last batch.
 func (w *finalityWatcher) awaitSettled() {
 	w.t.Helper()
+	began := time.Now()
 	w.await("all have the same", settleTimeout, func() bool {
 		first := w.last[w.delegates[0]]
 		for _, d := range w.delegates {
 			n := w.last[d]
+			if w.askedAt[d].Before(began) || n.Queue.Transactions > 0 || n.Queue.Changes > 0 || n.Queue.Unsettled {
+				return false
+			}
 			if !n.Running || !n.Rests || n.Height != first.Height || n.Final != first.Final || !slices.Equal(n.Branches, first.Branches) {
 				return false
 			}
