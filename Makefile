@@ -39,8 +39,8 @@ stress: ## run one SUITE of fresh seeds, simulators, fuzzing or faults; without 
 interop: ## run one SUITE against other people's programs; without SUITE, list them
 	@.ci/suites interop $(SUITE)
 
-bench: ## measure, and rewrite docs/benchmarks; SUITE=list names the benchmarks that run alone
-	@.ci/suites bench $(or $(SUITE),all)
+bench: ## measure, and rewrite docs/benchmarks.md; SUITE=list names the benchmarks that only print
+	@.ci/suites bench $(or $(SUITE),page)
 
 lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -29,10 +28,6 @@ import (
 	"aergo/table"
 	"aergo/table/value"
 )
-
-// validateReport is the environment variable that names the file to which BenchmarkValidateTransfers writes
-// its table.
-const validateReport = "AERGO_VALIDATE_REPORT"
 
 const (
 	bankAccounts = 1_000_000
@@ -188,7 +183,7 @@ func (discardNodes) Put(object.Kind, object.Hash, []byte) error { return nil }
 
 // validationTimes holds the measurements of one run.
 type validationTimes struct {
-	perBlock, count   int
+	count             int
 	elapsed, cpu      time.Duration
 	bound, signatures time.Duration
 }
@@ -202,14 +197,12 @@ func (v validationTimes) rate(d time.Duration) float64 { return float64(v.count)
 func BenchmarkValidateTransfers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // like a process with memory to spare
 	k := newBank(b)
-	var results []validationTimes
 	for _, size := range []struct{ blocks, perBlock int }{{30, 10_000}, {10, 50_000}} {
 		k.makeBlocks(b, size.blocks, size.perBlock)
 		b.Run(fmt.Sprintf("%d a block", size.perBlock), func(b *testing.B) {
 			best := validationTimes{}
 			for range max(b.N, 3) {
 				v := k.validate(b)
-				v.perBlock = size.perBlock
 				v.bound, v.signatures = k.measureBound(b)
 				if best.count == 0 || v.elapsed < best.elapsed {
 					best = v
@@ -219,11 +212,8 @@ func BenchmarkValidateTransfers(b *testing.B) {
 			b.ReportMetric(best.rate(best.bound), "bound/s")
 			b.ReportMetric(float64(best.cpu.Nanoseconds())/float64(best.count)/1000, "cpu-us/transfer")
 			b.ReportMetric(best.bound.Seconds()/best.elapsed.Seconds(), "of-bound")
-			results = append(results, best)
+			b.ReportMetric(best.rate(best.signatures), "signatures/s")
 		})
-	}
-	if path := os.Getenv(validateReport); path != "" {
-		must.Do(b, os.WriteFile(path, validationReport(results), 0o644))
 	}
 }
 
@@ -338,33 +328,4 @@ func processorTime(t testing.TB) time.Duration {
 	var use syscall.Rusage
 	must.Do(t, syscall.Getrusage(syscall.RUSAGE_SELF, &use))
 	return time.Duration(use.Utime.Nano() + use.Stime.Nano())
-}
-
-// validationReport formats the measurements as a Markdown page.
-func validationReport(results []validationTimes) []byte {
-	var s strings.Builder
-	fmt.Fprintf(&s, `# Validating blocks of signed transfers
-
-Written by `+"`make bench`"+` (`+"`go test -run '^$' -bench ValidateTransfers ./branch`"+`).
-
-What a validator does for blocks of transfers between %d accounts, each transfer signed by one of
-%d authors as a batch of its own, on %d processors. The run begins with the encoded objects: their hashes are checked,
-they are written, the orders and every signature are checked, the tree is checked and run, the new
-state and account are compared with what the header says. It ends when everything is synced to disk, the trees' nodes
-of every block among it. No signature is known beforehand; the nodes of the state are in memory,
-as in a validator that has been running. The store compresses quickly rather than well (option Quick),
-which no command asks for yet.
-
-The bound is what the signatures and the new roots of the state take by themselves, in the same run.
-The best of three runs counts, of each line together.
-
-| transfers a block | transfers a second | processor time each, us | bound a second | of the bound | signatures alone a second |
-|--:|--:|--:|--:|--:|--:|
-`, bankAccounts, bankAuthors, bankWorkers)
-	for _, v := range results {
-		fmt.Fprintf(&s, "| %d | %.0f | %.1f | %.0f | %.2f | %.0f |\n", v.perBlock,
-			v.rate(v.elapsed), float64(v.cpu.Nanoseconds())/float64(v.count)/1000,
-			v.rate(v.bound), v.bound.Seconds()/v.elapsed.Seconds(), v.rate(v.signatures))
-	}
-	return []byte(s.String())
 }

@@ -13,8 +13,8 @@ import (
 
 const (
 	opWideImport = "import of a fifth as many wide rows"
-	opFileStatus = "status, one cell of the CSV edited"
-	opFileSync   = "sync, one cell of the CSV edited"
+	opFileStatus = "status after editing one cell of the CSV file"
+	opFileSync   = "commit of that edit"
 
 	narrowColumns = "id int NOT NULL PRIMARY KEY, name varchar(200), city varchar(200), amount decimal(14,2), note varchar(200)"
 )
@@ -27,9 +27,9 @@ func (w *benchEnv) findDatabases() (found []tool) {
 		_, err := f.WriteString("SET autoinstall_known_extensions = false;\n")
 		return err
 	})
-	for _, name := range []string{"duckdb", "sqlite3"} {
-		if binary, err := exec.LookPath(name); err == nil {
-			found = append(found, tool{name: name, binary: binary, env: append(os.Environ(), "HOME="+home)})
+	for _, database := range []tool{{name: "SQLite", binary: "sqlite3"}, {name: "DuckDB", binary: "duckdb"}} {
+		if binary, err := exec.LookPath(database.binary); err == nil {
+			found = append(found, tool{name: database.name, binary: binary, env: append(os.Environ(), "HOME="+home)})
 		}
 	}
 	return found
@@ -38,7 +38,7 @@ func (w *benchEnv) findDatabases() (found []tool) {
 // loadCommand returns the arguments with which DuckDB or SQLite creates a table from a CSV file.
 func loadCommand(database tool, table, columns, csv string) []string {
 	create := "CREATE TABLE " + table + " (" + columns + ");"
-	if database.name == "duckdb" {
+	if database.name == "DuckDB" {
 		return []string{"file.db", create + " COPY " + table + " FROM '" + csv + "' (HEADER)"}
 	}
 	// SQLite uses a primary key as the rowid only if its type is exactly "integer".
@@ -47,7 +47,7 @@ func loadCommand(database tool, table, columns, csv string) []string {
 
 // inFreshFolders measures commands that fill an empty folder. The commands of setup run first, unmeasured.
 func (t *tableBench) inFreshFolders(with tool, setup, command []string) (took []cost) {
-	for range t.runs {
+	for range runs {
 		folder := t.newFolder()
 		if setup != nil {
 			t.run(with, folder, setup...)
@@ -66,12 +66,12 @@ func (t *tableBench) databaseCopies() {
 		t.add(database.name, opImport, t.inFreshFolders(database, nil, load))
 
 		export := []string{"-csv", "-header", "file.db", ".once " + out, "SELECT * FROM t"}
-		if database.name == "duckdb" {
+		if database.name == "DuckDB" {
 			export = []string{"file.db", "COPY t TO '" + out + "' (HEADER)"}
 		}
 		folder := t.newFolder()
 		t.run(database, folder, load...)
-		t.add(database.name, "export", t.repeat(database, folder, t.runs, fixedArgs(export...)))
+		t.add(database.name, "export", t.repeat(database, folder, fixedArgs(export...)))
 		t.remove(folder)
 	}
 	t.remove(out)
@@ -111,11 +111,11 @@ func (t *tableBench) fileEdits(with tool, add, sync []string) {
 	}
 
 	var status, synced []cost
-	for run := range shortRuns {
+	for run := range runs {
 		t.setLastCharacter(file, byte('A'+run))
 		age()
 		status = append(status, t.run(with, folder, "status"))
-		synced = append(synced, t.runStoring(with, folder, sync...))
+		synced = append(synced, t.run(with, folder, sync...))
 	}
 	t.add(with.name, opFileStatus, status)
 	t.add(with.name, opFileSync, synced)

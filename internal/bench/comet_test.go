@@ -19,10 +19,7 @@ import (
 	"time"
 )
 
-const (
-	cometProgram      = "github.com/cometbft/cometbft/cmd/cometbft@v0.40.0"
-	cometStartTimeout = time.Minute // time limit for all nodes to have a block
-)
+const cometStartTimeout = time.Minute // time limit for all nodes to have a block
 
 // cometSettings is a configuration of CometBFT that overrides its defaults.
 type cometSettings struct {
@@ -91,21 +88,9 @@ type cometNode struct {
 	stop    func()
 }
 
-// buildComet returns the path in AERGO_COMETBFT, or else builds CometBFT and returns its path. The first
-// build takes minutes.
-func buildComet(b *testing.B) string {
-	if program := os.Getenv("AERGO_COMETBFT"); program != "" {
-		return program
-	}
-
-	folder := b.TempDir()
-	cmd := exec.CommandContext(b.Context(), "go", "install", cometProgram)
-	cmd.Dir = folder // outside this module
-	cmd.Env = append(os.Environ(), "GOBIN="+folder)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		b.Fatalf("build of CometBFT: %v\n%s", err, out)
-	}
-	return filepath.Join(folder, "cometbft")
+// findComet looks for CometBFT. The benchmark speaks the protocol of its version 0.40.
+func findComet() tool {
+	return tool{name: "CometBFT", binary: findProgram("AERGO_COMETBFT", "cometbft"), versionArg: "version"}
 }
 
 // startComet starts a network with the given number of validators, and returns when each has a block. The
@@ -323,7 +308,7 @@ func (c *comet) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
 	}
 	var blocks []finalBlock
 	for _, b := range committed {
-		block := finalBlock{height: b.height, included: b.committed, final: b.committed}
+		block := finalBlock{height: b.height, final: b.committed}
 		if b.count > 0 {
 			if block.keys, err = c.keys(ctx, b.height); err != nil {
 				return nil, fmt.Errorf("block %d: %w", b.height, err)

@@ -1,61 +1,35 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"regexp"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/pgcluster"
 	"aergo/internal/test/rows"
 )
 
-const (
-	shortRuns = 5 // for commands that take milliseconds
-	longRuns  = 3 // for commands that take seconds
-)
+const opImport = "import from CSV, and commit"
 
-// BenchmarkWhole measures the time that a user waits: whole processes of the built program, from `aergo init`
-// to the log of 1,000 commits, on tables of 1,000 and 1,000,000 rows of about sixty bytes. In the same run,
-// git does the same with the rows as lines of a sorted file, and so does a program that only reads, hashes,
-// writes and syncs the bytes.
-//
-// The report goes to standard output, and to the file that AERGO_BENCH_REPORT names. A run takes minutes;
-// with -short it has only the small table and a short history.
-//
-//	go test -run '^$' -bench Whole -timeout 60m ./internal/bench
-func BenchmarkWhole(b *testing.B) {
-	sizes, commits := []int{1_000, 1_000_000}, 1_000
-	if testing.Short() {
-		sizes, commits = sizes[:1], 100
-	}
-	for b.Loop() {
-		w := newBenchEnv(b)
-		for _, n := range sizes {
-			w.measureTable(n)
-		}
-		w.measureHistories(commits)
-		w.report.print(b)
-	}
-}
-
-// benchEnv holds the tools, the temporary folder and the report of one benchmark run.
+// benchEnv holds the tools and the temporary folder of one run.
 type benchEnv struct {
 	b      *testing.B
 	folder string
-	report *report
-	aergo  tool
-	git    tool
-	dolt   tool // its binary is empty if Dolt is not installed
 	copies int
 
-	databases []tool // DuckDB and SQLite, if installed
+	aergo, git           tool
+	dolt, comet, pgbench tool   // the binary is empty if the program is not installed
+	databases            []tool // DuckDB and SQLite, if installed
 }
 
 func newBenchEnv(b *testing.B) *benchEnv {
-	w := &benchEnv{b: b, folder: b.TempDir(), report: newReport()}
+	w := &benchEnv{b: b, folder: b.TempDir()}
 	binary, err := Build(w.folder)
 	must.Do(b, err)
 	w.aergo = tool{
@@ -70,79 +44,86 @@ func newBenchEnv(b *testing.B) *benchEnv {
 		"GIT_CONFIG_KEY_0=gc.auto", "GIT_CONFIG_VALUE_0=0", "GIT_CONFIG_KEY_1=init.defaultBranch", "GIT_CONFIG_VALUE_1=master",
 		"GIT_AUTHOR_NAME=Ada", "GIT_AUTHOR_EMAIL=ada@example.org", "GIT_COMMITTER_NAME=Ada", "GIT_COMMITTER_EMAIL=ada@example.org")}
 	w.dolt = w.findDolt()
-	w.report.dolt = w.dolt
+	w.comet = findComet()
+	w.pgbench.name = "PostgreSQL"
+	w.pgbench.binary, _ = exec.LookPath(filepath.Join(pgcluster.Programs, "pgbench"))
 	w.databases = w.findDatabases()
 	return w
 }
 
-// measureTable measures every operation on a table of n rows.
-func (w *benchEnv) measureTable(n int) {
-	t := &tableBench{benchEnv: w, n: n, folder: filepath.Join(w.folder, fmt.Sprint(n)), runs: shortRuns}
-	if n > 100_000 {
-		t.runs = longRuns
-	}
-	w.makeFolder(t.folder)
-	t.csv = t.file("rows.csv", func(f *os.File) error { return rows.WriteCSV(f, n) })
-	t.measureLimits()
-	key := strconv.Itoa(rows.ID(n / 3))
-	base, gitBase := t.aergoImports(), t.gitAdds()
-	t.measureFixedCosts(t.aergo, base, operation{"get", fixedArgs("get", "t", key)},
-		operation{opCount, fixedArgs("sql", "SELECT count(*) FROM t")})
-	t.measureClones(t.aergo, func(to string) cost { return t.run(t.aergo, t.folder, "clone", base, to, "--no-files") })
-	t.measureFixedCosts(t.git, gitBase)
-	all := []competitor{{t.aergo, base}, {t.git, gitBase}}
-	if t.dolt.binary != "" {
-		doltBase := t.doltImports()
-		t.measureFixedCosts(t.dolt, doltBase, operation{"get", fixedArgs("sql", "-q", "SELECT * FROM t WHERE id = "+key)},
-			operation{opCount, fixedArgs("sql", "-q", "SELECT count(*) FROM t")})
-		t.doltClones(doltBase)
-		all = append(all, competitor{t.dolt, doltBase})
-	}
-	for _, count := range t.counts() {
-		for _, c := range all {
-			t.measureChanges(c.tool, c.base, count)
-			if c.name == t.git.name && count > 1_000 {
-				continue // git takes minutes to merge 100,000 scattered lines
-			}
-			t.measureMerges(c.tool, c.base, scattered, count)
-			t.measureMerges(c.tool, c.base, contiguous, count)
-			if count >= 1_000 {
-				t.measureMerges(c.tool, c.base, conflictingSides, count)
-			}
+// findProgram returns the path in an environment variable, or else that of a program in PATH, or "".
+func findProgram(variable, name string) string {
+	found, _ := exec.LookPath(name)
+	return cmp.Or(os.Getenv(variable), found)
+}
+
+// peerVersions lists the other programs that are installed.
+func (w *benchEnv) peerVersions() string {
+	var all []string
+	for _, peer := range append([]tool{w.git, w.dolt, w.pgbench, w.comet}, w.databases...) {
+		if peer.binary == "" {
+			continue
 		}
+		cmd := exec.Command(peer.binary, cmp.Or(peer.versionArg, "--version"))
+		cmd.Dir, cmd.Env = w.folder, peer.env
+		out, err := cmd.Output()
+		must.Do(w.b, err)
+		all = append(all, fmt.Sprintf("%s %s", peer.name, regexp.MustCompile(`\d+(\.\d+)+`).Find(out)))
 	}
-	t.fileEdits(t.aergo, []string{"add", "t.csv", "--key", "id"}, []string{"sync", "-m", "A cell"})
-	t.fileEdits(t.git, []string{"add", "t.csv"}, []string{"commit", "-q", "-a", "-m", "A cell"})
-	if n == bulkRows {
-		t.databaseCopies()
-		t.wideImports()
-	}
-	w.remove(t.folder)
+	return strings.Join(all, ", ")
 }
 
 // tableBench holds the state that the measurements of one table share.
 type tableBench struct {
 	*benchEnv
-	n      int
-	folder string
-	csv    string // path of the table's CSV file
-	runs   int    // for commands whose cost grows with the table
+	*results
+	n   int
+	csv string // path of the table's CSV file
 }
 
-// counts returns the numbers of rows to change. Apart from 1, none exceeds a tenth of the table.
-func (t *tableBench) counts() []int {
-	counts := []int{1}
-	for _, c := range []int{1_000, 10_000, 100_000} {
-		if c*10 <= t.n {
-			counts = append(counts, c)
+// newTable prepares measurements on n rows. Their files and servers last until b ends.
+func (w *benchEnv) newTable(b *testing.B, n int) *tableBench {
+	own := *w
+	own.b, own.folder = b, b.TempDir()
+	t := &tableBench{benchEnv: &own, results: newResults(), n: n}
+	t.csv = t.file("rows.csv", func(f *os.File) error { return rows.WriteCSV(f, n) })
+	return t
+}
+
+func (t *tableBench) measureCommands() (method string) {
+	all := []competitor{{t.aergo, t.aergoImports()}, {t.git, t.gitAdds()}}
+	if t.dolt.binary != "" {
+		all = append(all, competitor{t.dolt, t.doltImports()})
+	}
+	t.databaseCopies()
+	t.wideImports()
+
+	few, many := t.n/1000, t.n/10
+	for _, c := range all {
+		t.addFigure(c.name, "MB after the import, without gc", float64(t.diskUsage(filepath.Join(c.base, c.data)))/1e6)
+		t.measureFixedCosts(c.tool, c.base)
+		t.measureChanges(c.tool, c.base, few)
+		t.measureChanges(c.tool, c.base, many)
+		t.measureMerges(c.tool, c.base, scattered, few)
+		if c.name == t.git.name {
+			continue // git takes minutes to merge 100,000 scattered lines
+		}
+		for _, kind := range []mergeKind{contiguous, scattered, conflictingSides} {
+			t.measureMerges(c.tool, c.base, kind, many)
 		}
 	}
-	return counts
-}
 
-// add adds a tool's median cost for an operation on this table to the report.
-func (t *tableBench) add(tool, operation string, took []cost) {
-	t.report.add(t.n, tool, operation, median(took))
+	t.fileEdits(t.aergo, []string{"add", "t.csv", "--key", "id"}, []string{"sync", "-m", "A cell"})
+	t.fileEdits(t.git, []string{"add", "t.csv"}, []string{"commit", "-q", "-a", "-m", "A cell"})
+
+	small := t.newTable(t.b, 1000)
+	small.results = t.results
+	small.aergoHistory(few)
+	small.gitHistory(few)
+	small.doltHistory(few)
+	return "The table has " + formatCount(t.n) + ` rows of about 60 bytes. Changes are scattered over it, unless the line says otherwise.
+git has the rows as lines of a sorted file, and writing that file is not counted. Only aergo signs its changes,
+and SQLite and DuckDB keep no versions. Wide rows have about 600 bytes, and text keys in no order.`
 }
 
 // file makes a file in the table's folder and returns its path.
@@ -154,7 +135,7 @@ func (t *tableBench) file(name string, fill func(f *os.File) error) string {
 
 // ops makes a file of operations and returns its path.
 func (t *tableBench) ops(c rows.Changes) string {
-	return t.file(changesFile, func(f *os.File) error { return c.WriteOps(f, "t") })
+	return t.file("changes.jsonl", func(f *os.File) error { return c.WriteOps(f, "t") })
 }
 
 // mergeKind says how the changes on the two sides of a merge are distributed.
@@ -175,16 +156,9 @@ func (k mergeKind) sides(n, count int) [2]rows.Changes {
 }
 
 func mergeName(kind mergeKind, count int) string {
-	return fmt.Sprintf("merge %s+%s, %s", formatCount(count), formatCount(count), kind)
+	return fmt.Sprintf("merge %s changed rows a side, %s", formatCount(count), kind)
 }
 
-// formatCount formats a round number with the suffix k or M.
-func formatCount(n int) string {
-	switch {
-	case n >= 1_000_000:
-		return fmt.Sprintf("%dM", n/1_000_000)
-	case n >= 1_000:
-		return fmt.Sprintf("%dk", n/1_000)
-	}
-	return fmt.Sprint(n)
-}
+func changeName(count int) string { return "change " + formatCount(count) + " rows, and commit" }
+
+func logName(commits int) string { return "log of " + formatCount(commits) + " commits" }

@@ -9,29 +9,12 @@ import (
 
 const gitFile = "rows.txt"
 
-// gitAdds measures init, and add and commit of the rows as lines, and returns the last
-// repository made. Making the file itself is not measured.
+// gitAdds measures adding the rows as lines, and returns a repository with them.
 func (t *tableBench) gitAdds() string {
-	lines := t.file(gitFile, func(f *os.File) error { return rows.WriteLines(f, t.n) })
-	var made, added, committed []cost
-	var folder string
-	for range t.runs {
-		if folder != "" {
-			t.remove(folder)
-		}
-		folder = t.newFolder()
-		made = append(made, t.run(t.git, folder, "init", "-q"))
-		t.copyFile(filepath.Join(folder, gitFile), lines)
-		added = append(added, t.runStoring(t.git, folder, "add", gitFile))
-		committed = append(committed, t.runStoring(t.git, folder, t.git.commit...))
-	}
-	t.add("git", "init", made)
-	t.add("git", opImport, added)
-	t.add("git", "commit of the import", committed)
-	t.measureClones(t.git, func(to string) cost {
-		return t.run(t.git, t.folder, "clone", "-q", "--bare", "--no-hardlinks", folder, to)
+	return t.measureImports(t.git, func(folder string) cost {
+		t.gitChange(folder)
+		return t.run(t.git, folder, "add", gitFile)
 	})
-	return folder
 }
 
 // gitVerbs returns the command lines with which the benchmark drives git. If every change conflicts, git's
@@ -63,21 +46,10 @@ func (t *tableBench) gitChange(folder string, changes ...rows.Changes) {
 func (t *tableBench) gitHistory(commits int) {
 	folder := t.newFolder()
 	t.run(t.git, folder, "init", "-q")
-	t.copyFile(filepath.Join(folder, gitFile), t.file(gitFile, func(f *os.File) error { return rows.WriteLines(f, t.n) }))
-	t.run(t.git, folder, "add", gitFile)
-	var last []cost
 	for i := range commits {
 		t.gitChange(folder, rows.Changes{Rows: t.n, Count: 1, Round: i, Side: rows.Side(i % 2)})
-		added := t.run(t.git, folder, "add", gitFile)
-		committed := t.runStoring(t.git, folder, t.git.commit...)
-		if i >= commits-shortRuns {
-			last = append(last, added.plus(committed))
-		}
+		t.run(t.git, folder, "add", gitFile)
+		t.run(t.git, folder, t.git.commit...)
 	}
-	name := formatCount(commits)
-	t.add("git", "apply and commit, after "+name+" commits", last)
-	t.add("git", "log of "+name+" commits", t.repeat(t.git, folder, shortRuns, fixedArgs("log")))
-	t.add("git", "status after "+name+" commits", t.repeat(t.git, folder, shortRuns, fixedArgs("status", "--short")))
-	t.report.add(t.n, "git", "bytes after "+name+" commits", cost{diskBytes: t.diskUsage(filepath.Join(folder, t.git.data))})
-	t.remove(folder)
+	t.add("git", logName(commits), t.repeat(t.git, folder, fixedArgs("log")))
 }

@@ -42,14 +42,13 @@ type aergoSettings struct {
 	slotMillis uint64
 }
 
-// settingsOf returns the settings with which an engine is measured. The slot length sets the pace of dpos,
-// which is measured with the slots of both `aergo network local` and `aergo network init`. For the other
-// engines the slot is only a timeout.
-func settingsOf(engine string) []aergoSettings {
+// settingsOf returns the settings with which an engine is measured. The slot sets the pace of dpos, which
+// gets that of `aergo network init`. For the other engines it is only a timeout.
+func settingsOf(engine string) aergoSettings {
 	if engine == directory.DPoS {
-		return []aergoSettings{{slotMillis: 150}, {slotMillis: 250}}
+		return aergoSettings{slotMillis: 250}
 	}
-	return []aergoSettings{{engine: engine, slotMillis: 300}}
+	return aergoSettings{engine: engine, slotMillis: 300}
 }
 
 // batchedLoad returns a saturating load in which each signature covers many rows.
@@ -68,13 +67,12 @@ type cluster struct {
 	refs     *ref.Store // the first daemon's refs, read from its files
 	chain    branch.Chain
 	lineage  object.Hash
-	refStats [2]os.FileInfo // last seen by hasMoved
+	refStat  os.FileInfo // last seen by hasMoved
 
 	mu       sync.Mutex
 	mark     object.Mark              // the newest final block
 	keys     map[object.Hash][]string // keys of the rows in flight, by batch
 	gathered map[string][]string      // likewise by message, for batches that a daemon signs
-	included map[object.Hash]time.Time
 }
 
 type clusterNode struct {
@@ -102,7 +100,7 @@ func (n *clusterNode) options() repo.Options {
 // startCluster founds a network with the given number of delegates and starts their daemons. The daemons stop
 // when the benchmark ends.
 func startCluster(b *testing.B, program string, delegates int, settings aergoSettings) *cluster {
-	l := &cluster{settings: settings, keys: map[object.Hash][]string{}, gathered: map[string][]string{}, included: map[object.Hash]time.Time{}}
+	l := &cluster{settings: settings, keys: map[object.Hash][]string{}, gathered: map[string][]string{}}
 	folder := b.TempDir()
 	for i := range delegates {
 		l.nodes = append(l.nodes, newClusterNode(b, folder, fmt.Sprint("d", i)))
@@ -251,7 +249,7 @@ func (l *cluster) Name() string {
 	if l.settings.engine != "" {
 		return "aergo, " + l.settings.engine
 	}
-	return fmt.Sprintf("aergo, slots of %d ms", l.settings.slotMillis)
+	return fmt.Sprintf("aergo, dpos with slots of %d ms", l.settings.slotMillis)
 }
 
 func (l *cluster) Processes() []int {

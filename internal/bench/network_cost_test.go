@@ -1,10 +1,7 @@
 package bench
 
 import (
-	"bytes"
 	"fmt"
-	"os"
-	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -19,8 +16,13 @@ import (
 // agreementRounds is the number of consensus rounds that are measured. Every slot has a block.
 const agreementRounds = 20
 
-// agreementSizes returns the numbers of delegates that are compared.
-func agreementSizes() []int { return []int{4, 7, 10, 13, 16, 19, 21} }
+// BenchmarkAgreement prints how the cost of a final block grows with the number of delegates.
+func BenchmarkAgreement(b *testing.B) {
+	for _, n := range []int{4, 7, 10, 13, 16, 19, 21} {
+		c := measureAgreement(b, n)
+		fmt.Printf("%d delegates: each sends %.0f messages and %.0f bytes, and computes for %s\n", c.delegates, c.messages, c.bytes, c.busy)
+	}
+}
 
 // consensusCost is the cost for each delegate of making one block final. It excludes executing the block.
 type consensusCost struct {
@@ -139,77 +141,4 @@ func processorTime(b *testing.B) time.Duration {
 		b.Fatal(err)
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-}
-
-const agreementPlot = "network-costs.svg"
-
-// writeConsensusCosts writes the report's section on the cost of consensus, which refers to the plot.
-func (r *networkReport) writeConsensusCosts(out *bytes.Buffer) {
-	if len(r.costs) == 0 {
-		return
-	}
-	fmt.Fprintf(out, `
-## Costs of agreeing
-
-What one delegate sends and computes for a block to become final, by how many delegates there are: engines with real keys in one process,
-a block in every slot for %d rounds, every message sent to each of the others. Executing the blocks comes on top, and does not depend on it.
-
-![Costs of a final block for each delegate](%s)
-
-| delegates | messages | kB | processor ms |
-|--:|--:|--:|--:|
-`, agreementRounds, agreementPlot)
-	for _, c := range r.costs {
-		fmt.Fprintf(out, "| %d | %.0f | %.1f | %.2f |\n", c.delegates, c.messages, c.bytes/1000, millis(c.busy))
-	}
-}
-
-// plot draws one panel for each kind of cost, with the number of delegates on the x-axis.
-func (r *networkReport) plot() []byte {
-	const width, height, gap, margin, top = 250, 170, 60, 50, 50
-	panels := []struct {
-		title, color string
-		value        func(consensusCost) float64
-	}{
-		{"messages", "#1e88e5", func(c consensusCost) float64 { return c.messages }},
-		{"kB", "#0b6e4f", func(c consensusCost) float64 { return c.bytes / 1000 }},
-		{"processor ms", "#a23b72", func(c consensusCost) float64 { return millis(c.busy) }},
-	}
-	var b bytes.Buffer
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="11" fill="#333">`+"\n",
-		2*margin+len(panels)*(width+gap)-gap, top+height+40)
-	b.WriteString(`<rect width="100%" height="100%" fill="#fff"/>` + "\n")
-	for i, p := range panels {
-		left, most := float64(margin+i*(width+gap)), 0.0
-		for _, c := range r.costs {
-			most = max(most, p.value(c))
-		}
-		across := func(n int) float64 { return left + float64(n)*width/float64(r.costs[len(r.costs)-1].delegates) }
-		down := func(v float64) float64 { return top + height - v/most*height }
-		fmt.Fprintf(&b, `<text x="%.0f" y="%d" font-size="13" font-weight="bold">%s for each delegate and final block</text>`+"\n",
-			left, top-14, p.title)
-		for part := range 5 {
-			v := most * float64(part) / 4
-			fmt.Fprintf(&b, `<path d="M%.1f %.1fh%d" stroke="#ddd"/><text x="%.1f" y="%.1f" text-anchor="end">%.3g</text>`+"\n",
-				left, down(v), width, left-5, down(v)+4, v)
-		}
-		line := "M"
-		for _, c := range r.costs {
-			x, y := across(c.delegates), down(p.value(c))
-			fmt.Fprintf(&b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/><text x="%.1f" y="%d" text-anchor="middle">%d</text>`+"\n",
-				x, y, p.color, x, top+height+16, c.delegates)
-			line += fmt.Sprintf("%.1f %.1fL", x, y)
-		}
-		fmt.Fprintf(&b, `<path d="%s" fill="none" stroke="%s" stroke-width="2"/>`+"\n", line[:len(line)-1], p.color)
-	}
-	b.WriteString("</svg>\n")
-	return b.Bytes()
-}
-
-// writePlot writes the plot into the folder of the report file.
-func (r *networkReport) writePlot(report string) error {
-	if len(r.costs) == 0 {
-		return nil
-	}
-	return os.WriteFile(filepath.Join(filepath.Dir(report), agreementPlot), r.plot(), 0o644)
 }

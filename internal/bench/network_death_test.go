@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,17 +12,10 @@ import (
 	"aergo/net/rpc"
 )
 
-// failover is the time that a row takes to become final when it is submitted just after the leader was
-// killed.
-type failover struct {
-	contestant string
-	took       time.Duration
-}
-
 // killLeader kills the delegate whose turn is next, submits a row, and measures the failover. The first
-// daemon must survive, because the benchmark watches it, so the result is nil if that daemon stays the
+// daemon must survive, because the benchmark watches it, so it prints nothing if that daemon stays the
 // leader.
-func (l *cluster) killLeader(b *testing.B) *failover {
+func (l *cluster) killLeader(b *testing.B) {
 	ctx, stop := context.WithTimeout(b.Context(), networkDrainTimeout)
 	defer stop()
 	fail := func(err error) {
@@ -46,10 +38,10 @@ func (l *cluster) killLeader(b *testing.B) *failover {
 		began := time.Now()
 		fail(l.submitUntilFinal(ctx, client, networkRow{key: fmt.Sprint("death-", row), value: "v"}))
 		if leader > 0 {
-			return &failover{l.Name(), time.Since(began)}
+			fmt.Printf("%s: a row is final %s after the leader's death\n", l.Name(), time.Since(began))
+			return
 		}
 	}
-	return nil
 }
 
 // leader returns the index of the node whose turn is next.
@@ -77,22 +69,4 @@ func (l *cluster) submitUntilFinal(ctx context.Context, client submitter, row ne
 	}
 	_, err := l.Final(ctx, above)
 	return err
-}
-
-// writeFailovers writes the report's section on how long each network stalls after losing its leader.
-func (r *networkReport) writeFailovers(out *bytes.Buffer) {
-	if len(r.failovers) == 0 {
-		return
-	}
-	out.WriteString(`
-## Death of the leader
-
-The delegate whose turn is next is killed, and one row is submitted at once.
-
-| network | final after ms |
-|---|--:|
-`)
-	for _, d := range r.failovers {
-		fmt.Fprintf(out, "| %s | %s |\n", d.contestant, formatFigure(millis(d.took)))
-	}
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/gather"
 )
 
-const gatheredLoad = "all it takes, gathered"
+const gatheredLoad = "saturated, gathered"
 
 // gatheringLoad returns a saturating load from many callers, each of which submits a row and waits for its
 // receipt. The daemons encode and sign the rows, so their processor time includes that work.

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -9,17 +8,12 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"aergo/internal/test/must"
 )
 
-// joinTimes holds the times that a new node takes to join a network, either by fetching all blocks or from a
-// snapshot that the delegates prove. For comparison it has the time to execute the fetched blocks again.
-type joinTimes struct {
-	rows                   int
-	full, snapshot, verify time.Duration
-}
-
-// join measures new nodes that join the idle network, one after the other.
-func (l *cluster) join(b *testing.B, program string) *joinTimes {
+// join prints how long new nodes take to join the idle network, with all blocks and from a snapshot.
+func (l *cluster) join(b *testing.B, program string) {
 	folder := b.TempDir()
 	run := func(args ...string) time.Duration {
 		cmd := exec.Command(program, args...)
@@ -31,13 +25,10 @@ func (l *cluster) join(b *testing.B, program string) *joinTimes {
 		return time.Since(began)
 	}
 	from := l.nodes[1].address.String()
-	j := &joinTimes{full: run("network", "join", from, "whole"), snapshot: run("network", "join", from, "snapshot", "--snapshot")}
-	j.verify = run("-C", "whole", "verify")
-	var err error
-	if j.rows, err = l.count(b.Context()); err != nil {
-		b.Fatal(err)
-	}
-	return j
+	rows, err := l.count(b.Context())
+	must.Do(b, err)
+	fmt.Printf("%s, after %d rows: join %s, join --snapshot %s, verify %s\n", l.Name(), rows,
+		run("network", "join", from, "whole"), run("network", "join", from, "snapshot", "--snapshot"), run("-C", "whole", "verify"))
 }
 
 // count returns how many transactions are on the branch.
@@ -57,30 +48,4 @@ func (l *cluster) count(ctx context.Context) (int, error) {
 		at, err = l.chain.Block(ctx, at.Parent)
 	}
 	return n, err
-}
-
-// writeJoinTimes writes the report's section on joining a network.
-func (r *networkReport) writeJoinTimes(out *bytes.Buffer) {
-	j := r.joined
-	if j == nil {
-		return
-	}
-	fmt.Fprintf(out, `
-## Joining
-
-A new node joins aergo's network, from one of its daemons and by whole processes, after %d rows.
-
-| what | ms | rows a second |
-|---|--:|--:|
-`, j.rows)
-	for _, line := range []struct {
-		what string
-		took time.Duration
-	}{
-		{"`aergo network join`: all blocks come, and are executed", j.full},
-		{"`aergo verify`: the same blocks, which are here, are executed again", j.verify},
-		{"`aergo network join --snapshot`: the newest states, which the delegates prove", j.snapshot},
-	} {
-		fmt.Fprintf(out, "| %s | %.0f | %s |\n", line.what, millis(line.took), formatFigure(float64(j.rows)/line.took.Seconds()))
-	}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	networkTime = flag.Duration("network-time", 15*time.Second, "how long BenchmarkNetwork measures each load")
+	networkTime = flag.Duration("network-time", 10*time.Second, "how long each load on a network is measured")
 	onlyLoad    = flag.String("network-load", "", "the one load that BenchmarkNetwork measures; empty for all")
 )
 
@@ -33,9 +33,9 @@ const (
 
 	busyWait = 5 * time.Millisecond
 
-	allLoad      = "all it takes"
+	allLoad      = "saturated"
 	steadyLoad   = "200 a second"
-	batchLoad    = "all it takes, 100 a signature"
+	batchLoad    = "saturated, 100 rows a signature"
 	rowsPerBatch = 100
 )
 
@@ -62,14 +62,11 @@ func networkLoads() []networkLoad {
 
 // networkFigures holds the results of one load on one contestant.
 type networkFigures struct {
-	contestant, load          string
-	perSecond                 float64 // rows in final blocks
-	blocks                    int     // blocks that contain rows
-	answered, included, final latencies
-	processors                float64 // processors kept busy by all validators
-	rowMillis                 float64 // processor time per row, over the whole run
-	rssBytes                  int64   // sum of the peak resident sets so far
-	height                    uint64  // height of the last final block
+	perSecond float64 // rows in final blocks
+	final     latencies
+	rowMillis float64 // processor time per row, over the whole run
+	rssBytes  int64   // sum of the peak resident sets so far
+	height    uint64  // height of the last final block
 }
 
 // latencies summarizes latencies, which are measured from the time at which a row was due to be submitted.
@@ -86,8 +83,8 @@ func latenciesOf(all []time.Duration) latencies {
 
 // submission records when a row reached each stage.
 type submission struct {
-	client                         int
-	due, answered, included, final time.Time
+	client     int
+	due, final time.Time
 }
 
 // networkRun is one load on one contestant.
@@ -129,23 +126,17 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 	for client := range l.clients {
 		go func() { failed <- r.client(ctx, client) }()
 	}
-	fail(WaitUntil(ctx, r.begin))
-	busy, _, err := usage(c.Processes())
-	fail(err)
-	fail(WaitUntil(ctx, r.end))
-	busyThen, rssBytes, err := usage(c.Processes())
-	fail(err)
 	for range l.clients {
 		fail(<-failed)
 	}
 	stop()
 	<-failed
-	busyLast, _, err := usage(c.Processes())
+	busyLast, rssBytes, err := usage(c.Processes())
 	fail(err)
 
 	f := r.figures()
 	f.rowMillis = millis(busyLast-busyFirst) / float64(len(r.rows))
-	f.processors, f.rssBytes = (busyThen-busy).Seconds()/l.duration.Seconds(), rssBytes
+	f.rssBytes = rssBytes
 	return f
 }
 
@@ -181,7 +172,7 @@ func (r *networkRun) client(ctx context.Context, client int) error {
 	return r.acquireSlots(ctx, client, r.maxInFlight-r.batchRows)
 }
 
-// submit submits new rows, and records when they were due and when they were acknowledged.
+// submit submits new rows, and records when they were due.
 func (r *networkRun) submit(ctx context.Context, s submitter, client, n int, due time.Time, random *rand.Rand) error {
 	rows, taken := make([]networkRow, r.batchRows), make([]submission, r.batchRows)
 	for i := range rows {
@@ -192,15 +183,7 @@ func (r *networkRun) submit(ctx context.Context, s submitter, client, n int, due
 		r.rows[rows[i].key] = &taken[i] // first, since a row can be final before its acknowledgement
 	}
 	r.mu.Unlock()
-	if err := submit(ctx, s, rows); err != nil {
-		return err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for i := range taken {
-		taken[i].answered = time.Now()
-	}
-	return nil
+	return submit(ctx, s, rows)
 }
 
 // acquireSlots waits until the client may have that many more rows in flight.
@@ -255,7 +238,7 @@ func (r *networkRun) watch(ctx context.Context) error {
 			}
 			for _, key := range block.keys {
 				if s := r.rows[key]; s != nil && s.final.IsZero() {
-					s.included, s.final = block.included, block.final
+					s.final = block.final
 					<-r.inFlight[s.client]
 				}
 			}
@@ -266,17 +249,15 @@ func (r *networkRun) watch(ctx context.Context) error {
 
 // figures computes the latencies and the throughput of the period after the warm-up.
 func (r *networkRun) figures() networkFigures {
-	f := networkFigures{contestant: r.contestant.Name(), load: r.name, height: r.height}
-	var answered, included, final []time.Duration
+	f := networkFigures{height: r.height}
+	var final []time.Duration
 	for _, s := range r.rows {
 		if s.due.Before(r.begin) {
 			continue
 		}
-		answered = append(answered, s.answered.Sub(s.due))
-		included = append(included, s.included.Sub(s.due))
 		final = append(final, s.final.Sub(s.due))
 	}
-	f.answered, f.included, f.final = latenciesOf(answered), latenciesOf(included), latenciesOf(final)
+	f.final = latenciesOf(final)
 
 	// Blocks may be large and few, so the rate is measured between two blocks and not over the load's
 	// duration.
@@ -291,7 +272,6 @@ func (r *networkRun) figures() networkFigures {
 			continue
 		}
 		rows, last = rows+len(block.keys), block.final
-		f.blocks++
 	}
 	if rows > 0 {
 		f.perSecond = float64(rows) / last.Sub(first).Seconds()

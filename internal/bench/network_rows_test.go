@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"aergo/branch"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -61,9 +59,6 @@ func (l *cluster) Final(ctx context.Context, above uint64) ([]finalBlock, error)
 			}
 			continue
 		}
-		if err := l.recordAccepted(ctx); err != nil {
-			return nil, err
-		}
 		head, err := l.head(ctx)
 		if err != nil {
 			return nil, err
@@ -74,41 +69,15 @@ func (l *cluster) Final(ctx context.Context, above uint64) ([]finalBlock, error)
 	}
 }
 
-// hasMoved reports whether the first daemon's branch or its accepted head has moved since the last call. It
-// only stats two files, so that polling hardly slows the network.
+// hasMoved reports whether the first daemon's branch has moved since the last call. It only stats a file, so
+// that polling hardly slows the network.
 func (l *cluster) hasMoved() bool {
-	moved := false
-	for i, name := range [...]string{"branches", "remotes/network"} {
-		now, err := os.Stat(filepath.Join(l.nodes[0].repository(), "refs", name, string(clusterBranch)))
-		if err == nil && (l.refStats[i] == nil || !os.SameFile(now, l.refStats[i]) || !now.ModTime().Equal(l.refStats[i].ModTime())) {
-			moved, l.refStats[i] = true, now
-		}
+	now, err := os.Stat(filepath.Join(l.nodes[0].repository(), "refs", "branches", string(clusterBranch)))
+	if err != nil || l.refStat != nil && os.SameFile(now, l.refStat) && now.ModTime().Equal(l.refStat.ModTime()) {
+		return false
 	}
-	return moved
-}
-
-// recordAccepted records the current time for each block that the first daemon has newly accepted.
-func (l *cluster) recordAccepted(ctx context.Context) error {
-	now := time.Now()
-	seen, err := l.refs.RemoteBranch(ctx, repo.NetworkRemote, clusterBranch)
-	if err != nil {
-		if errors.Is(err, ref.ErrNotFound) {
-			return nil // no block is accepted yet
-		}
-		return err
-	}
-	for at := seen.Head; l.included[at].IsZero() && at != l.mark.Block; {
-		b, err := l.chain.Block(ctx, at)
-		if err != nil {
-			return err
-		}
-		if b.Height <= l.mark.Height {
-			break
-		}
-		l.included[at] = now
-		at = b.Parent
-	}
-	return nil
+	l.refStat = now
+	return true
 }
 
 // blocks returns the blocks from head down to the height just above the given one, lowest first.
@@ -120,11 +89,7 @@ func (l *cluster) blocks(ctx context.Context, head branch.Block, above uint64) (
 		if err != nil {
 			return nil, err
 		}
-		one := finalBlock{height: b.Height, included: l.included[b.ID], final: now}
-		if one.included.IsZero() {
-			one.included = now
-		}
-		delete(l.included, b.ID)
+		one := finalBlock{height: b.Height, final: now}
 		for _, e := range body.Entries {
 			keys, err := l.takeKeys(ctx, e.Batch)
 			if err != nil {

@@ -3,8 +3,12 @@ package bench
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"aergo/consensus/directory"
 )
 
 // contestant is a network under measurement. Its validators are processes on this machine, and they agree on
@@ -37,80 +41,81 @@ type networkRow struct{ key, value string }
 
 // finalBlock is a block that cannot be reverted.
 type finalBlock struct {
-	height   uint64
-	included time.Time // when the first validator added it to its chain
-	final    time.Time // when that validator saw it final; equals included with instant finality
-	keys     []string  // keys of its rows
+	height uint64
+	final  time.Time // when the first validator saw it final
+	keys   []string  // keys of its rows
 }
 
-// BenchmarkNetwork compares a network of four aergo delegates with four CometBFT validators, in one run and
-// under the same loads. It also measures how fast a joining node catches up, and how the cost of consensus
-// grows with the number of delegates.
-//
-// The report goes to standard output, and to the file that AERGO_NETWORK_REPORT names. The first run builds
-// CometBFT, which takes minutes. After that a run takes twelve minutes, or five with -network-time 5s.
-// CometBFT is not a dependency in go.mod.
-//
-//	go test -run '^$' -bench 'Network$' -benchtime 1x -timeout 60m ./internal/bench
-func BenchmarkNetwork(b *testing.B) {
-	program, peer := buildAergo(b), buildComet(b)
-	for b.Loop() {
-		r := newNetworkReport()
-		r.measureProcessorTime(b, program, peer)
-		r.measureOwn(b, program)
-		r.measurePeer(b, peer)
-		for _, n := range agreementSizes() {
-			r.costs = append(r.costs, measureAgreement(b, n))
+func (t *tableBench) measureNetworks() (method string) {
+	loads := networkLoads()[:2]
+	for _, engine := range NetworkEngines() {
+		l := startCluster(t.b, t.aergo.binary, networkValidators, settingsOf(engine))
+		if engine == directory.Instant {
+			t.measureLoads(t.b, l, slices.Concat(loads, []networkLoad{batchedLoad(), gatheringLoad()}))
+		} else {
+			t.measureLoads(t.b, l, loads)
 		}
-		r.print(b)
+		l.Stop()
 	}
+	t.measureComet(t.b, loads)
+	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits new rows of %d bytes for %s.
+Each row is a request, which aergo's clients sign and CometBFT's do not. Gathered rows go through
+[a client that batches them](reference/go.md#single-rows). CometBFT runs its key-value application, with
+[two settings](../internal/bench/comet_test.go). Processor time and memory are sums over the validators.`,
+		networkValidators, networkRowBytes, *networkTime)
 }
 
-// BenchmarkNetworkPeer measures only CometBFT, the network with which aergo is compared.
-func BenchmarkNetworkPeer(b *testing.B) {
-	program := buildComet(b)
-	for b.Loop() {
-		r := newNetworkReport()
-		r.measurePeer(b, program)
-		r.print(b)
+// BenchmarkNetwork prints every load on every engine, the time for a node to join, and the stall after the
+// leader's death. -engine and -network-load narrow it.
+func BenchmarkNetwork(b *testing.B) {
+	program, r := buildAergo(b), newResults()
+	for _, engine := range NetworkEngines() {
+		l := startCluster(b, program, networkValidators, settingsOf(engine))
+		r.measureLoads(b, l, append(networkLoads(), batchedLoad(), gatheringLoad()))
+		if *onlyLoad == "" {
+			l.join(b, program)
+			l.killLeader(b)
+		}
+		l.Stop()
 	}
+	r.measureComet(b, networkLoads())
+	fmt.Print(r.markdown(r.jobs))
 }
 
-// BenchmarkNetworkOwn measures only aergo's network.
-func BenchmarkNetworkOwn(b *testing.B) {
-	program := buildAergo(b)
-	for b.Loop() {
-		r := newNetworkReport()
-		r.measureOwn(b, program)
-		r.print(b)
+// measureComet measures CometBFT, if it is installed.
+func (r *results) measureComet(b *testing.B, loads []networkLoad) {
+	program := findComet().binary
+	if program == "" {
+		return
 	}
-}
-
-// measurePeer measures four CometBFT validators with the key-value application, with default and with tuned
-// settings.
-func (r *networkReport) measurePeer(b *testing.B, program string) {
 	for _, settings := range []cometSettings{cometDefaults(), cometTuned()} {
 		c := startComet(b, program, networkValidators, settings)
-		r.measure(b, c, networkLoads())
+		r.measureLoads(b, c, loads)
 		c.Stop()
 	}
 }
 
-// measureOwn measures four aergo daemons with each engine: with a signature for each row, with a signature
-// for a hundred rows, and with gathered rows. It then kills each network's leader. Before that, a fifth node
-// joins the first network.
-func (r *networkReport) measureOwn(b *testing.B, program string) {
-	for _, engine := range NetworkEngines() {
-		for _, settings := range settingsOf(engine) {
-			l := startCluster(b, program, networkValidators, settings)
-			r.measure(b, l, append(networkLoads(), batchedLoad(), gatheringLoad()))
-			if r.joined == nil && *onlyLoad == "" {
-				r.joined = l.join(b, program)
-			}
-			if d := l.killLeader(b); d != nil {
-				r.failovers = append(r.failovers, d)
-			}
-			l.Stop()
+// measureLoads puts loads on a contestant, one after the other.
+func (r *results) measureLoads(b *testing.B, c contestant, loads []networkLoad) {
+	var height uint64
+	for _, l := range loads {
+		if *onlyLoad != "" && l.name != *onlyLoad {
+			continue
 		}
+		through := c
+		if own, ok := c.(*cluster); ok && l.gathered {
+			through = own.withGatherers(b)
+		}
+		f, job := runNetwork(b, through, l, height), c.Name()+": "+l.name
+		if f.perSecond == 0 {
+			b.Fatalf("%s: no block with rows in %s", job, l.duration)
+		}
+
+		height = f.height
+		r.addFigure("rows a second", job, f.perSecond)
+		r.addFigure("median ms until final", job, millis(f.final.median))
+		r.addFigure("p99", job, millis(f.final.p99))
+		r.addFigure("processor ms a row", job, f.rowMillis)
+		r.addFigure("MiB", job, mebi(f.rssBytes))
 	}
 }

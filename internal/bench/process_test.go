@@ -14,17 +14,16 @@ import (
 	"time"
 )
 
-// cost is the time, memory and disk space that a process has used, or the size of some files.
+// cost is the time and memory that a process has used.
 type cost struct {
 	wall, cpu time.Duration
 	rssBytes  int64 // peak resident set
-	diskBytes int64
 }
 
 // plus returns the cost of running two processes one after the other.
 func (c cost) plus(next cost) cost {
 	return cost{
-		wall: c.wall + next.wall, cpu: c.cpu + next.cpu, rssBytes: max(c.rssBytes, next.rssBytes), diskBytes: c.diskBytes + next.diskBytes,
+		wall: c.wall + next.wall, cpu: c.cpu + next.cpu, rssBytes: max(c.rssBytes, next.rssBytes),
 	}
 }
 
@@ -40,18 +39,18 @@ func median(costs []cost) cost {
 		return all[(len(all)-1)/2]
 	}
 	return cost{
-		wall:      time.Duration(at(func(c cost) int64 { return int64(c.wall) })),
-		cpu:       time.Duration(at(func(c cost) int64 { return int64(c.cpu) })),
-		rssBytes:  at(func(c cost) int64 { return c.rssBytes }),
-		diskBytes: at(func(c cost) int64 { return c.diskBytes }),
+		wall:     time.Duration(at(func(c cost) int64 { return int64(c.wall) })),
+		cpu:      time.Duration(at(func(c cost) int64 { return int64(c.cpu) })),
+		rssBytes: at(func(c cost) int64 { return c.rssBytes }),
 	}
 }
 
 // tool is a program whose processes are measured.
 type tool struct {
-	name   string
-	binary string
-	env    []string
+	name       string
+	binary     string
+	env        []string
+	versionArg string // empty for --version
 	verbs
 }
 
@@ -80,8 +79,23 @@ func (w *benchEnv) runUpTo(t tool, worst int, folder string, args ...string) cos
 	return c
 }
 
+const (
+	maxRuns   = 5
+	repeatFor = 3 * time.Second
+)
+
+// runs yields the numbers of a job's runs. Slow jobs get fewer, so that the whole page takes minutes.
+func runs(yield func(int) bool) {
+	began := time.Now()
+	for run := range maxRuns {
+		if !yield(run) || time.Since(began) > repeatFor {
+			return
+		}
+	}
+}
+
 // repeat measures a command several times. args receives the number of each run.
-func (w *benchEnv) repeat(t tool, folder string, runs int, args func(run int) []string) []cost {
+func (w *benchEnv) repeat(t tool, folder string, args func(run int) []string) []cost {
 	var took []cost
 	for i := range runs {
 		took = append(took, w.run(t, folder, args(i)...))

@@ -43,6 +43,6 @@ func BenchmarkStart(b *testing.B) {
 	middle := times[len(times)/2]
 	b.ReportMetric(middle.Seconds()*1000, "median-ms")
 	if middle > maxStart {
-		b.Errorf("aergo status takes %v, want at most %v; see docs/benchmarks/start.md", middle, maxStart)
+		b.Errorf("aergo status takes %v, want at most %v; GODEBUG=inittrace=1 aergo version shows the slow packages", middle, maxStart)
 	}
 }

@@ -2,9 +2,11 @@ package bench
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
-	"strconv"
+	"time"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/rows"
 )
 
@@ -26,75 +28,48 @@ type competitor struct {
 	base string
 }
 
-// operation is a line of the report, and the command for each run.
-type operation struct {
-	name string
-	args func(run int) []string
-}
-
 // copyOf copies the repository of a tool.
 func (t *tableBench) copyOf(with tool, base string) string {
 	folder := t.copyFolder(base)
 	if with.afterCopy != nil {
+		// git rereads a file that is as recent as its index.
+		must.Do(t.b, os.Chtimes(filepath.Join(folder, gitFile), time.Time{}, time.Now().Add(-time.Hour)))
 		t.run(with, folder, with.afterCopy...)
 	}
 	return folder
 }
 
-// runStoring is like run, but also measures by how much the tool's data folder grows.
-func (t *tableBench) runStoring(with tool, folder string, args ...string) cost {
-	return t.runStoringUpTo(with, 0, folder, args...)
-}
-
-func (t *tableBench) runStoringUpTo(with tool, worst int, folder string, args ...string) cost {
-	data := filepath.Join(folder, with.data)
-	before := t.diskUsage(data)
-	c := t.runUpTo(with, worst, folder, args...)
-	c.diskBytes = t.diskUsage(data) - before
-	return c
+// measureImports measures the function load and a commit in new repositories, and returns the last of them.
+func (t *tableBench) measureImports(with tool, load func(folder string) cost) (folder string) {
+	var took []cost
+	for range runs {
+		folder = t.newFolder()
+		t.run(with, folder, "init")
+		took = append(took, load(folder).plus(t.run(with, folder, with.commit...)))
+	}
+	t.add(with.name, opImport, took)
+	return folder
 }
 
 // measureFixedCosts measures the operations whose cost should not depend on the table's size.
-func (t *tableBench) measureFixedCosts(with tool, base string, further ...operation) {
+func (t *tableBench) measureFixedCosts(with tool, base string) {
 	folder := t.copyOf(with, base)
-	for _, o := range append([]operation{
-		{"status", fixedArgs("status")},
-		{"branch", numberedArgs("branch", "branch")},
-		{"tag", numberedArgs("tag", "tag")},
-		{"checkout -b", numberedArgs("checkout", "-b", "new")},
-		{"checkout", func(run int) []string { return []string{"checkout", []string{"master", "branch0"}[run%2]} }},
-	}, further...) {
-		t.add(with.name, o.name, t.repeat(with, folder, shortRuns, o.args))
-	}
+	t.add(with.name, "status", t.repeat(with, folder, fixedArgs("status")))
+	t.add(with.name, "checkout -b", t.repeat(with, folder, numberedArgs("checkout", "-b", "new")))
 	t.remove(folder)
-}
-
-// measureClones measures the function clone, which clones the repository to a given path.
-func (t *tableBench) measureClones(with tool, clone func(to string) cost) {
-	var took []cost
-	for i := range t.runs {
-		to := filepath.Join(t.folder, "clone"+strconv.Itoa(i))
-		took = append(took, clone(to))
-		t.remove(to)
-	}
-	t.add(with.name, opCopy, took)
 }
 
 // measureChanges measures applying, committing and diffing count changes that are scattered over the table.
 func (t *tableBench) measureChanges(with tool, base string, count int) {
 	folder := t.copyOf(with, base)
-	var applied, committed, differ []cost
-	for run := range runsFor(count) {
-		applied = append(applied, t.runStoring(with, folder, with.change(t, folder, rows.Changes{Rows: t.n, Count: count, Round: run})...))
-		committed = append(committed, t.runStoring(with, folder, with.commit...))
-		differ = append(differ, t.run(with, folder, with.diff...))
+	var changed, compared []cost
+	for run := range runs {
+		applied := t.run(with, folder, with.change(t, folder, rows.Changes{Rows: t.n, Count: count, Round: run})...)
+		changed = append(changed, applied.plus(t.run(with, folder, with.commit...)))
+		compared = append(compared, t.run(with, folder, with.diff...))
 	}
-	t.add(with.name, "apply "+formatCount(count), applied)
-	t.add(with.name, "commit of "+formatCount(count), committed)
-	t.add(with.name, "diff of "+formatCount(count), differ)
-	if with.name == t.aergo.name {
-		t.measureLimit("apply "+formatCount(count), applied)
-	}
+	t.add(with.name, changeName(count), changed)
+	t.add(with.name, "diff of "+formatCount(count)+" rows", compared)
 	t.remove(folder)
 }
 
@@ -109,22 +84,11 @@ func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count
 	}
 	args, worst := with.merge(kind)
 	var merged []cost
-	for range runsFor(count) {
+	for range runs {
 		at := t.copyOf(with, folder)
-		merged = append(merged, t.runStoringUpTo(with, worst, at, args...))
+		merged = append(merged, t.runUpTo(with, worst, at, args...))
 		t.remove(at)
 	}
 	t.add(with.name, mergeName(kind, count), merged)
-	if with.name == t.aergo.name {
-		t.measureLimit(mergeName(kind, count), merged)
-	}
 	t.remove(folder)
-}
-
-// runsFor returns the number of runs for a command whose cost grows with the number of changes.
-func runsFor(count int) int {
-	if count < 100_000 {
-		return shortRuns
-	}
-	return longRuns
 }

@@ -222,7 +222,7 @@ func TestIndexListsEveryPage(t *testing.T) {
 	all := pages(t, ".md")
 	for name := range all {
 		page, inManual := strings.CutPrefix(name, "docs/")
-		if !inManual || page == "README.md" || path.Dir(page) == "benchmarks" {
+		if !inManual || page == "README.md" {
 			continue
 		}
 		if !strings.Contains(all["docs/README.md"], "]("+page+")") {

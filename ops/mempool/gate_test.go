@@ -103,7 +103,7 @@ func TestGateUnderOverload(t *testing.T) {
 	}
 }
 
-// The figures are one node's share of the load in docs/benchmarks/networks.md, where slots last 250 ms and a
+// The figures are one node's share of a saturating load in internal/bench, where slots last 250 ms and a
 // block takes six slots to become final. A gate that relied only on the measured rate would need many seconds
 // to discover the capacity of such a network.
 func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {

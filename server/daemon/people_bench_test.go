@@ -13,7 +13,7 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// The size of the company that docs/benchmarks/people.md describes.
+// The size of the measured company.
 const (
 	benchPeople       = 1000
 	benchTeams        = 50

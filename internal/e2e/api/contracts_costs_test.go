@@ -103,7 +103,7 @@ func runWork(t *testing.T, r *repo.Repo, function string, sizes []int) (tree dtt
 	return tree, predicted, counted
 }
 
-// TestPredictedCosts checks the bounds that docs/benchmarks/scale.md states.
+// TestPredictedCosts bounds the error of the steps that are predicted for a call.
 func TestPredictedCosts(t *testing.T) {
 	t.Parallel()
 	sizes := skewedSizes()

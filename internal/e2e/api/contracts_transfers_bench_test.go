@@ -3,7 +3,6 @@ package api_test
 import (
 	"encoding/hex"
 	"fmt"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -23,9 +22,6 @@ import (
 	"aergo/repo/store"
 	"aergo/table"
 )
-
-// callsReport names the file that BenchmarkTransfersOfStrangers writes its table to.
-const callsReport = "AERGO_CALLS_REPORT"
 
 const (
 	strangers = 20_000
@@ -181,10 +177,11 @@ func (m *market) timeWork(processors, copies int, work func(l *branch.Ledger)) t
 }
 
 // BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two:
-// once by a function whose rows are predicted, and once by one that has to find them by running.
+// once by a function whose rows are predicted, and once by one that has to find them by running. The
+// limit is the speedup when each processor has a block of its own.
 func BenchmarkTransfersOfStrangers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // collect rarely, like a process with ample memory
-	m, table := newMarket(b), ""
+	m := newMarket(b)
 	for _, token := range []struct {
 		rows, function string
 		receiver       func(i int) string
@@ -217,29 +214,7 @@ func BenchmarkTransfersOfStrangers(b *testing.B) {
 				b.ReportMetric(float64(two.Milliseconds()), "ms-on-2")
 				b.ReportMetric(one.Seconds()/two.Seconds(), "times")
 				b.ReportMetric(2*one.Seconds()/both.Seconds(), "limit")
-				table += fmt.Sprintf("| %s | %s | %d | %d | %.2f | %.2f |\n",
-					token.rows, job.name, one.Milliseconds(), two.Milliseconds(), one.Seconds()/two.Seconds(), 2*one.Seconds()/both.Seconds())
 			})
 		}
 	}
-	if path := os.Getenv(callsReport); path != "" {
-		must.Do(b, os.WriteFile(path, fmt.Appendf(nil, callsPage, strangers, benchRuns, table), 0o644))
-	}
 }
-
-const callsPage = `# Transfers of a token on one processor and on two
-
-Written by ` + "`make bench` (`go test -run '^$' -bench TransfersOfStrangers -benchtime 1x ./internal/e2e/api`)" + `.
-
-A block has %d calls of a token with the transfer of ERC-20. Each is signed by a stranger as a batch of its own, and pays to an
-account that has no row yet. Where the call names the receiver, its rows are *foreseen*. Where it looks them up by a nickname, they
-are *found* by running it, and the block publishes them ([transaction-tree.md](../spec/transaction-tree.md)).
-
-*Proposing* begins with the decoded batches, whose signatures have been checked, and ends with the sealed block. *Validating* begins
-with the encoded objects, and checks every signature, the tree, the verdicts and the roots. The objects are in memory, and nothing is
-written to a disk. GOMAXPROCS and the number of workers are 1 and 2. The best of %d runs counts. The *limit* is how much more two
-processors of this machine get done than one, when each has a block of its own and nothing is shared but the memory.
-
-| rows are | | ms on one | ms on two | times as fast | limit |
-|---|---|--:|--:|--:|--:|
-%s`

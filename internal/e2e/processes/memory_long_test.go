@@ -12,14 +12,15 @@ import (
 	"syscall"
 	"testing"
 
-	"aergo/internal/bench"
 	"aergo/internal/test/must"
 )
+
+const maxMiB = 512
 
 var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemory has")
 
 // TestLongMemory runs commands on a large table, a hundredth of which changes on each of two branches. No
-// command may use more than bench.MaxMiB of memory. With ten million rows the test takes minutes, and 3 GB of
+// command may use more than maxMiB of memory. With ten million rows the test takes minutes, and 3 GB of
 // disk.
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./internal/e2e/processes -memoryrows 10000000
@@ -57,8 +58,8 @@ func TestLongMemory(t *testing.T) {
 		}
 		peak := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss >> 10
 		t.Logf("%4d MiB  %q", peak, args)
-		if peak > bench.MaxMiB {
-			t.Errorf("%q takes %d MiB, at most %d are to be", args, peak, bench.MaxMiB)
+		if peak > maxMiB {
+			t.Errorf("%q takes %d MiB, at most %d are to be", args, peak, maxMiB)
 		}
 	}
 }

@@ -5,21 +5,15 @@ package processes_test
 import (
 	"bytes"
 	"fmt"
-	"os"
-	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"aergo/consensus/directory"
 	"aergo/internal/bench"
 )
 
-// faultReport collects the results of TestNetworkFaults and writes them as a Markdown page.
+// faultReport collects the results of TestNetworkFaults.
 type faultReport struct {
-	load   string // load average at the start of the run
-	rounds int
 	phases []*faultPhase
 }
 
@@ -58,66 +52,8 @@ func (r *faultReport) count(h *clientBatch, there bool) {
 	}
 }
 
-// print shows the report, and writes it to the file that AERGO_FAULTS_REPORT names.
-func (r *faultReport) print(t *failureRecorder) {
-	var out bytes.Buffer
-	r.head(&out)
-	r.table(&out)
-	fmt.Printf("\n%s\n", out.Bytes())
-	if path := os.Getenv("AERGO_FAULTS_REPORT"); path != "" && !t.Failed() {
-		if *bench.OnlyEngine != directory.DPoS {
-			path = strings.TrimSuffix(path, ".md") + "-" + *bench.OnlyEngine + ".md"
-		}
-		if err := os.WriteFile(path, out.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func (r *faultReport) head(out *bytes.Buffer) {
-	nft, _ := exec.Command("nft", "--version").Output()
-	ip, _ := exec.Command("ip", "-V").Output()
-	fmt.Fprintf(out, `# A network with faults
-
-Written by `+"`AERGO_FAULTS_REPORT=$PWD/docs/benchmarks/network-faults.md make stress SUITE=netns ROUNDS=%[1]d`"+
-		`, which needs root, iproute2 and nftables.
-
-Four delegates run a repository. Each is a daemon of its own on a machine of its own: a network namespace with an address, and a
-folder with a home, a key and a root. They found the network by the commands that users have: `+
-		"`aergo network init`, `ticket`, `join`"+` and
-`+"`aergo daemon`"+`. Meanwhile %[2]d clones on a fifth machine push and submit, all at once, each time to any delegate that can be reached. A
-transaction adds a row to each of two tables, and one to a total.
-
-In each round one delegate is killed without a warning and started again, one is cut off from everybody and healed, and one loses
-%[3]d %% of the packets that it sends and of those that it is sent, while the other is cut off again. They change places from round to round.
-
-What has to hold in the end, or the test fails:
-
-- All four have the same heads, and so have new clones of each. `+"`aergo verify --all`"+` is good at each and in a new clone.
-- Everything that was answered with a success is there, in one block and once. What was answered otherwise is there once or not at all.
-- No transaction is there in part, nothing was left out, and nobody was convicted.
-- The metrics have shown who was killed and who was cut off, and now show all healthy at the same final height.
-
-`+"```"+`
-Engine   %[11]s
-Rounds   %[1]d
-Machine  %[4]s
-System   %[5]s, %[6]s
-Tools    %[7]s; %[8]s
-Load     %[9]s when the run began, %[10]s when it ended
-`+"```"+`
-`,
-		r.rounds, faultClients, lossPercent, bench.DescribeMachine(), bench.FirstLine("/proc/sys/kernel/osrelease"),
-		runtime.Version(), firstOf(ip), firstOf(nft), r.load, bench.LoadAverage(),
-		*bench.OnlyEngine)
-}
-
-func firstOf(text []byte) string {
-	line, _, _ := strings.Cut(string(text), "\n")
-	return strings.TrimSpace(line)
-}
-
-func (r *faultReport) table(out *bytes.Buffer) {
+func (r *faultReport) print() {
+	out := new(bytes.Buffer)
 	out.WriteString(`
 *Between two* is the longest time from one final block to the next. The last columns have what clients began to hand in meanwhile: how
 often, how often the answer was a success, and how often it is there in the end.
@@ -144,14 +80,7 @@ often, how often the answer was a success, and how often it is there in the end.
 		}
 		out.WriteString("\n")
 	}
-	if *bench.OnlyEngine != directory.DPoS {
-		return
-	}
-	out.WriteString(`
-A delegate that has missed two turns in a row has none for some rounds, but counts for the quorum. If another one fails before they
-are over, nothing becomes final until the next round begins. A round has a slot for each seat and one more: with few delegates, found the
-network with few seats, as here (` + "`--seats " + faultSeats + "`" + `).
-`)
+	fmt.Printf("\nEngine %s\n%s\n", *bench.OnlyEngine, out)
 }
 
 // add adds the figures of another phase with the same faults.

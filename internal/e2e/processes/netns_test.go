@@ -44,8 +44,6 @@ const (
 // must contain every acknowledged transaction exactly once.
 //
 // The test needs root, iproute2 and nftables. It runs each engine, or only the engine that -engine names.
-// With AERGO_FAULTS_REPORT it writes docs/benchmarks/network-faults.md for dpos, and pages in the same folder
-// for the other engines.
 func TestNetworkFaults(t *testing.T) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
 		runFaults(&failureRecorder{T: t}, folder)
@@ -133,7 +131,7 @@ func runFaults(t *failureRecorder, folder string) {
 	}()
 	watch := watchFinality(t, delegates)
 	load := newFaultLoad(w, delegates)
-	r := &faultReport{load: bench.LoadAverage(), rounds: *faultRounds}
+	r := &faultReport{}
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -196,7 +194,7 @@ func runFaults(t *failureRecorder, folder string) {
 	watch.stop()
 	watch.measure(r)
 	load.verifyOutcome(r)
-	r.print(t)
+	r.print()
 }
 
 // sleepFor waits for d. It fails the test if the test's context ends first.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -19,10 +18,6 @@ const (
 	// subfolder of it.
 	dataVariable   = "AERGO_REPLAY_DATA"
 	ethereumFolder = "eth-transfers"
-	// reportVariable is the environment variable that names the document whose table is regenerated.
-	reportVariable = "AERGO_DTT_REPORT"
-	// mark delimits the table in the document, at both ends.
-	mark = "<!-- measured -->\n"
 )
 
 // BenchmarkCompare measures every workload on every engine and prints one table.
@@ -34,18 +29,7 @@ func BenchmarkCompare(b *testing.B) {
 			must.Do(b, err)
 			results = append(results, r)
 		}
-		table := fmt.Sprintf("%s, %s/%s, %d processors:\n\n%s", runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), Table(results))
-		fmt.Println(table)
-		if path := os.Getenv(reportVariable); path != "" {
-			text, err := os.ReadFile(path)
-			must.Do(b, err)
-			parts := strings.Split(string(text), mark)
-			if len(parts) != 3 {
-				b.Fatalf("%s has %d marks, want 2", path, len(parts)-1)
-			}
-			parts[1] = table
-			must.Do(b, os.WriteFile(path, []byte(strings.Join(parts, mark)), 0o644))
-		}
+		fmt.Println(Table(results))
 	}
 }
 

@@ -58,35 +58,10 @@ func Measure(ctx context.Context, load workload.Load, total time.Duration) (Resu
 // Table formats results as a Markdown table of speedups over serial execution.
 func Table(results []Result) string {
 	var b strings.Builder
-	b.WriteString("| load | tree | published tree | the same with 8 workers, by its shape | optimistic | go-block-stm | cosmos-sdk | bor |\n|---|--:|--:|--:|--:|--:|--:|--:|\n")
+	b.WriteString("| load | tree | published tree | the same with 8 workers, by its shape | optimistic |\n|---|--:|--:|--:|--:|\n")
 	for _, r := range results {
-		fmt.Fprintf(&b, "| %s |", r.Load)
 		times := func(e Engine) float64 { return float64(r.Best[Serial]) / float64(max(r.Best[e], 1)) }
-		for _, x := range append([]float64{times(Tree), times(Published), r.Eight, times(Optimistic)}, referenceSpeedups(r.Load)...) {
-			if x == 0 {
-				b.WriteString(" |")
-			} else {
-				fmt.Fprintf(&b, " %.2f |", x)
-			}
-		}
-		b.WriteByte('\n')
+		fmt.Fprintf(&b, "| %s | %.2f | %.2f | %.2f | %.2f |\n", r.Load, times(Tree), times(Published), r.Eight, times(Optimistic))
 	}
 	return b.String()
-}
-
-// referenceSpeedups returns the speedups over serial execution of go-block-stm (crypto-org-chain), the
-// blockstm of cosmos-sdk, and bor (maticnetwork). They were measured with two workers on another machine, for
-// a block of 10,000 transfers of 10 microseconds each. A speedup of 0 is unknown.
-func referenceSpeedups(load string) []float64 {
-	millis, known := map[string][4]float64{ // the serial time comes first
-		workload.NoConflict: {108, 202, 232, 96},
-		"uniform 10k":       {111, 145, 154, 155},
-		"zipf 10k":          {106, 255, 182, 404},
-		"100 hot":           {105, 136, 93, 280},
-		"2 hot":             {103, 556, 311, 328},
-	}[load]
-	if !known {
-		return make([]float64, 3)
-	}
-	return []float64{millis[0] / millis[1], millis[0] / millis[2], millis[0] / millis[3]}
 }

@@ -320,32 +320,8 @@ func BenchmarkMergeCost(b *testing.B) {
 		}
 	}
 	b.ReportMetric(0, "ns/op")
-	b.Logf("\n%s\n%s", strings.Join(beside, "\n"), strings.Join(old, "\n"))
-	reportCost(b, rows, commits, beside, old)
-}
-
-// reportCost writes the results of BenchmarkMergeCost to the report.
-func reportCost(b *testing.B, rows, commits int, beside, old []string) {
-	writeSection(b, "Beside open cells", fmt.Sprintf(`Two branches have each changed %d rows, and were merged. That has left one cell open, or all %[1]d. In the lines marked
-*waiting*, all but one are transactions that wait instead. Each command opens a copy of
-the repository, does its work and closes it. Times are medians of %d runs in turns, in milliseconds of processor time, without the
-[start of a process](start.md). The tests of internal/test/mergebench bound the objects that are read.
-
-| command | objects, one open | objects, all open | time, one open | time, all open | ratio |
-|---|--:|--:|--:|--:|--:|
-%s
-
-Before edition 3, status reads all open cells, and every command reads the records of all transactions that wait or have waited. From
-edition 3 on, those records are still all read to decide about such a transaction, and by a merge whose sides have different schemas.
-A merge also looks up each commit that has such records on the target only, and a merge of the very branch whose values are open lists
-them all again.`, rows, costRuns, strings.Join(beside, "\n")))
-
-	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
-edition 3 on, shortcuts in headers let the merge skip those commits. It reads those that add, delete or decide and touch the merged row, or
-more than 256 rows: such a change may concern the row although its value does not show it. A row that needs merging by cell, such as
-one in conflict, makes the merge read all commits, because a header does not list the rows that its block only sets.
-
-| commits on master | objects, fresh | objects, old | time, fresh | time, old | ratio |
-|---|--:|--:|--:|--:|--:|
-%s`, commits, strings.Join(old, "\n")))
+	fmt.Println("| command | objects, one open | objects, all open | ms, one open | ms, all open | ratio |")
+	fmt.Println(strings.Join(beside, "\n"))
+	fmt.Println("| commits on master | objects, fresh | objects, old | ms, fresh | ms, old | ratio |")
+	fmt.Println(strings.Join(old, "\n"))
 }

@@ -139,7 +139,6 @@ func BenchmarkMergeEditions(b *testing.B) {
 	l := newLedgers(b)
 	l.edition = 0 // a repository can be upgraded but not downgraded
 	table := l.table(n)
-	var report []string
 	for _, when := range []updateMode{never, before, between} {
 		b.Run(strings.ReplaceAll(string(when), " ", "-"), func(b *testing.B) {
 			l.b = b
@@ -161,14 +160,10 @@ func BenchmarkMergeEditions(b *testing.B) {
 				l.must(os.RemoveAll(folder))
 			}
 			b.ReportMetric(0, "ns/op")
-			line := "| " + string(when) + " |"
 			for edition := range took {
 				ms := milliseconds(median(took[edition]))
 				b.ReportMetric(ms, fmt.Sprintf("edition-%d-ms", edition))
-				line += fmt.Sprintf(" %.0f |", ms)
 			}
-			report = append(report, line)
 		})
 	}
-	reportEditions(b, n, count, report)
 }

@@ -221,8 +221,6 @@ func BenchmarkMerge(b *testing.B) {
 	}
 	l := newLedgers(b)
 	table := l.table(n)
-	var report []string
-	defer func() { reportLimits(b, n, report) }()
 	for _, count := range []int{1_000, 10_000, 100_000} {
 		if count*10 > n {
 			continue
@@ -257,9 +255,6 @@ func BenchmarkMerge(b *testing.B) {
 				b.ReportMetric(float64(median(took["merge"]))/float64(median(took["raw"])), "merge/raw")
 				b.ReportMetric(float64(median(took["merge"]))/float64(median(took["kept"])), "merge/kept")
 				b.ReportMetric(float64(median(took["warm-merge"]))/float64(median(took["warm-raw"])), "warm-merge/warm-raw")
-				ms := func(what string) float64 { return milliseconds(median(took[what])) }
-				report = append(report, fmt.Sprintf("| %s | %d | %.1f | %.1f | %.1f | %.2f | %.1f | %.1f | %.2f |", s, count, ms("raw"), ms("kept"),
-					ms("merge"), ms("merge")/ms("raw"), ms("warm-raw"), ms("warm-merge"), ms("warm-merge")/ms("warm-raw")))
 			})
 		}
 	}

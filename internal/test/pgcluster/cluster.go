@@ -23,8 +23,8 @@ const Programs = "/usr/lib/postgresql/15/bin"
 const nobody = 65534
 
 // Start starts an empty server on loopback until the test ends, and returns the address of its database. Like
-// aergo, the server sorts texts by their bytes and starts in the zone UTC.
-func Start(t testing.TB) string {
+// aergo, the server sorts texts by their bytes and starts in the zone UTC. The options go to the server.
+func Start(t testing.TB, options ...string) string {
 	t.Helper()
 	folder, err := os.MkdirTemp("", "postgres") //nolint:usetesting // other users cannot enter a test's folders
 	must.Do(t, err)
@@ -49,6 +49,7 @@ func Start(t testing.TB) string {
 	address := loopback.FreePort(t)
 	host, port, _ := net.SplitHostPort(address)
 	server := command("postgres", "-D", "data", "-h", host, "-p", port, "-k", "", "-F", "-c", "jit=off")
+	server.Args = append(server.Args, options...)
 	must.Do(t, server.Start())
 	t.Cleanup(func() {
 		_ = server.Process.Signal(syscall.SIGQUIT) // SIGQUIT also ends the server's child processes
