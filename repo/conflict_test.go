@@ -70,9 +70,9 @@ func formatSide(v repo.Version) string {
 	return text
 }
 
-// TestSidesOfEachReason produces one conflict of each kind, in every edition, and checks the base, ours and
-// theirs that are reported for it.
-func TestSidesOfEachReason(t *testing.T) {
+// TestConflictReportsSidesForEachReason produces one conflict of each kind, in every edition, and checks the
+// base, ours and theirs that are reported for it.
+func TestConflictReportsSidesForEachReason(t *testing.T) {
 	const first = `{"op":"put","table":"t","key":"a","fields":{"n":1,"s":"x","l":["p"]}}`
 	cases := map[string]struct{ theirs, ours, want, first string }{
 		"a field that both set": {
@@ -148,9 +148,9 @@ func TestSidesOfEachReason(t *testing.T) {
 	}
 }
 
-// sidesInEdition2 holds the cases of TestSidesOfEachReason in which edition 2 differs. That edition lists the
-// value that choosing theirs would produce, with additions applied, and treats a deletion as a conflict over
-// the whole row.
+// sidesInEdition2 holds the cases of TestConflictReportsSidesForEachReason in which edition 2 differs. That
+// edition lists the value that choosing theirs would produce, with additions applied, and treats a deletion
+// as a conflict over the whole row.
 var sidesInEdition2 = map[string]string{
 	"a row that is gone":       `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":2,"s":"x"}`,
 	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
@@ -194,9 +194,9 @@ func checkMergeSides(t *testing.T, r *repo.Repo, first, theirs, ours, want strin
 	}
 }
 
-// TestOursIsWhatTheTurnFound checks that in edition 0 "ours" is the value that a transaction found when it
-// ran. Here an earlier transaction of the source wrote that value.
-func TestOursIsWhatTheTurnFound(t *testing.T) {
+// TestOursInEdition0IsValueAtExecution checks that in edition 0 "ours" is the value that a transaction found
+// when it ran. Here an earlier transaction of the source wrote that value.
+func TestOursInEdition0IsValueAtExecution(t *testing.T) {
 	r := initEdition0(t, "bob")
 	added, late, m := mergeAfterASum(t, r)
 	if len(m.Excluded) != 1 || m.Excluded[0].Transaction != late {
@@ -215,10 +215,10 @@ func TestOursIsWhatTheTurnFound(t *testing.T) {
 	}
 }
 
-// TestOursIsWhatTheTargetHeld runs the merge of TestOursIsWhatTheTurnFound in edition 1, which compares
-// cells. The addition that the later transaction overwrote conflicts too, so the rest of its transaction is
-// also excluded.
-func TestOursIsWhatTheTargetHeld(t *testing.T) {
+// TestOursInEdition1IsValueBeforeMerge runs the merge of TestOursInEdition0IsValueAtExecution in edition 1,
+// which compares cells. The addition that the later transaction overwrote conflicts too, so the rest of its
+// transaction is also excluded.
+func TestOursInEdition1IsValueBeforeMerge(t *testing.T) {
 	r := initEdition(t, 1, "bob")
 	added, late, m := mergeAfterASum(t, r)
 	if len(m.Excluded) != 2 || m.Excluded[0].Transaction != added || m.Excluded[1].Transaction != late {
@@ -273,9 +273,9 @@ func mergeAfterASum(t *testing.T, r *repo.Repo) (added, late repo.TxID, m repo.M
 	return repo.TxID{Batch: theirs.Batch, Index: 0}, late, m
 }
 
-// TestInTheWayOfATrial checks that the conflicts of a dry run can be explained, although no block stores its
-// verdicts.
-func TestInTheWayOfATrial(t *testing.T) {
+// TestDryRunExplainsConflicts checks that the conflicts of a dry run can be explained, although no block
+// stores its verdicts.
+func TestDryRunExplainsConflicts(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
 	repotest.Commit(t, r, "first")
@@ -300,10 +300,10 @@ func TestInTheWayOfATrial(t *testing.T) {
 	}
 }
 
-// TestBaseWaitsInAPool checks the base of a conflict when the branch moved while the transaction was
-// uncommitted. The base is the state that the author saw, which is older than the block that the batch refers
-// to.
-func TestBaseWaitsInAPool(t *testing.T) {
+// TestConflictBaseIsStateThatAuthorSaw checks the base of a conflict when the branch moved while the
+// transaction was uncommitted. The base is the state that the author saw, which is older than the block that
+// the batch refers to.
+func TestConflictBaseIsStateThatAuthorSaw(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`)
 	first := repotest.Commit(t, r, "first")
@@ -335,9 +335,9 @@ func TestBaseWaitsInAPool(t *testing.T) {
 	}
 }
 
-// TestInheritedIsExplainedWhereItWasDecided checks that an exclusion inherited through a merge is explained
+// TestConflictsNamesFirstExcludingBlock checks that an exclusion inherited through a merge is explained
 // by the block that first excluded the transaction.
-func TestInheritedIsExplainedWhereItWasDecided(t *testing.T) {
+func TestConflictsNamesFirstExcludingBlock(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -383,9 +383,9 @@ func TestInheritedIsExplainedWhereItWasDecided(t *testing.T) {
 	}
 }
 
-// TestModesKeepTheRule checks that a conflict still reports the failed precondition when the block records
-// the merge mode, ours or theirs, as the reason.
-func TestModesKeepTheRule(t *testing.T) {
+// TestConflictReportsPreconditionInEveryMergeMode checks that a conflict still reports the failed
+// precondition when the block records the merge mode, ours or theirs, as the reason.
+func TestConflictReportsPreconditionInEveryMergeMode(t *testing.T) {
 	for mode, reason := range map[object.Mode]object.Reason{object.ModeOurs: object.ReasonOurs, object.ModeTheirs: object.ReasonSuperseded} {
 		r := repotest.New(t)
 		repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -407,7 +407,7 @@ func TestModesKeepTheRule(t *testing.T) {
 	}
 }
 
-func TestPushOfWhatConflicts(t *testing.T) { sinceEdition(t, 1, pushConflictingChange) }
+func TestConflictingPushKeepsEachSidesValue(t *testing.T) { sinceEdition(t, 1, pushConflictingChange) }
 
 func pushConflictingChange(t *testing.T, edition uint64) {
 	w := repotest.NewWorld(t)

@@ -21,7 +21,7 @@ func partlyExcludedPut(t *testing.T, edition uint64) (*repo.Repo, repo.TxID) {
 }
 
 // In edition 1, the excluded part of a transaction can be dropped and replayed like a whole transaction.
-func TestPartsAreDecided(t *testing.T) {
+func TestPartialExclusionCanBeDroppedAndReplayed(t *testing.T) {
 	for _, what := range []string{"all", "the transaction"} {
 		t.Run(what, func(t *testing.T) {
 			ctx := t.Context()
@@ -129,7 +129,7 @@ func replayInheritedPart(t *testing.T, edition uint64) {
 }
 
 // A repair that sets the value that the target already shows also resolves the conflict.
-func TestRepairSaysThatOursStays(t *testing.T) { sinceEdition(t, 1, repairToOurs) }
+func TestRepairWithShownValueResolvesConflict(t *testing.T) { sinceEdition(t, 1, repairToOurs) }
 
 func repairToOurs(t *testing.T, edition uint64) {
 	r, tx := partlyExcludedPut(t, edition)
@@ -148,7 +148,7 @@ func repairToOurs(t *testing.T, edition uint64) {
 }
 
 // A drop keeps the target's side of a conflict, even when one side has removed the field or the row.
-func TestDropKeepsWhatIsGone(t *testing.T) {
+func TestDropKeepsTargetsSideOfDeletion(t *testing.T) {
 	for name, c := range map[string]struct{ theirs, ours string }{
 		"a field":          {`{"op":"put","table":"t","key":"a","fields":{"v":2,"w":2}}`, `{"op":"put","table":"t","key":"a","unset":["v"]}`},
 		"a row":            {`{"op":"put","table":"t","key":"a","fields":{"v":2,"w":2}}`, `{"op":"del","table":"t","key":"a"}`},

@@ -17,7 +17,7 @@ import (
 )
 
 // Exporting a table and importing the file again changes nothing, whatever the contents and the format.
-func TestTablesComeBackFromEveryFormat(t *testing.T) {
+func TestExportAndImportRoundTripInEveryFormat(t *testing.T) {
 	random.Each(t, 12, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		rep := repotest.New(t)

@@ -181,7 +181,7 @@ func TestMergeByRulesThatFail(t *testing.T) {
 }
 
 // Only merges call the resolver. A cherry-picked or replayed transaction either applies or conflicts.
-func TestPicksAndReplaysAskNobody(t *testing.T) { sinceEdition(t, 1, pickAndReplayWithoutResolver) }
+func TestPicksAndReplaysSkipResolver(t *testing.T) { sinceEdition(t, 1, pickAndReplayWithoutResolver) }
 
 func pickAndReplayWithoutResolver(t *testing.T, edition uint64) {
 	r := initEdition(t, edition)

@@ -127,7 +127,7 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 
 // A name is certified if it is in the Directory block that the delegates have certified. The Directory that
 // the server presents must descend from that block.
-func TestNamesAreHeldToWhatIsFinal(t *testing.T) {
+func TestNamesAreVerifiedAgainstCertifiedDirectory(t *testing.T) {
 	for name, test := range map[string]struct {
 		service   func(info repo.DirectoryInfo) object.Hash
 		certified bool

@@ -287,7 +287,7 @@ func decisionsOf(tr *oracleRun, tw *oracleRepo, m repo.MergeResult) string {
 
 // A merge keeps every signature: it adds no batch of transactions signed by the merger, unless conflicts were
 // forced.
-func TestOraclePullSignsNothingAnew(t *testing.T) {
+func TestOraclePullKeepsSignatures(t *testing.T) {
 	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
 		tr.clone(up)
 		mine := tr.repos[1]

@@ -42,7 +42,7 @@ func TestCherryPickOnceAndThenMergeTheRest(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-func TestCherryPickNamesWhatIsInTheWay(t *testing.T) {
+func TestCherryPickNamesItsConflicts(t *testing.T) {
 	r := repotest.New(t)
 	repotest.CheckoutNew(t, r, "feature")
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)

@@ -64,7 +64,7 @@ func TestRemoteDirectory(t *testing.T) {
 
 // Rotating the owner's key and founding a network are refused remotely, even for the owner, because the
 // repository could not make blocks afterwards.
-func TestWhatChangesAtHomeOnly(t *testing.T) {
+func TestOwnerRotationAndFoundingAreRefusedRemotely(t *testing.T) {
 	w := repotest.NewWorld(t)
 	home := w.Init("home", "ada")
 	ada := openRemoteDirectory(w, "ada", "home")

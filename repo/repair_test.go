@@ -47,8 +47,9 @@ func setField(key, field string, n int64) repo.RowChange {
 	}
 }
 
-// TestRepairDoesWhatWasWanted repairs an excluded transaction of each kind, and checks the resulting rows.
-func TestRepairDoesWhatWasWanted(t *testing.T) {
+// TestRepairAppliesEachKindOfExclusion repairs an excluded transaction of each kind, and checks the resulting
+// rows.
+func TestRepairAppliesEachKindOfExclusion(t *testing.T) {
 	const first = `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`
 	cases := map[string]struct {
 		theirs, ours string

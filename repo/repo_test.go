@@ -33,7 +33,7 @@ func sinceEdition(t *testing.T, first uint64, test func(t *testing.T, edition ui
 	}
 }
 
-func TestMainJob(t *testing.T) {
+func TestCommitMergeAndUndo(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":"x"}}`, `{"op":"put","table":"t","key":"b","fields":{"n":2}}`)

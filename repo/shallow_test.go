@@ -464,7 +464,7 @@ func TestDeepenCrash(t *testing.T) {
 	d.crashEverywhere(all, d.recordStages(all))
 }
 
-func TestWhatIsLackingIsStatedAndChecked(t *testing.T) {
+func TestPartialCloneNeedsValidBoundaryRecord(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
@@ -564,7 +564,7 @@ func TestPushToAShallowClone(t *testing.T) {
 
 // A shallow clone holds the header of each block that one of its batches refers to. That header must not let
 // the block skip execution when a branch later leads to it.
-func TestMarksMakeNoBoundary(t *testing.T) {
+func TestShallowCloneExecutesBlockKnownOnlyByHeader(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")

@@ -207,10 +207,10 @@ func TestThePoolHasALimit(t *testing.T) {
 	repotest.Submit(t, r, large(taken))
 }
 
-// TestWhoMaySubmit checks that the Directory decides who may submit. A batch from an author with rights to
-// only some branches enters the block by an order of the owner. It is refused if the author is revoked before
-// the block is sealed.
-func TestWhoMaySubmit(t *testing.T) {
+// TestSubmitEnforcesPermissions checks that the Directory decides who may submit. A batch from an author with
+// rights to only some branches enters the block by an order of the owner. It is refused if the author is
+// revoked before the block is sealed.
+func TestSubmitEnforcesPermissions(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
@@ -272,9 +272,9 @@ func (r undeclaredReadRuntime) Run(
 	return r.Runtime.Run(tx, dict, view, m, out)
 }
 
-// TestABatchThatNoBlockCanHoldHoldsUpNobody checks that a batch on which the runtime fails is refused, and
+// TestFailingBatchBlocksNoOther checks that a batch on which the runtime fails is refused, and
 // that the batches before and after it are still sealed.
-func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
+func TestFailingBatchBlocksNoOther(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))

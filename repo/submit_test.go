@@ -72,7 +72,7 @@ func TestSubmissionsAreAnsweredBeforeTheirBlock(t *testing.T) {
 	}
 }
 
-func TestABranchThatMovesChangesWhatWasPromised(t *testing.T) {
+func TestMovedBranchChangesOutcomeOfReceipt(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
@@ -182,9 +182,9 @@ func TestBranchesWithSubmissionsAreNotDeleted(t *testing.T) {
 	}
 }
 
-// TestBugsStopWhoSubmits checks that a panic while a batch is being accepted reaches the caller of Submit,
-// and that the next submission still succeeds.
-func TestBugsStopWhoSubmits(t *testing.T) {
+// TestPanicReachesCallerOfSubmit checks that a panic while a batch is being accepted reaches the caller of
+// Submit, and that the next submission still succeeds.
+func TestPanicReachesCallerOfSubmit(t *testing.T) {
 	opts, bug := repotest.Options(t), false
 	tick := opts.Clock
 	opts.Clock = func() time.Time {
@@ -256,9 +256,9 @@ func TestPendingWorkDoesNotHoldUpSubmissions(t *testing.T) {
 	}
 }
 
-// TestLinesAreWrittenOnWhatIsAccepted checks that SubmitLines bases its change on the batches that are
+// TestSubmitLinesSeesAcceptedBatches checks that SubmitLines bases its change on the batches that are
 // accepted but not sealed yet. Each case has such a batch change the same cell.
-func TestLinesAreWrittenOnWhatIsAccepted(t *testing.T) {
+func TestSubmitLinesSeesAcceptedBatches(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")

@@ -233,9 +233,9 @@ func TestFlippedBytesAreRefused(t *testing.T) {
 	}
 }
 
-// TestForgedForeignStateHarmsNobody checks that a false state root in a foreign chain is caught. The chain is
-// executed before a merge compares anything with its state.
-func TestForgedForeignStateHarmsNobody(t *testing.T) {
+// TestForgedForeignStateIsCaughtBeforeMerge checks that a false state root in a foreign chain is caught. The
+// chain is executed before a merge compares anything with its state.
+func TestForgedForeignStateIsCaughtBeforeMerge(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
 	up := w.Init("up", "ada")
@@ -288,9 +288,9 @@ func TestForgedTagIsRefused(t *testing.T) {
 	}
 }
 
-// TestWhatAStoppedFetchLeftIsNotTrusted checks that objects stored by an interrupted fetch, and so never
-// validated, are not trusted by the next fetch.
-func TestWhatAStoppedFetchLeftIsNotTrusted(t *testing.T) {
+// TestFetchDistrustsObjectsOfInterruptedFetch checks that objects stored by an interrupted fetch, and so
+// never validated, are not trusted by the next fetch.
+func TestFetchDistrustsObjectsOfInterruptedFetch(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
 	up := w.Init("up", "ada")

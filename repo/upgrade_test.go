@@ -129,7 +129,7 @@ func TestNoRefLeadsToALaterEdition(t *testing.T) {
 }
 
 // When the settings are rebuilt from a log that predates an upgrade, they get the edition of the blocks.
-func TestMendedSettingsFitTheBlocks(t *testing.T) {
+func TestRepairedSettingsGetEditionOfBlocks(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
 	r := initWithRow(t, fs, 1)

@@ -70,9 +70,9 @@ func countBlobs(t *testing.T, fs billy.Filesystem, folder string) (n int) {
 	return n
 }
 
-// TestValuesAnswerWhereverTheyLie runs the same random actions on two repositories, one of which stores its
+// TestValuesInVolumeGiveSameResults runs the same random actions on two repositories, one of which stores its
 // long values in a volume. Both must give the same results.
-func TestValuesAnswerWhereverTheyLie(t *testing.T) {
+func TestValuesInVolumeGiveSameResults(t *testing.T) {
 	rng := random.New(t)
 	var disks [2]*faultfs.FS
 	var opened [2]*repo.Repo

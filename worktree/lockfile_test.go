@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 )
 
-func TestWhoHasItOpen(t *testing.T) {
+func TestLockFileNamesItsUser(t *testing.T) {
 	excel := fmt.Sprintf("\x03Zo\xeb%51s\x03\x00Z\x00o\x00\xeb\x00%102s", "", "")
 	for _, c := range []struct{ lock, data, want string }{
 		{".~lock.a.csv#", "Ada Byron,ada,desk,01.03.2026 10:00,file:///home/ada;", "Ada Byron on desk"},

@@ -42,9 +42,9 @@ func add(t *testing.T, r repo.API, folder string, process func(repo.API, func(*w
 	})
 }
 
-// TestWhatAnotherProcessWritesIsNoEdit checks that an open worktree does not mistake files that another
+// TestRewriteByAnotherProcessIsNoEdit checks that an open worktree does not mistake files that another
 // process has since rewritten for edits.
-func TestWhatAnotherProcessWritesIsNoEdit(t *testing.T) {
+func TestRewriteByAnotherProcessIsNoEdit(t *testing.T) {
 	r, _, process := newRepoWithFile(t)
 	process(r, func(mine *worktree.Tree) error {
 		for n := range 10 {

@@ -162,9 +162,9 @@ func (s *shop) want(step, what string, got, want items) {
 	}
 }
 
-// TestWhichVersionAFileDescendsFrom checks that aergo infers which version of a file a user has edited. In
+// TestBaseVersionOfSavedFileIsInferred checks that aergo infers which version of a file a user has edited. In
 // each case other users change the table, aergo rewrites the file, and the user then saves it.
-func TestWhichVersionAFileDescendsFrom(t *testing.T) {
+func TestBaseVersionOfSavedFileIsInferred(t *testing.T) {
 	first := items{1: {"a", "x", 100}, 2: {"b", "y", 100}}
 	with := func(one, two item) items { return items{1: one, 2: two} }
 	for _, c := range []struct {
@@ -221,9 +221,9 @@ func TestASaleCountsOnce(t *testing.T) {
 	}
 }
 
-// TestWhatWasSeenMayGoBack has a user save the newest version first, which shows that no older version is
-// open. Restoring old values afterwards must count as an edit.
-func TestWhatWasSeenMayGoBack(t *testing.T) {
+// TestRestoringOldValuesAfterFreshSaveIsAnEdit has a user save the newest version first, which shows that no
+// older version is open. Restoring old values afterwards must count as an edit.
+func TestRestoringOldValuesAfterFreshSaveIsAnEdit(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}, 2: {"b", "y", 100}})
 	s.setTable(items{1: {"A", "X", 100}, 2: {"b", "y", 100}})
 	s.write()

@@ -57,9 +57,9 @@ func TestMergeNamesCellsOnATerminal(t *testing.T) {
 	}
 }
 
-// TestMergeTellsOnATerminal checks that a merge of edition 1 lists the excluded transactions, and ends with
-// the command to run next.
-func TestMergeTellsOnATerminal(t *testing.T) {
+// TestMergeListsExclusionsOnATerminal checks that a merge of edition 1 lists the excluded transactions, and
+// ends with the command to run next.
+func TestMergeListsExclusionsOnATerminal(t *testing.T) {
 	d := newRunner(t)
 	d.env.Edition = new(uint64(1))
 	initWithConflicts(t, d, 22)

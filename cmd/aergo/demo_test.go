@@ -134,8 +134,8 @@ func TestDemoForScripts(t *testing.T) {
 	}
 }
 
-// TestDemoIsTrue compares the demo's files and claims with the data that they were taken from.
-func TestDemoIsTrue(t *testing.T) {
+// TestDemoMatchesItsSourceData compares the demo's files and claims with the data that they were taken from.
+func TestDemoMatchesItsSourceData(t *testing.T) {
 	tables := multicodecTables(t, 92)
 	for _, c := range []struct {
 		commit int

@@ -14,9 +14,9 @@ import (
 	"aergo/repo/shape"
 )
 
-// TestShiftsTakeTheMakespan checks that, for each number of workers, the drawn lanes end at the makespan that
-// the transaction tree reports.
-func TestShiftsTakeTheMakespan(t *testing.T) {
+// TestDrawnLanesEndAtMakespan checks that, for each number of workers, the drawn lanes end at the makespan
+// that the transaction tree reports.
+func TestDrawnLanesEndAtMakespan(t *testing.T) {
 	d := newRunner(t)
 	d.must("init")
 	var lines strings.Builder

@@ -116,9 +116,9 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestWordsAreDocumented checks that docs/reference/json.md lists the code of each error kind under its exit
-// code.
-func TestWordsAreDocumented(t *testing.T) {
+// TestErrorCodesAreDocumented checks that docs/reference/json.md lists the code of each error kind under its
+// exit code.
+func TestErrorCodesAreDocumented(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)

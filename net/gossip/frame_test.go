@@ -24,7 +24,7 @@ func frameHeader(size uint32, k kind, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(out, byte(k)), number)
 }
 
-func TestFramesComeBack(t *testing.T) {
+func TestFramesRoundTrip(t *testing.T) {
 	limits := Limits{}.withDefaults()
 	for _, f := range []frame{
 		{kind: kindMessage}, {kind: kindMessage, data: []byte("x")}, {kind: kindRequest, number: 7, data: make([]byte, 1<<20)},

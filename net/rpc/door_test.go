@@ -15,9 +15,9 @@ import (
 	"aergo/repo"
 )
 
-// TestClientHasEveryVerb calls every method of the API on a client that is connected to a scripted server.
+// TestClientHasEveryMethod calls every method of the API on a client that is connected to a scripted server.
 // The method's name, arguments, streamed items and results must be the same on both sides.
-func TestClientHasEveryVerb(t *testing.T) {
+func TestClientHasEveryMethod(t *testing.T) {
 	f := newFiller(t)
 	api := reflect.TypeFor[repo.API]()
 	for m := range api.Methods() {
@@ -187,10 +187,10 @@ func (o *scriptedServer) readBytes(conn net.Conn, out *sender, id uint32) bool {
 	}
 }
 
-// TestServerHasEveryVerb checks that every method of the API has a signature that dispatch supports: a
+// TestServerHasEveryMethod checks that every method of the API has a signature that dispatch supports: a
 // context first, then plain values, at most one reader and at most one callback for items, and an error or an
 // iterator with errors as the last result.
-func TestServerHasEveryVerb(t *testing.T) {
+func TestServerHasEveryMethod(t *testing.T) {
 	api := reflect.TypeFor[repo.API]()
 	for m := range api.Methods() {
 		if m.Name == "Close" {

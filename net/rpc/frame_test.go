@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestMessagesComeBack(t *testing.T) {
+func TestMessagesRoundTrip(t *testing.T) {
 	for _, m := range []message{
 		{kindHello, 0, []byte("{}")},
 		{kindWant, 3, nil},

@@ -11,7 +11,7 @@ import (
 )
 
 // A delegate may use one sandbox for years, so the sandbox's operation log must not grow without bound.
-func TestSandboxesBeginAnew(t *testing.T) {
+func TestSandboxesStartFresh(t *testing.T) {
 	t.Parallel()
 	opts := repotest.Options(t)
 	opts.Limits = repo.Limits{SandboxUses: 3}

@@ -118,7 +118,7 @@ func (s slowSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 }
 
 // A slow push must not block local changes to the repository.
-func TestSlowPushHoldsNobodyUp(t *testing.T) {
+func TestSlowPushBlocksNoOtherClient(t *testing.T) {
 	w := newWorld(t)
 	w.OnDisk = true
 	up := w.init("up", "ada")

@@ -335,7 +335,7 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 }
 
 // A client must send its hello soon after it connects, regardless of the longer timeout for idle clients.
-func TestSilentClientsAreLetGo(t *testing.T) {
+func TestSilentClientsAreDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := NewServer(ServerOptions{Host: &world{}, Spool: (&world{}).spool})
 		must.Do(t, err)

@@ -14,7 +14,7 @@ import (
 
 // Every operation must refuse a message that is too long or is not valid UTF-8. A signed record with such a
 // message could not be decoded, so its block would be permanently invalid.
-func TestNoVerbSignsAMessageThatCannotBeRead(t *testing.T) {
+func TestOperationsRefuseInvalidMessages(t *testing.T) {
 	ctx, r := t.Context(), repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)
 	repotest.CheckoutNew(t, r, "side")

@@ -47,7 +47,7 @@ func TestAnExclusionIsListedByItsOpenCells(t *testing.T) {
 	}
 }
 
-func TestOnlyWordsAreShownAsWords(t *testing.T) {
+func TestExclusionShowsOnlyTextualDetails(t *testing.T) {
 	for reason, want := range map[object.Reason]string{object.ReasonResolver: "found", object.ReasonFieldChanged: ""} {
 		if x := exchange.ExclusionOf(object.Hash{}, object.Exclusion{Reason: reason, Found: []byte("found")}); x.Words != want {
 			t.Errorf("%v has the words %q, want %q", reason, x.Words, want)

@@ -125,7 +125,7 @@ func TestStatusNamesAMissingHead(t *testing.T) {
 
 // The function pay first looks up which row to change, so a call of it can declare only the table. Its writes
 // must still be attributed to the right row.
-func TestWritesOfACallThatCannotTellItsRows(t *testing.T) {
+func TestWritesOfUndeclaredRowsAreAttributed(t *testing.T) {
 	r := newRepository(t)
 	_, err := contracts.Of(r).SetContract(t.Context(), "payroll", []byte(`
 CREATE TABLE staff (id TEXT PRIMARY KEY, payee TEXT);

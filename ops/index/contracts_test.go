@@ -108,7 +108,7 @@ func TestSearchesCoverAllRowsThatContractsFind(t *testing.T) {
 	}
 }
 
-func TestWhichConditionsAnIndexServes(t *testing.T) {
+func TestIndexRanksConditions(t *testing.T) {
 	s := &table.Schema{Key: []string{"shop", "id"}, Columns: []table.Column{
 		{Name: "shop", Type: value.TypeText}, {Name: "id", Type: value.TypeInteger, Position: 1},
 		{Name: "price", Type: value.TypeDecimal, Position: 2}, {Name: "day", Type: value.TypeDate, Position: 3},

@@ -87,9 +87,9 @@ func TestCallersActInTheirOwnNames(t *testing.T) {
 	must.Do(t, err)
 }
 
-// TestOpenRepositorySeesWhatOthersDo changes each part of a repository from another process, and checks that
-// every new handle of the open repository sees the change.
-func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
+// TestOpenRepositorySeesOtherProcessesChanges changes each part of a repository from another process, and
+// checks that every new handle of the open repository sees the change.
+func TestOpenRepositorySeesOtherProcessesChanges(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
 	opts := repotest.Options(t, "bob")
@@ -205,9 +205,9 @@ func TestReplacedRepositoryIsNoticed(t *testing.T) {
 	}
 }
 
-// TestCallersTakeBackWhatWasStopped leaves behind the intent of a killed process. As must roll it back, as
+// TestCallersRollBackInterruptedChange leaves behind the intent of a killed process. As must roll it back, as
 // Open does.
-func TestCallersTakeBackWhatWasStopped(t *testing.T) {
+func TestCallersRollBackInterruptedChange(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
 	opts := repotest.Options(t)

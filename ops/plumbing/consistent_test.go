@@ -176,9 +176,9 @@ func currentBranch(t *testing.T, r *repo.Repo) ref.Name {
 	return current
 }
 
-// TestReadersSeeOneTime changes the repository before each file access of a reader in turn. Every read must
-// show the state either before or after the change.
-func TestReadersSeeOneTime(t *testing.T) {
+// TestReadersSeeConsistentState changes the repository before each file access of a reader in turn. Every
+// read must show the state either before or after the change.
+func TestReadersSeeConsistentState(t *testing.T) {
 	for name := range multiFileOperations(t, nil) {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t)
@@ -204,9 +204,9 @@ func TestReadersSeeOneTime(t *testing.T) {
 	}
 }
 
-// TestReadersWaitForWhatIsHalfWay starts a reader at each step of an operation, and resumes the operation
+// TestReadersWaitForChangeInProgress starts a reader at each step of an operation, and resumes the operation
 // once the reader waits for it.
-func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
+func TestReadersWaitForChangeInProgress(t *testing.T) {
 	const enough = 100 // so many reads of the intent mean that the reader is waiting
 	c := newShared(t)
 	for at, done := 1, false; !done; at += tier.Stride(t) {
@@ -253,9 +253,9 @@ type refusingLock struct{ reason error }
 
 func (l refusingLock) Acquire(context.Context, func(string)) (func(), error) { return nil, l.reason }
 
-// TestReadingGoesOnWhereNothingCanBeWritten opens a repository with an interrupted operation that cannot be
+// TestReadsWorkWhenRollbackCannotWrite opens a repository with an interrupted operation that cannot be
 // rolled back.
-func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
+func TestReadsWorkWhenRollbackCannotWrite(t *testing.T) {
 	files, opts := faultfs.New(), repotest.Options(t)
 	r := repotest.Init(t, files, opts)
 	repotest.Put(t, r, "a", "n", 1)
@@ -293,8 +293,8 @@ func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 	}
 }
 
-// TestReadersGetOverGarbageCollection commits and collects garbage before each file access of a reader.
-func TestReadersGetOverGarbageCollection(t *testing.T) {
+// TestReadersSurviveConcurrentGC commits and collects garbage before each file access of a reader.
+func TestReadersSurviveConcurrentGC(t *testing.T) {
 	ctx := t.Context()
 	for name, read := range map[string]func(r *repo.Repo) error{
 		"fsck": func(r *repo.Repo) error {

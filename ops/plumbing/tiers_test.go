@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestReadersSeeOneTime)
+	tier.NotShort(TestReadersSeeConsistentState)
 	m.Run()
 }

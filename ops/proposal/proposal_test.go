@@ -92,7 +92,7 @@ func TestARevocationLeavesThePastAlone(t *testing.T) {
 	repotest.Sound(t, o.Clone("home", "copy", "carol"))
 }
 
-func TestWhoHasWrittenSomeOfItDoesNotApprove(t *testing.T) {
+func TestCoauthorCannotApprove(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
 	o.commit("carol", "nut", 3)

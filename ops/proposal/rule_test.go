@@ -32,7 +32,7 @@ func TestRulesOfAnUnknownRemote(t *testing.T) {
 	}
 }
 
-func TestNoVerbMovesAProtectedBranch(t *testing.T) {
+func TestNoOperationMovesProtectedBranch(t *testing.T) {
 	o := newOffice(t)
 	ctx, r := t.Context(), o.home
 	o.propose("bob", "nut", 2)
@@ -178,7 +178,7 @@ func (o *office) wantFault(earlier *repo.Repo, want branch.Fault) {
 	}
 }
 
-func TestWhoVerifiesHoldsBlocksToTheRule(t *testing.T) {
+func TestVerifyEnforcesBranchProtection(t *testing.T) {
 	enough := []string{"dan", "fay"}
 	for name, c := range map[string]struct {
 		forgery
@@ -207,7 +207,7 @@ func TestWhoVerifiesHoldsBlocksToTheRule(t *testing.T) {
 	}
 }
 
-func TestWhoVerifiesRefusesARevokedApprover(t *testing.T) {
+func TestVerifyRefusesRevokedApprover(t *testing.T) {
 	o := newOffice(t)
 	earlier := o.Clone("home", "earlier", "dan")
 	o.propose("bob", "nut", 2)
@@ -217,7 +217,7 @@ func TestWhoVerifiesRefusesARevokedApprover(t *testing.T) {
 	o.wantFault(earlier, chain.FaultUnapproved)
 }
 
-func TestWhoVerifiesRefusesAHeadOfAnotherBranch(t *testing.T) {
+func TestVerifyRefusesHeadOfAnotherBranch(t *testing.T) {
 	o := newOffice(t)
 	earlier := o.Clone("home", "earlier", "dan")
 	p := o.propose("bob", "nut", 2)

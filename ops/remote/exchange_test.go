@@ -20,7 +20,7 @@ import (
 	"aergo/repo/ref"
 )
 
-func TestCloneHasAllOfIt(t *testing.T) {
+func TestCloneCopiesRefsAndVerifies(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
 		up := w.Init("up", "ada")
@@ -155,7 +155,7 @@ func TestPushToNewBranch(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-func TestPushKeepsWhatIsPendingThere(t *testing.T) {
+func TestPushKeepsRemotesUncommittedChanges(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
 	up := w.Init("up", "ada")

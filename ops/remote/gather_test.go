@@ -35,7 +35,7 @@ func (s slowSource) Gather(ctx context.Context, walk repo.Walk) error {
 	return s.d.err
 }
 
-func TestSlowRemotesAreToldBeforehand(t *testing.T) {
+func TestFetchPrefetchesWithoutLock(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
 	up := w.Init("up", "ada")

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// TestPullTakesWhatIsMissing deletes the root of a state from a clone, and then pulls. The pull must restore
-// the state if the remote has it, and fail otherwise.
-func TestPullTakesWhatIsMissing(t *testing.T) {
+// TestPullRestoresMissingObjects deletes the root of a state from a clone, and then pulls. The pull must
+// restore the state if the remote has it, and fail otherwise.
+func TestPullRestoresMissingObjects(t *testing.T) {
 	for name, there := range map[string]bool{"the remote has it": true, "the remote lacks it": false} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorld(t)

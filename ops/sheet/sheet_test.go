@@ -130,7 +130,7 @@ func TestADraftIsPendingUntilItIsCommitted(t *testing.T) {
 	repotest.Sound(t, s.r)
 }
 
-func TestWhatIsTypedIsReadAsTheFileWritesIt(t *testing.T) {
+func TestTypedValuesFollowFileNotation(t *testing.T) {
 	s := newShop(t)
 	for _, c := range []struct{ column, typed, want string }{
 		{"price", "1.234,5", "1234.50"}, {"price", " 7 ", "7.00"}, {"price", "", "null"}, {"price", "n/a", `"n/a"`},
@@ -199,7 +199,7 @@ func TestUndoLeadsBackThroughEveryStep(t *testing.T) {
 	}
 }
 
-func TestNobodyOverwritesWhatTheyHaveNotSeen(t *testing.T) {
+func TestDraftCannotOverwriteUnseenValue(t *testing.T) {
 	s := newShop(t)
 	seen := repotest.Head(t, s.r)
 	s.edit("Cy", s.set("b2", "name", "Cake"), Edit{Do: Delete, Row: s.row("Cy", "c3").ID}, s.set("new-1", "sku", "d4"))
@@ -400,7 +400,7 @@ func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
 	s.shows("Cy", Request{Table: "stock"})
 }
 
-func TestWhatIsPendingOnTheCommandLineIsSeenAndKept(t *testing.T) {
+func TestSheetShowsAndKeepsUncommittedChanges(t *testing.T) {
 	s := newShop(t)
 	repotest.Apply(t, s.r, `{"op":"put","table":"prices","key":"a1","fields":{"left":9}}`)
 	if others := s.row("Bo", "a1").Marks[3].Others; others[0] != (Other{Name: CommandLine, Text: "9"}) {
@@ -417,7 +417,7 @@ func TestWhatIsPendingOnTheCommandLineIsSeenAndKept(t *testing.T) {
 	s.shows("Bo", Request{}, "a1|Paste|9,35|9|13.01.2024", eclair, bond)
 }
 
-func TestWhatAMergeLeavesOpenIsDecidedAtItsCell(t *testing.T) {
+func TestSheetResolvesMergeConflictInCell(t *testing.T) {
 	s := newShop(t)
 	put := func(key, price string) string {
 		return `{"op":"put","table":"prices","key":"` + key + `","fields":{"price":` + price + `}}`
@@ -550,7 +550,7 @@ func TestTheLargestDraftCanBeCommitted(t *testing.T) {
 	must.Do(t, s.commit("Bo"))
 }
 
-func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
+func TestDraftKeepsEditsOfDroppedTable(t *testing.T) {
 	s := newShop(t)
 	s.add("stock", "sku,n\nink,1\n", "sku")
 	_, err := s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "pen")})

@@ -21,7 +21,7 @@ func wantMode(t *testing.T, at string, want fs.FileMode) {
 	}
 }
 
-func TestAGroupsFolderHandsItsRightsDown(t *testing.T) {
+func TestFilesInheritPermissionsOfGroupFolder(t *testing.T) {
 	folder := t.TempDir()
 	must.Do(t, os.Chmod(folder, 0o700))
 	d := Disk(folder)
@@ -43,7 +43,7 @@ func TestAGroupsFolderHandsItsRightsDown(t *testing.T) {
 	}
 }
 
-func TestWhatAKilledMemberHasLeftIsReclaimedIfItIsEmpty(t *testing.T) {
+func TestOnlyEmptyLeftoversAreReclaimed(t *testing.T) {
 	folder := t.TempDir()
 	must.Do(t, os.Chmod(folder, fs.ModeSetgid|0o770))
 	in := func(name string) string { return filepath.Join(folder, name) }
@@ -61,7 +61,7 @@ func TestWhatAKilledMemberHasLeftIsReclaimedIfItIsEmpty(t *testing.T) {
 	wantMode(t, in("bare"), fs.ModeSetgid|0o770)
 }
 
-func TestOtherFoldersHandNothingDown(t *testing.T) {
+func TestFilesInheritNothingFromOtherFolders(t *testing.T) {
 	folder := t.TempDir()
 	must.Do(t, os.Chmod(folder, 0o777))
 	must.Do(t, Replace(Disk(folder), "file", nil, 0o644))

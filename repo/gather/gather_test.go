@@ -156,7 +156,7 @@ func TestEachLineHasItsShareOfTheBlock(t *testing.T) {
 	})
 }
 
-func TestWhoGivesUpHoldsUpNobody(t *testing.T) {
+func TestCanceledCallerBlocksNoOther(t *testing.T) {
 	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		ctx, cancel := context.WithCancel(t.Context())
 		gone := add(ctx, "hangs never")
@@ -170,7 +170,7 @@ func TestWhoGivesUpHoldsUpNobody(t *testing.T) {
 	})
 }
 
-func TestAPanicGoesOnInTheCaller(t *testing.T) {
+func TestPanicReachesCaller(t *testing.T) {
 	withGatherer(t, func(t *testing.T, _ *fakeTarget, add func(context.Context, string) []*Ticket) {
 		defer func() {
 			if got := recover(); got != "a bug" {

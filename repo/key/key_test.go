@@ -195,7 +195,7 @@ func FuzzParsePublic(f *testing.F) {
 }
 
 // A signature made for a connection's handshake must be useless as the signature of a record.
-func TestHandshakesOnly(t *testing.T) {
+func TestHandshakeSignatureCannotSignRecord(t *testing.T) {
 	priv := FromSeed([SeedSize]byte{1})
 	for _, d := range []Domain{DomainBatch, DomainOrder, DomainBlock, DomainTag} {
 		if _, err := priv.SignHandshake(d.appendMessage(nil, object.Hash{1}, object.Hash{2})); !errors.Is(err, ErrNoHandshake) {

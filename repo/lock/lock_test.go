@@ -61,7 +61,7 @@ func TestOneHolderAtATime(t *testing.T) {
 	})
 }
 
-func TestWaitIsToldWhoHoldsIt(t *testing.T) {
+func TestWaiterLearnsLockHolder(t *testing.T) {
 	onEveryLock(t, func(t *testing.T, l Lock) {
 		release, err := l.Acquire(t.Context(), func(string) { t.Error("a free lock waits") })
 		must.Do(t, err)
@@ -179,7 +179,7 @@ func TestGivingUpInTheKernelsQueue(t *testing.T) {
 }
 
 // A failed Try leaves no waiter behind that would take the lock when it becomes free.
-func TestTryLeavesNobodyBehind(t *testing.T) {
+func TestFailedTryLeavesNoWaiter(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	release, err := NewFile(path, "first").Acquire(t.Context(), nil)
 	must.Do(t, err)

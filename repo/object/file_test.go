@@ -43,9 +43,9 @@ func noise(t *testing.T, n int) []byte {
 	return out
 }
 
-// TestFilesComeBack cuts files of many sizes into objects, and reads back whole files and ranges. The result
-// of cutting must not depend on the sizes of the reads.
-func TestFilesComeBack(t *testing.T) {
+// TestFilesRoundTripAtEverySize cuts files of many sizes into objects, and reads back whole files and ranges.
+// The result of cutting must not depend on the sizes of the reads.
+func TestFilesRoundTripAtEverySize(t *testing.T) {
 	all := noise(t, 40<<20)
 	for _, size := range []int{0, 1, 128 << 10, 128<<10 + 1, 1 << 20, 5 << 20, len(all)} {
 		stored := pieceStore{}

@@ -197,9 +197,9 @@ func TestJoinPassesErrorsOn(t *testing.T) {
 	}
 }
 
-// TestJoinAllocatesWhatIsThere checks that Join allocates little for a list that announces a gigabyte but
-// whose pieces are missing.
-func TestJoinAllocatesWhatIsThere(t *testing.T) {
+// TestJoinAllocatesLittleForMissingPieces checks that Join allocates little for a list that announces a
+// gigabyte but whose pieces are missing.
+func TestJoinAllocatesLittleForMissingPieces(t *testing.T) {
 	s := mapGetter{}
 	root := s.put((&object.BlobList{SizeBytes: object.MaxLargeBytes, Pieces: make([]object.Hash, 2048)}).Encode())
 	var err error

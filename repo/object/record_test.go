@@ -227,7 +227,7 @@ func TestChunkBuilderTakesEncodedTransactions(t *testing.T) {
 	}
 }
 
-func TestWordsOfNumbers(t *testing.T) {
+func TestEnumsHaveNames(t *testing.T) {
 	cases := []struct{ got, want string }{
 		{object.KindStateNode.String(), "state node"}, {object.Kind(0).String(), "kind 0"}, {object.Kind(99).String(), "kind 99"},
 		{object.VerdictNoop.String(), "no-op"}, {object.VerdictPartial.String(), "partial"}, {object.Verdict(6).String(), "verdict 6"},

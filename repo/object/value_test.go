@@ -67,9 +67,9 @@ func randomEdit(r *rand.Rand, data []byte) []byte {
 	return slices.Concat(data[:at], added, data[at+gone:])
 }
 
-// TestEditCostsWhatItChanges edits long values of several kinds in one place. Each edit must store only a few
-// new pieces and the nodes above them, however long the value is.
-func TestEditCostsWhatItChanges(t *testing.T) {
+// TestEditOfLongValueWritesFewPieces edits long values of several kinds in one place. Each edit must store
+// only a few new pieces and the nodes above them, however long the value is.
+func TestEditOfLongValueWritesFewPieces(t *testing.T) {
 	r := random.New(t)
 	noise := make([]byte, 2<<20)
 	for i := range noise {
@@ -134,9 +134,9 @@ func TestValueOfEverySizeIsReadBack(t *testing.T) {
 	}
 }
 
-// TestReferencesAreHeldAgainstWhatIsStored checks that reading a value fails if the size or level in its
+// TestReadRejectsReferenceOfWrongSizeOrLevel checks that reading a value fails if the size or level in its
 // reference does not match the stored objects.
-func TestReferencesAreHeldAgainstWhatIsStored(t *testing.T) {
+func TestReadRejectsReferenceOfWrongSizeOrLevel(t *testing.T) {
 	s := valueStore{}
 	root, _ := s.cut(t, bytes.Repeat([]byte("0123456789abcdef!"), 20_000))
 	leaf, _ := s.cut(t, []byte("short"))

@@ -171,7 +171,7 @@ func TestTornTailHeals(t *testing.T) {
 	var tails []string
 	for cut := starts[2]; cut < len(text); cut++ {
 		smeared := []byte(text)
-		smeared[cut] ^= 3 // two bits, since one flipped bit counts as damage: see TestMend
+		smeared[cut] ^= 3 // two bits, since one flipped bit counts as damage: see TestRepairCorrectsEveryFlippedBit
 		if smeared[cut] == '\n' {
 			continue // this would split the line in two, which a torn append cannot do
 		}

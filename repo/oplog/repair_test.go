@@ -11,9 +11,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMend flips each bit of a log in turn, and checks that the damage is detected and that Repair corrects
-// it.
-func TestMend(t *testing.T) {
+// TestRepairCorrectsEveryFlippedBit flips each bit of a log in turn, and checks that the damage is detected
+// and that Repair corrects it.
+func TestRepairCorrectsEveryFlippedBit(t *testing.T) {
 	text, starts := threeEntries(t)
 	for bit := range len(text) * 8 {
 		bad := []byte(text)
@@ -44,9 +44,9 @@ func TestMend(t *testing.T) {
 	}
 }
 
-// TestLostAtTheEnd damages the end of a log in ways that look like an interrupted append. Because the lost
-// entries had been acknowledged, the log must report damage.
-func TestLostAtTheEnd(t *testing.T) {
+// TestLossOfAcknowledgedTailIsDamage damages the end of a log in ways that look like an interrupted append.
+// Because the lost entries had been acknowledged, the log must report damage.
+func TestLossOfAcknowledgedTailIsDamage(t *testing.T) {
 	ctx := t.Context()
 	text, starts := threeEntries(t)
 	last := starts[2]

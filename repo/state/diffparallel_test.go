@@ -13,9 +13,9 @@ import (
 	"aergo/repo/object"
 )
 
-// TestDiffEnds checks that a large diff ends cleanly when the callback stops it, and when a node is missing.
-// The earlier differences arrive in order, and no node is read after Diff has returned.
-func TestDiffEnds(t *testing.T) {
+// TestDiffStopsCleanlyOnError checks that a large diff ends cleanly when the callback stops it, and when a
+// node is missing. The earlier differences arrive in order, and no node is read after Diff has returned.
+func TestDiffStopsCleanlyOnError(t *testing.T) {
 	empty, store := emptyTree(t)
 	var edits []Edit
 	for i := range 20_000 {

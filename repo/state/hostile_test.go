@@ -63,7 +63,7 @@ func checkSizes(t *testing.T, nodes map[object.Hash][]byte) {
 	}
 }
 
-func TestGroundKeysDoNotMakeEditsDear(t *testing.T) {
+func TestAdversarialKeysKeepEditsCheap(t *testing.T) {
 	r := random.New(t)
 	for name, rows := range hostileKeys() {
 		t.Run(name, func(t *testing.T) {

@@ -105,7 +105,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-func TestChildrenAreWhatTheirParentSays(t *testing.T) {
+func TestChildMustMatchItsParentsEntry(t *testing.T) {
 	leaf, _ := appendNode(nil, 0, []item{row("b", "1"), row("c", "2")})
 	h := object.Sum(leaf)
 	good := item{key: []byte("c"), val: h[:], rows: 2}

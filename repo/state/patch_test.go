@@ -10,7 +10,7 @@ import (
 )
 
 // However often the same rows are updated, every node that the cache returns matches its hash.
-func TestPatchedNodesAreWhatTheyAreCalled(t *testing.T) {
+func TestPatchedNodesMatchTheirHashes(t *testing.T) {
 	rng := random.New(t)
 	tree, store := emptyTree(t)
 	m := model{}

@@ -23,9 +23,10 @@ func (l lackingStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return l.next.Get(ctx, h)
 }
 
-// TestReadAheadShowsWhatIsThere scans a large tree with one leaf missing at a time. The scan must return all
-// rows before that leaf, and then the error. A scan that stops early must not have prefetched much.
-func TestReadAheadShowsWhatIsThere(t *testing.T) {
+// TestReadAheadReturnsRowsBeforeMissingLeaf scans a large tree with one leaf missing at a time. The scan must
+// return all rows before that leaf, and then the error. A scan that stops early must not have prefetched
+// much.
+func TestReadAheadReturnsRowsBeforeMissingLeaf(t *testing.T) {
 	tree, store := emptyTree(t)
 	var edits []Edit
 	for i := range 40_000 {

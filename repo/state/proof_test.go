@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestProofsProve(t *testing.T) {
+func TestValidProofsVerify(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {
 			r := random.New(t)

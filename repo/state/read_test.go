@@ -52,7 +52,7 @@ func randomTree(t testing.TB, s shape, rows int) (Tree, *Overlay, model, [][]byt
 	return tree, store, m, slices.CompactFunc(keys, bytes.Equal)
 }
 
-func TestReadsAreTheModels(t *testing.T) {
+func TestReadsMatchModel(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {
 			tree, store, m, keys := randomTree(t, s, 1500)
@@ -189,7 +189,7 @@ func TestGetManyReadsEachNodeOnce(t *testing.T) {
 	}
 }
 
-func TestDiffIsTheModels(t *testing.T) {
+func TestDiffMatchesModel(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {
 			r := random.New(t)

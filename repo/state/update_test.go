@@ -36,7 +36,7 @@ func TestUpdateIsTheReferenceForRandomEdits(t *testing.T) {
 	}
 }
 
-func TestHistoryDoesNotShow(t *testing.T) {
+func TestRootIsIndependentOfEditOrder(t *testing.T) {
 	r := random.New(t)
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {

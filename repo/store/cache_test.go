@@ -7,9 +7,9 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// TestIdleFramesGo checks that the cache evicts frames that have not been used for a while, even when it is
-// not full.
-func TestIdleFramesGo(t *testing.T) {
+// TestCacheEvictsIdleFrames checks that the cache evicts frames that have not been used for a while, even
+// when it is not full.
+func TestCacheEvictsIdleFrames(t *testing.T) {
 	now := time.Unix(0, 0)
 	c := cache{maxBytes: 1 << 20, now: func() time.Time { return now }}
 	used, idle := &slot{}, &slot{}

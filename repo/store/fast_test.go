@@ -39,7 +39,7 @@ func countCodecs(t *testing.T, d *Disk) map[byte]int {
 
 // A writer with fast compression still compresses its first small frames and all large ones well. A
 // compaction recompresses the others.
-func TestHurryIsMadeUpForByCompaction(t *testing.T) {
+func TestCompactionRecompressesFastFrames(t *testing.T) {
 	o := smallOptions()
 	d := mustOpen(t, faultfs.New(), o)
 	w := begin(t, d)

@@ -16,9 +16,9 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// TestRepairSetsBitsRight flips one bit anywhere in a store, and checks that every object can be read after a
-// repair.
-func TestRepairSetsBitsRight(t *testing.T) {
+// TestRepairCorrectsFlippedBits flips one bit anywhere in a store, and checks that every object can be read
+// after a repair.
+func TestRepairCorrectsFlippedBits(t *testing.T) {
 	fs, commits := severalPacks(t)
 	all := sample{}
 	for _, c := range commits {

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 		TestFailedWrite,
 		TestFaultAtEveryOperation,
 		TestNamedTailsAreKept,
-		TestRepairSetsBitsRight,
+		TestRepairCorrectsFlippedBits,
 	)
 	tier.NotShort(TestCrashAtEveryOperation, TestFaultAtEveryOperation, TestConformance, TestConformanceInCarriers)
 	m.Run()

@@ -243,7 +243,7 @@ func TestBlockIsTakenBackAfterwards(t *testing.T) {
 
 // The agent's signed but unsubmitted batch refers to a block that is then removed by a reset. The answer must
 // still be written once.
-func TestGroundIsTakenBack(t *testing.T) {
+func TestAnswerSurvivesResetOfItsBase(t *testing.T) {
 	t.Parallel()
 	w, hook := newWorld(t), newReceiver(t)
 	w.settings(bell, hook.URL)

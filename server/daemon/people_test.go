@@ -109,7 +109,7 @@ func (p *connTracker) count() int {
 	return len(p.checks)
 }
 
-func TestWhoLeavesIsOutEverywhere(t *testing.T) {
+func TestLeaverLosesAllAccess(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	must.Do(t, c.d.Stop(t.Context()))

@@ -86,7 +86,7 @@ func TestAPageOfAnotherSitePutsFiles(t *testing.T) {
 	}
 }
 
-func TestOriginsAreSites(t *testing.T) {
+func TestBadOriginsAreRefused(t *testing.T) {
 	for _, typed := range []string{"*", "null", "app.test", "https://*.test", "https://app.test/page", "https://ada@app.test"} {
 		s := Defaults()
 		s.Origins = []string{typed}

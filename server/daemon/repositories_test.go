@@ -52,7 +52,7 @@ func TestNames(t *testing.T) {
 
 // When many goroutines use more repositories than may stay open, each use gets the right repository, and the
 // number left open is within the limit.
-func TestFewStayOpen(t *testing.T) {
+func TestOpenRepositoriesAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const repositories, limit, users = 6, 2, 8

@@ -19,7 +19,7 @@ import (
 	"aergo/table/value"
 )
 
-func TestWhoMayAsk(t *testing.T) {
+func TestRPCEnforcesAccess(t *testing.T) {
 	w := newWorld(t, "team/shop")
 	for _, c := range []struct {
 		status int
@@ -269,7 +269,7 @@ func TestDevelopment(t *testing.T) {
 	repotest.Verify(t, w.repo)
 }
 
-func TestRevertKeepsWhatOthersHave(t *testing.T) {
+func TestRevertKeepsPublishedBlocks(t *testing.T) {
 	w := newWorld(t, "team/shop")
 	id := w.call(dev, "evm_snapshot")
 	w.call(dev, "evm_mine")

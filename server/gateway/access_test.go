@@ -295,7 +295,7 @@ func (f brokenRepos) Open(context.Context, object.Identity, string) (Repository,
 	return nil, nil, errBroken
 }
 
-func TestWhatWentWrongInsideStaysInside(t *testing.T) {
+func TestInternalErrorsAreHiddenFromClients(t *testing.T) {
 	t.Parallel()
 	w := &world{t: t, may: func(object.Identity, string, Action, ref.Name) bool { return true }}
 	g := w.gateway(func(o *Options) { o.Repositories = brokenRepos{w} })

@@ -98,9 +98,9 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestVerbsAnswerInTheirShapes decodes each route's response into its type from docs/reference/json.md, and
-// checks that it encodes back to the same bytes.
-func TestVerbsAnswerInTheirShapes(t *testing.T) {
+// TestRoutesAnswerWithDocumentedJSON decodes each route's response into its type from docs/reference/json.md,
+// and checks that it encodes back to the same bytes.
+func TestRoutesAnswerWithDocumentedJSON(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -150,9 +150,9 @@ func getList(t *testing.T, g http.Handler, target string) listResponse {
 	return l
 }
 
-// TestListsGoOnWhereTheyStopped reads every list in small pages while the branch moves, and compares the
+// TestPagingIsStableWhileBranchMoves reads every list in small pages while the branch moves, and compares the
 // result with the list as it was before.
-func TestListsGoOnWhereTheyStopped(t *testing.T) {
+func TestPagingIsStableWhileBranchMoves(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -219,8 +219,8 @@ func TestLinesAndPagesHaveTheSameItems(t *testing.T) {
 	}
 }
 
-// TestTagsSpareTheWork requests every route again with its ETag and expects 304 Not Modified.
-func TestTagsSpareTheWork(t *testing.T) {
+// TestMatchingETagGives304 requests every route again with its ETag and expects 304 Not Modified.
+func TestMatchingETagGives304(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -297,9 +297,9 @@ func TestObjectsInParts(t *testing.T) {
 	}
 }
 
-// TestHeadSaysWhatGetWould checks that a HEAD request gets the status and length of the GET response, and no
-// body.
-func TestHeadSaysWhatGetWould(t *testing.T) {
+// TestHeadMatchesGetWithoutBody checks that a HEAD request gets the status and length of the GET response,
+// and no body.
+func TestHeadMatchesGetWithoutBody(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
 	for _, target := range []string{"/", "/r/codecs", "/api/v1/repositories/codecs/-/log", "/api/v1/repositories/nobody/-/log"} {

@@ -181,7 +181,7 @@ func (s sealingLineSigner) SubmitLines(
 	return s.repos[name].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch, Wait: repo.UntilBlock})
 }
 
-func TestCallsTellWhatTheyCameTo(t *testing.T) {
+func TestPagesShowResultsOfCalls(t *testing.T) {
 	t.Parallel()
 	w, s := newFarmWorld(t)
 	g := w.gateway()

@@ -131,8 +131,8 @@ func TestCellsAreEdited(t *testing.T) {
 	}
 }
 
-// TestExclusionsAreSettled resolves a conflict in each of the ways that the route "settle" offers.
-func TestExclusionsAreSettled(t *testing.T) {
+// TestSettleRouteResolvesConflicts resolves a conflict in each of the ways that the route "settle" offers.
+func TestSettleRouteResolvesConflicts(t *testing.T) {
 	t.Parallel()
 	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
 		w := newWorld(t)
@@ -167,8 +167,9 @@ func TestExclusionsAreSettled(t *testing.T) {
 	}
 }
 
-// TestPagesReadUnlessTold checks that a gateway without an editor shows no forms and has no routes for them.
-func TestPagesReadUnlessTold(t *testing.T) {
+// TestGatewayWithoutEditorIsReadOnly checks that a gateway without an editor shows no forms and has no routes
+// for them.
+func TestGatewayWithoutEditorIsReadOnly(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()

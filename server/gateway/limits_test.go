@@ -24,9 +24,9 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-// TestPagesShowSoMuch requests pages that have more items of each kind than their limits allow, and counts
-// the items shown.
-func TestPagesShowSoMuch(t *testing.T) {
+// TestPagesLimitTheirItems requests pages that have more items of each kind than their limits allow, and
+// counts the items shown.
+func TestPagesLimitTheirItems(t *testing.T) {
 	w := newWorld(t)
 	s := &historyBuilder{t: t, r: w.repos["codecs"]}
 	for i := range 3 {
@@ -78,7 +78,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 }
 
 // Long untrusted texts and lists are truncated where a page shows them among other items.
-func TestLongThingsAreCut(t *testing.T) {
+func TestLongTextsAndListsAreTruncated(t *testing.T) {
 	if got, want := cells.Line(strings.Repeat("é", 5000)), strings.Repeat("é", cells.MaxRunes)+"…"; got != want {
 		t.Errorf("a text of %d bytes", len(got))
 	}
@@ -114,9 +114,10 @@ func TestLongAddresses(t *testing.T) {
 	}
 }
 
-// TestWideHistoriesGoOn draws a history with many merged and deleted branches and many unmerged ones. The
-// link to each next page must be short enough to request, and the pages must say how many lines they omit.
-func TestWideHistoriesGoOn(t *testing.T) {
+// TestWideHistoriesHaveShortPageLinks draws a history with many merged and deleted branches and many unmerged
+// ones. The link to each next page must be short enough to request, and the pages must say how many lines
+// they omit.
+func TestWideHistoriesHaveShortPageLinks(t *testing.T) {
 	w := newWorld(t)
 	s := w.addEmpty("wide")
 	s.commit("ada", "first", repotest.PutLine("a", 1))
@@ -155,7 +156,7 @@ func TestWideHistoriesGoOn(t *testing.T) {
 }
 
 // The cache of the blocks that a reader's branches can reach keeps only the most recent sets of heads.
-func TestReachesAreForgotten(t *testing.T) {
+func TestReachabilityCacheIsBounded(t *testing.T) {
 	w := newWorld(t)
 	s := &historyBuilder{t: t, r: w.repos["shared"]}
 	g := w.gateway(func(o *Options) { o.limits.reaches = 2 })

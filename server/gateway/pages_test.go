@@ -215,9 +215,9 @@ func TestMethodsAndNames(t *testing.T) {
 	}
 }
 
-// TestHistoryGoesOn reads the graph of a long history page by page. Each block must appear once, and after
-// all its children.
-func TestHistoryGoesOn(t *testing.T) {
+// TestHistoryPagesListEachBlockOnce reads the graph of a long history page by page. Each block must appear
+// once, and after all its children.
+func TestHistoryPagesListEachBlockOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	s := &historyBuilder{t: t, r: w.repos["shared"]}
@@ -274,8 +274,8 @@ func TestHistoryGoesOn(t *testing.T) {
 	}
 }
 
-// TestPagesShowWhatTheyAreFor checks that each kind of page contains its main information.
-func TestPagesShowWhatTheyAreFor(t *testing.T) {
+// TestPagesContainTheirMainInformation checks that each kind of page contains its main information.
+func TestPagesContainTheirMainInformation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -326,8 +326,8 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 	}
 }
 
-// TestClonesOfAPartShowWhatTheyHave checks the pages of a shallow clone and of a clone filtered to one table.
-func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
+// TestPagesWorkInPartialClones checks the pages of a shallow clone and of a clone filtered to one table.
+func TestPagesWorkInPartialClones(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for name, req := range map[string]repo.CloneRequest{

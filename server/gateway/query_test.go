@@ -71,9 +71,9 @@ func TestQueriesAnswer(t *testing.T) {
 	}
 }
 
-// TestQueriesSeeWhatTheirReaderMay checks that the queries of bob, who may read only one branch, cannot reach
-// another branch.
-func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
+// TestQueriesCannotReachUnreadableBranch checks that the queries of bob, who may read only one branch, cannot
+// reach another branch.
+func TestQueriesCannotReachUnreadableBranch(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -171,7 +171,7 @@ func TestQueryPage(t *testing.T) {
 	}
 }
 
-func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
+func TestQueriesReportSkippedValues(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	s := w.addEmpty("odd")

@@ -111,8 +111,8 @@ func wantContains(t *testing.T, text string, wants ...string) {
 	}
 }
 
-// TestBrowserEditsAndSettles has the owner correct a cell and resolve a conflict in the browser.
-func TestBrowserEditsAndSettles(t *testing.T) {
+// TestBrowserEditsAndResolves has the owner correct a cell and resolve a conflict in the browser.
+func TestBrowserEditsAndResolves(t *testing.T) {
 	s, r := serve(t)
 	w := newBrowser(t)
 	wantContains(t, w.navigateBy(chromedp.Navigate(s.URL())), "shop", "Counted by Ada", "ada")

@@ -108,9 +108,9 @@ func wantCount(t *testing.T, r repo.API, want string) {
 	}
 }
 
-// TestTheFirstIsSignedIn checks that the sign-in URL works only once, and that clients that have not opened
+// TestSignInURLWorksOnce checks that the sign-in URL works only once, and that clients that have not opened
 // it are refused.
-func TestTheFirstIsSignedIn(t *testing.T) {
+func TestSignInURLWorksOnce(t *testing.T) {
 	s, _ := serve(t)
 	if ip := s.listener.Addr().(*net.TCPAddr).IP; !ip.IsLoopback() {
 		t.Fatalf("it listens on %s", ip)

@@ -39,7 +39,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-func TestWhenAScheduleRunsNext(t *testing.T) {
+func TestScheduleComputesNextRun(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	j := job{"a", "ours", "", "master", time.Hour, ""}
 	for name, c := range map[string]struct {

@@ -137,7 +137,7 @@ func TestAnInvitationIsForOneAccount(t *testing.T) {
 	}
 }
 
-func TestTheKeyOfWhoLeavesIsDestroyed(t *testing.T) {
+func TestLeaversKeyIsDestroyed(t *testing.T) {
 	t.Parallel()
 	b := Open(t.TempDir(), Options{})
 	do(t, b, Request{Verb: Add, Person: "ben"})
@@ -172,7 +172,7 @@ func TestSeveralWriteAtOnce(t *testing.T) {
 	}
 }
 
-func TestWhatHappensToAJournal(t *testing.T) {
+func TestJournalHandlesCrashRestoreAndDamage(t *testing.T) {
 	t.Parallel()
 	b := Open(t.TempDir(), Options{})
 	do(t, b, Request{Verb: Add, Person: "ben"})

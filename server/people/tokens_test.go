@@ -18,7 +18,7 @@ func isValid(t *testing.T, b *Registry, made Result) bool {
 	return p != nil
 }
 
-func TestWhatATokenAddsEndsWithIt(t *testing.T) {
+func TestDerivedCredentialsEndWithTheirToken(t *testing.T) {
 	t.Parallel()
 	b := Open(t.TempDir(), Options{})
 	do(t, b, Request{Verb: Add, Person: "ben", Teams: []string{Admins}})

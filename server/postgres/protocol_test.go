@@ -329,9 +329,9 @@ func TestCopyBinary(t *testing.T) {
 	c.check("SELECT * FROM accounts", "1|Ada|10; 2|Bo|5.50; 3||0.25; 4|NULL|NULL")
 }
 
-// TestStoppingTellsWhatHasFailed stops the server during a statement. The client must get an error, and the
+// TestStopFailsRunningStatement stops the server during a statement. The client must get an error, and the
 // script's changes must be discarded.
-func TestStoppingTellsWhatHasFailed(t *testing.T) {
+func TestStopFailsRunningStatement(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT repeat('x', 100000); "+endlessCTE+"SELECT count(*) FROM n")

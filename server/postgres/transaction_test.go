@@ -41,7 +41,7 @@ func TestTransactionSeesOneStateAndHoldsNoLock(t *testing.T) {
 	b.check("SELECT sum(balance) FROM accounts", "13.50")
 }
 
-func TestTransactionsThatMeet(t *testing.T) {
+func TestConcurrentTransactionsCommitOrConflict(t *testing.T) {
 	w := newOldWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	for _, c := range []struct{ first, between, end, balance string }{

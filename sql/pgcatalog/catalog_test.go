@@ -158,7 +158,7 @@ func TestAnswersAreThoseOfPostgres(t *testing.T) {
 	}
 }
 
-func TestWhatIsUnknownIsRefusedByName(t *testing.T) {
+func TestRefusalNamesUnsupportedFeature(t *testing.T) {
 	c := newShopClient(t)
 	for sql, name := range map[string]string{
 		"SELECT * FROM pg_catalog.pg_locks":           "pg_locks",

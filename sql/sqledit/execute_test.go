@@ -87,7 +87,7 @@ func TestRowsChange(t *testing.T) {
 	}.check(t, r)
 }
 
-func TestRowsThatAreThere(t *testing.T) {
+func TestInsertHandlesExistingRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
@@ -110,9 +110,9 @@ func TestRowsThatAreThere(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestRowsThatComeTwice upserts several rows with the same key in one statement. Each row must see the effect
-// of the rows before it.
-func TestRowsThatComeTwice(t *testing.T) {
+// TestUpsertSeesEarlierRowsOfStatement upserts several rows with the same key in one statement. Each row must
+// see the effect of the rows before it.
+func TestUpsertSeesEarlierRowsOfStatement(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
@@ -259,9 +259,9 @@ func TestTransactionsInParts(t *testing.T) {
 	steps{{"SELECT id, n FROM stock", `"a"|5; "b"|null`}}.check(t, r)
 }
 
-// TestBranchesAddUp checks that a merge sums the changes of two branches that subtract from and add to the
-// same number.
-func TestBranchesAddUp(t *testing.T) {
+// TestMergeSumsUpdatesOfTwoBranches checks that a merge sums the changes of two branches that subtract from
+// and add to the same number.
+func TestMergeSumsUpdatesOfTwoBranches(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 10)")
 	repotest.Commit(t, r, "stock")
@@ -325,9 +325,9 @@ func TestQueriesBeforeChanges(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestReferredTablesGo checks that a referenced table can be dropped only after the other tables that refer
-// to it.
-func TestReferredTablesGo(t *testing.T) {
+// TestReferencedTableIsDroppedLast checks that a referenced table can be dropped only after the other tables
+// that refer to it.
+func TestReferencedTableIsDroppedLast(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{

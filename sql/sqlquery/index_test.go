@@ -190,7 +190,7 @@ func TestIndexFilesFollowTheChange(t *testing.T) {
 	}
 }
 
-func TestIndexesAreMadeAnew(t *testing.T) {
+func TestDamagedIndexFilesAreRebuilt(t *testing.T) {
 	r, derived := newPeopleRepo(t)
 	findsMail.check(t, r, "")
 	must.Do(t, os.RemoveAll(derived))

@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestAnotherAttemptPassesOverWhatWasGiven(t *testing.T) {
+func TestRetriedQuerySkipsDeliveredRows(t *testing.T) {
 	all := make([]int, maxHeldRows+10)
 	for i := range all {
 		all[i] = i / 2 // include duplicate rows

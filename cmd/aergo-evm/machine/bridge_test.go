@@ -107,7 +107,7 @@ func TestLanguagesCallEachOtherAndBack(t *testing.T) {
 	repotest.Sound(t, p)
 }
 
-func TestAFailureUndoesAllOrWhatIsCaught(t *testing.T) {
+func TestFailedCallIsUndoneUpToItsCatch(t *testing.T) {
 	p, ann := newProbe(t), walletOf("ann")
 	const back, refuse = "notes.back(address)", "notes.refuse(address)"
 

@@ -22,7 +22,7 @@ import (
 )
 
 // A user who interrupts a command reads "interrupted", not "context canceled".
-func TestInterruptionIsTold(t *testing.T) {
+func TestCanceledCommandPrintsInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	v := Classify(ctx, fmt.Errorf("remote: %w", ctx.Err()))
@@ -33,7 +33,7 @@ func TestInterruptionIsTold(t *testing.T) {
 
 // The fault of an invalid block is reported to scripts as one word, whether it was found locally or by a
 // remote.
-func TestFaultsAreTold(t *testing.T) {
+func TestJSONErrorNamesFaultOfInvalidBlock(t *testing.T) {
 	for _, err := range []error{
 		fmt.Errorf("block: %w: height 9", branch.FaultHeight),
 		fmt.Errorf("remote: %w", &transfer.RemoteError{Code: transfer.CodeInvalid, Fault: branch.FaultHeight, Text: "block: height 9"}),

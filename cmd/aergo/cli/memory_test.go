@@ -57,7 +57,7 @@ func TestAfterCollection(t *testing.T) {
 }
 
 // A command that runs inside another program must not change how that program collects garbage.
-func TestOnlyAProcessOfItsOwnSetsThePace(t *testing.T) {
+func TestEmbeddedCommandLeavesGCSettingsAlone(t *testing.T) {
 	const initial = 123
 	defer debug.SetGCPercent(debug.SetGCPercent(initial))
 	a := &App{Env: Environment{Getenv: func(string) string { return "" }}}

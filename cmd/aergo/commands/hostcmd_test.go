@@ -52,7 +52,7 @@ func TestSearchAnswersNoWithoutAHit(t *testing.T) {
 	hostTerminal(t).Ends(problem.ExitNo, `nothing contains "glue"`, "search glue")
 }
 
-func TestABackupComesBackIntoAnEmptyRoot(t *testing.T) {
+func TestDaemonRestoreFillsEmptyRoot(t *testing.T) {
 	m := hostTerminal(t)
 	m.Write("home/identity", "ada\n")
 	m.Ends(problem.ExitDone, "Copied and checked the host and 0 repositories", "backup b")

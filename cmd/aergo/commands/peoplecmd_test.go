@@ -29,7 +29,7 @@ func servedHostTerminal(t *testing.T) *terminal.Terminal {
 	return m
 }
 
-func TestNobodyIsAddedToAFolderByMistake(t *testing.T) {
+func TestPeopleAddRefusesFolderWithoutHost(t *testing.T) {
 	m := peopleTerminal(t)
 	m.Ends(problem.ExitNotFound, "no daemon has served this folder", "people add ben")
 	m.Ends(problem.ExitNotFound, "gone", "people add ben --root gone")

@@ -88,7 +88,7 @@ func TestUsageErrorsOfProposalsNeedNoRepository(t *testing.T) {
 	})
 }
 
-func TestWhoseProposalsAreMeant(t *testing.T) {
+func TestProposalsChooseRemoteToFetch(t *testing.T) {
 	for _, c := range []struct {
 		line    string
 		hasOwn  bool

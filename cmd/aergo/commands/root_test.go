@@ -8,9 +8,9 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// TestMakersKnowTheirCommands checks that each factory creates the command that it is registered for, with
-// and without a preceding -C option.
-func TestMakersKnowTheirCommands(t *testing.T) {
+// TestFactoriesCreateTheirRegisteredCommands checks that each factory creates the command that it is
+// registered for, with and without a preceding -C option.
+func TestFactoriesCreateTheirRegisteredCommands(t *testing.T) {
 	for _, m := range commandFactories(&cli.App{UI: &ui.Streams{}}) {
 		for _, args := range [][]string{{m.name}, {"-C", "dir", m.name}} {
 			root := NewRoot(&cli.App{UI: &ui.Streams{}, Args: args})

@@ -17,9 +17,9 @@ import (
 	"aergo/table/value"
 )
 
-// TestLeftOutIsCut prints the table of a merge's excluded transactions, with an author whose name contains an
-// escape sequence. The sequence must not reach the terminal.
-func TestLeftOutIsCut(t *testing.T) {
+// TestExclusionTableEscapesAuthorNames prints the table of a merge's excluded transactions, with an author
+// whose name contains an escape sequence. The sequence must not reach the terminal.
+func TestExclusionTableEscapesAuthorNames(t *testing.T) {
 	var out bytes.Buffer
 	s := &ui.Streams{Out: &out, IsTerminal: true, Width: 60}
 	c := repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}, Author: object.Identity{Name: "a\x1b[31m"}}
@@ -29,9 +29,9 @@ func TestLeftOutIsCut(t *testing.T) {
 	}
 }
 
-// TestCellsInWords checks the text for each kind of value that a side of a conflict can have, and that a long
-// list of conflicts is truncated.
-func TestCellsInWords(t *testing.T) {
+// TestConflictTextCoversEveryKindOfValue checks the text for each kind of value that a side of a conflict can
+// have, and that a long list of conflicts is truncated.
+func TestConflictTextCoversEveryKindOfValue(t *testing.T) {
 	one := value.AppendInt(nil, 1)
 	by := &repo.Writer{Author: object.Identity{Name: "bob"}, Time: time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)}
 	for want, v := range map[string]repo.Version{
@@ -70,8 +70,8 @@ func TestCellsInWords(t *testing.T) {
 	}
 }
 
-// TestRulesHaveWords checks that every exclusion reason has a sentence of its own.
-func TestRulesHaveWords(t *testing.T) {
+// TestEveryExclusionReasonHasASentence checks that every exclusion reason has a sentence of its own.
+func TestEveryExclusionReasonHasASentence(t *testing.T) {
 	seen := map[string]bool{}
 	for r := object.ReasonNone + 1; r.Valid(); r++ {
 		words := shape.Rule(r)

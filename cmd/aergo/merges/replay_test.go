@@ -8,9 +8,9 @@ import (
 	"aergo/repo"
 )
 
-// TestRowsThatSetMeans checks which row an assignment refers to, including rows whose keys contain the
-// separators ":" and "=".
-func TestRowsThatSetMeans(t *testing.T) {
+// TestReplaySetFindsRowOfAssignment checks which row an assignment refers to, including rows whose keys
+// contain the separators ":" and "=".
+func TestReplaySetFindsRowOfAssignment(t *testing.T) {
 	rows := func(keys ...string) []changedRow {
 		var ops []repo.Operation
 		for _, k := range keys {

@@ -15,8 +15,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestNetworkStatusInWords checks the text that is printed for each state of a network.
-func TestNetworkStatusInWords(t *testing.T) {
+// TestNetworkStatusPrintsEachState checks the text that is printed for each state of a network.
+func TestNetworkStatusPrintsEachState(t *testing.T) {
 	seats := []repo.NetworkDelegate{
 		{Name: "ada", Sits: true, Weight: 5}, {Name: "ben", Sits: true, Lost: 3, Excluded: 9},
 		{Name: "cyd", Sits: true, Jailed: true}, {Name: "dan", Comes: true},

@@ -162,8 +162,8 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// TestHistoryStays checks that a later shell can recall the statements of an earlier one.
-func TestHistoryStays(t *testing.T) {
+// TestShellRecallsEarlierSessions checks that a later shell can recall the statements of an earlier one.
+func TestShellRecallsEarlierSessions(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state", "history")
 	session{history: file}.play(t, "SELECT 1 -- one\r", "  FROM t;\r", "SELECT 2;\r", "SELECT 2;\r", "SELECT 'a\r", "b';\r")
 	_, ran := session{history: file}.play(t, "\x1b[A\x1b[A\r")

@@ -13,7 +13,7 @@ import (
 
 // The Directory travels with its repository: it survives cloning, fetching, verification and garbage
 // collection.
-func TestDirectoryGoesAlong(t *testing.T) {
+func TestDirectorySurvivesCloneFetchAndGC(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	origin := w.Init("origin", "ada")
@@ -79,7 +79,7 @@ func TestDirectoryChangesAreUndone(t *testing.T) {
 	}
 }
 
-func TestWhoMayChangeTheDirectory(t *testing.T) {
+func TestDirectoryRefusesUnauthorizedAndInvalidChanges(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")

@@ -38,9 +38,9 @@ func restoreAndCheck(t *testing.T, opts repo.Options, from *backup.ArchiveFolder
 	return r
 }
 
-// TestBackupHasAllOfIt backs up a repository with identities, grants, uncommitted transactions and accepted
-// submissions, and checks that all of them are restored.
-func TestBackupHasAllOfIt(t *testing.T) {
+// TestRestoreKeepsGrantsAndUncommittedWork backs up a repository with identities, grants, uncommitted
+// transactions and accepted submissions, and checks that all of them are restored.
+func TestRestoreKeepsGrantsAndUncommittedWork(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")

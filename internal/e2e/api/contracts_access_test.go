@@ -124,7 +124,7 @@ func TestAccessListsTravel(t *testing.T) {
 
 // Transactions that follow a new contract version or a new rule in the pool are scheduled in an order that
 // validators accept, in whatever steps the pool has grown.
-func TestPendingBehindItsPremise(t *testing.T) {
+func TestPoolSchedulesTransactionsAfterNewContractOrRule(t *testing.T) {
 	t.Parallel()
 	r := newPayrollRepo(t, repotest.NewWorld(t))
 	set := func(source string) {
@@ -197,7 +197,7 @@ func TestErasedValuesLeaveAccessLists(t *testing.T) {
 }
 
 // Blame names the batch whose call changed a row, whether or not the block has access lists.
-func TestBlameOfCallsThatCannotTell(t *testing.T) {
+func TestBlameNamesCallsWithUndeclaredRows(t *testing.T) {
 	t.Parallel()
 	r := newPayrollRepo(t, repotest.NewWorld(t))
 	for _, each := range []int{2, staff / 2} {
@@ -219,7 +219,7 @@ func TestBlameOfCallsThatCannotTell(t *testing.T) {
 }
 
 // A conflict names the call that wrote a cell's base value, even though the call could not declare its rows.
-func TestConflictsNameCallsThatCannotTell(t *testing.T) {
+func TestConflictsNameCallsWithUndeclaredRows(t *testing.T) {
 	t.Parallel()
 	r := newPayrollRepo(t, repotest.NewWorld(t))
 	repotest.Apply(t, r, payments(0, 3)...)

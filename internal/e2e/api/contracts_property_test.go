@@ -77,10 +77,10 @@ func randomBankCall(rng *rand.Rand, accounts int) (string, [][]byte) {
 	return "interest", [][]byte{number(3)}
 }
 
-// TestCallsTouchWhatIsForeseen submits random calls and runs them in parallel, as the proposer schedules
+// TestCallsStayWithinDeclaredRows submits random calls and runs them in parallel, as the proposer schedules
 // them. It then verifies the history with 1, 2 and 16 workers. Each call must stay within its declared rows,
 // and every run must give the same result.
-func TestCallsTouchWhatIsForeseen(t *testing.T) {
+func TestCallsStayWithinDeclaredRows(t *testing.T) {
 	t.Parallel()
 	rng := random.New(t)
 	opts := repotest.Options(t)

@@ -31,7 +31,7 @@ func newRepoWithOutdatedCall(t *testing.T, w *repotest.World) (r *repo.Repo, emi
 
 // Two clones replay the same call against different versions of its function, which produces two
 // transactions. When the clones merge, only one of the transactions is applied.
-func TestASecondStandInWaits(t *testing.T) {
+func TestCallReplayedByTwoClonesAppliesOnce(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r, want := newRepoWithOutdatedCall(t, w)

@@ -15,9 +15,9 @@ import (
 	"aergo/table/execution"
 )
 
-// TestTokenTransfersAreApart checks the rows that two transfers of the token template declare. All accesses
-// must be predicted, and neither transfer may touch a row that the other writes.
-func TestTokenTransfersAreApart(t *testing.T) {
+// TestTokenTransfersDeclareDisjointRows checks the rows that two transfers of the token template declare. All
+// accesses must be predicted, and neither transfer may touch a row that the other writes.
+func TestTokenTransfersDeclareDisjointRows(t *testing.T) {
 	t.Parallel()
 	fs, objects := faultfs.New(), store.NewMemory()
 	r := repotest.Init(t, fs, repotest.Options(t))

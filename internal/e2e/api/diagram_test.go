@@ -14,10 +14,10 @@ import (
 	"aergo/repo/diagram"
 )
 
-// TestShiftsKeepTheTree checks that the shifts form a valid greedy schedule: each leaf runs once, a worker
-// runs one leaf at a time, no leaf starts before its predecessors end, and no worker idles while a leaf is
-// ready.
-func TestShiftsKeepTheTree(t *testing.T) {
+// TestShiftsFormValidGreedySchedule checks that the shifts form a valid greedy schedule: each leaf runs once,
+// a worker runs one leaf at a time, no leaf starts before its predecessors end, and no worker idles while a
+// leaf is ready.
+func TestShiftsFormValidGreedySchedule(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
 		s := g.Schedule(1 + g.Rand.IntN(4))
@@ -62,9 +62,9 @@ func TestShiftsKeepTheTree(t *testing.T) {
 	}
 }
 
-// TestTreeCountsWhatItFolds checks that the root's children, whether drawn or folded into a count, add up to
-// all the transactions.
-func TestTreeCountsWhatItFolds(t *testing.T) {
+// TestDrawnTreeCountsFoldedTransactions checks that the root's children, whether drawn or folded into a
+// count, add up to all the transactions.
+func TestDrawnTreeCountsFoldedTransactions(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
 		s := g.Schedule(3)

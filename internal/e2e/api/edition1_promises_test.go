@@ -10,10 +10,11 @@ import (
 	"aergo/internal/test/stories"
 )
 
-// TestMergesKeepTheirPromises merges branches into each other at random. Each branch has cells that it alone
-// edits, and one cell that all of them edit. A merge must not change a value that only the target has changed
-// or that is equal on both sides, and must bring every change that only the source has made.
-func TestMergesKeepTheirPromises(t *testing.T) {
+// TestMergesOfEdition1KeepOneSidedChanges merges branches into each other at random. Each branch has cells
+// that it alone edits, and one cell that all of them edit. A merge must not change a value that only the
+// target has changed or that is equal on both sides, and must bring every change that only the source has
+// made.
+func TestMergesOfEdition1KeepOneSidedChanges(t *testing.T) {
 	t.Parallel()
 	first := random.Seed(t)
 	for seed := first; seed < first+12; seed++ {

@@ -10,7 +10,7 @@ import (
 
 // An erased value is also removed from the records of open conflicts and hidden rows, in every state and
 // every clone.
-func TestEraseWhatIsOpen(t *testing.T) {
+func TestEraseCoversConflictsAndHiddenRows(t *testing.T) {
 	t.Parallel()
 	const deletion, edit = `{"op":"del","table":"t","key":"x"}`, `{"op":"put","table":"t","key":"x","fields":{"n":2}}`
 	both := func(a, b string) string { return `{"tx":[` + a + `,` + b + `]}` }

@@ -55,9 +55,9 @@ func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 	return out
 }
 
-// TestManyFilesAreAsFewFiles puts many files in one request, which is executed in portions, and the same
-// files in small requests. Both must lead to the same state.
-func TestManyFilesAreAsFewFiles(t *testing.T) {
+// TestPutFilesInPortionsGivesSameState puts many files in one request, which is executed in portions, and the
+// same files in small requests. Both must lead to the same state.
+func TestPutFilesInPortionsGivesSameState(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{}
 	for i := range 3000 {
@@ -132,9 +132,9 @@ type hookReader struct{ fn func() error }
 
 func (h *hookReader) Read([]byte) (int, error) { return 0, cmp.Or(h.fn(), io.EOF) }
 
-// TestCollectionKeepsWhatIsNamed checks that garbage collection removes only file contents that are
+// TestGCKeepsReachableFileContents checks that garbage collection removes only file contents that are
 // unreachable from blocks, uncommitted transactions and the undo history.
-func TestCollectionKeepsWhatIsNamed(t *testing.T) {
+func TestGCKeepsReachableFileContents(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))

@@ -72,7 +72,7 @@ func TestAStoredProofNeedsOnlyTheLineage(t *testing.T) {
 	}
 }
 
-func TestWhatIsFinalIsNeverTakenBack(t *testing.T) {
+func TestFinalityNeverRewindsOrForks(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	other := chains.New(n.Lineage, repotest.Key("ada"))

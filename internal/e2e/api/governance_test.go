@@ -230,7 +230,7 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestNoCharterWithoutANetwork(t *testing.T) {
+func TestCharterAtFailsWithoutNetwork(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
 	if _, err := governance.CharterAt(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(),

@@ -150,7 +150,7 @@ func TestAKeyInAnotherSpellingNamesTheSameRow(t *testing.T) {
 		})
 }
 
-func TestABaseKeepsWhatOthersHaveChanged(t *testing.T) {
+func TestImportWithBaseKeepsOthersChanges(t *testing.T) {
 	t.Parallel()
 	l := newImportLedger(t, stock)
 	_, err := l.importFile("id,name,n\n1,nut,15\n2,screw,20\n5,hook,50\n", imports.Request{})

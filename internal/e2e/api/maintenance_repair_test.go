@@ -10,7 +10,7 @@ import (
 
 // If a branch's name has a slash, its ref file is named differently from the branch in the operation log. A
 // repair must still match the two.
-func TestMendFindsRefsWithSlashes(t *testing.T) {
+func TestRepairFindsRefsWithSlashes(t *testing.T) {
 	t.Parallel()
 	const file = "refs/branches/ada~prices"
 	w := newRepairFixture(t)

@@ -103,7 +103,7 @@ func (w *repairFixture) wantPending(keys ...string) {
 	repotest.Sound(w.T, w.Repo)
 }
 
-func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
+func TestRepairRestoresPoolsAndStashesFromBackup(t *testing.T) {
 	t.Parallel()
 	for name, damage := range damages() {
 		for _, givenUp := range []bool{false, true} {
@@ -129,7 +129,7 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 	}
 }
 
-func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
+func TestRepairRestoresPoolFromOlderBackup(t *testing.T) {
 	t.Parallel()
 	for name, damage := range damages() {
 		t.Run(name, func(t *testing.T) {
@@ -149,7 +149,7 @@ func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
 	}
 }
 
-func TestTheBackupThatHasMostCounts(t *testing.T) {
+func TestRepairPrefersMostCompleteBackup(t *testing.T) {
 	t.Parallel()
 	w := newRepairFixture(t)
 	w.put("a")
@@ -164,7 +164,7 @@ func TestTheBackupThatHasMostCounts(t *testing.T) {
 	w.wantPending("a", "b")
 }
 
-func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
+func TestRepairFromBackupKeepsNewerWork(t *testing.T) {
 	t.Parallel()
 	t.Run("sound work stays", func(t *testing.T) {
 		w := newRepairFixture(t)
@@ -233,7 +233,7 @@ func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
 	w.wantPending()
 }
 
-func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
+func TestRepairFromBackupKeepsUndoWorking(t *testing.T) {
 	t.Parallel()
 	w := newRepairFixture(t)
 	w.put("a")

@@ -18,7 +18,7 @@ func rowValues(t *testing.T, r *repo.Repo) string {
 
 func failure[T any](_ T, err error) error { return err }
 
-func TestEachVerbTakesBackWhatItNamesAndIsUndone(t *testing.T) {
+func TestRewritesDropNamedWorkAndCanBeUndone(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)
@@ -52,7 +52,7 @@ func TestEachVerbTakesBackWhatItNamesAndIsUndone(t *testing.T) {
 	}
 }
 
-func TestWhatARemoteHasGoesByForceOnly(t *testing.T) {
+func TestResetOfPushedCommitNeedsForce(t *testing.T) {
 	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	up := w.Init("up", "ada")

@@ -85,7 +85,7 @@ func TestProposalsMoveToThePlace(t *testing.T) {
 
 // A writer can modify the shared folder's files directly, so every reader of the folder must enforce the
 // protection itself.
-func TestNobodyTakesAWritersBlockThatLacksTheApprovals(t *testing.T) {
+func TestSharedFolderReadersRejectUnapprovedBlock(t *testing.T) {
 	t.Parallel()
 	w, _ := newReviewers(t)
 	ctx, in := t.Context(), w.open("place", "bob").Inside()

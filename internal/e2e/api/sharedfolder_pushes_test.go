@@ -48,7 +48,7 @@ func TestTwoPushesAtOnceBothArrive(t *testing.T) {
 
 // Bob's push needs a merge, and is crashed at each operation on the shared folder's files in turn. Later
 // pushes must still succeed.
-func TestAPushThatIsKilledHoldsNobodyUp(t *testing.T) {
+func TestKilledPushBlocksNoLaterPush(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t, "bob", "carol")
 	bob, carol := w.clone("bob"), w.clone("carol")

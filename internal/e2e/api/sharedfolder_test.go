@@ -161,7 +161,7 @@ func TestWritersMergeByPushing(t *testing.T) {
 	}
 }
 
-func TestWhoMayNotWriteEverywhereSealsNothing(t *testing.T) {
+func TestSealingNeedsWriteAccessToAllBranches(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t)
 	w.add("bob", directory.Read)
@@ -273,7 +273,7 @@ func TestNoBranchMovesForwardOverALateBlock(t *testing.T) {
 	repotest.Sound(t, w.ada)
 }
 
-func TestWhatARevokedPersonHasPushedStays(t *testing.T) {
+func TestRevocationKeepsEarlierPushes(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t, "bob")
 	bob := w.clone("bob")
@@ -317,7 +317,7 @@ func TestSealingAMergeMakesNobodyTheOwner(t *testing.T) {
 	repotest.Sound(t, w.open("place", "ada"))
 }
 
-func TestAMoveThatWasInterruptedGoesOn(t *testing.T) {
+func TestInterruptedMoveToSharedFolderResumes(t *testing.T) {
 	t.Parallel()
 	w := newOwner(t)
 	w.duplicate()

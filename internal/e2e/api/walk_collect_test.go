@@ -29,7 +29,7 @@ func collect(t testing.TB, r *repo.Repo) repo.GCReport {
 	return g
 }
 
-func TestGCRemovesWhatNothingLeadsTo(t *testing.T) {
+func TestGCRemovesUnreachableObjects(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	fs := faultfs.New()

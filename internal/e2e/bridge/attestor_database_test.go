@@ -14,7 +14,7 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-func TestATableIsKeptAlike(t *testing.T) {
+func TestWitnessedTableFollowsItsDatabase(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1)

@@ -97,7 +97,7 @@ func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
 	want(t, s.Cells(witness.Statements, "id")+s.Cells("bank.accounts", "id"), "1")
 }
 
-func TestWhatChangesWithinTheDelayHasNoEffect(t *testing.T) {
+func TestRowChangedWithinDelayIsNotQuoted(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{DelayMillis: 60_000}, 1)
@@ -114,7 +114,7 @@ func TestWhatChangesWithinTheDelayHasNoEffect(t *testing.T) {
 	want(t, s.Cells("bank.accounts", "id", "balance"), "1 11")
 }
 
-func TestALieIsRejected(t *testing.T) {
+func TestWitnessesRejectFalseStatement(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 1, 1, 1)
@@ -135,7 +135,7 @@ func TestALieIsRejected(t *testing.T) {
 	want(t, s.witness("ada", "bank"), "2 rejected")
 }
 
-func TestWhoSignsBothWaysIsStruck(t *testing.T) {
+func TestWitnessWhoSignsYesAndNoLosesVote(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 2, 1, 1)

@@ -101,7 +101,7 @@ func TestAnAddressWithoutAScriptIsTheNodesFault(t *testing.T) {
 	}
 }
 
-func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
+func TestBitcoinHeadersStartAtForkPoint(t *testing.T) {
 	t.Parallel()
 	node := miner.New()
 	shop := newBitcoinLedger(t, node, 20)

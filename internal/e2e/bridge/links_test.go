@@ -86,7 +86,7 @@ func takeBack(t *testing.T, l *linktest.Ledger, rev string) {
 	must.Do(t, err)
 }
 
-func TestCallsReadOnlyWhatTheyCanRelyOn(t *testing.T) {
+func TestCallsReadOnlyProvenQuotes(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")

@@ -146,7 +146,7 @@ func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
 	f.refuses(t, p, "leaf is followed up to height 2")
 }
 
-func TestWhatWasVouchedForBeforeAResumeStaysOut(t *testing.T) {
+func TestResumedLinkRefusesEarlierProofs(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
 	f := newFamily(t, w, w.Ledger("main"))

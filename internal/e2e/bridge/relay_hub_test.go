@@ -66,9 +66,9 @@ func TestThroughTwoHubs(t *testing.T) {
 	repotest.Verify(t, east)
 }
 
-// TestValueComesBackFromEveryHop checks that coins return to the sender wherever a message fails: at either
-// hub, for lack of a fee, by a vote or by a timeout, or at the target.
-func TestValueComesBackFromEveryHop(t *testing.T) {
+// TestFailedMessageRefundsCoinsAtEveryHop checks that coins return to the sender wherever a message fails: at
+// either hub, for lack of a fee, by a vote or by a timeout, or at the target.
+func TestFailedMessageRefundsCoinsAtEveryHop(t *testing.T) {
 	t.Parallel()
 	_, all := twoHubs(t)
 	shop := all[0]

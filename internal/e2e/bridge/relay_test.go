@@ -154,7 +154,7 @@ func submit(t *testing.T, at *ledger, call links.Call) error {
 	return at.Client.Submit(t.Context(), "by hand", call)
 }
 
-func TestOutcomesComeBack(t *testing.T) {
+func TestRelayReturnsOutcomesToSender(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := w.Network("shop", 4), w.Ledger("acme")
@@ -403,9 +403,9 @@ func TestAPushOfAClone(t *testing.T) {
 	want(t, fmt.Sprint(pulled.Merged.FastForward, " ", log(mine)), "true 2 answered: 4, 1 answered: 2")
 }
 
-// TestWhatIsNotFinalStaysHome drops a block before it reaches the link's confirmation depth. Its message must
-// never be delivered.
-func TestWhatIsNotFinalStaysHome(t *testing.T) {
+// TestRelaySkipsMessageOfUnconfirmedBlock drops a block before it reaches the link's confirmation depth. Its
+// message must never be delivered.
+func TestRelaySkipsMessageOfUnconfirmedBlock(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := ledgerChain(w, "shop")[0], ledgerChain(w, "acme")[0]

@@ -77,4 +77,4 @@ func testDeaths(t *testing.T, stride int64, index string) {
 	}
 }
 
-func TestASplitThatDiesIsEndedByTheNext(t *testing.T) { testDeaths(t, 37, "") }
+func TestInterruptedSplitResumes(t *testing.T) { testDeaths(t, 37, "") }

@@ -142,7 +142,7 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 	refused(t, execute(m.at("late"), `UPDATE t SET "the price" = 1`), `NOT ("the price" < 2)`)
 }
 
-func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
+func TestSplitCopiesContractsOrSaysWhyNot(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	town := m.at("town")
@@ -177,7 +177,7 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 	}
 }
 
-func TestAnAdministratorSplitsAndTheOwnerComesAlong(t *testing.T) {
+func TestSplitByAdministratorGrantsAdminToOldOwner(t *testing.T) {
 	t.Parallel()
 	m, shop := machineWithOrders(t)
 	m.Change(shop, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
@@ -191,7 +191,7 @@ func TestAnAdministratorSplitsAndTheOwnerComesAlong(t *testing.T) {
 	want(t, fmt.Sprint(d.Owner.Name, len(d.Identities), d.Grants), "bob1 [{ada * admin}]")
 }
 
-func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
+func TestRefusedSplitChangesNothing(t *testing.T) {
 	t.Parallel()
 	m, shop := machineWithOrders(t)
 	m.at("busy").SQL("CREATE TABLE other (id TEXT PRIMARY KEY)")

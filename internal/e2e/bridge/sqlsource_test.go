@@ -44,7 +44,7 @@ func TestFile(t *testing.T) {
 	}
 }
 
-func TestNoPasswordIsTold(t *testing.T) {
+func TestDatabaseErrorsHidePassword(t *testing.T) {
 	for _, address := range []string{"postgres://ada:sesame@127.0.0.1/shop", "postgres://ada:sesame@[/shop", "mysql://ada:sesame@127.0.0.1"} {
 		db, err := sqlsource.Open(address, "")
 		if err != nil && strings.Contains(err.Error(), "sesame") || err == nil && db.Name != "postgres://127.0.0.1/shop" {

@@ -8,8 +8,8 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestASplitThatDiesIsEndedByTheNext,
-		TestATableIsKeptAlike,
+		TestInterruptedSplitResumes,
+		TestWitnessedTableFollowsItsDatabase,
 		TestEveryKindConforms,
 		TestNoChangedProofIsTaken,
 		TestNoOrphanIsConfirmed,
@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 		TestRelayBounds,
 		TestRelaySimulation,
 		TestThroughTwoHubs,
-		TestValueComesBackFromEveryHop,
+		TestFailedMessageRefundsCoinsAtEveryHop,
 	)
 	m.Run()
 }

@@ -94,7 +94,7 @@ func (failingHost) Govern(context.Context, object.Identity, string, repo.Directo
 }
 
 // Changes to the host's people take effect immediately, even while a repository's Directory lags behind.
-func TestAdmitRefusesWhatTheBookHasTakenAway(t *testing.T) {
+func TestAdmitAppliesRevocationBeforeDirectoryDoes(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t)
 	keys := map[string]key.Public{}

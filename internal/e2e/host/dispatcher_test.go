@@ -155,7 +155,7 @@ func mailServer(t *testing.T) (address string, letters chan string) {
 	return "smtp://" + l.Addr().String(), letters
 }
 
-func TestProposalsAndRefusalsAreTold(t *testing.T) {
+func TestProposalsAndRefusalsSendNotifications(t *testing.T) {
 	t.Parallel()
 	address, letters := mailServer(t)
 	s := newLocalDispatcher()

@@ -61,7 +61,7 @@ func headIn(t *testing.T, root, name string) object.Hash {
 	return repotest.Head(t, r)
 }
 
-func TestAHostComesBack(t *testing.T) {
+func TestHostRestoreKeepsRepositoriesAndPeople(t *testing.T) {
 	t.Parallel()
 	h, copied := newHost(t)
 	backups := t.TempDir()

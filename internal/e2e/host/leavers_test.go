@@ -30,7 +30,7 @@ func withTokenOf(h *hosttest.Host, name string) *hosttest.Visitor {
 	return v
 }
 
-func TestWhatAProviderSaysAndLeavesOut(t *testing.T) {
+func TestSignInHandlesMissingGroupsClaim(t *testing.T) {
 	t.Parallel()
 	provider := accounts.NewProvider(t)
 	s := withProvider(t, provider)

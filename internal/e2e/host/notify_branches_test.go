@@ -11,9 +11,9 @@ import (
 	"aergo/server/notify"
 )
 
-// TestWhatBranchesTell commits, branches, merges, resets and deletes a branch, and checks the notification
-// events after each step.
-func TestWhatBranchesTell(t *testing.T) {
+// TestBranchChangesEmitEvents commits, branches, merges, resets and deletes a branch, and checks the
+// notification events after each step.
+func TestBranchChangesEmitEvents(t *testing.T) {
 	r := repotest.New(t)
 	ctx := t.Context()
 	commit := func(sql string) {

@@ -18,7 +18,7 @@ func withHook(t *testing.T, s *outbox.State) *outbox.Hook {
 	return &s.Hooks[len(s.Hooks)-1]
 }
 
-func TestBounds(t *testing.T) {
+func TestOutboxLimitsQueueRetriesAndWebhooks(t *testing.T) {
 	s := new(outbox.State)
 	h := withHook(t, s)
 	for range outbox.MaxHookWaiting + 2 {

@@ -17,9 +17,9 @@ import (
 	"aergo/table"
 )
 
-// TestKindsAreWhole checks the table of error kinds: identifiers are unique, identifiers and codes are well
-// formed, and every kind has a hint, a failing exit code and an HTTP error status.
-func TestKindsAreWhole(t *testing.T) {
+// TestErrorKindsAreUniqueAndComplete checks the table of error kinds: identifiers are unique, identifiers and
+// codes are well formed, and every kind has a hint, a failing exit code and an HTTP error status.
+func TestErrorKindsAreUniqueAndComplete(t *testing.T) {
 	word := regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 	id := regexp.MustCompile(`^[a-z]+(\.[a-z]+(-[a-z]+)*)?$`)
 	seen := map[string]bool{}

@@ -99,7 +99,7 @@ func TestRepositoriesUnderWayCountForTheirMaker(t *testing.T) {
 	must.Do(t, err)
 }
 
-func TestQuotasThatMakeNoSense(t *testing.T) {
+func TestInvalidQuotasAreRefused(t *testing.T) {
 	for _, typed := range []string{"", "10", "GB", "0GB", "-1GB", "1.5GB", "9999999TB", "[=1GB"} {
 		if err := (&quota.Service{Repository: []string{typed}}).Check(); !errors.Is(err, setting.ErrBad) {
 			t.Errorf("%q: %v", typed, err)

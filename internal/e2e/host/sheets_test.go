@@ -13,9 +13,9 @@ import (
 
 const addPen = `{"edits":[{"do":"set","row":"new-1","column":"key","text":"pen"},{"do":"set","row":"new-1","column":"n","text":"4711"}]}`
 
-// TestWhoEditsSheets checks the sheet routes for three permissions: bob may write, dan may read, and ben may
-// propose.
-func TestWhoEditsSheets(t *testing.T) {
+// TestSheetRoutesEnforcePermissions checks the sheet routes for three permissions: bob may write, dan may
+// read, and ben may propose.
+func TestSheetRoutesEnforcePermissions(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t, sheets.Service{})
 	h.Grant("shop", "role:readers", directory.Read)

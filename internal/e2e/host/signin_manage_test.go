@@ -12,7 +12,7 @@ import (
 	"aergo/server/people"
 )
 
-func TestWhoManagesWhat(t *testing.T) {
+func TestManagingPeopleEnforcesPermissions(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t)
 	root, ben := h.Hire("root", people.Admins), h.Hire("ben", "finance")

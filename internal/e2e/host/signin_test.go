@@ -84,7 +84,7 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 	}
 }
 
-func TestASessionIsTheHostsOwn(t *testing.T) {
+func TestSessionIsBoundToItsHost(t *testing.T) {
 	t.Parallel()
 	provider := accounts.NewProvider(t)
 	provider.Say(claimsOf("ben"), nil)
@@ -133,7 +133,7 @@ func TestCookiesOfAHostWithHTTPS(t *testing.T) {
 	}
 }
 
-func TestSettingsOfSignInThatMakeNoSense(t *testing.T) {
+func TestInvalidSignInSettingsAreRefused(t *testing.T) {
 	t.Parallel()
 	const ldap = "ldap_url = 'ldaps://a'\nldap_base = 'dc=a'\n"
 	for _, file := range []string{

@@ -75,7 +75,7 @@ func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
 
 // The two sides have resolved one cell with different merge logic. No incoming transaction touches the cell,
 // but the merge must still compare it.
-func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
+func TestMergeWithCallComparesResolvedCells(t *testing.T) {
 	p := newRepoSubject(t).withCalls()
 	start := p.Start()
 	ann, bob := p.commit(start, put(1)), p.commit(start, put(2))
@@ -104,7 +104,7 @@ func (c readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 
 // A merge with a call that cannot declare its rows reads no more of large tables than of small ones, apart
 // from the height of their trees. The test measures validation, which repeats all the work of the merge.
-func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
+func TestMergeWithCallScansNoLargeTable(t *testing.T) {
 	reads := func(rows int) int64 {
 		p := newRepoSubject(t).withCalls()
 		var lines []string

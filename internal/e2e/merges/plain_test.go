@@ -57,7 +57,7 @@ func TestAnAdditionIsFoundBehindAMergeAndAShortcut(t *testing.T) {
 
 // The target shows the value that the source's author saw, but only because it has chosen that value in a
 // conflict. The choice counts as a change.
-func TestAChoiceOfWhatIsShownIsAChange(t *testing.T) {
+func TestChoosingShownValueCountsAsChange(t *testing.T) {
 	p := newRepoSubject(t)
 	start := p.Start()
 	open := p.Merge(p.commit(start, put(1)), p.commit(start, put(2)))

@@ -124,7 +124,7 @@ func TestStreamsWithoutEnd(t *testing.T) {
 
 // Connections that never authenticate must use little memory, and must not disturb a peer that is already
 // connected.
-func TestConnectionsOfNobody(t *testing.T) {
+func TestUnauthenticatedConnectionsUseLittleMemory(t *testing.T) {
 	w := newWorld(t)
 	apply(t, w.init("up", "ada"), repotest.PutLine("a", 1))
 	server := w.serveOnLoopback(t, peer.Limits{Conns: 16})

@@ -186,7 +186,7 @@ func TestForgedObjects(t *testing.T) {
 }
 
 // The forgeries must be refused with many distinct faults, so that an error identifies the broken rule.
-func TestForgeriesHaveWordsOfTheirOwn(t *testing.T) {
+func TestForgeriesGetDistinctFaults(t *testing.T) {
 	words := map[branch.Fault]int{}
 	all := forgedObjects()
 	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(1), forgedRights(), forgedDirectories()} {

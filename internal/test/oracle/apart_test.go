@@ -12,7 +12,7 @@ import (
 // Two branches each apply one operation to a row, and then merge each other without exclusions. They end with
 // the same row, with two exceptions: one side sets a field to the sum that the other reached by adding, or
 // one side adds an element to a set and the other removes it.
-func TestWhereTwoSidesEndApart(t *testing.T) {
+func TestMutualMergesConvergeExceptInKnownCases(t *testing.T) {
 	const seed = 1
 	rng := rand.New(rand.NewPCG(seed, 3))
 	apart := map[string]string{}

@@ -136,9 +136,9 @@ func transcripts(t *testing.T, count int) (lines []string) {
 	return lines
 }
 
-// TestProgramsComeToTheSameAgain checks that running programs is deterministic. It also logs the transcripts
+// TestProgramsAreDeterministic checks that running programs is deterministic. It also logs the transcripts
 // that TestWasmAgrees compares.
-func TestProgramsComeToTheSameAgain(t *testing.T) {
+func TestProgramsAreDeterministic(t *testing.T) {
 	lines := transcripts(t, *many)
 	if again := transcripts(t, *many/10); !slices.Equal(again, lines[:len(again)]) {
 		t.Error("the same programs come to something else")

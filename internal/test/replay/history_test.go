@@ -39,9 +39,9 @@ func TestSmallCase(t *testing.T) {
 	}
 }
 
-// TestRunTells falsifies the states that a case records. The replay must stop at the commit where the
-// repository differs.
-func TestRunTells(t *testing.T) {
+// TestRunStopsAtFirstDifferingCommit falsifies the states that a case records. The replay must stop at the
+// commit where the repository differs.
+func TestRunStopsAtFirstDifferingCommit(t *testing.T) {
 	for name, c := range map[string]struct {
 		commits int // commits replayed before the error
 		change  func(h *History)

@@ -109,7 +109,7 @@ func TestTransfers(t *testing.T) {
 	}
 }
 
-func TestRunTransfersTells(t *testing.T) {
+func TestRunTransfersReportsMismatch(t *testing.T) {
 	for name, change := range map[string]func(tr *Transfers){
 		"digest":          func(tr *Transfers) { tr.Blocks[0].Digest[0]++ },
 		"count":           func(tr *Transfers) { tr.Blocks[0].NonZero++ },

@@ -86,7 +86,7 @@ func TestChangesTouchWhatTheyPromise(t *testing.T) {
 	}
 }
 
-func TestOpsSayWhatLinesSay(t *testing.T) {
+func TestOpsAndLinesDescribeSameChanges(t *testing.T) {
 	c := Changes{Rows: 1000, Count: 100, Round: 3}
 	var before, after, ops bytes.Buffer
 	must.Do(t, WriteLines(&before, c.Rows))

@@ -63,7 +63,7 @@ func run(l *dtt.Lists, order []int) uint64 {
 }
 
 // The digest changes with the order of two transactions exactly if they conflict.
-func TestOrderShows(t *testing.T) {
+func TestDigestDependsOnOrderOfConflicts(t *testing.T) {
 	modes := []dtt.Mode{dtt.Read, dtt.Delta, dtt.Write}
 	for _, a := range modes {
 		for _, b := range modes {

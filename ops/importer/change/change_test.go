@@ -44,7 +44,7 @@ func want(t *testing.T, what string, got change.List, text string) {
 	}
 }
 
-func TestChangesInARowComeToOne(t *testing.T) {
+func TestSuccessiveChangesCombine(t *testing.T) {
 	for _, c := range [][3]string{
 		{"b n:1>2", "a n:3>4", "a n:3>4, b n:1>2"},
 		{"a n:1>2", "a m:5>6 n:2>3", "a m:5>6 n:1>3"},

@@ -87,9 +87,9 @@ func read(t testing.TB, on billy.Filesystem, name string) string {
 	return string(text)
 }
 
-// TestLikeADisk applies random file operations to a folder in an object store and to a map, and checks that
-// this machine and a new one see the contents of the map.
-func TestLikeADisk(t *testing.T) {
+// TestFolderBehavesLikeDisk applies random file operations to a folder in an object store and to a map, and
+// checks that this machine and a new one see the contents of the map.
+func TestFolderBehavesLikeDisk(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		rng, here, model := random.New(t), newMachine(t, url, "disk"), map[string][]byte{}
 		for step := range 400 {
@@ -298,8 +298,9 @@ func withFault(t *testing.T, url, name string, fault objectstore.Fault) {
 	}
 }
 
-// TestTakenOver checks that a holder that sleeps for too long loses its lock, and that its late write fails.
-func TestTakenOver(t *testing.T) {
+// TestWriteFailsAfterLockIsTakenOver checks that a holder that sleeps for too long loses its lock, and that
+// its late write fails.
+func TestWriteFailsAfterLockIsTakenOver(t *testing.T) {
 	url := startServer(t).URL
 	asleep := bucket.New(t.Context(), client(t, url, "sleep"), bucket.Options{Patience: time.Hour})
 	unlock, err := changeLock(asleep).Acquire(t.Context(), nil)

@@ -21,7 +21,7 @@ func ownStore(t *testing.T) string {
 	return objectstore.New(t).URL
 }
 
-func TestWhatTheStoreWasTooBusyForArrives(t *testing.T) {
+func TestWriteIsRetriedWhileStoreIsBusy(t *testing.T) {
 	url, seen := ownStore(t), map[string]bool{}
 	proxy := objectstore.NewProxy(t, url, func(_ int, r *http.Request) objectstore.Fault {
 		first := r.Method == http.MethodPut && !seen[r.URL.Path]

@@ -33,9 +33,9 @@ func versionAt(t testing.TB, url, path string) int {
 	return root.Version
 }
 
-// TestTwoPlaces extends a folder into a second object store. Machines that open it at either location must
-// see the same files, and each other's writes.
-func TestTwoPlaces(t *testing.T) {
+// TestExtendedFolderIsSameFromBothPlaces extends a folder into a second object store. Machines that open it
+// at either location must see the same files, and each other's writes.
+func TestExtendedFolderIsSameFromBothPlaces(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		ctx, more := t.Context(), objectstore.New(t)
 		first, second := locationIn(url, "one"), locationIn(more.URL, "two")

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestPartsSuitTheLine(t *testing.T) {
+func TestPartSizeFollowsUploadSpeed(t *testing.T) {
 	for _, c := range []struct {
 		sent int
 		took time.Duration

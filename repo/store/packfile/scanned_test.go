@@ -9,7 +9,7 @@ import (
 
 // A LazyIndex gives the same results before and after it builds its map. For a hash that occurs twice, it
 // returns the first occurrence.
-func TestScanned(t *testing.T) {
+func TestLazyIndexAnswersSameBeforeAndAfterBuild(t *testing.T) {
 	hash := func(i int) object.Hash { return object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))) }
 	directory := func(from, n int) Directory {
 		var entries []DirEntry

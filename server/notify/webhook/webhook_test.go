@@ -43,7 +43,7 @@ func TestMayReach(t *testing.T) {
 	}
 }
 
-func TestPostKeepsToWhatIsAllowed(t *testing.T) {
+func TestPostReachesOnlyAllowedAddresses(t *testing.T) {
 	var arrived atomic.Int32
 	own := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {

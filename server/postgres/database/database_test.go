@@ -105,7 +105,7 @@ func (s *shop) want(tx *Transaction, sql, want string) {
 	}
 }
 
-func TestReadings(t *testing.T) {
+func TestDatabaseNameHasFewReadings(t *testing.T) {
 	for name, want := range map[string]string{
 		"a": "[{a  }]", "a/b/c": "[{a/b/c  } {a/b c } {a b/c }]", "a/b@v1/x@{2}": "[{a/b  v1/x@{2}}]",
 	} {
@@ -118,7 +118,7 @@ func TestReadings(t *testing.T) {
 	}
 }
 
-func TestNameSaysWhatIsSeen(t *testing.T) {
+func TestDatabaseNameSelectsRevision(t *testing.T) {
 	s := newShop(t)
 	const sql = `SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM t AS OF 'HEAD'), (SELECT count(*) FROM t AS OF '2999-01-01'),
 		(SELECT row_count FROM aergo_tables), (SELECT max(height) FROM aergo_log), (SELECT name FROM aergo_branches WHERE current)`

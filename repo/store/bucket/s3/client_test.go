@@ -146,7 +146,7 @@ func TestAnotherRegionIsNamed(t *testing.T) {
 }
 
 // A request times out only when no data arrives for too long, however long it has been running.
-func TestASlowLineIsNoSilentOne(t *testing.T) {
+func TestRequestTimesOutOnlyWithoutProgress(t *testing.T) {
 	const sizeBytes = 20
 	for pause, want := range map[time.Duration]error{patience - time.Second: nil, patience + time.Second: bucket.ErrNoResponse} {
 		synctest.Test(t, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestASlowLineIsNoSilentOne(t *testing.T) {
 	}
 }
 
-func TestWhereRequestsGo(t *testing.T) {
+func TestRequestURLFollowsSettings(t *testing.T) {
 	for want, at := range map[string]bucket.Address{
 		"https://bin.s3.dualstack.us-east-1.amazonaws.com/p/o":     {Bucket: "bin"},
 		"https://s3.dualstack.eu-west-1.amazonaws.com/bin.c/p/o":   {Bucket: "bin.c", Region: "eu-west-1"},

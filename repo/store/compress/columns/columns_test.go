@@ -10,9 +10,9 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// TestAnyPayloadComesBack checks that Join undoes Split for random payloads like the ones in packs: rows of
+// TestJoinUndoesSplit checks that Join undoes Split for random payloads like the ones in packs: rows of
 // one shape, irregular rows, and malformed data.
-func TestAnyPayloadComesBack(t *testing.T) {
+func TestJoinUndoesSplit(t *testing.T) {
 	rng := random.New(t)
 	inColumns := 0
 	for range tier.Rounds(t, 500) {

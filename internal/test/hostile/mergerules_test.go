@@ -19,7 +19,7 @@ import (
 
 // A merge that does not follow the merge rules is refused, even though it is executed as its body says and is
 // internally consistent.
-func TestForgedMergesByLaw(t *testing.T) {
+func TestMergeAgainstMergeRulesIsRefused(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, withoutTags(slices.Concat(horizonForgeries(), takingForgeries(), recordForgeries())))
 	v.checkStillWorking(t)

@@ -74,9 +74,9 @@ func repairStorage(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.S
 	return m, r
 }
 
-// TestOneChangedBitIsSetRight flips one random bit in a repository, and checks that fsck detects it and that
+// TestRepairCorrectsFlippedBit flips one random bit in a repository, and checks that fsck detects it and that
 // the repair loses nothing.
-func TestOneChangedBitIsSetRight(t *testing.T) {
+func TestRepairCorrectsFlippedBit(t *testing.T) {
 	t.Parallel()
 	flipBitsAndRepair(t, tier.Rounds(t, 40)) // TestMoreDamages runs these rounds and more
 }
@@ -110,9 +110,9 @@ func flipBitsAndRepair(t *testing.T, rounds int) {
 	}
 }
 
-// TestDamageComesBackFromTheOrigin zeroes a run of bytes in a pack. The repair must fetch every damaged
-// object that the origin has, and name the objects that are lost.
-func TestDamageComesBackFromTheOrigin(t *testing.T) {
+// TestRepairFetchesDamagedObjectsFromOrigin zeroes a run of bytes in a pack. The repair must fetch every
+// damaged object that the origin has, and name the objects that are lost.
+func TestRepairFetchesDamagedObjectsFromOrigin(t *testing.T) {
 	t.Parallel()
 	zeroPacksAndRepair(t, tier.Rounds(t, 100))
 }
