@@ -260,12 +260,12 @@ func (r *networkRun) figures() networkFigures {
 	f.final = latenciesOf(final)
 
 	// Blocks may be large and few, so the rate is measured between two blocks and not over the load's
-	// duration.
+	// duration. If nothing became final in that time, the next final blocks count.
 	first, last := r.started, r.started
 	rows := 0
 	for _, block := range r.blocks {
 		switch {
-		case block.final.After(r.end):
+		case block.final.After(r.end) && rows > 0 && block.final.After(last):
 			continue
 		case block.final.Before(r.begin):
 			first = block.final
