@@ -64,6 +64,7 @@ func (d *daemonBench) aergoTransfers() {
 	proxied := d.proxy(d.at)
 	url, counted := "aergo://"+d.at+"/"+servedName, "aergo://"+proxied.at+"/"+servedName
 	pusher := d.measureClones(d.aergo, opClone, url)
+	d.run(d.aergo, pusher, "verify") // or else the first push would execute the history
 	puller := d.measureClones(d.aergo, "clone --verify, which executes the history", "--verify", url)
 	d.measureBytes(d.aergo, opClone, proxied, d.newFolder(), "clone", counted)
 
