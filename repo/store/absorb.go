@@ -17,7 +17,7 @@ func (d *Disk) Absorb(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := w.salvage(ctx, &pack{name: name, size: sizes[name]}, &RepairResult{}); err != nil {
+	if _, err := w.salvage(ctx, &pack{name: name, size: sizes[name], packHandle: &packHandle{}}, &RepairResult{}); err != nil {
 		return errors.Join(fmt.Errorf("read %s: %w", name, err), w.Rollback())
 	}
 	if err := w.Commit(ctx); err != nil {

@@ -256,7 +256,8 @@ func (w *diskWriter) startAppend(last *pack) *packAppend {
 	if n := len(w.appends); n > 0 {
 		number = w.appends[n-1].pack.number + 1
 	}
-	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.LazyIndex{}}
+	p := newPack(number)
+	p.version, p.index = w.d.opt.packVersion(), &packfile.LazyIndex{}
 	_, _ = rand.Read(p.salt[:]) // never fails
 	w.appends = append(w.appends, &packAppend{pack: p, fresh: true})
 	return w.appends[len(w.appends)-1]

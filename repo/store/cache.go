@@ -64,20 +64,28 @@ func (c *cache) add(s *slot, f *packfile.Frame) *packfile.Frame {
 	return f
 }
 
-// sweep drops the frames that have not been used since the previous sweep, if that was at least idleTime ago.
-func (c *cache) sweep() {
+// startPass reports whether idleTime has gone by since the last pass, and if so sets last to the present.
+func (c *cache) startPass(last *time.Time) bool {
 	now := time.Now
 	if c.now != nil {
 		now = c.now
 	}
 	at := now()
-	if c.swept.IsZero() {
-		c.swept = at
+	if last.IsZero() {
+		*last = at
 	}
-	if at.Sub(c.swept) < idleTime {
+	if at.Sub(*last) < idleTime {
+		return false
+	}
+	*last = at
+	return true
+}
+
+// sweep drops the frames that have not been used since the previous sweep, if that was at least idleTime ago.
+func (c *cache) sweep() {
+	if !c.startPass(&c.swept) {
 		return
 	}
-	c.swept = at
 	left := make([]*slot, 0, len(c.queue)-c.first)
 	for _, s := range c.queue[c.first:] {
 		if s.used.Swap(false) {

@@ -20,14 +20,14 @@ import (
 // The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
 // verified; on the first damage Compact returns a *CorruptError and removes nothing.
 func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
-	return d.compact(ctx, keep, false, d.planCompaction)
+	return d.compact(ctx, keep, false, anyPack, d.planCompaction)
 }
 
 // Join is like a Compact that keeps every object, but it copies frames (compressed groups of objects) without
 // decompressing them, once their checksums match. It verifies and repacks only frames that are small, used
 // fast compression or hold a duplicate object.
 func (d *Disk) Join(ctx context.Context) error {
-	return d.compact(ctx, keepAll, true, d.planCompaction)
+	return d.compact(ctx, keepAll, true, anyPack, d.planCompaction)
 }
 
 func keepAll(object.Hash) bool { return true }
@@ -50,7 +50,7 @@ func (d *Disk) JoinSmall(ctx context.Context) error {
 	if !isDue {
 		return nil
 	}
-	return d.compact(ctx, keepAll, true, d.planSmallJoin)
+	return d.compact(ctx, keepAll, true, d.isSmall, d.planSmallJoin)
 }
 
 // countSmall returns the number of small packs. The caller holds the lock.
@@ -68,7 +68,7 @@ func (d *Disk) countSmall() (n int) {
 func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (kept, rewritten []*pack) {
 	budget := joinedPacks * d.opt.SealPackBytes
 	for _, p := range slices.Backward(packs) {
-		if d.isSmall(p) && budget > 0 {
+		if budget > 0 {
 			rewritten = append(rewritten, p)
 			budget -= p.size
 		} else {
@@ -84,16 +84,17 @@ func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (k
 // compressed again.
 type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
 
-func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbatim bool, plan compactionPlanner) error {
+// compact rewrites the packs that plan chooses among the wanted ones, which must include the last pack.
+func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbatim bool, isWanted func(*pack) bool, plan compactionPlanner) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
 	}
-	if _, err := d.checkIndexes(); err != nil {
+	packs, err := d.wholePacks(isWanted)
+	if err != nil {
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
 	keep = d.withReplacements(keep)
-	packs := d.allPacks()
 	kept, rewritten := plan(packs, keep, verbatim)
 	// Always rewrite the last pack too. Processes of earlier releases check only the last pack for changes,
 	// and would otherwise believe that removed objects are still stored.

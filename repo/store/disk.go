@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -36,8 +37,9 @@ type Disk struct {
 	mu           sync.RWMutex
 	loaded       bool
 	closed       bool
-	packs        []*pack   // sorted by number
-	retired      [][]*pack // groups of packs dropped from packs, which readers may still use
+	packs        []*pack         // sorted by number
+	retired      [][]*packHandle // the files of packs dropped from packs, which readers may still use
+	swept        time.Time       // the last pass of dropIdleIndexes
 	writer       *diskWriter
 	lastPutCount int // objects put by the last writer; sizes the next writer's map
 }
@@ -90,10 +92,16 @@ func (d *Disk) retire(packs []*pack) {
 	if len(packs) == 0 {
 		return
 	}
-	d.retired = append(d.retired, packs)
+	handles := make([]*packHandle, len(packs))
+	for i, p := range packs {
+		_ = p.closeIndex() // the file was open only for reading
+		handles[i] = p.packHandle
+	}
+	d.retired = append(d.retired, handles)
+	d.oldHint.Store(nil)
 	for len(d.retired) > retiredGenerations {
-		for _, p := range d.retired[0] {
-			_ = p.close() // the pack was open only for reading
+		for _, h := range d.retired[0] {
+			_ = h.closeFile() // the pack was open only for reading
 		}
 		d.retired = slices.Delete(d.retired, 0, 1)
 	}
@@ -118,7 +126,7 @@ func (d *Disk) listPacks() ([]*pack, error) {
 			packs = append(packs, reusable[known])
 			continue
 		}
-		p := &pack{number: n, name: name}
+		p := newPack(n)
 		_, hasIndex := sizes[indexName(n)]
 		if err := p.load(&d.dir, sizes[name], hasIndex, i == len(numbers)-1); err != nil {
 			for _, p := range packs {
@@ -166,6 +174,7 @@ func (d *Disk) refresh() error {
 // It is not enough to look for the pack after the last known one. While this process knows packs 1 and 2,
 // another may write pack 3, and then compact packs 1 and 3 into pack 4. So catchUp compares all numbers.
 func (d *Disk) catchUp() error {
+	d.dropIdleIndexes()
 	if len(d.packs) == 0 {
 		sizes, err := d.dir.List()
 		if err != nil || len(sizes) == 0 {
@@ -264,7 +273,7 @@ func (d *Disk) lookup(ctx context.Context, h object.Hash) (location, error) {
 	if at, ok, err = d.find(h); ok || err != nil {
 		return at, err
 	}
-	if read, err := d.checkIndexes(); err != nil {
+	if read, err := d.checkIndexes(h); err != nil {
 		return location{}, err
 	} else if read {
 		if at, ok, err = d.find(h); ok || err != nil {
@@ -428,7 +437,7 @@ func (d *Disk) fetch(
 	f, err := read(at, h)
 	if err != nil {
 		d.reload() // first, or the index of a pack that was replaced would count as damaged
-		if _, err := d.checkIndexes(); err != nil {
+		if _, err := d.checkIndexes(h); err != nil {
 			return nil, 0, err
 		}
 		again, lost := d.lookup(ctx, h)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
@@ -40,10 +39,8 @@ type evacuation struct {
 // at a time. If the store is so small that a whole Compact takes about as long as one step, the Evacuation
 // has no steps.
 func (d *Disk) Evacuate() (*Evacuation, error) {
-	if err := d.refresh(); err != nil {
-		return nil, err
-	}
-	if _, err := d.checkIndexes(); err != nil {
+	packs, err := d.wholePacks(anyPack)
+	if err != nil {
 		return nil, err
 	}
 
@@ -51,7 +48,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 	defer d.mu.RUnlock()
 	e := &evacuation{d: d}
 	total := int64(0)
-	for _, p := range d.packs {
+	for _, p := range packs {
 		if p.sealed {
 			e.packs = append(e.packs, p)
 			total += p.size
@@ -91,9 +88,8 @@ func (e *Evacuation) NearlyLive(keep func(object.Hash) bool) []Garbage {
 
 func (e *evacuation) nearlyLive(keep func(object.Hash) bool) (all []Garbage) {
 	keep = e.d.withReplacements(keep)
-	present := e.d.allPacks()
 	for _, p := range e.sealed {
-		if !slices.Contains(present, p) || e.d.isSmall(p) || e.d.wasCompressedFast(p) || e.d.wasCompressedLightly(p) {
+		if !e.d.hasPack(p) || e.d.isSmall(p) || e.d.wasCompressedFast(p) || e.d.wasCompressedLightly(p) {
 			continue
 		}
 		var dead []Info
@@ -135,10 +131,9 @@ func (e *evacuation) step(ctx context.Context, keep func(object.Hash) bool) erro
 // fill copies the objects to keep from the old pack files into the new pack, until that pack has half the
 // maximum size. Compact would copy a smaller pack again.
 func (e *evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
-	present := e.d.allPacks()
 	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {
 		p := e.packs[0]
-		if !slices.Contains(present, p) { // another compaction has replaced the pack
+		if !e.d.hasPack(p) { // another compaction has replaced the pack
 			continue
 		}
 		if e.frames == nil {

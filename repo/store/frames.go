@@ -54,10 +54,10 @@ func (d *Disk) StoredBytes() (int64, error) {
 
 // Frames implements FrameReader.
 func (d *Disk) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
-	if err := d.refreshAll(); err != nil {
+	packs, err := d.wholePacks(anyPack)
+	if err != nil {
 		return err
 	}
-	packs := d.allPacks()
 	for i, p := range packs {
 		places, frames := d.wantedFrames(p, packs[:i], wanted)
 		for n, found := range frames {

@@ -57,7 +57,8 @@ func (c *checker) checkPacks(done map[uint32]bool) (finished bool, err error) {
 		if done[n] {
 			continue
 		}
-		p := &pack{number: n, name: packName(n), size: sizes[packName(n)]}
+		p := newPack(n)
+		p.size = sizes[p.name]
 		_, hasIndex := sizes[indexName(n)]
 		p.sealed = hasIndex || i < len(numbers)-1
 		err := errors.Join(c.checkPack(p, hasIndex), p.close())

@@ -30,7 +30,8 @@ func smallPacks(t testing.TB, fs billy.Filesystem, packs, objects int) (*Disk, s
 
 	must.Do(t, d.Close())
 	d = mustOpen(t, fs, Options{})
-	must.Do(t, d.refreshAll())
+	_, err := d.wholePacks(anyPack)
+	must.Do(t, err)
 	return d, all
 }
 

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -36,7 +37,17 @@ type pack struct {
 	tail    *Tail // the data after end; nil if there is none
 	// wantsIndex is set for a sealed pack whose index file must be written, because it is missing or bad.
 	wantsIndex bool
+	hits       atomic.Int32 // objects found since the last dropIdleIndexes, up to sparseReads
 
+	*packHandle
+}
+
+func newPack(number uint32) *pack {
+	return &pack{number: number, name: packName(number), packHandle: &packHandle{}}
+}
+
+// packHandle is the open file of a pack. It may outlive the pack's index.
+type packHandle struct {
 	mu      sync.Mutex
 	file    billy.File // opened when first read
 	checked bool       // the header has been compared with salt
@@ -122,18 +133,23 @@ func (p *pack) exists(dir *packDir) bool {
 
 // close closes the files of the pack. The caller holds the lock of the Disk, or has the only reference to the
 // pack.
-func (p *pack) close() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var err error
+func (p *pack) close() error { return errors.Join(p.closeIndex(), p.closeFile()) }
+
+func (p *pack) closeIndex() error {
 	if s, ok := p.index.(*sparseIndex); ok {
-		err = s.close()
+		return s.close()
 	}
-	if p.file == nil {
-		return err
+	return nil
+}
+
+func (h *packHandle) closeFile() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.file == nil {
+		return nil
 	}
-	err = errors.Join(err, p.file.Close())
-	p.file, p.checked = nil, false
+	err := h.file.Close()
+	h.file, h.checked = nil, false
 	return err
 }
 
@@ -304,6 +320,9 @@ func (p *pack) find(h object.Hash) (location, bool) {
 	e, ok := p.index.Find(h)
 	if !ok {
 		return location{}, false
+	}
+	if p.hits.Load() < sparseReads { // parallel readers would contend for the counter
+		p.hits.Add(1)
 	}
 	s := p.slots.at(int(e.Frame))
 	return location{p, s, e}, s != nil

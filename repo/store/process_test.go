@@ -172,8 +172,10 @@ func TestOldPacksAreClosed(t *testing.T) {
 		if len(d.retired) > retiredGenerations {
 			t.Errorf("%d generations are kept", len(d.retired))
 		}
-		for _, p := range slices.Concat(append(d.retired, d.packs)...) {
-			delete(dropped, p)
+		for p := range dropped {
+			if d.hasPack(p) || slices.Contains(slices.Concat(d.retired...), p.packHandle) {
+				delete(dropped, p)
+			}
 		}
 	}
 	if len(dropped) == 0 {

@@ -62,7 +62,11 @@ func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 // Holds returns a function that reports whether the store has an object. The function suits many lookups in a
 // row, because it does not check for later commits by other processes.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
-	if err := d.refreshAll(); err != nil {
+	isUnverified := func(p *pack) bool {
+		s, ok := p.index.(*sparseIndex)
+		return ok && s.filter == nil
+	}
+	if _, err := d.wholePacks(isUnverified); err != nil {
 		return nil, err
 	}
 	return func(h object.Hash) bool {
@@ -90,12 +94,13 @@ func (d *Disk) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ..
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if err := d.refreshAll(); err != nil {
+	packs, err := d.wholePacks(anyPack)
+	if err != nil {
 		return nil, err
 	}
 	var hashes []object.Hash
 	d.mu.RLock()
-	for _, p := range d.packs {
+	for _, p := range packs {
 		p.index.Scan(low, high, func(h object.Hash, e packfile.Entry) bool {
 			if kindIn(e.Kind, kinds) {
 				hashes = append(hashes, h)
@@ -109,10 +114,10 @@ func (d *Disk) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ..
 
 // Each implements Store. It visits the packs in the order in which they were written.
 func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
-	if err := d.refreshAll(); err != nil {
+	packs, err := d.wholePacks(anyPack)
+	if err != nil {
 		return err
 	}
-	packs := d.allPacks()
 	for i, p := range packs {
 		// fn may use the store, so it is called without the lock.
 		for _, info := range d.infos(p, packs[:i]) {
@@ -127,11 +132,11 @@ func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
 	return d.damage()
 }
 
-// allPacks returns a copy of the current list of packs, sorted by number.
-func (d *Disk) allPacks() []*pack {
+// hasPack reports whether the file of p is still one of the store's packs.
+func (d *Disk) hasPack(p *pack) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return slices.Clone(d.packs)
+	return slices.ContainsFunc(d.packs, func(other *pack) bool { return other.packHandle == p.packHandle })
 }
 
 // infos describes the objects of the pack p, except for objects that are also in one of the packs in the list
@@ -173,7 +178,10 @@ func (d *Disk) Close() error {
 		return nil
 	}
 	d.closed = true
-	for _, p := range slices.Concat(append(d.retired, d.packs)...) {
+	for _, h := range slices.Concat(d.retired...) {
+		err = errors.Join(err, h.closeFile())
+	}
+	for _, p := range d.packs {
 		err = errors.Join(err, p.close())
 	}
 	d.packs, d.retired = nil, nil

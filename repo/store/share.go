@@ -104,7 +104,7 @@ func (w *diskWriter) Link(s *SharedPacks) error {
 		return errors.ErrUnsupported
 	}
 	for _, p := range s.packs {
-		g := &packAppend{pack: &pack{number: p.number, name: p.name}, fresh: true, shared: true, end: p.size}
+		g := &packAppend{pack: newPack(p.number), fresh: true, shared: true, end: p.size}
 		w.linked, w.lastLinked = append(w.linked, g), p.number
 		if err := w.link(s, p, g.pack); err != nil {
 			return errors.Join(err, w.unlink())

@@ -25,7 +25,8 @@ import (
 type sparseIndex struct {
 	*packfile.Table // only the header, the fan-out and the first extents
 	dir             *packDir
-	file            billy.File // nil once the full index has replaced this one, or the pack is closed
+	file            billy.File       // nil once the full index has replaced this one, or the pack is closed
+	filter          *packfile.Filter // made from the verified index; nil unless dropIdleIndexes has dropped that
 
 	reading sync.Mutex // guards memory
 	memory  []byte
@@ -125,6 +126,9 @@ func (s *sparseIndex) all() *packfile.Table {
 }
 
 func (s *sparseIndex) Find(h object.Hash) (packfile.Entry, bool) {
+	if s.filter.Excludes(h) {
+		return packfile.Entry{}, false
+	}
 	t := s.whole.Load()
 	if t == nil && s.reads.Add(1) > sparseReads {
 		t = s.all()
@@ -184,15 +188,24 @@ func (s *sparseIndex) Scan(low, high object.Hash, fn func(object.Hash, packfile.
 	}
 }
 
-// checkIndexes reads in full the index files that have only been read in part, and verifies their checksums.
-// Packs with a bad index are scanned. It reports whether there were any such files.
-func (d *Disk) checkIndexes() (bool, error) {
+// checkIndexes calls loadIndexes for the packs that may hold h.
+func (d *Disk) checkIndexes(h object.Hash) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	return d.loadIndexes(func(p *pack) bool {
+		s, ok := p.index.(*sparseIndex)
+		return ok && !s.filter.Excludes(h)
+	})
+}
+
+// loadIndexes reads in full the index files of the wanted packs that have only been read in part, and
+// verifies their checksums. Packs with a bad index are scanned. It reports whether there were any such files.
+// The caller holds the lock.
+func (d *Disk) loadIndexes(isWanted func(*pack) bool) (bool, error) {
 	read := false
 	for _, p := range d.packs {
 		s, ok := p.index.(*sparseIndex)
-		if !ok {
+		if !ok || !isWanted(p) {
 			continue
 		}
 		read = true
@@ -213,11 +226,62 @@ func (d *Disk) checkIndexes() (bool, error) {
 	return read, nil
 }
 
-// refreshAll is like refresh, but also loads all indexes in full, for a caller that visits all objects.
-func (d *Disk) refreshAll() error {
-	err := d.refresh()
-	if err == nil {
-		_, err = d.checkIndexes()
+// wholePacks returns the wanted packs, sorted by number, for a caller that visits all their objects. Their
+// indexes stay in memory for as long as the caller keeps the packs.
+func (d *Disk) wholePacks(isWanted func(*pack) bool) ([]*pack, error) {
+	if err := d.refresh(); err != nil {
+		return nil, err
 	}
-	return err
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, err := d.loadIndexes(isWanted); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(d.packs), func(p *pack) bool { return !isWanted(p) }), nil
+}
+
+func anyPack(*pack) bool { return true }
+
+// dropIdleIndexes goes back to the index files of the packs in which little was found during idleTime, so
+// that a daemon's memory follows its workload and not its history. The caller holds the lock, and there is no
+// writer.
+func (d *Disk) dropIdleIndexes() {
+	if !d.cache.startPass(&d.swept) {
+		return
+	}
+	for i, p := range d.packs {
+		if p.hits.Swap(0) < sparseReads && p.damage == nil && !p.wantsIndex {
+			d.packs[i] = p.withSparseIndex(&d.dir)
+		}
+	}
+	d.hint.Store(nil)
+	d.oldHint.Store(nil)
+}
+
+// withSparseIndex returns a copy of p that has only the filter of its index in memory, or p if there is no
+// index to drop or no file to take its place. p keeps its index, for the callers of wholePacks.
+func (p *pack) withSparseIndex(dir *packDir) *pack {
+	t, _ := p.index.(*packfile.Table)
+	if s, ok := p.index.(*sparseIndex); ok {
+		s.reads.Store(0)
+		t = s.whole.Load()
+	}
+	if t == nil {
+		return p
+	}
+
+	s, err := openSparse(dir, p.number)
+	if err != nil {
+		return p
+	}
+	if s.Salt != t.Salt || s.PackSize != t.PackSize {
+		_ = s.close() // index files are open only for reading
+		return p
+	}
+	_ = p.closeIndex()
+	s.filter = t.Filter()
+	return &pack{
+		number: p.number, name: p.name, salt: p.salt, sealed: true, size: p.size, end: p.end,
+		index: s, slots: slotsOf(s), packHandle: p.packHandle,
+	}
 }

@@ -8,51 +8,65 @@ import (
 	"aergo/repo/object"
 )
 
-// filter rules out most hashes that a pack does not hold, with a single memory access. It is a Bloom filter
-// (B. H. Bloom, 1970) in which the bits for one hash are in one word. The hash itself selects the word and
-// three bits in it, and the filter has 16 bits per object. A writer looks up every new object in every pack,
-// and would otherwise pay for a binary search in each.
+// A Filter rules out nearly all hashes that a pack does not hold. A writer looks up every new object in every
+// pack, and would otherwise pay for a search in each.
 //
-// The filter is built only after filterMisses failed searches, so that a process with few lookups does not
-// pay for it.
-type filter struct {
+// It is a pair of Bloom filters (B. H. Bloom, 1970) with 16 bits per object. In each, a part of the hash
+// selects one word and three bits in it. So one memory access stops 99 of 100 absent hashes, and a second as
+// many of the rest.
+type Filter [2][]uint64
+
+// Excludes reports whether h is certainly not in the pack. A nil Filter excludes nothing.
+func (f *Filter) Excludes(h object.Hash) bool {
+	if f == nil {
+		return false
+	}
+	for half := range f {
+		word, mask := f.bitsOf(h[:], half)
+		if *word&mask != mask {
+			return true
+		}
+	}
+	return false
+}
+
+// bitsOf returns the word that represents the hash h in one half of f, and a mask of h's bits in that word.
+func (f *Filter) bitsOf(h []byte, half int) (word *uint64, mask uint64) {
+	part, words := h[16+8*half:], f[half]
+	bits, at := binary.LittleEndian.Uint32(part), binary.LittleEndian.Uint32(part[4:])
+	return &words[at%uint32(len(words))], 1<<(bits&63) | 1<<(bits>>6&63) | 1<<(bits>>12&63)
+}
+
+// lazyFilter builds a Filter only after filterMisses failed searches, so that a process with few lookups does
+// not pay for it.
+type lazyFilter struct {
 	misses atomic.Int32
 	once   sync.Once
-	words  atomic.Pointer[[]uint64]
+	built  *Filter
 }
 
 const filterMisses = 2 << 10
 
 // excludes reports whether h is certainly not in t.
-func (f *filter) excludes(t *Table, h object.Hash) bool {
-	words := f.words.Load()
-	if words == nil {
-		if f.misses.Load() < filterMisses {
-			return false
-		}
-		f.once.Do(func() { f.words.Store(t.filterWords()) })
-		words = f.words.Load()
-	}
-	word, mask := filterBits(h[:], len(*words))
-	return (*words)[word]&mask != mask
+func (f *lazyFilter) excludes(t *Table, h object.Hash) bool {
+	return f.misses.Load() >= filterMisses && t.Filter().Excludes(h)
 }
 
 // recordMiss counts a search that found nothing.
-func (f *filter) recordMiss() { f.misses.Add(1) }
+func (f *lazyFilter) recordMiss() { f.misses.Add(1) }
 
-func (t *Table) filterWords() *[]uint64 {
-	words := make([]uint64, t.N/4+1)
-	for i := range t.N {
-		word, mask := filterBits(t.hashBytes(i), len(words))
-		words[word] |= mask
-	}
-	return &words
-}
-
-// filterBits returns the index of the 64-bit word that represents the hash h in the Bloom filter, and a mask
-// of h's bits in that word.
-func filterBits(h []byte, words int) (word int, mask uint64) {
-	bits := binary.LittleEndian.Uint64(h[16:])
-	word = int(binary.LittleEndian.Uint32(h[24:]) % uint32(words))
-	return word, 1<<(bits&63) | 1<<(bits>>6&63) | 1<<(bits>>12&63)
+// Filter returns the filter of t's hashes, which shares no memory with t.
+func (t *Table) Filter() *Filter {
+	t.filter.once.Do(func() {
+		f := &Filter{}
+		for half := range f {
+			f[half] = make([]uint64, t.N/4+1)
+			for i := range t.N {
+				word, mask := f.bitsOf(t.hashBytes(i), half)
+				*word |= mask
+			}
+		}
+		t.filter.built = f
+	})
+	return t.filter.built
 }

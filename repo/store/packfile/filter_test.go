@@ -37,7 +37,7 @@ func TestFilter(t *testing.T) {
 			passed++
 		}
 	}
-	if passed > 500 {
+	if passed > 20 {
 		t.Errorf("%d of 10000 absent hashes pass the filter", passed)
 	}
 }

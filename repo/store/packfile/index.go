@@ -76,7 +76,7 @@ type Table struct {
 	Extents  []byte
 	hashes   []byte
 	entries  []byte
-	filter   filter
+	filter   lazyFilter
 }
 
 // IndexedObject is an object of a pack with its entry.
