@@ -357,7 +357,7 @@ func fetchNewFiles(
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err = walk.NewFiles(ctx, CheckedSource{From: from, Replacement: r.ReplacementOf}, l.Objects.Has, heads)
+	files, err = walk.NewFiles(ctx, CheckedSource{From: from, Replacement: r.ReplacementOf}, storedIn(r, l), heads)
 	if err != nil || len(files) == 0 {
 		return nil, nil, err
 	}

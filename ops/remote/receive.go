@@ -132,7 +132,7 @@ func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source,
 	p := r.Partial()
 	w := exchange.Walk{
 		Heads:     heads,
-		Known:     l.Objects.Has,
+		Known:     storedIn(r, l),
 		InPlaceOf: r.ReplacementOf,
 		Rows:      p.Rows(),
 		Headers:   len(p.BoundarySet()) > 0,
@@ -142,6 +142,30 @@ func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source,
 		return err
 	}
 	return prefetchNewBlocks(ctx, r, from, w)
+}
+
+// storedIn returns l.Objects.Has for a walk over new objects. Only its first miss looks on the disk for the
+// commits of other processes, so at worst the walk visits an object that has just arrived.
+func storedIn(r *plumbing.Repository, l *branch.Ledger) func(context.Context, object.Hash) (bool, error) {
+	if r.Store == nil || r.Base().Config().Values == plumbing.InVolumes { // Holds knows only the packs
+		return l.Objects.Has
+	}
+	var inPacks atomic.Pointer[func(object.Hash) bool]
+	return func(ctx context.Context, h object.Hash) (bool, error) {
+		holds := inPacks.Load()
+		if holds != nil {
+			return (*holds)(h), ctx.Err()
+		}
+		has, err := l.Objects.Has(ctx, h)
+		if has || err != nil {
+			return has, err
+		}
+		loaded, err := r.Store.Holds()
+		if err == nil {
+			inPacks.Store(&loaded)
+		}
+		return false, err
+	}
 }
 
 // PrefetchChecked is like Prefetch, but then fails with branch.ErrUpgrade if a head has a later edition than
