@@ -71,6 +71,7 @@ type Daemon struct {
 	opts         Options
 	log          *slog.Logger
 	repositories *Repositories
+	visibility   visibilityCache
 	metrics      *metrics
 	topology     topology
 	peers        *peer.Host

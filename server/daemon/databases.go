@@ -153,7 +153,8 @@ func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 	names, err := g.d.repositories.Names()
 	return slices.DeleteFunc(names, func(name string) bool {
-		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Action: transfer.Read}) != nil
+		isVisible, err := g.d.isVisible(ctx, g.who, name)
+		return err != nil || !isVisible
 	}), err
 }
 

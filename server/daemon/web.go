@@ -89,6 +89,9 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 	opts.Hosts = d.opts.Settings.hosts()
 	d.tunnel = d.newTunnel()
 	opts.Session = d.session
+	if d.followsDirectories() {
+		opts.Visible = d.isVisible
+	}
 	opts.Aside = d.tunnel.Answer
 	g, err := gateway.New(opts)
 	if err != nil {

@@ -61,6 +61,13 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 // checkVisible returns nil if the caller may read at least one branch of a repository. It opens the
 // repository only if the caller may not read all of it.
 func (v *visit) checkVisible(name string) error {
+	if v.g.opts.Visible != nil {
+		isVisible, err := v.g.opts.Visible(v.ctx, v.who, name)
+		if err == nil && !isVisible {
+			return ErrDenied
+		}
+		return err
+	}
 	if err := v.g.opts.Access.Allow(v.ctx, v.who, name, Read, ""); !errors.Is(err, ErrDenied) {
 		return err
 	}
