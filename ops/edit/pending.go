@@ -11,8 +11,8 @@ import (
 	"aergo/table"
 )
 
-// eachPending calls fn for each pending transaction, with its number and its chunk.
-func eachPending(
+// EachPending calls fn for each pending transaction, with its number and its chunk.
+func EachPending(
 	ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, fn func(n uint64, tx *object.Transaction, in *object.Chunk) error,
 ) error {
 	n := uint64(0)
@@ -43,7 +43,7 @@ func FilterPending(
 ) (*branch.PendingBatch, error) {
 	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	var last *object.Chunk
-	return out, eachPending(ctx, l, p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
+	return out, EachPending(ctx, l, p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
 		if in != last { // transactions refer to names in their own chunk's dictionary
 			if err := out.CloseChunk(w, true); err != nil {
 				return err
@@ -72,7 +72,7 @@ func CancelsOut(ctx context.Context, l *branch.Ledger, on Current, req CommitReq
 
 	var last *object.Chunk
 	var decoder *table.Decoder
-	err := eachPending(ctx, l, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) error {
+	err := EachPending(ctx, l, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) error {
 		if tx.Kind != object.TransactionOperations {
 			return errEvent
 		}

@@ -98,7 +98,7 @@ func MaterialisePending(
 	}
 	l = WithWriter(l, w)
 	f := newResultFinder(ctx, l.State(head), indexes)
-	if err := eachPending(ctx, l, p, f.observe); err != nil {
+	if err := EachPending(ctx, l, p, f.observe); err != nil {
 		return nil, err
 	}
 	isVoid, err := f.results()

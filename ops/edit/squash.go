@@ -165,12 +165,12 @@ func isOneImport(ctx context.Context, r *plumbing.Repository, on Current) bool {
 
 const manyTransactions = 10_000
 
-// eachOperations is like eachPending, and also passes the operations of each transaction. They are valid
+// eachOperations is like EachPending, and also passes the operations of each transaction. They are valid
 // until fn returns, and lack the dropped fields.
 func (s *squasher) eachOperations(ctx context.Context, fn func(uint64, *object.Transaction, *object.Chunk, []table.Op) error) error {
 	var last *object.Chunk
 	var decoder *table.Decoder
-	return eachPending(ctx, s.ledger, s.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
+	return EachPending(ctx, s.ledger, s.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
 		if in != last {
 			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
 		}

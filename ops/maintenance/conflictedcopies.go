@@ -131,13 +131,17 @@ func (rj *repairJob) recoverWork(ctx context.Context, copies []synced.Copy) erro
 			return fmt.Errorf("%s: %w", c.File, err)
 		}
 	}
-	return rj.recoverPending(ctx, copies, logs)
+	if err := rj.recoverPending(ctx, copies, logs); err != nil {
+		return err
+	}
+	return rj.countSharedOnce(ctx, logs)
 }
 
 // logCopy has the entries, newest first, that only a conflicted copy of the operation log has.
 type logCopy struct {
 	file    string
 	entries []oplog.Entry
+	shared  []oplog.Entry // the entries that the repository's own log has too
 }
 
 func (rj *repairJob) readLogCopies(ctx context.Context, copies []synced.Copy) (logs []logCopy) {
@@ -155,6 +159,8 @@ func (rj *repairJob) readLogCopies(ctx context.Context, copies []synced.Copy) (l
 				rj.reportf("%s: partly unreadable", c.File)
 			} else if !isOwn[operationKey(e)] {
 				log.entries = append(log.entries, e)
+			} else {
+				log.shared = append(log.shared, e)
 			}
 		}
 		logs = append(logs, log)
@@ -210,13 +216,19 @@ func (rj *repairJob) recoverHead(ctx context.Context, c synced.Copy) error {
 	return err
 }
 
+// recoveredStem returns the beginning of the names of a branch's recovered branches.
+func recoveredStem(original ref.Name) ref.Name {
+	stem := original + "-recovered"
+	if (stem + "-1000").Check() != nil {
+		return "recovered"
+	}
+	return stem
+}
+
 // addRecoveredBranch creates a branch such as master-recovered at head.
 func (rj *repairJob) addRecoveredBranch(ctx context.Context, original ref.Name, head object.Hash) (ref.Name, error) {
 	r := rj.repo
-	stem := original + "-recovered"
-	if (stem + "-1000").Check() != nil {
-		stem = "recovered"
-	}
+	stem := recoveredStem(original)
 	name := stem
 	for n := 2; ; n++ {
 		_, noBranch := r.Refs.Branch(ctx, name)
