@@ -25,9 +25,20 @@ func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 
 // Join is like a Compact that keeps every object, but it copies frames (compressed groups of objects) without
 // decompressing them, once their checksums match. It verifies and repacks only frames that are small, used
-// fast compression or hold a duplicate object.
+// fast compression or hold a duplicate object. It does not read the indexes of large, well compressed packs.
 func (d *Disk) Join(ctx context.Context) error {
-	return d.compact(ctx, keepAll, true, anyPack, d.planCompaction)
+	if err := d.refresh(); err != nil {
+		return err
+	}
+	d.mu.RLock()
+	older := slices.Clone(d.packs[:max(len(d.packs)-1, 0)])
+	d.mu.RUnlock()
+
+	stays := map[*packHandle]bool{}
+	for _, p := range older {
+		stays[p.packHandle] = !d.isSmall(p) && !d.wasCompressedFast(p)
+	}
+	return d.compact(ctx, keepAll, true, func(p *pack) bool { return !stays[p.packHandle] }, d.planCompaction)
 }
 
 func keepAll(object.Hash) bool { return true }

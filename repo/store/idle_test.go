@@ -75,16 +75,16 @@ func TestDiskKeepsOnlyBusyIndexesInMemory(t *testing.T) {
 		}
 	}
 
+	large := s.packs[0]
+	must.Do(t, s.Join(bg))
 	for i := range 2 * sparseReads {
 		if has, err := s.Has(bg, object.Hash{byte(i)}); has || err != nil {
 			t.Fatal(has, err)
 		}
 	}
-	for _, p := range s.packs {
-		index, ok := p.index.(*sparseIndex)
-		if p.sealed && (!ok || index.whole.Load() != nil) {
-			t.Errorf("%s: absent objects have brought its index back", p.name)
-		}
+	index, ok := large.index.(*sparseIndex)
+	if !ok || index.whole.Load() != nil {
+		t.Error("a join or absent objects have brought an index back")
 	}
 	s.all.check(t, s.Disk)
 }
