@@ -96,7 +96,9 @@ func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (k
 type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
 
 // compact rewrites the packs that plan chooses among the wanted ones, which must include the last pack.
-func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbatim bool, isWanted func(*pack) bool, plan compactionPlanner) error {
+func (d *Disk) compact(
+	ctx context.Context, keep func(object.Hash) bool, verbatim bool, isWanted func(*pack) bool, plan compactionPlanner,
+) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
