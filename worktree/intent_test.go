@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"aergo/internal/test/must"
 	"aergo/repo"
@@ -99,4 +100,17 @@ func TestWhatIsSavedDuringAnAddIsAnEdit(t *testing.T) {
 	s.api = api
 	must.Do(t, s.add(worktree.Request{}))
 	s.want("then", "table", s.inTable(), later)
+}
+
+func TestUnchangedRecordIsNotWrittenAgain(t *testing.T) {
+	s := newShop(t, items{1: {"a", "x", 100}})
+	record, past := filepath.Join(s.folder, ".aergo", "files", "files.json"), time.Unix(1e9, 0)
+	must.Do(t, s.tree((*worktree.Tree).Forget))
+	must.Do(t, os.Chtimes(record, past, past))
+	must.Do(t, s.tree((*worktree.Tree).Forget))
+	info, err := os.Stat(record)
+	must.Do(t, err)
+	if !info.ModTime().Equal(past) {
+		t.Error("the record was replaced")
+	}
 }

@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -176,8 +177,10 @@ func (t *Tree) writeRecord() error {
 		return err
 	}
 	data = append(data, '\n')
-	if err := t.writeOwn(recordFile, data); err != nil {
-		return err
+	if now, err := t.readOwn(recordFile); err != nil || !bytes.Equal(now, data) { // reading is cheaper than a sync
+		if err := t.writeOwn(recordFile, data); err != nil {
+			return err
+		}
 	}
 	t.recordText = data
 	return nil

@@ -175,14 +175,14 @@ func doneRecord(d *branch.PendingResult) []byte {
 }
 
 // MarkSealed records that all transactions of c went into a block. It is called before the branch moves to
-// the block, and the record has no effect until the branch has moved.
+// the block, and the record has no effect until the branch has moved. It is for concurrent readers, and is not
+// synced: after a crash, the commit is either rolled back or has begun a new file.
 func (j *Journal) MarkSealed(c Contents, s Commit) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil
 	}
-	f := object.AppendHash(wal.Record(3, recordSealed), s.Batch)
-	_, err := j.write(c.Position, false, [][]byte{object.AppendHash(f, s.Block)})
-	return err
+	record := object.AppendHash(object.AppendHash(wal.Record(3, recordSealed), s.Batch), s.Block)
+	return j.AppendUnsynced(c.Position, wal.Append(nil, append(object.AppendArray(nil, 1), record...)))
 }
 
 // Restore starts a new file with the contents that the journal had at position to. Later updates stay in the

@@ -49,6 +49,11 @@ func (l Log) Files() ([]uint64, error) {
 
 // create writes and syncs a whole file, but does not sync its folder.
 func create(fs billy.Filesystem, name string, data []byte) error {
+	if len(data) == 0 { // there is nothing to sync, unless a crash has left a file to truncate
+		if f, err := fs.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644); err == nil {
+			return f.Close()
+		}
+	}
 	f, err := fs.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err

@@ -81,9 +81,27 @@ func (l Log) Append(at Position, fresh bool, data []byte) (Position, error) {
 	if len(data) == 0 {
 		return at, nil
 	}
+	if err := l.extend(at, func(f billy.File) error { return write(f, data) }); err != nil {
+		return Position{}, err
+	}
+	at.LengthBytes += int64(len(data))
+	l.NoteDurable(at.File, at.LengthBytes)
+	return at, nil
+}
+
+// AppendUnsynced writes the last frame of a file. After a power failure it may be missing, or a torn tail.
+func (l Log) AppendUnsynced(at Position, frame []byte) error {
+	return l.extend(at, func(f billy.File) error {
+		_, err := f.Write(frame)
+		return err
+	})
+}
+
+// extend calls add to write at the position at.
+func (l Log) extend(at Position, add func(billy.File) error) error {
 	f, err := l.fs.OpenFile(l.Name(at.File), os.O_RDWR, 0o644)
 	if err != nil {
-		return Position{}, err
+		return err
 	}
 	defer f.Close()
 	end, err := f.Seek(0, io.SeekEnd)
@@ -93,16 +111,14 @@ func (l Log) Append(at Position, fresh bool, data []byte) (Position, error) {
 		}
 	}
 	if err != nil {
-		return Position{}, err
+		return err
 	}
-	if err := write(f, data); err != nil {
+	if err := add(f); err != nil {
 		// Readers would treat the partial write as a torn tail, but try to remove it now.
 		_ = f.Truncate(at.LengthBytes)
-		return Position{}, err
+		return err
 	}
-	at.LengthBytes += int64(len(data))
-	l.NoteDurable(at.File, at.LengthBytes)
-	return at, nil
+	return nil
 }
 
 // KeptFiles is the number of files that a log keeps for undo.

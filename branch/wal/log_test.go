@@ -1,12 +1,15 @@
 package wal_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/branch/wal"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 )
 
@@ -41,5 +44,24 @@ func TestNewestFileIsReplaced(t *testing.T) {
 	}
 	if n, data, err := wal.NewLog(fs, "none").Newest(); n != 0 || data != nil || err != nil {
 		t.Errorf("no folder: file %d, %q, %v", n, data, err)
+	}
+}
+
+func TestBeginSyncsEmptyFileOnlyOverLeftover(t *testing.T) {
+	for _, hasLeftover := range []bool{false, true} {
+		fs, isSynced := faultfs.New(), false
+		if hasLeftover {
+			must.Do(t, util.WriteFile(fs, "pool/00000001.new", []byte("old"), 0o644))
+		}
+		fs.SetPlan(func(_ int, op faultfs.Op, name string) faultfs.Fault {
+			isSynced = isSynced || op == faultfs.OpSync && strings.HasSuffix(name, ".new")
+			return faultfs.Fault{}
+		})
+		log := wal.NewLog(fs, "pool")
+		at, err := log.Begin(nil)
+		must.Do(t, err)
+		if isSynced != hasLeftover || !log.EndsAt(at) {
+			t.Errorf("leftover %t: synced %t, empty %t", hasLeftover, isSynced, log.EndsAt(at))
+		}
 	}
 }

@@ -28,6 +28,7 @@ func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*R
 	file, length := l.durable()
 	if file > n { // the whole file is missing
 		err := create(l.fs, l.Name(file+1), nil) // start a new file, in which the operation log has no position
+		err = errors.Join(err, durable.Folder(l.fs, l.folder))
 		l.NoteDurable(file+1, 0)
 		return &RepairReport{File: l.Name(file), LostBytes: length}, err
 	}
