@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -11,8 +12,10 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/wal"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/oplog"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
@@ -147,20 +150,27 @@ func (s *squasher) findDropped(ctx context.Context, want state.Tree, found surve
 // isOneImport reports whether a single command has imported all pending transactions. It writes each row
 // once, so they need not be read again.
 func isOneImport(ctx context.Context, r *plumbing.Repository, on Current) bool {
+	if on.Pending != on.Pool.Pending || on.Pending.Count() <= manyTransactions {
+		return false
+	}
 	command := uint64(0)
 	for entry, err := range r.Log.List(ctx) {
-		switch first := cmp.Or(entry.First, entry.N); {
-		case err != nil:
+		first := cmp.Or(entry.First, entry.N)
+		if err != nil || entry.Verb != "import" && entry.Verb != "add" || command != 0 && command != first {
 			return false
-		case entry.Verb == "commit" || entry.Verb == "init" || entry.Verb == "clone":
-			return on.Pending == on.Pool.Pending && on.Pending.Count() > manyTransactions
-		case entry.Verb != "import" && entry.Verb != "add" || command != 0 && command != first:
-			return false
-		default:
-			command = first
+		}
+		command = first
+		if slices.ContainsFunc(entry.Pools, beginsPool) {
+			return true
 		}
 	}
 	return false
+}
+
+// beginsPool reports whether a logged change found its pool empty.
+func beginsPool(ch oplog.Change) bool {
+	var before wal.Position
+	return len(ch.Before) == 0 || json.Unmarshal(ch.Before, &before) == nil && before.LengthBytes == 0
 }
 
 const manyTransactions = 10_000
@@ -230,6 +240,9 @@ type opID struct {
 
 // squashRows returns the operations of the rows that squashing changes.
 func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*squash.Write, error) {
+	if len(s.repeated) == 0 {
+		return nil, nil
+	}
 	rows, all := map[string][]*squash.Write{}, map[opID]*squash.Write{}
 	err := s.eachOperations(ctx, func(n uint64, tx *object.Transaction, _ *object.Chunk, ops []table.Op) error {
 		for i, op := range ops {
