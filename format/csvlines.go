@@ -24,8 +24,8 @@ type csvLineEncoder struct {
 	dialect     Dialect
 	comma       byte
 	lineEnd     string
-	classes     *[256]byteClass
-	order       []int // column indexes in file order
+	special     *[256]byte // 1 for the bytes that need quotes
+	order       []int      // column indexes in file order
 	notations   []*locale.Style
 	useFastPath bool // see appendFastLine
 
@@ -244,6 +244,8 @@ func (c *csvLineEncoder) loadCell(column int, kind value.Kind, enc []byte) {
 		return
 	case written != nil:
 		c.text = appendFormatted(c.text, written, c.columns[column].Type, enc)
+	case kind == value.KindText:
+		c.text = append(c.text, rowcodec.TextOf(enc)...)
 	default:
 		c.text = value.AppendPlain(c.text, enc)
 	}
@@ -272,8 +274,6 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 	}
 	return dst
 }
-
-func (c *csvLineEncoder) hasSpecial(text []byte) bool { return c.classOf(text)&specialByte != 0 }
 
 // appendCell appends a cell of a row, quoted if it would otherwise be misread.
 func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {

@@ -1,13 +1,12 @@
 package format
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"aergo/format/locale"
-	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -15,34 +14,28 @@ import (
 
 // This file is the fast path of csvLineEncoder, for exports of millions of rows.
 
-// byteClass is a bit set of the properties of a byte, or their union over a text.
-type byteClass uint8
-
-const (
-	specialByte  byteClass = 1 << iota // a cell with such a byte needs quotes
-	nonASCIIByte                       // a text with such a byte needs UTF-8 validation
-)
-
-func (c *csvLineEncoder) classOf(text []byte) (class byteClass) {
-	classes := c.classes
+// hasSpecial reports whether a cell has a byte for which it needs quotes.
+func (c *csvLineEncoder) hasSpecial(text []byte) bool {
+	if len(text) >= 64 { // four vectorized searches are then quicker than one loop
+		return bytes.IndexByte(text, c.comma) >= 0 || bytes.IndexByte(text, '"') >= 0 ||
+			bytes.IndexByte(text, '\n') >= 0 || bytes.IndexByte(text, '\r') >= 0
+	}
+	special, found := c.special, byte(0)
 	for ; len(text) >= 4; text = text[4:] {
-		class |= classes[text[0]] | classes[text[1]] | classes[text[2]] | classes[text[3]]
+		found |= special[text[0]] | special[text[1]] | special[text[2]] | special[text[3]]
 	}
 	for _, b := range text {
-		class |= classes[b]
+		found |= special[b]
 	}
-	return class
+	return found != 0
 }
 
-// initFastPath builds the table of byte classes, and decides whether the CSV dialect allows the fast path.
+// initFastPath builds the table of special bytes, and decides whether the CSV dialect allows the fast path.
 // That requires that every cell is written unformatted (see [value.AppendPlain]), that numbers never need
 // quotes, and that no line is blank.
 func (c *csvLineEncoder) initFastPath() {
-	c.classes = &[256]byteClass{'"': specialByte, '\r': specialByte, '\n': specialByte}
-	for b := utf8.RuneSelf; b < len(c.classes); b++ {
-		c.classes[b] = nonASCIIByte
-	}
-	c.classes[c.comma] |= specialByte
+	c.special = &[256]byte{'"': 1, '\r': 1, '\n': 1}
+	c.special[c.comma] = 1
 
 	d := &c.dialect
 	hasNotation := slices.ContainsFunc(c.notations, func(n *locale.Style) bool { return n != nil })
@@ -110,8 +103,7 @@ func (c *csvLineEncoder) appendFastKey(dst []byte, part *key.Component) ([]byte,
 func (c *csvLineEncoder) appendFastValue(dst, enc []byte) ([]byte, bool) {
 	switch value.KindOf(enc) {
 	case value.KindText:
-		head, _ := object.ItemSize(enc)
-		return c.appendFastText(dst, enc[head:])
+		return c.appendFastText(dst, rowcodec.TextOf(enc))
 	case value.KindInteger, value.KindDecimal, value.KindBool:
 		return value.AppendPlain(dst, enc), true
 	case value.KindNull:
@@ -121,11 +113,10 @@ func (c *csvLineEncoder) appendFastValue(dst, enc []byte) ([]byte, bool) {
 }
 
 func (c *csvLineEncoder) appendFastText(dst, text []byte) ([]byte, bool) {
-	class := c.classOf(text)
 	switch {
-	case len(text) > 0 && (text[0] == '#' || text[0] == byteOrderMark[0]), class&nonASCIIByte != 0 && !utf8.Valid(text):
+	case len(text) > 0 && (text[0] == '#' || text[0] == byteOrderMark[0]):
 		return dst, false
-	case class&specialByte != 0:
+	case c.hasSpecial(text):
 		return appendQuoted(dst, text), true
 	}
 	return append(dst, text...), true

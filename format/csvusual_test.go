@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -17,7 +18,7 @@ func pickOne[T any](rng *rand.Rand, options ...T) T { return options[rng.IntN(le
 func randomCSVText(rng *rand.Rand) (text string) {
 	for range rng.IntN(4) {
 		text += pickOne(rng, "a", "a text of more than 23 bytes", "é", ",", ";", "\t", `"`,
-			"\n", "\r", " ", "#N/A", "\ufeff", "=1", "\xff", "7")
+			"\n", "\r", " ", "#N/A", "\ufeff", "=1", strings.Repeat("long", 16), strings.Repeat("long", 64), "\xff", "7")
 	}
 	return text
 }
@@ -37,6 +38,19 @@ func randomCSVRow(t *testing.T, rng *rand.Rand, parts int) (tuple, row []byte) {
 		}
 	}
 	return tuple, largevalue.AppendInputRow(nil, fields)
+}
+
+func TestHasSpecialFindsBytesInTextsOfAnyLength(t *testing.T) {
+	c, err := newCSVLineEncoder([]Column{{Name: "k", Key: true}}, CSVOptions{Dialect: Dialect{Delimiter: ";"}})
+	must.Do(t, err)
+	for n := range 70 {
+		for _, last := range "\";\r\n,é" {
+			text := strings.Repeat("a", n) + string(last)
+			if got := c.hasSpecial([]byte(text)); got != (last != ',' && last != 'é') {
+				t.Errorf("hasSpecial(%q) = %t", text, got)
+			}
+		}
+	}
 }
 
 func TestUsualCSVLinesEqualTheGeneralOnes(t *testing.T) {

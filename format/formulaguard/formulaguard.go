@@ -7,6 +7,7 @@ package formulaguard
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"unicode"
 	"unicode/utf8"
@@ -107,10 +108,13 @@ func Remove(text []byte) []byte {
 // IsFormula reports whether a spreadsheet may run text, or a part of it, as a formula if it is written
 // without a protective apostrophe.
 func IsFormula(text []byte) bool {
-	if !HasSign(text) {
+	if BeginsFormula(text) {
+		return true
+	}
+	if !MayHideFormula(text) {
 		return false
 	}
-	for at := 0; at >= 0; at = nextPart(text, at) {
+	for at := nextPart(text, 0); at >= 0; at = nextPart(text, at) {
 		if isFormulaAt(text, at) && text[at] != '\'' {
 			return true
 		}
@@ -118,17 +122,22 @@ func IsFormula(text []byte) bool {
 	return false
 }
 
+// BeginsFormula is like IsFormula for the start of text alone.
+func BeginsFormula(text []byte) bool {
+	return len(text) > 0 && (beginsSign[text[0]] != 0 || text[0] == ' ' || text[0] == '"') && isFormulaAt(text, 0)
+}
+
+// MayHideFormula reports whether a text in data, such as an encoded row, may have a formula after a
+// separator. Such a formula needs an equals sign or a call, which are quick to search for.
+func MayHideFormula(data []byte) bool {
+	return bytes.IndexByte(data, '=') >= 0 || bytes.IndexByte(data, '(') >= 0 || bytes.IndexByte(data, '|') >= 0 ||
+		bytes.Contains(data, []byte("＝"))
+}
+
 // HasSign reports whether data may contain a character that starts a spreadsheet formula, such as "=". It is
 // a quick test that rules out most texts, and it also works on encoded values.
 func HasSign(data []byte) bool {
-	var found byte
-	for ; len(data) >= 4; data = data[4:] { // unrolled, since exports call this for every cell
-		found |= beginsSign[data[0]] | beginsSign[data[1]] | beginsSign[data[2]] | beginsSign[data[3]]
-	}
-	for _, c := range data {
-		found |= beginsSign[c]
-	}
-	return found != 0
+	return slices.ContainsFunc(data, func(c byte) bool { return beginsSign[c] != 0 })
 }
 
 // nextPart returns the offset in text after the next character at which a spreadsheet may begin a new cell,

@@ -21,6 +21,17 @@ func TestAdd(t *testing.T) {
 	}
 }
 
+func TestIsFormulaAgreesWithAdd(t *testing.T) {
+	for _, before := range []string{"", " ", `"`, "a", "a;", "a, ", "a\n"} {
+		for _, rest := range []string{"", "=1", "＝1", "+a(", "＠a|", "-a", "-1", "@a"} {
+			text := []byte(before + rest)
+			if got := IsFormula(text); got == bytes.Equal(Add(text), text) {
+				t.Errorf("IsFormula(%q) = %t", text, got)
+			}
+		}
+	}
+}
+
 func FuzzRemoveUndoesAdd(f *testing.F) {
 	for _, seed := range []string{"=A1", "''=A1;'=B1", "-1;=A1", "a,-b,=c(", "' '=1", ";", "'", "-1,'"} {
 		f.Add([]byte(seed))

@@ -64,9 +64,8 @@ type ExceptionFinder struct {
 
 	table   string
 	columns map[string]*table.Column // the columns that can have exceptions
-	// endings[b] is set if a name in columns ends with the byte b. Checking it first saves the map lookup for
-	// most fields.
-	endings [256]bool
+	// digests marks the digest of each name in columns. It saves the map lookup for most fields.
+	digests [256]bool
 }
 
 // NewExceptionFinder returns a finder for a table, whose schema may be nil.
@@ -76,17 +75,17 @@ func NewExceptionFinder(tableName string, s *table.Schema) *ExceptionFinder {
 	for i, c := range s.Columns {
 		if c.Type.HasExceptions() && !slices.Contains(s.Key, c.Name) {
 			f.columns[c.Name] = &s.Columns[i]
-			f.endings[lastByte([]byte(c.Name))] = true
+			f.digests[digestOf([]byte(c.Name))] = true
 		}
 	}
 	return f
 }
 
-func lastByte(name []byte) byte {
+func digestOf(name []byte) byte {
 	if len(name) == 0 {
 		return 0
 	}
-	return name[len(name)-1]
+	return name[len(name)-1] + name[0]*31
 }
 
 // See records the exceptions in a row. It does not retain the row.
@@ -99,7 +98,7 @@ func (f *ExceptionFinder) See(row repo.Row) {
 // SeeField is like See, for one field of the row whose encoded key is tuple. It is for a caller that iterates
 // over the fields anyway.
 func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
-	if !f.endings[lastByte(name)] {
+	if !f.digests[digestOf(name)] {
 		return
 	}
 	if kind := value.KindOf(enc); kind != value.KindText && kind != value.KindLong {

@@ -137,13 +137,14 @@ func (c *Cursor) Next() bool {
 		return false
 	}
 	c.left--
-	head, size := shortItemSize(c.rest)
+	rest := c.rest
+	head, size := shortItemSize(rest)
 	if size == 0 {
-		head, size = object.ItemSize(c.rest)
+		head, size = object.ItemSize(rest)
 	}
-	_, valueSize := shortItemSize(c.rest[size:])
+	_, valueSize := shortItemSize(rest[size:])
 	if valueSize == 0 {
-		_, valueSize = object.ItemSize(c.rest[size:])
+		_, valueSize = object.ItemSize(rest[size:])
 	}
 	if size == 0 || valueSize == 0 {
 		c.left = 0
@@ -151,13 +152,20 @@ func (c *Cursor) Next() bool {
 	}
 
 	end := size + valueSize
-	c.Entry = c.rest[:end:end]
-	c.Name, c.Value = c.rest[head:size:size], c.rest[size:end:end]
-	c.rest = c.rest[end:]
+	c.Entry, c.Name, c.Value, c.rest = rest[:end:end], rest[head:size:size], rest[size:end:end], rest[end:]
 	return true
 }
 
-// shortItemSize is like object.ItemSize if b begins with a CBOR text of up to 23 bytes. For any other CBOR
+// TextOf returns the content of a text that a Cursor has found. Unlike value.AsText, it does not validate the
+// text again.
+func TextOf(enc []byte) []byte {
+	if info := enc[0] & 0x1f; info >= 24 {
+		return enc[1+1<<(info-24):]
+	}
+	return enc[1:]
+}
+
+// shortItemSize is like object.ItemSize if b begins with a CBOR text of up to 255 bytes. For any other CBOR
 // item it returns zeros. It is small enough to be inlined.
 func shortItemSize(b []byte) (head, size int) {
 	if len(b) == 0 {
@@ -165,6 +173,9 @@ func shortItemSize(b []byte) (head, size int) {
 	}
 	if n := int(b[0] - 0x60); n < 24 && n < len(b) {
 		return 1, 1 + n
+	}
+	if b[0] == 0x78 && len(b) > 1 && 2+int(b[1]) <= len(b) {
+		return 2, 2 + int(b[1])
 	}
 	return 0, 0
 }

@@ -247,19 +247,21 @@ type rowInspector struct {
 	exceptions     *shape.ExceptionFinder
 	countsFormulas bool
 	formulas       int // rows with a text that a spreadsheet may run
+	key            []key.Component
 }
 
 // inspect records a row's exceptions and formulas, and reports whether the row has a long value.
 func (in *rowInspector) inspect(tuple, row []byte) (hasLong bool) {
-	hasFormula := in.countsFormulas && keyHasFormula(tuple)
+	hasFormula := in.countsFormulas && in.keyHasFormula(tuple)
+	mayHide := in.countsFormulas && formulaguard.MayHideFormula(row)
 	for field := rowcodec.CursorOf(row); field.Next(); {
 		switch value.KindOf(field.Value) {
 		case value.KindLong:
 			hasLong = true
 		case value.KindText:
-			if in.countsFormulas && !hasFormula && formulaguard.HasSign(field.Value) {
-				text, _ := value.AsText(field.Value)
-				hasFormula = formulaguard.IsFormula(text)
+			if in.countsFormulas && !hasFormula {
+				text := rowcodec.TextOf(field.Value)
+				hasFormula = formulaguard.BeginsFormula(text) || mayHide && formulaguard.IsFormula(text)
 			}
 		default:
 			continue
@@ -272,12 +274,15 @@ func (in *rowInspector) inspect(tuple, row []byte) (hasLong bool) {
 	return hasLong
 }
 
-func keyHasFormula(tuple []byte) bool {
+func (in *rowInspector) keyHasFormula(tuple []byte) bool {
 	if !formulaguard.HasSign(tuple) { // avoids decoding most keys
 		return false
 	}
-	comps, _ := key.Decode(tuple) // the writer reports a key that is damaged
-	return slices.ContainsFunc(comps, func(c key.Component) bool { return formulaguard.IsFormula([]byte(c.String())) })
+	in.key, _ = key.AppendDecoded(in.key[:0], tuple) // the writer reports a key that is damaged
+	return slices.ContainsFunc(in.key, func(c key.Component) bool {
+		text, _ := c.Text()
+		return formulaguard.IsFormula([]byte(text))
+	})
 }
 
 // namedCells is the maximum number of values that an export lists, for one column, as not fitting the
