@@ -63,6 +63,7 @@ type Reader interface {
 // Editor prepares transactions and signs them.
 type Editor interface {
 	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (PendingSummary, error)
+	CheckApply(ctx context.Context, transactions [][]table.Spec) error
 	ApplyLines(ctx context.Context, in io.Reader) (PendingSummary, error)
 	Import(ctx context.Context, in io.Reader, req ImportRequest) (ImportResult, error)
 	ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error)

@@ -39,6 +39,8 @@ type (
 	PendingSummary = edit.PendingSummary
 	// SchemaChange asks for changes of a table's columns.
 	SchemaChange = edit.SchemaChange
+	// KeyMove holds the keys of a row before and after a change of its table's key.
+	KeyMove = edit.KeyMove
 	// ColumnRename gives a column another name.
 	ColumnRename = edit.ColumnRename
 	// Rule is a constraint on the rows of a table.
@@ -143,6 +145,11 @@ func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Check
 // Apply adds pending transactions to the checked out branch.
 func (r *Repo) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (PendingSummary, error) {
 	return edit.Apply(ctx, r.in, operation, transactions)
+}
+
+// CheckApply returns the error with which Apply would refuse the transactions, and changes nothing.
+func (r *Repo) CheckApply(ctx context.Context, transactions [][]table.Spec) error {
+	return edit.CheckApply(ctx, r.in, transactions)
 }
 
 // ApplyLines is Apply for operations in the form of JSON lines.

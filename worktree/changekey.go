@@ -1,16 +1,14 @@
 package worktree
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
-	"slices"
 
 	"aergo/format"
 	"aergo/format/form"
 	"aergo/format/formats"
-	"aergo/format/roworder"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -19,57 +17,75 @@ import (
 	"aergo/table/value"
 )
 
-// ChangeKey applies a schema change that gives a table other key columns, and keeps the order of the rows and
-// columns in the table's file, since both are stored relative to the key. If it fails, the key may have been
-// changed.
-func ChangeKey(ctx context.Context, api repo.API, req repo.SchemaChange) error {
+// ChangeSchema applies a schema change. If that gives a table another key, it keeps the order of the rows and
+// columns in the table's files, since both are stored relative to the key.
+func ChangeSchema(ctx context.Context, api repo.API, req repo.SchemaChange) (repo.SchemaChangeResult, error) {
 	t := &Tree{api: api}
-	tracked, err := t.trackedFiles(ctx)
+	layouts, transactions, err := t.planNewKey(ctx, req)
 	if err != nil {
-		return err
+		return repo.SchemaChangeResult{}, err
 	}
-	var transactions [][]table.Spec
-	for _, name := range sortedPaths(tracked) {
-		if presentName(ctx, api, tracked[name]) != req.Table {
-			continue
-		}
-		more, err := t.planNewKey(ctx, name, tracked[name], req)
+	req.ListsMoves = len(layouts) > 0
+	done, err := api.ChangeSchema(ctx, req)
+	if err != nil || len(done.Moves) == 0 {
+		return done, err
+	}
+
+	tuples, newKeys := make([][]byte, len(done.Moves)), make(map[string][]byte, len(done.Moves))
+	for i, move := range done.Moves {
+		tuples[i], newKeys[string(move.From)] = move.From, move.To
+	}
+	for _, layout := range layouts {
+		more, err := layout.KeepPlaces(ctx, tuples, newKeys)
 		if err != nil {
-			return err
+			return done, err
 		}
 		transactions = append(transactions, more...)
 	}
-
-	if _, err := api.ChangeSchema(ctx, req); err != nil || len(transactions) == 0 {
-		return err
-	}
-	_, err = api.Apply(ctx, "schema", transactions)
-	return err
+	kept, err := api.Apply(ctx, "schema", transactions)
+	done.Pending = kept.Pending
+	return done, err
 }
 
-// planNewKey returns the transactions that keep the layout of a file when req changes the key of its table.
-func (t *Tree) planNewKey(ctx context.Context, name, tableID string, req repo.SchemaChange) ([][]table.Spec, error) {
-	shown, err := importer.Open(ctx, t.api, req.Table, "")
-	if err != nil || !importer.HasLayout(formatOf(name), shown.Edition) || slices.Equal(shown.Schema.Key, req.Key) {
-		return nil, err
+// planNewKey returns the layouts of the files whose table gets a key from req, and the transactions that keep
+// the order of their columns.
+func (t *Tree) planNewKey(ctx context.Context, req repo.SchemaChange) (layouts []*importer.Layout, pins [][]table.Spec, _ error) {
+	if len(req.Key) == 0 {
+		return nil, nil, nil
 	}
-	tuples, newKeys, err := readNewKeys(ctx, t.api, req)
-	if err != nil || tuples == nil {
-		return nil, err
-	}
-	layout, err := t.layoutOf(ctx, name, &fileState{Table: tableID})
+	tracked, err := t.trackedFiles(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	transactions, err := layout.KeepPlaces(ctx, tuples, newKeys)
-	if err != nil {
-		return nil, err
+	for _, name := range sortedPaths(tracked) {
+		if tracked[name] != req.Table && presentName(ctx, t.api, tracked[name]) != req.Table {
+			continue
+		}
+		shown, err := importer.Open(ctx, t.api, req.Table, "")
+		if errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey) { // req gives the table its first key
+			continue
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if !importer.HasLayout(formatOf(name), shown.Edition) {
+			continue
+		}
+
+		layout, err := t.layoutOf(ctx, name, &fileState{Table: tracked[name]})
+		if err != nil {
+			return nil, nil, err
+		}
+		put, err := t.pinColumns(ctx, name, shown.Schema)
+		if err != nil {
+			return nil, nil, err
+		}
+		layouts = append(layouts, layout)
+		if put != nil && len(req.Order) == 0 {
+			pins = append(pins, put)
+		}
 	}
-	put, err := t.pinColumns(ctx, name, shown.Schema)
-	if put != nil {
-		transactions = append(transactions, put)
-	}
-	return transactions, err
+	return layouts, pins, nil
 }
 
 // pinColumns returns the transaction that stores the order of a CSV file's columns, or nil if it is stored
@@ -98,35 +114,4 @@ func (t *Tree) pinColumns(ctx context.Context, name string, schema *table.Schema
 	layout := value.Field{Name: form.LayoutField, Enc: value.AppendText(nil, string(text))}
 	put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}, Fields: []value.Field{layout}}
 	return []table.Spec{put}, err
-}
-
-// readNewKeys returns the keys of a table's rows, and maps them to the keys that req will give the rows. It
-// returns nothing if the new keys are not unique, which ChangeSchema reports.
-func readNewKeys(ctx context.Context, api repo.API, req repo.SchemaChange) (tuples [][]byte, newKeys map[string][]byte, err error) {
-	schema, err := api.Schema(ctx, req.Table, "")
-	if err != nil {
-		return nil, nil, err
-	}
-	newKeys = map[string][]byte{}
-	taken := map[roworder.Mark]bool{}
-	err = api.Rows(ctx, req.Table, "", func(row repo.Row) error {
-		old, err := key.Decode(row.Tuple)
-		var tuple []byte
-		for _, name := range req.Key {
-			column, _ := schema.Column(name)
-			enc, _ := table.Lookup(row.Data, name)
-			if i := slices.Index(schema.Key, name); i >= 0 && i < len(old) {
-				tuple = key.Append(tuple, old[i])
-			} else if part, ok := format.KeyOf(column.Type, enc); ok { // if not, ChangeSchema names the row
-				tuple = key.Append(tuple, part)
-			}
-		}
-		tuples, newKeys[string(row.Tuple)] = append(tuples, bytes.Clone(row.Tuple)), tuple
-		taken[roworder.MarkOf(tuple)] = true
-		return err
-	})
-	if len(taken) < len(tuples) {
-		return nil, nil, err
-	}
-	return tuples, newKeys, err
 }

@@ -84,6 +84,11 @@ func (c *Client) ChangeSchema(ctx context.Context, req repo.SchemaChange) (out r
 	return out, err
 }
 
+// CheckApply implements repo.API.
+func (c *Client) CheckApply(ctx context.Context, transactions [][]table.Spec) error {
+	return c.do(ctx, request{verb: "CheckApply", args: []any{transactions}})
+}
+
 // Checkout implements repo.API.
 func (c *Client) Checkout(ctx context.Context, name ref.Name) (out repo.Checkout, err error) {
 	err = c.do(ctx, request{verb: "Checkout", args: []any{name}, out: []any{&out}})

@@ -2,6 +2,7 @@ package edit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,16 +49,26 @@ type PendingSummary struct {
 // is an *ApplyError. Edits of counters become additions; see CounterWriter.
 func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (PendingSummary, error) {
 	var out PendingSummary
-	err := r.Update(ctx, op, func(c *plumbing.Change) error {
-		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
-			transactions, err := restoreBlanks(ctx, l, head, transactions)
-			if err != nil {
-				return err
-			}
-			return AddTransactions(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
-		})
-	})
+	err := r.Update(ctx, op, func(c *plumbing.Change) error { return applyTo(ctx, c, transactions, &out) })
 	return out, err
+}
+
+// CheckApply returns the error with which Apply would refuse the transactions, and changes nothing.
+func CheckApply(ctx context.Context, r *plumbing.Repository, transactions [][]table.Spec) error {
+	err := r.Update(ctx, "apply", func(c *plumbing.Change) error {
+		return cmp.Or(applyTo(ctx, c, transactions, new(PendingSummary)), errDryRun)
+	})
+	return plumbing.Ignore(err, errDryRun)
+}
+
+func applyTo(ctx context.Context, c *plumbing.Change, transactions [][]table.Spec, out *PendingSummary) error {
+	return UpdatePending(ctx, c.Repo, c, out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+		transactions, err := restoreBlanks(ctx, l, head, transactions)
+		if err != nil {
+			return err
+		}
+		return AddTransactions(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, out)
+	})
 }
 
 // An ApplyError reports which of several transactions could not be applied, and why.

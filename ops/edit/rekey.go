@@ -167,6 +167,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 				"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 		}
 		taken[canonical] = comps
+		if ch.req.ListsMoves {
+			ch.out.Moves = append(ch.out.Moves, KeyMove{bytes.Clone(tuple), rowkey.Append(nil, key...)})
+		}
 		if slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
 			return nil
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/lang"
 	"aergo/contract/rule"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
@@ -50,6 +51,8 @@ type SchemaChange struct {
 	Notes map[string]string
 	// RenameTo is the table's new name, or empty.
 	RenameTo string `json:",omitempty"`
+	// ListsMoves asks for SchemaChangeResult.Moves.
+	ListsMoves bool `json:",omitempty"`
 }
 
 // schemaStep is a SchemaChange together with the keys that it has generated. A draft applies a change more
@@ -71,7 +74,12 @@ type SchemaChangeResult struct {
 	Lost []string
 	// Read shows, for each column that was converted to dates, an example of how a text was parsed.
 	Read []string `json:",omitempty"`
+	// Moves lists all rows in the order of their old keys, if ListsMoves is set and the key changes.
+	Moves []KeyMove `json:",omitempty"`
 }
+
+// KeyMove holds the encoded keys of a row before and after a change of its table's key.
+type KeyMove struct{ From, To []byte }
 
 // ChangeSchema adds pending transactions to the checked-out branch that change a table's schema and convert
 // its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
@@ -140,6 +148,7 @@ type schemaChanger struct {
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
 	moving  map[string]bool        // encoded keys of the rows that move to a new key
+	later   []string               // old key columns to drop once the rows have moved
 	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
 }
@@ -174,6 +183,12 @@ func (ch *schemaChanger) run() error {
 	if err := ch.checkResolvesNoConflicts(values, len(rows) > 0); err != nil {
 		return err
 	}
+	var lateRules []Rule
+	if len(rows) > 0 { // defaults stay, since the rows get them as they are inserted
+		isDefault := func(r Rule) bool { return r.Kind == string(lang.RuleDefault) }
+		lateRules = slices.DeleteFunc(slices.Clone(ch.req.Rules), isDefault)
+		ch.req.Rules = slices.DeleteFunc(slices.Clone(ch.req.Rules), func(r Rule) bool { return !isDefault(r) })
+	}
 	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.changeNotes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
 		if err := step(); err != nil {
 			return err
@@ -193,7 +208,24 @@ func (ch *schemaChanger) run() error {
 			return err
 		}
 	}
-	return nil
+	return ch.finishRekey(lateRules)
+}
+
+// finishRekey makes the changes that had to wait for the rows to move. Rules would misread rows under their
+// old keys. And the old key's columns are dropped with their values, by which a merge finds the moved rows.
+func (ch *schemaChanger) finishRekey(rules []Rule) error {
+	if len(ch.later)+len(rules) == 0 {
+		return nil
+	}
+	ch.req = newSchemaStep(SchemaChange{Table: ch.req.Table, Drop: ch.later, Rules: rules})
+	ch.before, ch.next, ch.unset = ch.next, ch.next.Copy(), nil
+	if err := ch.dropColumns(); err != nil {
+		return err
+	}
+	if err := ch.changeRules(); err != nil {
+		return err
+	}
+	return ch.writeSchema()
 }
 
 // writeSchema adds the transaction that turns ch.before into ch.next, if they differ.
@@ -345,6 +377,11 @@ func (ch *schemaChanger) dropColumns() error {
 		if slices.Contains(ch.next.Key, name) && len(ch.req.Key) == 0 {
 			return hint.With(fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name),
 				"choose another key first: aergo schema TABLE --key COLUMN")
+		}
+		isRedeclared := slices.ContainsFunc(ch.req.Columns, func(c table.Column) bool { return c.Name == name })
+		if slices.Contains(ch.next.Key, name) && !isRedeclared {
+			ch.later = append(ch.later, name)
+			continue
 		}
 		c, err := ch.findColumn(name)
 		if err != nil {

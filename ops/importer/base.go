@@ -64,6 +64,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())
 	switch {
 	case req.DryRun:
+		err = api.CheckApply(ctx, transactions)
 	case req.IfChanged && len(transactions) == 0:
 		return out, fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
 	default:

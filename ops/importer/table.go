@@ -31,6 +31,7 @@ type API interface {
 	Status(ctx context.Context) (query.Status, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.PendingSummary, error)
+	CheckApply(ctx context.Context, transactions [][]table.Spec) error
 	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChangeResult, error)
 }
 

@@ -2,6 +2,8 @@ package query
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -45,14 +47,14 @@ func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 		return Difference{}, err
 	}
 	d := Difference{Table: name, Schema: kind == rowkey.KindSchema, Kind: Changed}
+	var sc *table.Schema
 	if d.Schema {
 		old, new = table.ShowSchemaRow(old), table.ShowSchemaRow(new)
 	} else {
 		if d.Key, err = rowkey.Decode(tuple); err != nil {
 			return Difference{}, err
 		}
-		sc, err := schemas.Of(name)
-		if err != nil {
+		if sc, err = schemas.Of(name); err != nil {
 			return Difference{}, err
 		}
 		old, new = sc.Show(old), sc.Show(new)
@@ -67,7 +69,26 @@ func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 		d.Kind = Removed
 	}
 	d.Fields = rowDifferences(old, new)
+	nameFormerFields(sc, d.Fields)
 	return d, nil
+}
+
+// nameFormerFields gives their plain names to the fields that a row had before they became its key.
+// Schema.Show sets them apart from the key by a suffix.
+func nameFormerFields(sc *table.Schema, fields []FieldDifference) {
+	isRenamed := false
+	for i, f := range fields {
+		name, hasSuffix := strings.CutSuffix(f.Name, "~2")
+		if !hasSuffix || f.New != nil || sc == nil || !slices.Contains(sc.Key, name) {
+			continue
+		}
+		if _, isColumn := sc.Column(f.Name); !isColumn {
+			fields[i].Name, isRenamed = name, true
+		}
+	}
+	if isRenamed {
+		slices.SortFunc(fields, func(a, b FieldDifference) int { return strings.Compare(a.Name, b.Name) })
+	}
 }
 
 // rowDifferences is FieldDifferences for encoded rows. It allocates nothing for the fields that are equal.

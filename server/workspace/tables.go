@@ -125,11 +125,9 @@ func stageKey(v gateway.Visit, api repo.API) (string, error) {
 	if slices.Equal(slices.Sorted(slices.Values(req.Key)), slices.Sorted(slices.Values(schema.Key))) {
 		req.Key = schema.Key // check boxes have no order
 	}
-	if err := worktree.ChangeKey(v.Context(), api, req); err != nil {
-		return "", err
-	}
 	if hiddenkey.Is(schema.Key) {
-		_, err = api.ChangeSchema(v.Context(), repo.SchemaChange{Table: req.Table, Drop: []string{hiddenkey.Column}})
+		req.Drop = []string{hiddenkey.Column}
 	}
+	_, err = worktree.ChangeSchema(v.Context(), api, req)
 	return fmt.Sprintf("Make %s the key of %s", strings.Join(req.Key, ", "), req.Table), err
 }

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 	"aergo/table"
 	"aergo/table/value"
+	"aergo/worktree"
 )
 
 type schemaOptions struct {
@@ -207,7 +208,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 			return err
 		}
 		req.DropRules = o.rules.drop
-		p, err := r.ChangeSchema(ctx, req)
+		p, err := worktree.ChangeSchema(ctx, r, req)
 		if errors.Is(err, repo.ErrColumns) && !errors.As(err, new(interface{ Hint() string })) {
 			return cli.WithHint("aergo schema "+o.table+" shows the columns", err)
 		}
