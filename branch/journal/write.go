@@ -175,8 +175,8 @@ func doneRecord(d *branch.PendingResult) []byte {
 }
 
 // MarkSealed records that all transactions of c went into a block. It is called before the branch moves to
-// the block, and the record has no effect until the branch has moved. It is for concurrent readers, and is not
-// synced: after a crash, the commit is either rolled back or has begun a new file.
+// the block, and the record has no effect until the branch has moved. It is for concurrent readers, and
+// is not synced: after a crash, the commit is either rolled back or has begun a new file.
 func (j *Journal) MarkSealed(c Contents, s Commit) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil

@@ -3,36 +3,36 @@ package edit_test
 import (
 	"bytes"
 	"fmt"
+	"runtime"
 	"testing"
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/edit"
 	"aergo/repo"
 )
 
-func TestOnlyLoneImportSkipsSquash(t *testing.T) {
-	r := repotest.New(t)
-	importAndCheck := func(n int, want bool) {
-		t.Helper()
-		file := []byte("id,n\n")
-		for i := range 10_001 {
-			file = fmt.Appendf(file, "%d,%d\n", i, n)
+func TestCommitDoesNotReadLoneImportAgain(t *testing.T) {
+	file := []byte("id,text\n")
+	for i := range 20_000 {
+		file = fmt.Appendf(file, "%d,x%0999d\n", i, i)
+	}
+	for _, isLone := range []bool{true, false} {
+		r := repotest.New(t)
+		if !isLone {
+			repotest.Apply(t, r, repotest.PutLine("a", 1))
 		}
-		_, err := r.Import(t.Context(), bytes.NewReader(file), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+		_, err := r.Import(t.Context(), bytes.NewReader(file), repo.ImportRequest{Table: "u", Format: "csv", Key: []string{"id"}})
 		must.Do(t, err)
-		pool, err := r.Inside().PendingJournal("master").Load()
+
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err = r.Commit(t.Context(), repo.CommitRequest{Message: "Rows", Squashes: true})
+		runtime.ReadMemStats(&after)
 		must.Do(t, err)
-		var on edit.Current
-		on.Pool, on.Pending = pool, pool.Pending
-		if got := edit.IsOneImport(t.Context(), r.Inside(), on); got != want {
-			t.Errorf("import %d: got %t", n, got)
+		allocated := after.TotalAlloc - before.TotalAlloc
+		t.Logf("lone %t: the commit allocates %d bytes for a file of %d", isLone, allocated, len(file))
+		if hasRead := allocated > uint64(len(file))*3/4; hasRead == isLone {
+			t.Errorf("lone %t: the commit has read the rows: %t", isLone, hasRead)
 		}
 	}
-	importAndCheck(1, true)
-	repotest.Commit(t, r, "First")
-	_, err := r.CreateBranch(t.Context(), "other", "master")
-	must.Do(t, err)
-	importAndCheck(2, true)
-	importAndCheck(3, false)
 }
