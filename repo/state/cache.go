@@ -27,8 +27,8 @@ const cacheShards = 16
 // Cache is a NodeReader that holds recently used nodes of another NodeReader in decoded form. It is safe for
 // concurrent use.
 //
-// Eviction approximates LRU with two generations. Using a node moves it to the young generation. When that
-// reaches half the cache's size it becomes the old generation, and the previous old generation is dropped.
+// Nodes are evicted in the order of their arrival, but a node that has been used meanwhile gets a second
+// chance. So a tree that fits stays complete, however often it is read.
 type Cache struct {
 	next   NodeReader
 	shards *[cacheShards]cacheShard
@@ -36,18 +36,20 @@ type Cache struct {
 }
 
 type cacheShard struct {
-	mu         sync.Mutex
-	young, old map[object.Hash]*cacheEntry
-	youngBytes int
-	halfBytes  int // size at which the young generation becomes the old
+	mu              sync.Mutex
+	entries         map[object.Hash]*cacheEntry
+	queue           []object.Hash // the keys of entries, oldest first
+	bytes, maxBytes int
 
+	// A generation is a period in which new nodes fill half of the shard.
 	brief           bool // see NewBriefCache
+	addedBytes      int  // in this generation
 	added, leafHits int  // insertions and leaf hits in this generation
 	coldStreak      int  // consecutive generations with hardly any leaf hits
 }
 
 const (
-	// coldGenerations is the number of consecutive generations of entries (see [Cache]) with few hits after
+	// coldGenerations is the number of consecutive generations (see [cacheShard]) with few hits after
 	// which a cache from NewBriefCache shrinks; coldRatio defines few. A merge reads the trees of both sides
 	// and then the first tree again. A cache that is large enough for both trees must not shrink before that
 	// second reading.
@@ -61,16 +63,17 @@ const (
 
 // cacheEntry is a cached node. A node that was cached on writing is decoded on first use.
 type cacheEntry struct {
-	data []byte
-	node atomic.Pointer[node]
+	data   []byte
+	node   atomic.Pointer[node]
+	isUsed bool // since it was last queued; guarded by the shard
 }
 
 // NewCache returns a Cache of about maxBytes in front of next.
 func NewCache(next NodeReader, maxBytes int) *Cache {
 	c := &Cache{next: next, shards: new([cacheShards]cacheShard)}
 	for i := range c.shards {
-		c.shards[i].halfBytes = maxBytes / cacheShards / 2
-		c.shards[i].young = make(map[object.Hash]*cacheEntry)
+		c.shards[i].maxBytes = maxBytes / cacheShards
+		c.shards[i].entries = make(map[object.Hash]*cacheEntry)
 	}
 	return c
 }
@@ -94,8 +97,8 @@ func (c *Cache) Clear() {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		s.young, s.old = map[object.Hash]*cacheEntry{}, nil
-		s.youngBytes = 0
+		s.entries, s.queue = map[object.Hash]*cacheEntry{}, nil
+		s.bytes = 0
 		s.mu.Unlock()
 	}
 }
@@ -180,14 +183,12 @@ func (c *Cache) addDecoded(h object.Hash, n *node) {
 func (s *cacheShard) get(h object.Hash) *cacheEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	held := s.young[h]
+	held := s.entries[h]
 	if held == nil {
-		held = s.old[h]
-		if held != nil {
-			s.add(h, held)
-		}
+		return nil
 	}
-	if held != nil && held.mayBeLeaf() {
+	held.isUsed = true
+	if held.mayBeLeaf() {
 		s.leafHits++
 	}
 	return held
@@ -202,33 +203,43 @@ func (c *cacheEntry) mayBeLeaf() bool {
 func (s *cacheShard) put(h object.Hash, fresh *cacheEntry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.add(h, fresh) {
-		s.added++
+	if held := s.entries[h]; held != nil {
+		held.isUsed = true
+		return
 	}
-}
 
-// add puts a node into s.young, the more recent half of the cache, and reports whether the node was new
-// there. The node's decoded size counts against the cache's limit; that size is estimated on the assumption
-// that items have about 64 bytes.
-func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
-	const overheadBytes = 280
-	before := len(s.young)
-	s.young[h] = held
-	if len(s.young) == before {
-		return false
-	}
-	s.youngBytes += len(held.data) + len(held.data)/4 + overheadBytes
-	if s.youngBytes > s.halfBytes {
-		s.old, s.young = s.young, make(map[object.Hash]*cacheEntry)
-		s.youngBytes = 0
+	size := fresh.sizeBytes()
+	s.added++
+	s.addedBytes += size
+	if s.addedBytes > s.maxBytes/2 {
 		s.shrinkIfCold()
 	}
-	return true
+	s.evictDownTo(s.maxBytes - size)
+	s.entries[h], s.queue = fresh, append(s.queue, h)
+	s.bytes += size
 }
 
-// shrinkIfCold evaluates and resets the hit statistics at the end of a generation, the period in which newly
-// used nodes fill half of the shard. In a cache from NewBriefCache, it shrinks the shard after
-// coldGenerations consecutive generations with few hits.
+// sizeBytes estimates the memory of the decoded node, assuming that items have about 64 bytes.
+func (c *cacheEntry) sizeBytes() int {
+	const overheadBytes = 350
+	return len(c.data) + len(c.data)/4 + overheadBytes
+}
+
+func (s *cacheShard) evictDownTo(limit int) {
+	for ; s.bytes > limit && len(s.queue) > 0; s.queue = s.queue[1:] {
+		h := s.queue[0]
+		oldest := s.entries[h]
+		if oldest.isUsed {
+			oldest.isUsed, s.queue = false, append(s.queue, h)
+			continue
+		}
+		delete(s.entries, h)
+		s.bytes -= oldest.sizeBytes()
+	}
+}
+
+// shrinkIfCold ends a generation. In a cache from NewBriefCache, it shrinks the shard after coldGenerations
+// consecutive generations with few hits.
 func (s *cacheShard) shrinkIfCold() {
 	if s.leafHits*coldRatio < s.added {
 		s.coldStreak++
@@ -236,10 +247,10 @@ func (s *cacheShard) shrinkIfCold() {
 		s.coldStreak = 0
 	}
 	if s.brief && s.coldStreak >= coldGenerations {
-		s.halfBytes /= shrinkFactor
+		s.maxBytes /= shrinkFactor
 		s.brief = false
 	}
-	s.added, s.leafHits = 0, 0
+	s.added, s.addedBytes, s.leafHits = 0, 0, 0
 }
 
 // Overlay holds written nodes in memory, in front of a NodeReader that it never modifies. It is a NodeReader

@@ -65,7 +65,7 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 	var failed error
 	template := *d
 	if d.isOnce {
-		template.trees = [2]Tree{d.trees[0].withoutFilling(), d.trees[1].withoutFilling()}
+		template.trees = [2]Tree{d.trees[0].WithoutFilling(), d.trees[1].WithoutFilling()}
 	}
 	parts := inorder.New(func(p *diffPart) {
 		var keys []byte // all keys share one buffer, to save allocations

@@ -75,7 +75,7 @@ func TestBriefCacheShrinks(t *testing.T) {
 		{"brief, large enough", NewBriefCache(nodes, 64<<20), false},
 		{"too small", NewCache(nodes, 1<<20), false},
 	} {
-		before := c.cache.shards[0].halfBytes
+		before := c.cache.shards[0].maxBytes
 		for range 4 {
 			must.Do(t, New(c.cache, tree.root).Range(t.Context(), nil, nil, func(_, _ []byte) error { return nil }))
 		}
@@ -83,9 +83,28 @@ func TestBriefCacheShrinks(t *testing.T) {
 		if c.shrinks {
 			want /= shrinkFactor
 		}
-		if got := c.cache.shards[0].halfBytes; got != want {
-			t.Errorf("%s: a generation is of %d bytes, want %d", c.name, got, want)
+		if got := c.cache.shards[0].maxBytes; got != want {
+			t.Errorf("%s: a shard is of %d bytes, want %d", c.name, got, want)
 		}
+	}
+}
+
+func TestCacheKeepsWholeTreeThatFits(t *testing.T) {
+	tree, nodes := emptyTree(t)
+	tree = update(t, tree, nodes, manyRows(100_000), 2)
+	scan := func(c *Cache) {
+		must.Do(t, New(c, tree.root).Range(t.Context(), nil, nil, func(_, _ []byte) error { return nil }))
+	}
+	large, fullest := NewCache(nodes, 1<<30), 0
+	scan(large)
+	for i := range large.shards {
+		fullest = max(fullest, large.shards[i].bytes)
+	}
+
+	tight := NewCache(nodes, fullest*cacheShards)
+	scan(tight)
+	for range 2 {
+		scan(tight.Over(NewOverlay(nil))) // fails if it has to read a node again
 	}
 }
 

@@ -38,7 +38,7 @@ func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 
 // Range is like Tree.Range for the rows in the subtree p. It does not add nodes to the tree's cache.
 func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)) error {
-	t := p.tree.withoutFilling()
+	t := p.tree.WithoutFilling()
 	var top *node
 	var err error
 	if p.parent == nil {
@@ -83,8 +83,8 @@ func (n *node) eachRow(within Span, key []byte, fn func(key, value []byte)) []by
 	return key
 }
 
-// withoutFilling returns a tree whose reads add no nodes to its cache.
-func (t Tree) withoutFilling() Tree {
+// WithoutFilling returns a tree whose reads add no nodes to its cache.
+func (t Tree) WithoutFilling() Tree {
 	if c, ok := t.reader.(*Cache); ok {
 		t.reader = noFillReader{c}
 	}
