@@ -424,6 +424,9 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 		}
 		if d.exclusion != nil {
 			d.exclusion.Index = it.index
+			if len(e.Excluded) == cap(e.Excluded) { // append alone would copy a long list five times over
+				e.Excluded = slices.Grow(e.Excluded, min(3*len(e.Excluded), len(s.txs)-i))
+			}
 			e.Excluded = append(e.Excluded, *d.exclusion)
 		}
 		x.recordOutcome(span, i)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -252,6 +253,7 @@ func summarize(entries []object.Entry) *Result {
 
 // addExcluded records excluded or partly applied transactions of a batch.
 func (r *Result) addExcluded(batch object.Hash, list []object.Exclusion, partial bool) {
+	r.Excluded = slices.Grow(r.Excluded, len(list))
 	for _, x := range list {
 		if x.Reason == object.ReasonInherited {
 			r.Inherited++

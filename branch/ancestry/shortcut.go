@@ -3,6 +3,7 @@ package ancestry
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"aergo/repo/object"
 )
@@ -118,7 +119,9 @@ func (s *Shortcut) extend(by Shortcut) {
 
 // mayHide reports whether the blocks that s skips may have changed any of the given rows in a way that
 // comparing the row's values would not reveal.
-func (s Shortcut) mayHide(rows RowSet) bool { return s.HasOpaque && s.OpaqueRows.mayOverlap(rows) }
+func (s Shortcut) mayHide(rows func() RowSet) bool {
+	return s.HasOpaque && s.OpaqueRows.mayOverlap(rows())
+}
 
 // regionOf returns a [Shortcut] that summarizes only the block b, with its destination (To) left unset.
 func regionOf(b Block) Shortcut {
@@ -201,8 +204,9 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 }
 
 // Opaque returns, in no particular order, the opaque blocks that are reachable from head but not from the
-// block other, and that may have changed any of the given rows.
-func Opaque(ctx context.Context, read Reader, head, other Block, rows RowSet) ([]Block, error) {
+// block other, and that may have changed any of the rows with the given keys, or any row if there are none.
+func Opaque(ctx context.Context, read Reader, head, other Block, keys ...string) ([]Block, error) {
+	rows := sync.OnceValue(func() RowSet { return NewRowSet(keys...) }) // most walks meet no opaque block
 	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}}
 	w.skipsTheirs = func(s Shortcut) bool { return !s.mayHide(rows) }
 	_, alone, err := w.run(ctx)

@@ -155,7 +155,7 @@ func (g *graph) checkPair(a, b Block) {
 		t.Fatalf("%d common and %d alone, want %d and %d", len(common), len(alone), len(best), len(onlyB))
 	}
 	row := NewRowSet(fmt.Sprint(a.TimeMillis % 12))
-	opaque, err := Opaque(ctx, g.read, b, a, row)
+	opaque, err := Opaque(ctx, g.read, b, a, fmt.Sprint(a.TimeMillis%12))
 	must.Do(t, err)
 	mayHave := func(id object.Hash) bool {
 		rows := g.blocks[id].OpaqueRows
@@ -201,7 +201,7 @@ func TestWalksSkipTheHistorySinceAnOldFork(t *testing.T) {
 			return len(common) == 1 && common[0].ID == old.ID, err
 		},
 		"Opaque": func() (bool, error) {
-			opaque, err := Opaque(ctx, g.read, head, source, AnyRow)
+			opaque, err := Opaque(ctx, g.read, head, source)
 			return len(opaque) == 1, err
 		},
 		"IsAncestor": func() (bool, error) { return IsAncestor(ctx, g.read, old, head) },

@@ -141,14 +141,22 @@ func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
 	}
 	slices.Sort(fields)
 
-	id, first := value.Seen([]byte(row)), len(out)
+	first := len(out)
 	for _, field := range fields {
-		for _, a := range r.Open[field] {
-			out = append(out, state.Edit{Key: numberedKey(id, len(out)-first), Value: (&alternative{row, field, a}).encode()})
-		}
+		out = AppendCell(out, len(out)-first, row, field, r.Open[field])
 	}
 	if r.IsHidden() {
 		out = append(out, state.Edit{Key: []byte(hidePrefix + rowID(row)), Value: r.Fields})
+	}
+	return out
+}
+
+// AppendCell appends the records of one open cell. The records of a row are numbered in the order of its
+// fields, and first is the number of records before this cell.
+func AppendCell(out []state.Edit, first int, row, field string, cell cellmerge.Cell) []state.Edit {
+	id := value.Seen([]byte(row))
+	for i, a := range cell {
+		out = append(out, state.Edit{Key: numberedKey(id, first+i), Value: (&alternative{row, field, a}).encode()})
 	}
 	return out
 }

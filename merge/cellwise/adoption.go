@@ -230,7 +230,7 @@ func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) 
 // checkNotOpaque returns errNotAdoptable if the target may have changed one of a.rows in a way that comparing
 // values would miss: by increments, deletions or conflict resolutions that cancel out.
 func (a *adopter) checkNotOpaque() error {
-	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), ancestry.NewRowSet(a.rows...))
+	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), a.rows...)
 	if err == nil && len(opaque) > 0 {
 		return errNotAdoptable
 	}
@@ -245,7 +245,7 @@ func (a *adopter) checkDoubtful() error {
 	for i := range rows {
 		rows[i] = &a.doubtful[i].row
 	}
-	for i, now := range a.rowsAt(a.ours, rows) {
+	for i, now := range a.rowsAt(a.ours.state, rows) {
 		d, isPlain := &a.doubtful[i], false
 		d.row.current = now
 		a.ledger.Runtime.Operations(d.tx, d.dict, func(ops []operation.Op) { isPlain = d.row.applyIfPlain(&ops[0]) })

@@ -7,7 +7,9 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
+	"aergo/branch/conflicts"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/derived"
@@ -36,8 +38,7 @@ type clash struct {
 	row    *touchedRow
 	in     *incomingTx
 	ours   cellmerge.Tx
-	values [][]byte // values of the target's put, parallel to fields; nil if the target did anything else
-	fields []string
+	fields []value.Field // of the target's put; nil if the target did anything else
 }
 
 // findClashes moves rows from p.contested to p.clashes if their conflict is simple enough to need no
@@ -46,27 +47,27 @@ func (p *planner) findClashes() {
 	if len(p.contested) == 0 || !p.mayHaveClashes() {
 		return
 	}
-	byRow := p.findSinglePuts()
-	if len(byRow) == 0 || !p.readTargetPuts(byRow) {
+	if !p.findSinglePuts() || !p.readTargetPuts() {
 		return
 	}
 
-	var candidates []*clash
 	var rows []*touchedRow
 	for _, row := range p.sortedRows {
-		if c := byRow[row.key]; c != nil && c.values != nil {
-			candidates, rows = append(candidates, c), append(rows, row)
+		if row.clash != nil && row.clash.fields != nil {
+			rows = append(rows, row)
 		}
 	}
-	base := p.rowsAt(p.view(p.common[0].ID), rows)
-	var theirs [][]byte // without merges, the source's rows follow from its transactions
+	base := p.rowsAt(p.view(p.common[0].ID).state.WithoutFilling(), rows) // the executor will need the target's nodes again
+	var theirs [][]byte                                                   // without merges, the source's rows follow from its transactions
 	if slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }) {
-		theirs = p.rowsAt(p.theirs, rows)
+		theirs = p.rowsAt(p.theirs.state.WithoutFilling(), rows)
 	}
 
+	p.clashes = make(map[branch.TxID]*execution.Ruling, len(rows))
+	p.clashRecords = make([]state.Edit, 0, 2*len(rows))
 	results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
-	for i := 0; i < len(candidates) && p.err == nil; i++ {
-		c := candidates[i]
+	for i := 0; i < len(rows) && p.err == nil; i++ {
+		c := rows[i].clash
 		p.withOperations(c.in.tx, c.in.dict, func(ops []operation.Op) {
 			if c.isConfirmed(&ops[0], base[i], results) && (theirs == nil || leadsTo(&ops[0], base[i], theirs[i])) {
 				p.addClash(c, &ops[0])
@@ -93,10 +94,9 @@ func (p *planner) mayHaveClashes() bool {
 	return len(p.decided) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
 }
 
-// findSinglePuts returns the rows in p.contested on which the source's only operation is one put, made by an
-// author who had seen the merge base.
-func (p *planner) findSinglePuts() map[string]*clash {
-	byRow := make(map[string]*clash, len(p.contested))
+// findSinglePuts gives a clash to each row in p.contested on which the source's only operation is one put,
+// made by an author who had seen the merge base. It reports whether there is such a row.
+func (p *planner) findSinglePuts() (found bool) {
 	var slab []clash
 	for i := range p.txs {
 		in := &p.txs[i]
@@ -107,10 +107,11 @@ func (p *planner) findSinglePuts() map[string]*clash {
 		isOpen := p.ours.anyOpen && p.conflicts.Row(row.key).Open != nil
 		if p.contested[row.key] && !row.needsBase && !isOpen && key.Kind(row.key[0]) == key.KindRow && p.isEdit(in.Tx, row.key) {
 			c := &allocate(&slab, 1)[0]
-			c.row, c.in, byRow[row.key] = row, in, c
+			c.row, c.in, row.clash = row, in, c
+			found = true
 		}
 	}
-	return byRow
+	return found
 }
 
 // isEdit reports whether tx was applied as an ordinary edit by its author, and not to resolve a conflict in
@@ -120,10 +121,10 @@ func (p *planner) isEdit(tx cellmerge.Tx, row string) bool {
 	return isDone && !p.batch(tx.Batch).ByMerge() && p.Open(p.Before(tx), row) == nil
 }
 
-// readTargetPuts records, for each row in byRow, the put operation that the target has made on the row since
+// readTargetPuts records, for each clash, the put operation that the target has made on its row since
 // the two sides diverged, if the target has no other transaction on that row. It returns false if the
 // target's new transactions include a contract call.
-func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
+func (p *planner) readTargetPuts() bool {
 	hasCall, chunks := false, &branch.ChunkReader{Chain: p.ledger.Chain}
 	p.eachRunOnlyIn(p.ours, p.theirs, func(id object.Hash, run object.Run) {
 		batch := p.batch(id)
@@ -132,8 +133,9 @@ func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
 			hasCall = hasCall || p.runsAgain(tx)
 			p.withOperations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
-					if c := byRow[string(ops[i].Key)]; c != nil {
-						c.recordTargetOp(id, &ops[i], len(ops) == 1 && p.isEdit(id, c.row.key))
+					row := p.touched[string(ops[i].Key)]
+					if row != nil && row.clash != nil {
+						row.clash.recordTargetOp(id, &ops[i], len(ops) == 1 && p.isEdit(id, row.key))
 					}
 				}
 			})
@@ -147,13 +149,23 @@ func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
 
 func (c *clash) recordTargetOp(tx cellmerge.Tx, op *operation.Op, isSingleEdit bool) {
 	isFirst := c.ours == cellmerge.Tx{}
-	c.ours, c.fields, c.values = tx, nil, nil
+	c.ours, c.fields = tx, nil
 	if !isFirst || !isSingleEdit || !isPlainPut(op) {
 		return
 	}
 	for _, f := range op.Fields {
-		c.fields, c.values = append(c.fields, f.Name), append(c.values, f.Value)
+		c.fields = append(c.fields, value.Field{Name: f.Name, Enc: f.Value})
 	}
+}
+
+// valueOf returns the value that the target's put gives a field, or nil.
+func (c *clash) valueOf(field string) []byte {
+	for _, f := range c.fields {
+		if f.Name == field {
+			return f.Enc
+		}
+	}
+	return nil
 }
 
 func isPlainPut(op *operation.Op) bool {
@@ -170,10 +182,9 @@ func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.
 	}
 	isScalar := func(v []byte) bool { return !value.Absent(v) && value.KindOf(v) != value.KindList && !value.IsLong(v) }
 	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
-		at := slices.Index(c.fields, f.Name)
 		was, _ := rowcodec.Lookup(base, f.Name)
 		ours, _ := rowcodec.Lookup(c.row.onTarget, f.Name)
-		return at < 0 || !bytes.Equal(ours, c.values[at]) || !isScalar(ours) || !isScalar(f.Value) ||
+		return !bytes.Equal(ours, c.valueOf(f.Name)) || !isScalar(ours) || !isScalar(f.Value) ||
 			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
 			results[0].IsResult(put.Key, f.Name, ours) || results[1].IsResult(put.Key, f.Name, f.Value)
 	})
@@ -189,16 +200,16 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 // marks each field that the source's put sets as an unresolved conflict, and records that this put is
 // excluded.
 func (p *planner) addClash(c *clash, put *operation.Op) {
-	open := make(map[string]cellmerge.Cell, len(put.Fields))
-	for _, f := range put.Fields {
-		open[f.Name] = cellmerge.Cell{{Value: c.values[slices.Index(c.fields, f.Name)], By: c.ours}, {Value: f.Value, By: c.in.Tx}}
+	first := len(p.clashRecords)
+	for _, f := range put.Fields { // their names ascend
+		cell := cellmerge.Cell{{Value: c.valueOf(f.Name), By: c.ours}, {Value: f.Value, By: c.in.Tx}}
+		p.clashRecords = conflicts.AppendCell(p.clashRecords, len(p.clashRecords)-first, c.row.key, f.Name, cell)
 	}
-	p.conflicts.SetRow(c.row.key, cellmerge.Row{Open: open})
 	delete(p.contested, c.row.key)
 
-	first := put.Fields[0].Name
+	field := put.Fields[0].Name
 	x := &object.Exclusion{
-		Reason: object.ReasonFieldChanged, Key: []byte(c.row.key), Field: first, Found: operation.SeenHash(open[first].Shown()),
+		Reason: object.ReasonFieldChanged, Key: []byte(c.row.key), Field: field, Found: operation.SeenHash(c.valueOf(field)),
 	}
 	p.clashes[c.in.Tx] = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: x}
 }

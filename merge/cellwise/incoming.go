@@ -57,6 +57,7 @@ type touchedRow struct {
 	isWritten bool
 	isDeleted bool     // deleted by a plain deletion
 	added     []string // fields that the operations increment
+	clash     *clash   // nil unless the row may be a simple conflict
 }
 
 // findIncoming returns the transactions that the merge brings to the target. They are in the order in which

@@ -36,7 +36,7 @@ import (
 // transactions might give another result.
 func (p *planner) findContested() {
 	slices.SortFunc(p.sortedRows, func(a, b *touchedRow) int { return strings.Compare(a.key, b.key) })
-	rows := p.rowsAt(p.ours, p.sortedRows)
+	rows := p.rowsAt(p.ours.state, p.sortedRows)
 	if p.err != nil {
 		return
 	}
@@ -138,7 +138,7 @@ func (p *planner) contestHiddenChanges() {
 // values would miss. They come from the blocks that only the target has and that are opaque (see
 // [branch.IsOpaque]). Blocks of earlier editions lack that flag, so all of them count as opaque.
 func (p *planner) opaqueBatches(rows []string) []branch.Batch {
-	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node(), ancestry.NewRowSet(rows...))
+	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node(), rows...)
 	p.fail(err)
 	batches := map[object.Hash]branch.Batch{}
 	for _, node := range opaque {
@@ -152,15 +152,15 @@ func (p *planner) opaqueBatches(rows []string) []branch.Batch {
 	return slices.SortedFunc(maps.Values(batches), func(a, b branch.Batch) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 }
 
-// rowsAt reads the given ascending rows of b in one pass.
-func (p *planner) rowsAt(b *blockView, rows []*touchedRow) [][]byte {
+// rowsAt reads the given ascending rows of a state in one pass.
+func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
 	keys := make([][]byte, len(rows))
 	var memory []byte
 	for i, row := range rows {
 		memory = append(memory, row.key...)
 		keys[i] = memory[len(memory)-len(row.key):]
 	}
-	values, err := b.state.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
+	values, err := tree.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
 	p.fail(err)
 	return values
 }
@@ -173,7 +173,7 @@ func (p *planner) contestOutdated() {
 	if len(older) == 0 {
 		return
 	}
-	base, theirs := p.rowsAt(p.view(p.common[0].ID), older), p.rowsAt(p.theirs, older)
+	base, theirs := p.rowsAt(p.view(p.common[0].ID).state, older), p.rowsAt(p.theirs.state, older)
 	for i := 0; i < len(older) && p.err == nil; i++ {
 		if row := older[i]; !bytes.Equal(row.onTarget, base[i]) || !bytes.Equal(row.current, theirs[i]) {
 			p.contested[row.key] = true

@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/table/cellmerge"
 	"aergo/table/derived"
 	"aergo/table/execution"
@@ -74,6 +75,7 @@ type planner struct {
 	sortedRows     []*touchedRow
 	contested      map[string]bool
 	clashes        map[branch.TxID]*execution.Ruling
+	clashRecords   []state.Edit // not in conflicts, which has no records of these rows
 	hasNoShortPath bool
 
 	decided   []cellmerge.DecidedTx

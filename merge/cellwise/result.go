@@ -3,6 +3,7 @@ package cellwise
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"maps"
 	"slices"
 
@@ -35,14 +36,42 @@ func (p *planner) buildResult(t *trial) {
 	for i := range p.txs {
 		p.addExclusion(t, &p.txs[i])
 	}
-	maps.Copy(p.found.Rulings, p.clashes)
+	maps.Copy(p.clashes, p.found.Rulings) // the two have no transaction in common
+	p.found.Rulings = p.clashes
 	p.recordStatuses(t)
 	p.orderSpans(t)
 
 	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	p.fail(err)
-	p.found.Edits = slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
-	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	edits := slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
+	p.found.Edits = sortedEdits(append(p.clashRecords, edits...))
+}
+
+// sortedEdits returns edits in key order, or nil if there are none. The keys of conflict records differ early
+// and lie all over the heap, so it sorts copies of their first bytes.
+func sortedEdits(edits []state.Edit) []state.Edit {
+	type entry struct {
+		head uint64
+		at   int
+	}
+	order := make([]entry, len(edits))
+	for i := range edits {
+		var head [8]byte
+		copy(head[:], edits[i].Key)
+		order[i] = entry{binary.BigEndian.Uint64(head[:]), i}
+	}
+	slices.SortFunc(order, func(a, b entry) int {
+		if a.head != b.head {
+			return cmp.Compare(a.head, b.head)
+		}
+		return bytes.Compare(edits[a.at].Key, edits[b.at].Key)
+	})
+
+	sorted := slices.Grow([]state.Edit(nil), len(edits))
+	for _, e := range order {
+		sorted = append(sorted, edits[e.at])
+	}
+	return sorted
 }
 
 // addExclusion marks a transaction as excluded in the outcome that the merge computes for it

@@ -55,7 +55,7 @@ func (p *planner) contestReplacedRows() {
 		return
 	}
 	slices.SortFunc(rows, func(a, b *touchedRow) int { return strings.Compare(a.key, b.key) })
-	base, ours := p.rowsAt(p.view(p.common[0].ID), rows), p.rowsAt(p.ours, rows)
+	base, ours := p.rowsAt(p.view(p.common[0].ID).state, rows), p.rowsAt(p.ours.state, rows)
 	for i := 0; i < len(rows) && p.err == nil; i++ {
 		if !bytes.Equal(base[i], ours[i]) && !bytes.Equal(withoutFields(base[i], rows[i].added), withoutFields(ours[i], rows[i].added)) {
 			p.contested[rows[i].key] = true

@@ -483,6 +483,7 @@ func AddResult(m *exchange.MergeResult, res *merge.Result) {
 	m.Dropped = res.Dropped
 	m.Already = res.Already
 	m.Forced = res.Forced
+	m.Excluded = slices.Grow(m.Excluded, len(res.Excluded))
 	for _, x := range res.Excluded {
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
 		e.Partial = x.Partial

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"aergo/branch"
@@ -169,6 +170,7 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 		}
 	}
 	out.Batches[at].Excluded += uint64(len(e.Excluded))
+	out.Excluded = slices.Grow(out.Excluded, len(e.Excluded))
 	for _, x := range e.Excluded {
 		out.Excluded = append(out.Excluded, exchange.ExclusionOf(e.Batch, x))
 	}

@@ -80,7 +80,8 @@ func CountRows(ctx context.Context, l *branch.Ledger, from, to branch.Block) (n 
 		return n, err
 	}
 	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(to)))
-	err = state.Diff(ctx, l.State(from), l.State(to), func(k, old, new []byte) error {
+	tables := state.Span{To: []byte{byte(rowkey.KindRow) + 1}} // without the records of conflicts
+	err = state.DiffWithin(ctx, l.State(from), l.State(to), tables, func(k, old, new []byte) error {
 		kind, name, _, err := rowkey.Split(k)
 		if err != nil || kind != rowkey.KindRow && kind != rowkey.KindSchema || IsHidden(name) || name == TrackedFilesTable ||
 			!authored.has(name) {

@@ -164,6 +164,9 @@ func Equal(a, b []byte) bool {
 	if ka != KindDecimal && kb != KindDecimal { // integers with different encodings differ
 		return false
 	}
+	if ka == kb && haveSameScale(a, b) { // and so do decimals of one scale
+		return false
+	}
 	x, isA := AsNumber(a)
 	y, isB := AsNumber(b)
 	if !isA || !isB {
@@ -171,4 +174,10 @@ func Equal(a, b []byte) bool {
 	}
 	scale := max(x.Scale, y.Scale)
 	return x.rescaled(scale).Cmp(y.rescaled(scale)) == 0
+}
+
+// haveSameScale reports whether two decimals begin alike up to the end of the scale, which takes one or two
+// bytes. It may miss equal scales if the signs differ.
+func haveSameScale(a, b []byte) bool {
+	return len(a) >= 4 && len(b) >= 4 && [4]byte(a) == [4]byte(b)
 }
