@@ -55,6 +55,18 @@ func (t *trial) allowsOverdrafts() bool {
 		len(t.undone)+len(t.kept)+len(t.frozen)+len(t.merge.Forced) == 0
 }
 
+// maySum implements cellmerge.Merge.MaySum. It leaves out reverts, for which planner.Saw reads more history.
+func (t *trial) maySum(row string) bool {
+	_, name, _, _ := key.Split([]byte(row))
+	schema, err := key.Schema(name)
+	isRevert := func(in *incomingTx) bool {
+		_, ok := in.tx.Revert()
+		return ok
+	}
+	return err == nil && !t.contested[string(schema)] && t.allowsOverdrafts() &&
+		!slices.ContainsFunc(t.byRow[row], isRevert) && t.isSumRow(row)
+}
+
 func (t *trial) isSumRow(row string) bool {
 	merged := t.merge.Row(row)
 	_, name, _, _ := key.Split([]byte(row))

@@ -213,6 +213,7 @@ func (p *planner) mergeContested(t *trial) {
 	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
 	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
 	p.resetMerge()
+	p.merge.MaySum = t.maySum
 	var all []cellmerge.IncomingTx
 	for i := range p.txs {
 		in := &p.txs[i]

@@ -108,6 +108,9 @@ type Merge struct {
 	// Amend, which may be nil, can change each merged row: see amend.go. It may call Row; for a row that is
 	// being amended, Row returns the result so far.
 	Amend func(row string, merged *RowResult)
+	// MaySum, which may be nil, reports whether retries may add to a merged row without merging it again: see
+	// [runningSum]. It must be false if Join or Amend may change the row, or if an increment may not fit.
+	MaySum func(row string) bool
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool

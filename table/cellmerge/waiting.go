@@ -86,11 +86,17 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 		}
 	}
 
+	sums := map[string]*runningSum{}
 	for _, t := range incoming {
 		o, waits := waiting[t.Tx]
 		canRetry := waits && (o == nil && trial.Might(t) || o != nil && !o.isPermanent)
-		if canRetry && m.retry(t, byRow, trial) {
+		if canRetry && m.retry(t, byRow, sums, trial) {
 			delete(waiting, t.Tx)
+		}
+	}
+	for row, s := range sums {
+		if s != nil {
+			delete(m.rows, row) // to find the writers of its values
 		}
 	}
 	return waiting
@@ -115,24 +121,45 @@ func (m *Merge) Invalidate(rows []string) {
 // retry tries to include the waiting transaction t in the merge again, and reports whether it did. It does so
 // if no conflict keeps t or another transaction on t's rows from being applied, and trial finds that t breaks
 // no rule.
-func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, trial Trial) bool {
+func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, sums map[string]*runningSum, trial Trial) bool {
 	before := make([]*RowResult, len(t.Rows))
 	for i, row := range t.Rows {
 		before[i] = m.Row(row)
 	}
 	m.SetExcluded(t.Tx, t.Rows, false)
-	hasBlockedTx := func(row string) bool {
-		return slices.ContainsFunc(byRow[row], func(other IncomingTx) bool { return m.FindObstacle(other) != nil })
+
+	isSummed := map[string]bool{}
+	blocksTx := func(i int, row string) bool {
+		if after := sums[row].add(before[i], t.Tx); after != nil {
+			m.rows[row], isSummed[row] = after, true
+		}
+		return m.FindObstacle(IncomingTx{t.Tx, t.Rows[i : i+1]}) != nil
 	}
-	if m.FindObstacle(t) == nil && !slices.ContainsFunc(t.Rows, hasBlockedTx) && trial.Late(t, before) {
-		return true
+	blocksOthers := func(row string) bool {
+		return !isSummed[row] && slices.ContainsFunc(byRow[row], func(other IncomingTx) bool { return m.FindObstacle(other) != nil })
+	}
+	isBlocked := false
+	for i, row := range t.Rows {
+		isBlocked = isBlocked || blocksTx(i, row)
+	}
+	if isBlocked || slices.ContainsFunc(t.Rows, blocksOthers) || !trial.Late(t, before) {
+		m.Left[t.Tx] = true
+		for i, row := range t.Rows {
+			m.rows[row] = before[i]
+		}
+		return false
 	}
 
-	m.Left[t.Tx] = true
 	for i, row := range t.Rows {
-		m.rows[row] = before[i]
+		if !isSummed[row] {
+			sums[row] = m.startSum(sums[row], t.Tx, row)
+			continue
+		}
+		for _, a := range before[i].opsOf(t.Tx) {
+			sums[row].waiting[a.Field]--
+		}
 	}
-	return false
+	return true
 }
 
 // FindObstacle returns the cell that keeps t from being applied in full. It returns nil if there is no such

@@ -62,6 +62,9 @@ func TestSkippedRetriesAgreeWithCellmerge(t *testing.T) {
 				}
 			}
 			p.must(p.execute(order(100*side+99, 0, "n = n + 1")))
+			for item := range 3 * side * draw.IntN(2) { // deliveries, after which some retries succeed
+				p.must(p.execute(order(1000+item, item, fmt.Sprint("n = n + ", 5+draw.IntN(30)))))
+			}
 		})
 		p.comparePaths(heads[0], heads[1])
 		p.comparePaths(heads[1], heads[0])
@@ -69,13 +72,14 @@ func TestSkippedRetriesAgreeWithCellmerge(t *testing.T) {
 }
 
 func TestWaitingOrdersCostLinearWork(t *testing.T) {
-	allocations := func(orders int) float64 {
+	allocations := func(orders, delivered int) float64 {
 		p := newRepoSubjectOf(t, editions.Edition3)
 		heads := p.forkShop(orders, func(side int) {
 			var script []byte
 			for i := range orders * (3 + side) / 4 {
 				script = append(script, order(side*orders+i, 0, "n = n - 1")...)
 			}
+			script = append(script, order(-1-side, 0, fmt.Sprint("n = n + ", side*delivered))...)
 			p.must(p.execute(string(script)))
 		})
 		return testing.AllocsPerRun(1, func() {
@@ -83,7 +87,9 @@ func TestWaitingOrdersCostLinearWork(t *testing.T) {
 			p.must(err)
 		})
 	}
-	if few, many := allocations(60), allocations(300); many > 7*few {
-		t.Errorf("five times the orders take %.0f allocations instead of %.0f", many, few)
+	for _, delivered := range []int{0, 30, 60} { // no retry succeeds, most, or all
+		if few, many := allocations(60, delivered), allocations(300, 5*delivered); many > 7*few {
+			t.Errorf("with %d delivered, five times the orders take %.0f allocations instead of %.0f", delivered, many, few)
+		}
 	}
 }
