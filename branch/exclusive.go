@@ -64,5 +64,5 @@ func (v *exclusiveView) Row(k []byte) ([]byte, bool, error) {
 
 // Rows implements execution.View.
 func (v *exclusiveView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return v.stage.eachRow(v.ctx, 0, prefix, fn)
+	return v.stage.eachRow(v.ctx, 0, true, prefix, fn)
 }

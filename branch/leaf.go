@@ -193,6 +193,7 @@ func (s *stage) apply(h *workerState) error {
 
 	for i, c := range h.cells {
 		c.row, c.exists = h.after[i].Data, h.after[i].Exists
+		s.indexes.Add(h.out.Effects[i].Key, h.after[i])
 	}
 	clear(h.after)
 	return nil

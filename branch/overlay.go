@@ -21,7 +21,8 @@ type Overlay struct {
 	runtime Runtime
 	tree    state.Tree
 	rows    map[string]dirtyrows.Row
-	sorted  *dirtyrows.Rows // the changed rows in key order, and perhaps unchanged ones; nil until the first scan
+	sorted  *dirtyrows.Rows   // the changed rows in key order, and perhaps unchanged ones; nil until the first scan
+	indexes dirtyrows.Indexes // of sorted and under
 	out     execution.Outcome
 	after   []dirtyrows.Row  // rows after each effect of the last transaction
 	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
@@ -146,11 +147,18 @@ func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) erro
 		}
 	}
 
-	own := d.sorted.Each(prefix, nil)
+	own := dirtyrows.Layer{Each: d.sorted.Each(prefix, nil), Get: d.findInMemory, Indexes: &d.indexes}
 	if d.under != nil {
-		own = d.under.Each(prefix, d.sorted.Below(prefix, nil))
+		own.Each = own.Each.Over(d.under.Each(prefix, nil))
 	}
 	return dirtyrows.ScanLazy(d.ctx, own, d.tree, prefix, fn)
+}
+
+func (d *Overlay) findInMemory(k []byte) (dirtyrows.Row, bool) {
+	if r, ok := d.rows[string(k)]; ok {
+		return r, true
+	}
+	return d.under.Get(string(k))
 }
 
 // Try runs a transaction, keeps its effects, and reports whether any row changed. If the transaction does not
@@ -246,6 +254,7 @@ func (d *Overlay) store(k string, r dirtyrows.Row) {
 	d.rows[k] = r
 	if d.sorted != nil {
 		d.sorted.Set(k, r)
+		d.indexes.Add([]byte(k), r)
 	}
 }
 

@@ -58,11 +58,11 @@ func (s *stage) addPrefixAccesses(i int) {
 
 // eachRow calls fn for the rows whose keys begin with prefix, as a transaction that runs in the given
 // [dtt.Space] sees them.
-func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func (s *stage) eachRow(ctx context.Context, at dtt.Space, isAlone bool, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	from, _ := slices.BinarySearchFunc(s.sorted, prefix, func(id uint32, k []byte) int { return bytes.Compare(s.slot(id).key, k) })
 	ids := s.sorted[from:]
 	ids = ids[:sort.Search(len(ids), func(i int) bool { return !bytes.HasPrefix(s.slot(ids[i]).key, prefix) })]
-	if s.alone > 0 { // a transaction that runs alone adds slots during the scan
+	if isAlone { // a transaction that runs alone adds slots during the scan
 		ids = slices.Clone(ids)
 	}
 
@@ -70,8 +70,18 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 		r.Data, r.Exists = s.cell(at, id).read()
 		return r
 	}
-	own := func(seek execution.Seek) iter.Seq[dirtyrows.Entry] {
+	var own dirtyrows.Layer
+	own.Each = func(seek execution.Seek) iter.Seq[dirtyrows.Entry] {
 		return dirtyrows.From(seek, ids, func(id uint32) []byte { return s.slot(id).key }, rowOf)
+	}
+	own.Get = func(k []byte) (dirtyrows.Row, bool) {
+		if id, ok := s.table.find(k); ok {
+			return rowOf(id), true
+		}
+		return dirtyrows.Row{}, false
+	}
+	if len(s.spaces) == 0 { // with cuts, a row has several values at once
+		own.Indexes = s.indexes
 	}
 	return dirtyrows.ScanLazy(ctx, own, s.base, prefix, fn)
 }

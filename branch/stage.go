@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/accesslist"
 	"aergo/branch/conflicts"
+	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/internal/parallel"
@@ -76,7 +77,8 @@ type stage struct {
 	starts        []uint32 // transaction i has accesses[starts[i]:starts[i+1]]
 	accesses      []slotAccess
 	table         slotTable
-	sorted        []uint32 // slot IDs in key order
+	sorted        []uint32           // slot IDs in key order
+	indexes       *dirtyrows.Indexes // of the slots
 	units         map[unitKey]dtt.Unit
 	unitInfo      []unit       // indexed by dtt.Unit
 	spaces        []space      // indexed by dtt.Space, for the running tree
@@ -99,6 +101,7 @@ func newStage(runtime Runtime, workers int) *stage {
 		table:    newSlotTable(),
 		units:    map[unitKey]dtt.Unit{},
 		workers:  make([]workerState, workers),
+		indexes:  new(dirtyrows.Indexes),
 		rowBytes: state.MaxValueBytes,
 		tail:     newPlainTail(),
 	}
@@ -190,7 +193,7 @@ func sortAccesses(run []slotAccess) {
 // load reads from tree every row that the transactions in s touch, and stores each row in its in-memory entry
 // ([slot]).
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
-	s.base = tree
+	s.base, s.indexes = tree, new(dirtyrows.Indexes)
 	keys := s.sortSlots(workers)
 	slots := s.table.all()
 	return tree.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {

@@ -154,7 +154,7 @@ func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	if !v.mayScan(prefix) {
 		return undeclared(prefix, "all rows below it,")
 	}
-	return v.stage.eachRow(v.ctx, v.space, prefix, fn)
+	return v.stage.eachRow(v.ctx, v.space, false, prefix, fn)
 }
 
 // writableSlot returns the ID of the [slot] that holds the row which e changes. It returns an error if the

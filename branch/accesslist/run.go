@@ -123,8 +123,9 @@ func (c *change) newest(prefix []byte) (rows []dirtyrows.Entry) {
 type windowBase struct {
 	ctx     context.Context
 	base    state.Tree
-	rows    *dirtyrows.Rows // changes of earlier windows
-	lengths []int           // prefix lengths that have units, ascending from 0
+	rows    *dirtyrows.Rows   // changes of earlier windows
+	indexes dirtyrows.Indexes // of rows
+	lengths []int             // prefix lengths that have units, ascending from 0
 }
 
 // advance updates s after a window, a group of consecutive transactions, has run. It applies the window's
@@ -133,6 +134,7 @@ func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window
 	for _, c := range result.Changes {
 		if u := result.Keys[c.Unit]; !u.isPrefix {
 			s.rows.Set(u.key, c.Value.row)
+			s.indexes.Add([]byte(u.key), c.Value.row)
 		}
 	}
 

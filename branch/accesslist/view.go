@@ -103,7 +103,9 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	if err != nil {
 		return err
 	}
-	return dirtyrows.ScanLazy(v.before.ctx, v.before.rows.Each(prefix, own), v.before.base, prefix, fn)
+	get := func(k []byte) (dirtyrows.Row, bool) { return v.before.rows.Get(string(k)) }
+	changed := dirtyrows.Layer{Each: v.before.rows.Each(prefix, nil), Get: get, Indexes: &v.before.indexes, Recent: own}
+	return dirtyrows.ScanLazy(v.before.ctx, changed, v.before.base, prefix, fn)
 }
 
 // changesBelow returns, in ascending order, the rows with the given key prefix that earlier transactions have

@@ -49,21 +49,69 @@ func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func
 }
 
 // fromEntries is From for a slice of entries.
-func fromEntries(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
-	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
+func fromEntries(sorted []Entry) Changes {
+	return func(at execution.Seek) iter.Seq[Entry] {
+		return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
+	}
+}
+
+// Over returns the rows of both c and under. For a key that both have, c takes precedence.
+func (c Changes) Over(under Changes) Changes {
+	return func(at execution.Seek) iter.Seq[Entry] {
+		before := -1
+		if at.Back {
+			before = 1
+		}
+		return func(yield func(Entry) bool) {
+			next, stop := iter.Pull(c(at))
+			defer stop()
+			top, more := next()
+			for e := range under(at) {
+				for ; more && bytes.Compare(top.Key, e.Key) == before; top, more = next() {
+					if !yield(top) {
+						return
+					}
+				}
+				if (!more || !bytes.Equal(top.Key, e.Key)) && !yield(e) {
+					return
+				}
+			}
+			for more && yield(top) {
+				top, more = next()
+			}
+		}
+	}
+}
+
+// A Layer gives a scan the changed rows below its prefix.
+type Layer struct {
+	Each Changes
+	// Get returns one of the rows of Each, and Indexes has been told of all their changes. Indexes may be
+	// nil, and Get is then not needed.
+	Get     func(k []byte) (Row, bool)
+	Indexes *Indexes
+	// Recent holds a few more rows in key order, which take precedence and are not indexed.
+	Recent []Entry
+}
+
+func withAbove(above []Entry, rows Changes) Changes {
+	if len(above) == 0 {
+		return rows
+	}
+	return fromEntries(above).Over(rows)
 }
 
 // Scan calls fn for the rows of tree whose keys begin with prefix. The changed rows in own, which must be
 // sorted by key, take precedence over the rows of tree.
 func Scan(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return ScanLazy(ctx, func(at execution.Seek) iter.Seq[Entry] { return fromEntries(at, own) }, tree, prefix, fn)
+	return ScanLazy(ctx, Layer{Each: fromEntries(own)}, tree, prefix, fn)
 }
 
 // ScanLazy is like Scan, but reads only the changed rows that the scan reaches. fn may return a
 // *execution.Seek, once, to restart the scan elsewhere.
-func ScanLazy(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func ScanLazy(ctx context.Context, own Layer, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	w := walk{Cursor: tree.Cursor(ctx), prefix: prefix}
-	err := w.scanFrom(prefix, own(execution.Seek{Key: prefix}), fn)
+	err := w.scanFrom(prefix, withAbove(own.Recent, own.Each)(execution.Seek{Key: prefix}), fn)
 	seek, ok := errors.AsType[*execution.Seek](err)
 	if !ok {
 		return err
@@ -73,7 +121,10 @@ func ScanLazy(ctx context.Context, own Changes, tree state.Tree, prefix []byte, 
 	if seek.Narrow != nil {
 		w.keys, w.isNarrowed = seek.Narrow(ctx, tree)
 	}
-	return w.scanFrom(seek.Key, own(*seek), fn)
+	if candidates := own.candidates(prefix, seek.Filter); candidates != nil {
+		own.Each, w.getChanged = candidates, own.Get
+	}
+	return w.scanFrom(seek.Key, withAbove(own.Recent, own.Each)(*seek), fn)
 }
 
 // walk is a cursor over the rows of a tree whose keys begin with a prefix.
@@ -84,6 +135,22 @@ type walk struct {
 
 	isNarrowed bool // visit only the rows that keys names
 	keys       [][]byte
+	// getChanged is set if the scan skips changed rows, whose stored versions must not show through.
+	getChanged func(k []byte) (Row, bool)
+}
+
+// visit passes the row at the cursor to fn.
+func (w walk) visit(fn func(k, row []byte) (bool, error)) (keepGoing bool, err error) {
+	r := Row{Data: w.Value(), Exists: true}
+	if w.getChanged != nil {
+		if changed, ok := w.getChanged(w.Key()); ok {
+			r = changed
+		}
+	}
+	if !r.Exists {
+		return true, nil
+	}
+	return fn(w.Key(), r.Data)
 }
 
 // start moves to the first row whose key is at least at or, if w.isBack, to the last row before at. It
@@ -135,7 +202,7 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 
 	for e := range own {
 		for ; more && bytes.Compare(w.Key(), e.Key) == before; advance() {
-			if keepGoing, err := fn(w.Key(), w.Value()); err != nil || !keepGoing {
+			if keepGoing, err := w.visit(fn); err != nil || !keepGoing {
 				return err
 			}
 		}
@@ -153,7 +220,7 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 	}
 
 	for ; more; advance() {
-		if keepGoing, err := fn(w.Key(), w.Value()); err != nil || !keepGoing {
+		if keepGoing, err := w.visit(fn); err != nil || !keepGoing {
 			return err
 		}
 	}
@@ -225,35 +292,17 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 // Each returns a [Changes] iterator over the changed rows whose keys begin with prefix. The slice above holds
 // further changed rows, sorted by key, which take precedence over the rows of c.
 func (c *Rows) Each(prefix []byte, above []Entry) Changes {
-	return func(at execution.Seek) iter.Seq[Entry] {
-		along, before := treeOf(c).Ascend, -1
+	return withAbove(above, func(at execution.Seek) iter.Seq[Entry] {
+		along := treeOf(c).Ascend
 		if at.Back {
-			along, before = treeOf(c).Descend, 1
+			along = treeOf(c).Descend
 		}
-
 		return func(yield func(Entry) bool) {
-			above, keepGoing := slices.Collect(fromEntries(at, above)), true
 			along(string(at.Key), func(k string, r Row) bool {
-				if at.Back && k == string(at.Key) {
-					return true
-				}
-				if !strings.HasPrefix(k, string(prefix)) {
-					return false
-				}
-				for ; keepGoing && len(above) > 0 && strings.Compare(string(above[0].Key), k) == before; above = above[1:] {
-					keepGoing = yield(above[0])
-				}
-				if keepGoing && (len(above) == 0 || string(above[0].Key) != k) {
-					keepGoing = yield(Entry{[]byte(k), r})
-				}
-				return keepGoing
+				return at.Back && k == string(at.Key) || strings.HasPrefix(k, string(prefix)) && yield(Entry{[]byte(k), r})
 			})
-
-			for ; keepGoing && len(above) > 0; above = above[1:] {
-				keepGoing = yield(above[0])
-			}
 		}
-	}
+	})
 }
 
 // Edits returns the rows as state edits, in key order.

@@ -129,6 +129,7 @@ type keyRange struct {
 	// narrow, if not nil, returns the only stored keys that the search needs, so that other rows can be
 	// skipped. It is passed on as execution.Seek.Narrow.
 	narrow func(context.Context, state.Tree) ([][]byte, bool)
+	filter *execution.Filter // does the same for changed rows; may be nil
 }
 
 func (s keyRange) has(k []byte) bool {
@@ -165,7 +166,7 @@ func (s keyRange) commonPrefix() []byte {
 // eachBelow calls fn for each row of view in the key range s, until fn returns false. The scan counts as a
 // read of all keys that begin with prefix.
 func (s keyRange) eachBelow(view execution.View, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	seek := &execution.Seek{Key: s.from, Narrow: s.narrow}
+	seek := &execution.Seek{Key: s.from, Narrow: s.narrow, Filter: s.filter}
 	if s.isDescending {
 		seek.Key, seek.Back = s.to, true
 	}

@@ -2,11 +2,13 @@ package vm
 
 import (
 	"context"
+	"fmt"
 
 	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
 // The indexes of tables are local to a node, so they must not change anything that a block records. They only
@@ -15,7 +17,7 @@ import (
 //   - The scan covers the same prefix as without an index, and the view counts all of it as read. So access
 //     lists are the same, and a search still waits for each transaction that adds a row below the prefix.
 //   - An index is asked only about the tree at the bottom of the view. The rows that the block or the call
-//     has changed since then are all read.
+//     has changed since then are all read, unless the view can filter them by the search's equalities.
 //   - The conditions are tested on every row that is read, so an index may return too many rows. Steps are
 //     charged for the rows that meet them.
 //
@@ -72,7 +74,38 @@ func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
 	}
 
 	rest.narrow = func(ctx context.Context, base state.Tree) ([][]byte, bool) { return q.findKeys(ctx, base, *rest) }
+	rest.filter = q.equalityFilter()
 	return rest.eachBelow(q.w.view, q.below, visit)
+}
+
+// equalityFilter returns a filter for the search's conditions of equality, or nil if it has none.
+func (q *searcher) equalityFilter() *execution.Filter {
+	var columns []int
+	var wanted []byte
+	for _, c := range q.Where {
+		if c.Relation == lang.Equal {
+			columns, wanted = append(columns, c.Column), c.Value.Identity(wanted)
+		}
+	}
+	if columns == nil {
+		return nil
+	}
+
+	blank, tableBytes := *q.w.row(q.t, nil, nil), len(key.TablePrefix(q.t.Name))
+	termOf := func(k, data []byte) (term []byte, err error) {
+		row := blank
+		row.Tuple, row.Data = k[tableBytes:], data
+		for _, column := range columns {
+			v, err := indexableValue(&row, column)
+			if err != nil {
+				return nil, err
+			}
+			term = v.Identity(term)
+		}
+		return term, nil
+	}
+	// Each version of the schema has a Table of its own, whose address is not reused while termOf is kept.
+	return &execution.Filter{Term: wanted, TermOf: termOf, Name: fmt.Sprintf("%p %t %d", blank.Table, blank.HasFiles, columns)}
 }
 
 // findKeys returns the state keys of the rows in a range of a tree that may meet the conditions, or false if

@@ -1,7 +1,6 @@
 package vm
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -25,7 +24,8 @@ import (
 type layeredWorld struct {
 	*world
 	tree    state.Tree
-	changed []dirtyrows.Entry
+	changed dirtyrows.Rows
+	indexes dirtyrows.Indexes
 	scanned []string // prefixes, in the order of their first use
 }
 
@@ -45,23 +45,20 @@ func storeRows(w *world) *layeredWorld {
 
 // change makes a call, and lays its effects over the tree.
 func (l *layeredWorld) change(name string, args ...lang.Value) {
-	rows := &dirtyrows.Rows{}
-	for _, e := range l.changed {
-		rows.Set(string(e.Key), e.Row)
-	}
 	for _, e := range l.call(name, args...).Effects {
 		row, exists := l.rows[string(e.Key)]
-		rows.Set(string(e.Key), dirtyrows.Row{Data: row, Exists: exists})
+		l.changed.Set(string(e.Key), dirtyrows.Row{Data: row, Exists: exists})
+		l.indexes.Add(e.Key, dirtyrows.Row{Data: row, Exists: exists})
 	}
-	l.changed = rows.Below(key.TablePrefix("t"), nil)
 }
 
 func (l *layeredWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	if !slices.Contains(l.scanned, string(prefix)) {
 		l.scanned = append(l.scanned, string(prefix))
 	}
-	own := slices.DeleteFunc(slices.Clone(l.changed), func(e dirtyrows.Entry) bool { return !bytes.HasPrefix(e.Key, prefix) })
-	return dirtyrows.Scan(l.t.Context(), own, l.tree, prefix, func(k, row []byte) (bool, error) {
+	get := func(k []byte) (dirtyrows.Row, bool) { return l.changed.Get(string(k)) }
+	own := dirtyrows.Layer{Each: l.changed.Each(prefix, nil), Get: get, Indexes: &l.indexes}
+	return dirtyrows.ScanLazy(l.t.Context(), own, l.tree, prefix, func(k, row []byte) (bool, error) {
 		l.visited++
 		return fn(k, row)
 	})
@@ -147,7 +144,7 @@ func TestIndexesChangeNoOutcome(t *testing.T) {
 
 	indexes := &testIndexes{rng: rng}
 	for range tier.Rounds(t, 350) {
-		if rng.IntN(3) == 0 && len(l.changed) < 150 {
+		if rng.IntN(3) == 0 && len(l.changed.Edits()) < 150 {
 			l.change("tables.edit", lang.OfInt(rng.Int64N(1000)))
 		}
 		source := "CREATE FUNCTION run() AS LET out = [];"
@@ -197,6 +194,23 @@ func TestSearchesByIndexReadFewRows(t *testing.T) {
 		if indexes.lookups > 0 != c.usesIndex || l.visited > c.most {
 			t.Errorf("%s makes %d lookups and reads %d rows, want at most %d", c.statement, indexes.lookups, l.visited, c.most)
 		}
+	}
+}
+
+func TestSearchesByIndexSkipRowsThatTheBlockHasChanged(t *testing.T) {
+	w := newWorld(t)
+	w.set("tables", 2, indexedTable)
+	l := storeRows(w)
+	l.change("tables.fill", lang.OfInt(2000))
+	w.set("c", 2, "CREATE FUNCTION run() AS RETURN [SELECT n FROM t WHERE v = 5.0]; END;")
+	want := l.try(nil, "c.run")
+	for range 6 {
+		if got := l.try(&testIndexes{}, "c.run"); !reflect.DeepEqual(got, want) {
+			t.Fatalf("the search gives %v, want %v", got, want)
+		}
+	}
+	if l.visited > wastedRows+2000/97+10 {
+		t.Errorf("the search reads %d rows", l.visited)
 	}
 }
 

@@ -14,9 +14,20 @@ type Seek struct {
 	Back bool
 	// Narrow, if not nil, lets a [View] skip rows. A View that consists of a state tree with changed rows on
 	// top may call Narrow with that tree. If ok is set, the scan needs only the tree's rows whose keys are in
-	// keys, which ascend. The View still passes all its changed rows to the scan, and still counts the whole
-	// key prefix as read.
+	// keys, which ascend. The View still counts the whole key prefix as read.
 	Narrow func(ctx context.Context, base state.Tree) (keys [][]byte, ok bool)
+	// Filter, if not nil, lets a View skip changed rows too.
+	Filter *Filter
+}
+
+// A Filter says that a scan needs only the rows with a certain term, which is a function of the row, such as
+// the value of a column.
+type Filter struct {
+	Term []byte
+	// TermOf depends only on its arguments. A View may keep it, and call it on any goroutine.
+	TermOf func(k, row []byte) ([]byte, error)
+	// Name is the same for two filters only if their TermOf is the same function.
+	Name string
 }
 
 func (*Seek) Error() string { return "the scan was to continue at another key" }

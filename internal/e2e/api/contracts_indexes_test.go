@@ -163,6 +163,31 @@ func TestBlocksAreTheSameWithAndWithoutIndexes(t *testing.T) {
 	})
 }
 
+// Each call counts the rows that the calls before it have added, so an index that misses one changes the
+// block. Verify uses no index.
+func TestIndexedCallsSeeRowsOfTheirBlock(t *testing.T) {
+	t.Parallel()
+	w := repotest.NewWorld(t)
+	w.Opts.DerivedPath = t.TempDir()
+	r := w.Init("club", "ada")
+	foundClub(t, r, 520)
+	byTeam := repo.SchemaChange{Table: "members", Indexes: []table.Index{{Name: "by_team", Columns: []string{"team"}}}}
+	_, err := r.ChangeSchema(t.Context(), byTeam)
+	must.Do(t, err)
+	repotest.Commit(t, r, "Index")
+	for _, size := range []int{20, 150} { // without and with access lists
+		var calls []string
+		for who := 100 * size; who < 101*size; who++ {
+			calls = append(calls, fmt.Sprintf(`{"call":"club.enrol","args":[%d,%d]}`, who, who%7),
+				fmt.Sprintf(`{"call":"club.reward","args":["m%d"]}`, who-9))
+		}
+		repotest.Apply(t, r, calls...)
+		repotest.Commit(t, r, "Enrolments")
+	}
+	_, err = r.Verify(t.Context(), repo.VerifyRequest{})
+	must.Do(t, err)
+}
+
 // A clone executes blocks whose states are not stored yet, and some of them under an erasure that it has not
 // stored either.
 func TestIndexesFollowTransfersAndErasures(t *testing.T) {

@@ -1,0 +1,96 @@
+package dirtyrows
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/state"
+	"aergo/table/execution"
+)
+
+// indexedRows is a tree of rows whose term is their data, with changes on top.
+type indexedRows struct {
+	t       *testing.T
+	tree    state.Tree
+	rows    Rows
+	indexes Indexes
+	recent  []Entry
+	work    int // rows visited or indexed
+}
+
+func newIndexedRows(t *testing.T) *indexedRows {
+	nodes, stored := state.NewOverlay(nil), &Rows{}
+	root, err := state.WriteEmpty(nodes)
+	must.Do(t, err)
+	for i := range 10 {
+		stored.Set(fmt.Sprint("b", 3*i), Row{fmt.Append(nil, i%4), true})
+	}
+	tree, err := state.New(nodes, root).Update(t.Context(), nodes, stored.Edits(), 1)
+	must.Do(t, err)
+	return &indexedRows{t: t, tree: tree}
+}
+
+func (x *indexedRows) set(k string, r Row) {
+	x.rows.Set(k, r)
+	x.indexes.Add([]byte(k), r)
+}
+
+// search returns the keys below "b" of the rows that have a term or are damaged.
+func (x *indexedRows) search(indexes *Indexes, seek execution.Seek, term string) (keys []string) {
+	seek.Filter = &execution.Filter{Term: []byte(term), TermOf: func(_, row []byte) ([]byte, error) {
+		x.work++
+		if string(row) == "damaged" {
+			return nil, errors.New("damaged")
+		}
+		return row, nil
+	}}
+	get := func(k []byte) (Row, bool) { return x.rows.Get(string(k)) }
+	own, hasSought := Layer{Each: x.rows.Each([]byte("b"), nil), Get: get, Indexes: indexes, Recent: x.recent}, false
+	must.Do(x.t, ScanLazy(x.t.Context(), own, x.tree, []byte("b"), func(k, row []byte) (bool, error) {
+		if !hasSought {
+			hasSought = true
+			return false, &seek
+		}
+		x.work++
+		if string(row) == term || string(row) == "damaged" {
+			keys = append(keys, string(k))
+		}
+		return true, nil
+	}))
+	return keys
+}
+
+func TestFilteredScanFindsSameRows(t *testing.T) {
+	rng, x := random.New(t), newIndexedRows(t)
+	row := func() Row { return Row{fmt.Append(nil, rng.IntN(4)), rng.IntN(4) > 0} }
+	for i := range 1000 {
+		x.set(fmt.Sprintf("%c%d", 'a'+rng.IntN(3), rng.IntN(40)), row())
+		if i == 900 {
+			x.set("b2x", Row{[]byte("damaged"), true})
+		}
+		x.recent = []Entry{{fmt.Append(nil, "b", rng.IntN(40)), row()}}[:rng.IntN(2)]
+		seek, term := execution.Seek{Key: fmt.Append(nil, "b", rng.IntN(40)), Back: rng.IntN(2) == 0}, fmt.Sprint(rng.IntN(4))
+		if got, want := x.search(&x.indexes, seek, term), x.search(nil, seek, term); !slices.Equal(got, want) {
+			t.Fatalf("search %d finds %v, want %v", i, got, want)
+		}
+	}
+}
+
+func TestFilteredScanSkipsOtherChangedRows(t *testing.T) {
+	const rows = 1000
+	x := newIndexedRows(t)
+	for i := range rows {
+		k := fmt.Sprint("b", i)
+		x.set(k, Row{[]byte(k), true})
+		if got := x.search(&x.indexes, execution.Seek{Key: []byte("b")}, k); !slices.Equal(got, []string{k}) {
+			t.Fatalf("the search for %s finds %v", k, got)
+		}
+	}
+	if x.work > 15*rows {
+		t.Errorf("%d searches look at %d rows", rows, x.work)
+	}
+}
