@@ -85,6 +85,24 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 // sameClaim reports whether two alternatives of a conflict are equal apart from their writers.
 func sameClaim(a, b repo.Claim) bool { return reflect.DeepEqual(a.Content(), b.Content()) }
 
+// optionForOthers returns the simplest option of resolve that tells the different claims apart.
+func optionForOthers(claims []repo.Claim) string {
+	var distinct []repo.Claim // at most one for each author
+	for _, x := range claims {
+		if x.By == nil || slices.ContainsFunc(distinct, func(o repo.Claim) bool { return sameClaim(o, x) }) {
+			continue
+		}
+		if slices.ContainsFunc(distinct, func(o repo.Claim) bool { return o.By.Author.Name == x.By.Author.Name }) {
+			return "--of CHANGE"
+		}
+		distinct = append(distinct, x)
+	}
+	if len(distinct) > 1 {
+		return "--of NAME"
+	}
+	return "--take-other"
+}
+
 // resolveChoices returns the command that resolves a cell, followed by its alternative options.
 func resolveChoices(c repo.OpenCell) string {
 	if c.Table == "" {
@@ -95,20 +113,7 @@ func resolveChoices(c repo.OpenCell) string {
 		return "aergo resolve " + tx + " --keep-local or --take-other"
 	}
 
-	var others []repo.Claim
-	var authors []string
-	for _, x := range c.Others {
-		if x.By != nil && !slices.ContainsFunc(others, func(o repo.Claim) bool { return sameClaim(o, x) }) {
-			others, authors = append(others, x), append(authors, x.By.Author.Name)
-		}
-	}
-	theirs := "--take-other"
-	if len(others) > 1 {
-		theirs = "--of NAME"
-		if len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
-			theirs = "--of CHANGE"
-		}
-	}
+	theirs := optionForOthers(c.Others)
 	text := resolveCommand(c.Table, c.Key, c.Field, "--keep-local")
 	if c.IsBetweenRows() {
 		return text + ", " + theirs + " or --both"
