@@ -140,10 +140,10 @@ func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 		w.Layout.Frame, w.Layout.Earlier, w.Layout.isFramePlanned = true, nil, false
 		w.Layout.Copy = ""
 	}
-	if !p.hasLayout && !p.Tied || isExternal(p.Path) || !formats.CanReorder(formatOf(p.Path)) {
+	if !p.hasLayout && !p.NewlyTracked || isExternal(p.Path) || !formats.CanReorder(formatOf(p.Path)) {
 		return nil
 	}
-	if p.Tied {
+	if p.NewlyTracked {
 		shown, err := t.table(ctx, w.Table)
 		if err != nil || !importer.HasLayout(formatOf(p.Path), shown.Edition) {
 			return err

@@ -147,7 +147,7 @@ func (t *Tree) planNewTable(ctx context.Context, p *plan, req Request) error {
 	if req.Unattended { // the file may be half saved
 		return &LostSheetError{p.Path, name, e.readErr}
 	}
-	p.Tied, p.oldTable, p.newTable = true, p.Table, cmp.Or(req.Table, name)
+	p.NewlyTracked, p.oldTable, p.newTable = true, p.Table, cmp.Or(req.Table, name)
 	delete(t.editsCache, p.Path)
 	return nil
 }

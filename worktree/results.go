@@ -69,7 +69,7 @@ func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits)
 // recordFirstResults records the results of formulas after the import of a new workbook. After a crash
 // between the two steps, the results are ordinary values until the workbook is saved again.
 func (t *Tree) recordFirstResults(ctx context.Context, p *plan) error {
-	if !p.Tied || !formats.HasForm(formatOf(p.Path)) {
+	if !p.NewlyTracked || !formats.HasForm(formatOf(p.Path)) {
 		return nil
 	}
 	e := &edits{}

@@ -27,7 +27,7 @@ func (p *plan) hasNewBytes(e *edits, req Request) bool {
 // stageSaved stores the files of plans whose bytes are due, once their rows and forms are staged.
 func (t *Tree) stageSaved(ctx context.Context, plans []plan) error {
 	for i := range plans {
-		if w := t.record.Files[pathOf(plans[i].Path)]; w != nil && (plans[i].sharesBytes || plans[i].Tied || t.acceptsFormulas(w)) {
+		if w := t.record.Files[pathOf(plans[i].Path)]; w != nil && (plans[i].sharesBytes || plans[i].NewlyTracked || t.acceptsFormulas(w)) {
 			w.Saved.IsDue = true
 		}
 	}
@@ -76,7 +76,7 @@ func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, erro
 
 	var ops []table.Spec
 	for _, v := range versions {
-		if v.clock <= w.Saved.Clock || p.Tied || v.isEmpty() {
+		if v.clock <= w.Saved.Clock || p.NewlyTracked || v.isEmpty() {
 			ops = append(ops, table.Spec{Code: table.Del, Table: v.table, Key: v.key})
 		}
 	}
@@ -136,7 +136,7 @@ func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions 
 		return false
 	}
 	l, err := t.layoutOf(ctx, name, w)
-	isCurrent := p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.Tied
+	isCurrent := p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.NewlyTracked
 	if err != nil || !l.HasStyleOf(ctx, e.Copy, e.Table.Schema, !isCurrent) {
 		return false
 	}

@@ -77,7 +77,7 @@ type StageResult struct {
 	Path           string                  `json:"file"`
 	Table          string                  `json:"table"`
 	Made           bool                    `json:"made"` // the table is new
-	Tied           bool                    `json:"tied"` // the file has just become a working file
+	NewlyTracked   bool                    `json:"tied"` // the file has just become a working file
 	Added          uint64                  `json:"added"`
 	Changed        uint64                  `json:"changed"`
 	Removed        uint64                  `json:"removed"`
@@ -169,7 +169,7 @@ func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []St
 		err = t.stageSaved(ctx, plans)
 	}
 	for i := 0; err == nil && i < len(plans); i++ {
-		if plans[i].Tied {
+		if plans[i].NewlyTracked {
 			t.indexFirstCopy(ctx, plans[i].state)
 		}
 		out = append(out, plans[i].StageResult)
@@ -201,22 +201,22 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		if err := t.admit(ctx, p, req, names[:i]); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
-		p.Tied = p.Table == ""
-		if !p.Tied {
-			p.Tied, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
+		p.NewlyTracked = p.Table == ""
+		if !p.NewlyTracked {
+			p.NewlyTracked, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
 		}
-		if err == nil && !p.Tied && isExternal(p.Path) && !req.Unasked && !req.Drops {
+		if err == nil && !p.NewlyTracked && isExternal(p.Path) && !req.Unasked && !req.Drops {
 			// Check that the table still exists. Undoing a file's first add removes its table, but if the
 			// file is outside the repository's folder, the clone's record of the file remains.
 			schema, missing := t.api.Schema(ctx, p.Table, "")
-			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
+			p.NewlyTracked = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
 		}
-		if err == nil && !p.Tied {
+		if err == nil && !p.NewlyTracked {
 			err = t.planNewTable(ctx, p, req)
 		}
 		switch {
 		case err != nil:
-		case !p.Tied:
+		case !p.NewlyTracked:
 			err = t.plan(ctx, p, req)
 		case len(names) > 1: // check the import before any file is staged
 			_, err = t.importFile(ctx, &StageResult{Path: p.Path, Table: p.newTable}, req, true)
@@ -228,8 +228,8 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 // finish runs after apply. It records the staged edits of a working file, or starts tracking a new file.
 func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	switch {
-	case p.Tied:
-		p.StageResult = StageResult{Path: p.Path, Table: p.newTable, Tied: true}
+	case p.NewlyTracked:
+		p.StageResult = StageResult{Path: p.Path, Table: p.newTable, NewlyTracked: true}
 		err = t.trackNew(ctx, p, req)
 	case p.edits != nil:
 		err = t.recordStagedEdits(ctx, p)

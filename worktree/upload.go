@@ -240,7 +240,7 @@ var errPreviewed = errors.New("previewed")
 
 func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, err error) {
 	if p.IsNew {
-		out.Tables = []StageResult{{Path: p.path, Tied: true}}
+		out.Tables = []StageResult{{Path: p.path, NewlyTracked: true}}
 		file, err := t.importFile(ctx, &out.Tables[0], p.request(), true)
 		out.Columns, out.Sample = file.result.Columns, file.result.Sample
 		return out, err

@@ -32,7 +32,7 @@ func (r *Roll) Encode() []byte {
 		b = object.AppendText(b, name)
 	}
 	b = object.AppendUint(object.AppendUint(b, uint64(r.Seats)), flag(r.Elected))
-	return consensus.AppendKeys(consensus.AppendKeys(consensus.AppendKeys(b, r.Seated), r.Convicted), r.Untold)
+	return consensus.AppendKeys(consensus.AppendKeys(consensus.AppendKeys(b, r.Seated), r.Convicted), r.Unreported)
 }
 
 func flag(isSet bool) uint64 {
@@ -73,7 +73,7 @@ func DecodeRoll(data []byte) (*Roll, error) {
 	roll.Elected = r.UintMax(1) == 1
 	roll.Seated = consensus.ReadKeys(r, consensus.MaxDelegates)
 	roll.Convicted = consensus.ReadKeys(r, maxConvicted)
-	roll.Untold = consensus.ReadKeys(r, maxConvicted)
+	roll.Unreported = consensus.ReadKeys(r, maxConvicted)
 
 	if roll.Length == 0 {
 		r.Fail("terms have no length")

@@ -77,7 +77,7 @@ func (p *Pool) HasWork(r *Roll, e *Election, nowMillis uint64) bool {
 	if r == nil {
 		return false
 	}
-	return len(r.Untold) > 0 || len(p.accused(r, e)) > 0 || !slices.Equal(r.elect(e, p.Present(nowMillis)), r.Seated)
+	return len(r.Unreported) > 0 || len(p.accused(r, e)) > 0 || !slices.Equal(r.elect(e, p.Present(nowMillis)), r.Seated)
 }
 
 // Propose is like Roll.Apply, for the producer of the block with header h. It also returns the block's rider,

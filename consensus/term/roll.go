@@ -71,8 +71,8 @@ type Roll struct {
 	Elected bool         // Ranking and Seats have been read at least once
 	Seated  []key.Public // the delegates once all handovers are complete, ascending
 
-	Convicted []key.Public // delegates that never get a seat again, ascending
-	Untold    []key.Public // convicted delegates not yet reported to the governor, oldest first
+	Convicted  []key.Public // delegates that never get a seat again, ascending
+	Unreported []key.Public // convicted delegates not yet reported to the governor, oldest first
 }
 
 // Begin returns the first [Roll] of a chain: the state before the block with header h, which is the first
@@ -185,7 +185,7 @@ func (r *Roll) convict(k key.Public) {
 		return
 	}
 	r.Convicted = slices.Insert(slices.Clip(r.Convicted), i, k)
-	r.Untold = append(slices.Clip(r.Untold), k)
+	r.Unreported = append(slices.Clip(r.Unreported), k)
 	r.add(Record{Key: k, Convicted: true})
 }
 
@@ -202,7 +202,7 @@ func (r *Roll) Due() Calls {
 	if r == nil {
 		return Calls{}
 	}
-	calls := Calls{Convict: r.Untold[:min(len(r.Untold), maxConvictCalls)]}
+	calls := Calls{Convict: r.Unreported[:min(len(r.Unreported), maxConvictCalls)]}
 	if r.Ended.Term > 0 {
 		calls.EndTerm = &r.Ended
 	}
@@ -237,7 +237,7 @@ func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 	}
 
 	if o.Called {
-		next.Untold = r.Untold[len(r.Due().Convict):]
+		next.Unreported = r.Unreported[len(r.Due().Convict):]
 		next.Ended = Report{}
 	}
 	if r.NeedsRanking(o) {

@@ -270,7 +270,8 @@ func TestPoolAndRider(t *testing.T) {
 	o := Outcome{Election: e, Called: true}
 	after, rider := pool.Propose(r, h, o)
 	claims, err := ReadRider(rider, h, fakeProtocol{}, verifier)
-	if err != nil || !reflect.DeepEqual(r.Apply(o, claims), after) || after.Seated[0] != signer.Public() || lettersOf(after.Untold) != "a" {
+	if err != nil || !reflect.DeepEqual(r.Apply(o, claims), after) || after.Seated[0] != signer.Public() ||
+		lettersOf(after.Unreported) != "a" {
 		t.Errorf("the producer has %+v, and a validator %+v: %v", after, r.Apply(o, claims), err)
 	}
 	after, rider = pool.Propose(after, h, o)

@@ -12,7 +12,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/internal/hint"
 )
@@ -56,7 +56,7 @@ func rowNumber(open []byte, above int) (int, error) {
 	if err != nil {
 		n = above + 1
 	}
-	if n < 1 || n > sheets.MaxRows {
+	if n < 1 || n > workbook.MaxRows {
 		return 0, damagedError(fmt.Errorf("invalid row number %d", n))
 	}
 	return n, nil
@@ -76,8 +76,8 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 			if n := columnOf(xmledit.Raw(c.open, "r")); n > 0 {
 				c.column = n
 			}
-			if c.column > sheets.MaxColumns {
-				return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
+			if c.column > workbook.MaxColumns {
+				return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", workbook.MaxColumns)}
 			}
 			c.takeFormula(number)
 			cells, sorted, column = append(cells, c), sorted && c.column > column, c.column
@@ -96,7 +96,7 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 func columnOf(place []byte) int {
 	n := 0
 	for _, c := range place {
-		if c < 'A' || c > 'Z' || n > sheets.MaxColumns {
+		if c < 'A' || c > 'Z' || n > workbook.MaxColumns {
 			break
 		}
 		n = n*26 + int(c-'A') + 1
@@ -236,8 +236,8 @@ func (b *document) content(c *cell) content {
 	return content{}
 }
 
-// readCell decodes c into a [sheets.Cell], the representation from which tables are read.
-func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
+// readCell decodes c into a [workbook.Cell], the representation from which tables are read.
+func (b *document) readCell(c *cell) (out workbook.Cell, err error) {
 	v := b.content(c)
 	out.IsFormula = c.isFormula()
 	if c.f != nil {
@@ -278,7 +278,7 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 // readNumber decodes the number in a cell. If the cell has a date or time format, it returns the date or time
 // and sets isMoment.
 func (b *document) readNumber(c *cell, raw string) (text string, isMoment bool, err error) {
-	plain, err := sheets.Number(raw)
+	plain, err := workbook.Number(raw)
 	if err != nil {
 		return "", false, err
 	}
@@ -295,7 +295,7 @@ func (b *document) readNumber(c *cell, raw string) (text string, isMoment bool, 
 
 // zeroPadded returns a number as the sheet displays it if the cell's format adds leading zeros, as for
 // postcodes. Otherwise it returns "".
-func (b *document) zeroPadded(c *cell, read sheets.Cell) string {
+func (b *document) zeroPadded(c *cell, read workbook.Cell) string {
 	if read.IsText || read.IsEmpty {
 		return ""
 	}

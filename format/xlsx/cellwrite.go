@@ -9,7 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
@@ -30,7 +30,7 @@ func (*document) Check(tuple []byte, column string, enc []byte) error {
 // reads back as the same text.
 func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	shows := b.styleAt(style)
-	if number := sheets.AsNumber(enc); number != "" {
+	if number := workbook.AsNumber(enc); number != "" {
 		if shows.moment != noMoment {
 			style = b.styleWith(style, "")
 		}
@@ -38,7 +38,7 @@ func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	}
 	plain := string(value.AppendPlain(nil, enc))
 	switch {
-	case sheets.IsNothing(enc):
+	case workbook.IsNothing(enc):
 		return content{kind: "n"}, style
 	case value.KindOf(enc) == value.KindBool:
 		return content{kind: "b", raw: boolText(plain), exists: true}, style
@@ -46,10 +46,10 @@ func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 		return content{kind: "inlineStr", raw: plain, exists: true}, style
 	}
 
-	m, isMoment := sheets.AsMoment(enc)
+	m, isMoment := workbook.AsMoment(enc)
 	days, ok := b.daysOf(m)
 	ok = ok && isMoment
-	if length, isLength := sheets.AsDuration(plain); isLength && !ok {
+	if length, isLength := workbook.AsDuration(plain); isLength && !ok {
 		days, ok, dates = length.Hours()/24, true, false
 	}
 	switch {
@@ -91,7 +91,7 @@ func (b *document) setCellValue(c *cell, enc []byte, dates bool) {
 		c.body = []byte("<" + p + "v>" + v.raw + "</" + p + "v>")
 		if v.kind != "n" {
 			c.open = xmledit.Set(c.open, "t", v.kind)
-		} else if !sheets.IsExact(v.raw) && sheets.AsNumber(enc) != "" {
+		} else if !workbook.IsExact(v.raw) && workbook.AsNumber(enc) != "" {
 			c.body = append(c.body, exactComment...)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
@@ -25,23 +25,23 @@ func (d *digester) contentText(g *grid, c *cell) string {
 	case v.kind == "b":
 		return strings.ToUpper(read.Text)
 	case d.book.isNumber(c):
-		plain, _ := sheets.Number(v.raw)
+		plain, _ := workbook.Number(v.raw)
 		return plain
 	case read.IsError:
 		return read.Text
 	}
-	return sheets.QuoteInput(read.Text)
+	return workbook.QuoteInput(read.Text)
 }
 
 // addCellDetails adds the content and the format of a cell that has a fixed address.
 func (d *digester) addCellDetails(g *grid, c *cell, row int) {
-	at := sheets.Address{Sheet: g.name, Column: c.column, Row: row}
+	at := workbook.Address{Sheet: g.name, Column: c.column, Row: row}
 	switch text := d.contentText(g, c); {
 	case text == "" || text == "'":
 	case d.IsHeading(g.name, c.column, row):
-		d.AddGist(g.name, sheets.Columns, c.column, row, d.inputFact(g, c))
+		d.AddGist(g.name, workbook.Columns, c.column, row, d.inputFact(g, c))
 	case c.inArray || c.f != nil && c.f.isArray():
-		d.AddGist(g.name, sheets.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
+		d.AddGist(g.name, workbook.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
 	case c.f != nil:
 		d.AddFormula(at, c.f.text)
 	default:
@@ -50,18 +50,18 @@ func (d *digester) addCellDetails(g *grid, c *cell, row int) {
 	d.addFormat(at, c)
 }
 
-// addFormat records the format of c as a [sheets.Detail], a separately mergeable part of the workbook. The
+// addFormat records the format of c as a [workbook.Detail], a separately mergeable part of the workbook. The
 // address at may name a cell, a row or a column.
-func (d *digester) addFormat(at sheets.Address, c *cell) {
+func (d *digester) addFormat(at workbook.Address, c *cell) {
 	if look := d.look(c); look != "" {
-		at.Aspect = sheets.CellFormat
+		at.Aspect = workbook.CellFormat
 		d.AddDetail(at, d.formatText(c.style()), look)
 	}
 }
 
 // addRowDetails adds the height and format of a row. On a filtered sheet, the row is not recorded as hidden.
 func (d *digester) addRowDetails(g *grid, r *row, isFiltered bool) {
-	at, height := sheets.Address{Sheet: g.name, Row: r.number, Aspect: sheets.RowSize}, ""
+	at, height := workbook.Address{Sheet: g.name, Row: r.number, Aspect: workbook.RowSize}, ""
 	if isTrue(xmledit.Get(r.open, "customHeight")) {
 		height = xmledit.Get(r.open, "ht")
 	}
@@ -71,10 +71,10 @@ func (d *digester) addRowDetails(g *grid, r *row, isFiltered bool) {
 	}
 }
 
-func (d *digester) addSize(at sheets.Address, size string, isHidden bool) {
+func (d *digester) addSize(at workbook.Address, size string, isHidden bool) {
 	gist := strconv.Itoa(int(rounded(size)))
 	if isHidden {
-		size, gist = strings.TrimSpace(size+" "+sheets.Hidden), gist+sheets.Hidden
+		size, gist = strings.TrimSpace(size+" "+workbook.Hidden), gist+workbook.Hidden
 	}
 	if size != "" {
 		d.AddDetail(at, size, gist)
@@ -82,10 +82,10 @@ func (d *digester) addSize(at sheets.Address, size string, isHidden bool) {
 }
 
 // addFormatExceptions records the format of each table cell that differs from the most common format in its
-// column, as a separately merged [sheets.Detail]. It returns the most common format of each column, which the
-// caller hashes to detect changes.
-func (d *digester) addFormatExceptions(t *placedTable, looks sheets.ColumnTraits) sheets.ColumnTraits {
-	rest, most := sheets.ColumnTraits{}, map[int]string{}
+// column, as a separately merged [workbook.Detail]. It returns the most common format of each column, which
+// the caller hashes to detect changes.
+func (d *digester) addFormatExceptions(t *placedTable, looks workbook.ColumnTraits) workbook.ColumnTraits {
+	rest, most := workbook.ColumnTraits{}, map[int]string{}
 	for column := range looks {
 		most[column] = looks.MostCommon(column)
 		rest.Add(column, most[column], "")
@@ -96,7 +96,7 @@ func (d *digester) addFormatExceptions(t *placedTable, looks sheets.ColumnTraits
 
 	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
 		for _, c := range t.tableGrid.peek(r) {
-			at, ok := d.AddressOf(t.tableGrid.name, c.column, r.number, sheets.CellFormat)
+			at, ok := d.AddressOf(t.tableGrid.name, c.column, r.number, workbook.CellFormat)
 			if look := d.look(&c); ok && look != "" && look != most[c.column] {
 				d.AddDetail(at, d.formatText(c.style()), look)
 			}
@@ -110,7 +110,7 @@ func (t *placedTable) usualStyle(column int) int {
 	if style, ok := t.usual[column]; ok {
 		return style
 	}
-	var votes sheets.Votes[int]
+	var votes workbook.Votes[int]
 	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
 		cells, style := t.tableGrid.peek(r), 0
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == column }); i >= 0 {
@@ -129,15 +129,15 @@ func (t *placedTable) usualStyle(column int) int {
 // addColumns adds the widths and formats of the columns that a col element covers.
 func (d *digester) addColumns(g *grid, col *xmledit.Node) {
 	styled := newCell("", 0, col.Int("style"))
-	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), sheets.SizedColumns); column++ {
-		at := sheets.Address{Sheet: g.name, Column: column, Aspect: sheets.ColumnSize}
+	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), workbook.SizedColumns); column++ {
+		at := workbook.Address{Sheet: g.name, Column: column, Aspect: workbook.ColumnSize}
 		d.addSize(at, col.Get("width"), isTrue(col.Get("hidden")))
 		d.addFormat(at, &styled)
 	}
 }
 
 // SetDetails implements workbook.Book.
-func (b *document) SetDetails(tables []sheets.Placement, changes sheets.Changes) (skipped []sheets.Address) {
+func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Changes) (skipped []workbook.Address) {
 	d := b.newDigester(tables)
 	for _, a := range changes.Addresses() {
 		if !d.setDetail(a, changes[a]) {
@@ -157,8 +157,8 @@ func (b *document) SetDetails(tables []sheets.Placement, changes sheets.Changes)
 
 // setDetail sets the part of the workbook at the address a, such as a cell's content or format or a column's
 // width, to text. It reports false if the workbook has no such address, or if text is not valid there.
-func (d *digester) setDetail(a sheets.Address, text string) (ok bool) {
-	if a.Aspect == sheets.NamedRange {
+func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
+	if a.Aspect == workbook.NamedRange {
 		return d.setName(a, text)
 	}
 	i := slices.IndexFunc(d.grids, func(g *grid) bool { return g.name == a.Sheet })
@@ -167,26 +167,26 @@ func (d *digester) setDetail(a sheets.Address, text string) (ok bool) {
 	}
 
 	switch g := d.grids[i]; a.Aspect {
-	case sheets.Content:
+	case workbook.Content:
 		return !d.IsHeading(g.name, a.Column, a.Row) && d.setContent(g, a, text)
-	case sheets.CellFormat:
+	case workbook.CellFormat:
 		return d.setFormat(g, a, text)
-	case sheets.ColumnSize:
+	case workbook.ColumnSize:
 		return a.Column > 0 && g.setWidth(a.Column, text)
-	case sheets.RowSize:
+	case workbook.RowSize:
 		return g.setHeight(a.Row, text)
-	case sheets.Link:
+	case workbook.Link:
 		return d.setLink(g, a, text)
-	case sheets.Visibility:
+	case workbook.Visibility:
 		return d.book.setVisibility(g.name, text)
-	case sheets.Drawing:
+	case workbook.Drawing:
 		return d.setDrawing(g, a, text)
 	default:
 		return d.setSetting(g, a, text)
 	}
 }
 
-func (d *digester) setFormat(g *grid, a sheets.Address, text string) bool {
+func (d *digester) setFormat(g *grid, a workbook.Address, text string) bool {
 	style, ok := d.styleFor(text)
 	if text == "" && a.IsInTable() {
 		style = d.tableIn(g).usualStyle(a.Column)
@@ -205,7 +205,7 @@ func (d *digester) setFormat(g *grid, a sheets.Address, text string) bool {
 	return ok
 }
 
-func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
+func (d *digester) setContent(g *grid, a workbook.Address, text string) bool {
 	c := g.cell(g.row(a.Row), a.Column, 0)
 	if c.inArray || c.f != nil && c.f.isArray() || d.book.Check(nil, "", value.AppendText(nil, text)) != nil {
 		return false
@@ -214,10 +214,10 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 		return true
 	}
 
-	switch sheets.KindOfInput(text) {
-	case sheets.EmptyInput:
+	switch workbook.KindOfInput(text) {
+	case workbook.EmptyInput:
 		*c = newCell(g.prefix, c.column, c.style())
-	case sheets.FormulaInput:
+	case workbook.FormulaInput:
 		resolved, ok := d.ResolveFormula(text[1:], g.name)
 		if !ok {
 			return false
@@ -227,16 +227,16 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 		*c = newCell(g.prefix, c.column, c.style())
 		c.invalidateResult(old) // a table's cell must keep a value
 		c.f = &cellFormula{open: []byte("<" + g.prefix + "f>"), text: resolved, area: formula.Cell(a.Column, a.Row)}
-	case sheets.BoolInput:
+	case workbook.BoolInput:
 		c.setRaw("b", boolText(strings.ToLower(text)))
-	case sheets.ErrorInput:
+	case workbook.ErrorInput:
 		c.setRaw("e", text)
-	case sheets.NumberInput:
+	case workbook.NumberInput:
 		c.setRaw("n", text)
 	default:
 		text = strings.TrimPrefix(text, "'")
 		*c = newCell(g.prefix, c.column, c.style())
-		c.setRuns(text, []sheets.Run{{Bytes: len(text)}})
+		c.setRuns(text, []workbook.Run{{Bytes: len(text)}})
 	}
 	d.touched.Add(g.name, a.Column, a.Row)
 	g.extendDimension(a.Column, a.Row)
@@ -256,9 +256,9 @@ func (g *grid) extendDimension(column, row int) {
 
 // parseSize reads the text of a width or a height.
 func parseSize(text string) (size string, isHidden, ok bool) {
-	size, isHidden = strings.CutSuffix(text, sheets.Hidden)
+	size, isHidden = strings.CutSuffix(text, workbook.Hidden)
 	size = strings.TrimSpace(size)
-	return size, isHidden, size == "" || sheets.KindOfInput(size) == sheets.NumberInput && size[0] != '-'
+	return size, isHidden, size == "" || workbook.KindOfInput(size) == workbook.NumberInput && size[0] != '-'
 }
 
 func (g *grid) setHeight(number int, text string) bool {

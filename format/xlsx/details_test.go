@@ -9,7 +9,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/internal/test/must"
 )
 
@@ -43,17 +43,17 @@ func openExcelize(t *testing.T, file []byte) *excelize.File {
 	return f
 }
 
-func sourceOf(t *testing.T, file []byte) []sheets.Source {
+func sourceOf(t *testing.T, file []byte) []workbook.Source {
 	t.Helper()
 	tab, _, err := sortedRows(file, byID())
 	must.Do(t, err)
-	return []sheets.Source{{Rows: tab, Options: byID()}}
+	return []workbook.Source{{Rows: tab, Options: byID()}}
 }
 
-func withDetails(t *testing.T, file []byte, changes sheets.Changes) ([]byte, []string) {
+func withDetails(t *testing.T, file []byte, changes workbook.Changes) ([]byte, []string) {
 	t.Helper()
-	outline := sheets.PlainOutline(formOf(t, file).Sheets)
-	done, err := workbooks.Update(file, sourceOf(t, file), sheets.Update{From: outline, To: outline, Details: changes})
+	outline := workbook.PlainOutline(formOf(t, file).Sheets)
+	done, err := workbooks.Update(file, sourceOf(t, file), workbook.Update{From: outline, To: outline, Details: changes})
 	must.Do(t, err)
 	return done.Data, done.Notes
 }
@@ -75,7 +75,7 @@ func TestDetailsTravel(t *testing.T) {
 		t.Fatalf("the changes are %q and %q", changes, words)
 	}
 	for a := range changes {
-		if parsed, ok := sheets.ParseAddress(a.String()); !ok || parsed != a {
+		if parsed, ok := workbook.ParseAddress(a.String()); !ok || parsed != a {
 			t.Errorf("%s is parsed as %+v", a, parsed)
 		}
 	}
@@ -107,8 +107,8 @@ func TestBadDetailsAreSkipped(t *testing.T) {
 		"No. 2! view": "view\n<sheetData/>", "No. 2! visibility": "gone",
 		"No. 2!A1 drawing": "picture\n" + `{"xml":"<oneCellAnchor/>","links":[{"type":"image","suffix":"./../x"}]}`,
 	} {
-		a, _ := sheets.ParseAddress(name)
-		patched, notes := withDetails(t, file, sheets.Changes{a: text})
+		a, _ := workbook.ParseAddress(name)
+		patched, notes := withDetails(t, file, workbook.Changes{a: text})
 		if changes, words := differences(before, formOf(t, patched)); len(notes) != 1 || len(changes)+len(words) > 0 {
 			t.Errorf("%s = %s: notes %q, changes %q and %q", name, text, notes, changes, words)
 		}
@@ -116,7 +116,7 @@ func TestBadDetailsAreSkipped(t *testing.T) {
 	for _, name := range []string{
 		"table", "!A1", "s!A", "s!1", "s!A1 width", "s!A height", "s!A1 colour", "s!a1", "s!$A$1", "s!A[k]", "s!A1[k] link",
 	} {
-		if _, ok := sheets.ParseAddress(name); ok {
+		if _, ok := workbook.ParseAddress(name); ok {
 			t.Errorf("%q is an address", name)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -19,9 +19,9 @@ import (
 // spreadsheet saves it.
 type digester struct {
 	*gridSet
-	*sheets.Digester
+	*workbook.Digester
 	tables  []*placedTable
-	looks   []sheets.Look   // by style
+	looks   []workbook.Look // by style
 	formats map[int]string  // cache of formatText
 	styles  map[string]int  // cache of styleFor
 	touched formula.CellSet // the cells that SetDetails has changed
@@ -30,14 +30,14 @@ type digester struct {
 // placedTable is one of the tables in the workbook that a [digester] reads, with its position on its sheet.
 type placedTable struct {
 	*patch
-	gap    *sheets.Gap
-	extent *sheets.Extent
+	gap    *workbook.Gap
+	extent *workbook.Extent
 	usual  map[int]int // cache of usualStyle
 }
 
-func (b *document) newDigester(tables []sheets.Placement) *digester {
+func (b *document) newDigester(tables []workbook.Placement) *digester {
 	d := &digester{
-		gridSet: b.readGrids(), Digester: sheets.NewDigester(b.Sheets()), looks: b.styleLooks(),
+		gridSet: b.readGrids(), Digester: workbook.NewDigester(b.Sheets()), looks: b.styleLooks(),
 		formats: map[int]string{}, styles: map[string]int{}, touched: formula.CellSet{},
 	}
 	for _, t := range tables {
@@ -57,10 +57,10 @@ func (d *digester) tableIn(g *grid) *placedTable {
 	return nil
 }
 
-// digest returns the [sheets.Form] that describes a workbook whose table values have already been removed.
-func (d *digester) digest() sheets.Form {
+// digest returns the [workbook.Form] that describes a workbook whose table values have already been removed.
+func (d *digester) digest() workbook.Form {
 	for _, t := range d.tables {
-		for _, r := range t.tableGrid.between(t.Last+1, sheets.MaxRows) {
+		for _, r := range t.tableGrid.between(t.Last+1, workbook.MaxRows) {
 			if slices.ContainsFunc(t.tableGrid.peek(r), func(c cell) bool { return t.Within(c.column) && !c.isBlank() }) {
 				t.extent.Below = r.number
 				break
@@ -85,7 +85,7 @@ func (d *digester) digest() sheets.Form {
 	}
 	d.addNames()
 	for _, name := range slices.Concat(d.book.Names("xl/vbaProject"), d.book.Names("xl/embeddings/")) {
-		d.AddLook("", sheets.Attachments, d.book.File(name).CRC32)
+		d.AddLook("", workbook.Attachments, d.book.File(name).CRC32)
 	}
 	for _, name := range d.book.Names("xl/chartsheets/") {
 		d.AddGist("", "chart sheets", len(d.book.Names("xl/chartsheets/")))
@@ -100,7 +100,7 @@ func (d *digester) digest() sheets.Form {
 }
 
 // styleLooks returns the appearance of each cell style, by index.
-func (b *document) styleLooks() (all []sheets.Look) {
+func (b *document) styleLooks() (all []workbook.Look) {
 	styles := b.Tree(stylesPart)
 	codes := map[string]string{}
 	for f := range styles.Find("numFmts").All("numFmt") {
@@ -111,7 +111,7 @@ func (b *document) styleLooks() (all []sheets.Look) {
 		lists[name] = styles.Find(name + "s").Elements()
 	}
 	for _, xf := range styles.Find("cellXfs").Elements() {
-		look := sheets.Look{Numbers: cmp.Or(codes[xf.Get("numFmtId")], xf.Get("numFmtId")), Rest: visibleAttributes(xf)}
+		look := workbook.Look{Numbers: cmp.Or(codes[xf.Get("numFmtId")], xf.Get("numFmtId")), Rest: visibleAttributes(xf)}
 		for _, name := range slices.Sorted(maps.Keys(lists)) {
 			if n := xf.Int(name + "Id"); n >= 0 && n < len(lists[name]) {
 				look.Rest += visibleAttributes(lists[name][n])
@@ -164,23 +164,23 @@ func (d *digester) addOtherCells(g *grid) {
 				continue
 			}
 			if runs := d.runsOf(&c); runs != nil {
-				d.AddLook(g.name, sheets.Fonts, d.Position(g.name, c.column, r.number), runs)
+				d.AddLook(g.name, workbook.Fonts, d.Position(g.name, c.column, r.number), runs)
 			}
 			if isFixed {
 				d.addCellDetails(g, &c, r.number)
 			} else if input := d.inputFact(g, &c); input != "" {
-				d.AddGist(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), input)
-				d.AddLook(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), d.look(&c))
+				d.AddGist(g.name, workbook.CellsAround, d.Position(g.name, c.column, r.number), input)
+				d.AddLook(g.name, workbook.CellsAround, d.Position(g.name, c.column, r.number), d.look(&c))
 			}
 		}
 	}
 }
 
 // inputFact returns the value or formula that a user has entered in c, in the form in which
-// [sheets.Digester.AddGist] records it for comparing versions of the workbook.
+// [workbook.Digester.AddGist] records it for comparing versions of the workbook.
 func (d *digester) inputFact(g *grid, c *cell) any {
 	read, _ := d.book.readCell(c) // a damaged cell is not an error here
-	return sheets.CellInput(read, d.FormulaGist(read.Formula, g.name, 0))
+	return workbook.CellInput(read, d.FormulaGist(read.Formula, g.name, 0))
 }
 
 func rounded(number string) float64 {
@@ -190,14 +190,14 @@ func rounded(number string) float64 {
 
 // addTableBody records the formatting and formulas of a table's columns.
 func (d *digester) addTableBody(t *placedTable) {
-	formulas, looks, name := sheets.ColumnTraits{}, sheets.ColumnTraits{}, t.SheetName
+	formulas, looks, name := workbook.ColumnTraits{}, workbook.ColumnTraits{}, t.SheetName
 	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
 		mark, cells := t.extent.Marks[r.number], t.tableGrid.peek(r)
 		for column := t.Left; column <= t.Right && mark != ""; column++ {
 			text, look := "", ""
 			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
 				if f := cells[i].f; f != nil && f.spansRows() {
-					d.AddGist(name, sheets.Arrays, column, sheets.Formula(d.FormulaGist(f.text, name, 0)))
+					d.AddGist(name, workbook.Arrays, column, workbook.Formula(d.FormulaGist(f.text, name, 0)))
 				} else if f != nil {
 					text = d.FormulaGist(f.text, name, r.number)
 				}
@@ -212,7 +212,7 @@ func (d *digester) addTableBody(t *placedTable) {
 	for row, traits := range t.gap.Traits {
 		for column, trait := range traits {
 			if trait.Runs != nil {
-				d.AddLook(name, sheets.Fonts, column, t.extent.Marks[row], trait.Runs)
+				d.AddLook(name, workbook.Fonts, column, t.extent.Marks[row], trait.Runs)
 			}
 		}
 	}
@@ -222,16 +222,16 @@ func (d *digester) addTableBody(t *placedTable) {
 func (d *digester) addAttachments(g *grid) {
 	for _, table := range d.book.nativeTables(g.sheet) {
 		t := describeTable(table)
-		d.AddLook(g.name, sheets.NativeTables, t.Name, sheets.Formula(d.Ref(t.Area, g.name, 0)), t.Area.Right.N-t.Area.Left.N, t.Totals,
+		d.AddLook(g.name, workbook.NativeTables, t.Name, workbook.Formula(d.Ref(t.Area, g.name, 0)), t.Area.Right.N-t.Area.Left.N, t.Totals,
 			table.Find("tableStyleInfo").Get("name"))
 	}
 	for _, pivot := range d.book.linked(g.file, "pivotTable") {
-		d.AddLook(g.name, sheets.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
+		d.AddLook(g.name, workbook.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {
 		for note := range list.All("comment") {
 			at, _ := formula.Parse(note.Get("ref"))
-			d.AddLook(g.name, sheets.Notes, d.Position(g.name, at.Left.N, at.Top.N), richText(note.Append(nil)))
+			d.AddLook(g.name, workbook.Notes, d.Position(g.name, at.Left.N, at.Top.N), richText(note.Append(nil)))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
 	"aergo/internal/hint"
@@ -108,19 +108,19 @@ func (b *document) nativeTables(s sheet) (tables []*xmledit.Node) {
 }
 
 // describeTable converts an element from nativeTables to a workbook.Table.
-func describeTable(table *xmledit.Node) sheets.Table {
+func describeTable(table *xmledit.Node) workbook.Table {
 	area, _ := formula.Parse(table.Get("ref"))
 	name := cmp.Or(table.Get("displayName"), table.Get("name"))
-	return sheets.Table{Name: name, Area: area, Totals: table.Int("totalsRowCount") > 0}
+	return workbook.Table{Name: name, Area: area, Totals: table.Int("totalsRowCount") > 0}
 }
 
 // Sheets implements workbook.Book.
-func (b *document) Sheets() []sheets.Sheet {
-	all := make([]sheets.Sheet, len(b.sheets))
+func (b *document) Sheets() []workbook.Sheet {
+	all := make([]workbook.Sheet, len(b.sheets))
 	for i, s := range b.sheets {
-		all[i] = sheets.Sheet{
+		all[i] = workbook.Sheet{
 			Name: s.name, Hidden: s.hidden,
-			Each:  func(fn sheets.Row) error { return b.rows(s, fn) },
+			Each:  func(fn workbook.Row) error { return b.rows(s, fn) },
 			Notes: func() ([]string, error) { return b.notesOnZeros(s) },
 		}
 		for _, t := range b.nativeTables(s) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -84,11 +84,12 @@ func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
 
 // anchorCell returns the cell in which a drawing begins.
 func anchorCell(anchor *xmledit.Node) (column, row int) {
-	return min(max(intText(anchor.Find("from").Find("col"))+1, 1), sheets.MaxColumns), min(max(anchorRow(anchor, "from"), 1), sheets.MaxRows)
+	return min(max(intText(anchor.Find("from").Find("col"))+1, 1), workbook.MaxColumns),
+		min(max(anchorRow(anchor, "from"), 1), workbook.MaxRows)
 }
 
 func (d *digester) addDrawings(g *grid) {
-	file, all := g.drawingFile(), sheets.Objects{}
+	file, all := g.drawingFile(), workbook.Objects{}
 	for _, anchor := range d.book.Tree(file).Find("wsDr").Elements() {
 		if a, o, ok := d.describeDrawing(g, file, anchor); ok {
 			all.Add(a, o)
@@ -99,20 +100,20 @@ func (d *digester) addDrawings(g *grid) {
 	d.AddObjects(all)
 }
 
-// addDrawingFacts records a hash of drawings that cannot be represented as [sheets.Detail] values. A change
+// addDrawingFacts records a hash of drawings that cannot be represented as [workbook.Detail] values. A change
 // to them can then be detected, but not merged.
 func (d *digester) addDrawingFacts(sheet, file string, anchors *xmledit.Node) {
-	var o sheets.Object
+	var o workbook.Object
 	d.readPart(file, anchors.Copy(), &o, 0)
-	d.AddLook(sheet, sheets.Pictures, o.Look, sheets.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), sheet, 0)))
+	d.AddLook(sheet, workbook.Pictures, o.Look, workbook.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), sheet, 0)))
 }
 
 // describeDrawing returns the address and object for the drawing at anchor. It returns false if the drawing
 // needs unsupported kinds of files, as a slicer or a control does.
-func (d *digester) describeDrawing(g *grid, file string, anchor *xmledit.Node) (sheets.Address, sheets.Object, bool) {
+func (d *digester) describeDrawing(g *grid, file string, anchor *xmledit.Node) (workbook.Address, workbook.Object, bool) {
 	column, row := anchorCell(anchor)
 	a, cell := d.PlaceDrawing(g.name, column, row)
-	o := sheets.Object{Formulas: []string{cell}}
+	o := workbook.Object{Formulas: []string{cell}}
 
 	anchor = anchor.Copy()
 	shiftAnchor(anchor, 1-column, 1-row)
@@ -141,7 +142,7 @@ func quoteTitle(e *xmledit.Node) string {
 // readPart converts root, an XML element of the named file, to a [drawingPart] that includes the files that
 // the element links to. It adds the drawing's description, formulas and appearance to o, and modifies root.
 // ok is false if a linked file is not supported.
-func (d *digester) readPart(file string, root *xmledit.Node, o *sheets.Object, depth int) (part drawingPart, ok bool) {
+func (d *digester) readPart(file string, root *xmledit.Node, o *workbook.Object, depth int) (part drawingPart, ok bool) {
 	for e := range root.All() {
 		switch {
 		case e.Name == "f":
@@ -175,7 +176,7 @@ func (d *digester) readPart(file string, root *xmledit.Node, o *sheets.Object, d
 	return part, ok
 }
 
-func (d *digester) readLinkedPart(l link, o *sheets.Object, depth int) (part drawingPart, ok bool) {
+func (d *digester) readLinkedPart(l link, o *workbook.Object, depth int) (part drawingPart, ok bool) {
 	switch {
 	case l.isExternal:
 		o.Look += l.file
@@ -214,7 +215,7 @@ func (part *drawingPart) isValid(depth int) bool {
 
 // setDrawing replaces the drawings at address a with the drawings in text. It reports false if text is
 // invalid.
-func (d *digester) setDrawing(g *grid, a sheets.Address, text string) bool {
+func (d *digester) setDrawing(g *grid, a workbook.Address, text string) bool {
 	o, ok := d.ResolveObject(text, g.name)
 	var parts []drawingPart
 	for in := json.NewDecoder(strings.NewReader(o.Data)); ok && in.More(); {
@@ -248,7 +249,7 @@ func (d *digester) setDrawing(g *grid, a sheets.Address, text string) bool {
 	return true
 }
 
-func (d *digester) removeDrawings(g *grid, a sheets.Address) {
+func (d *digester) removeDrawings(g *grid, a workbook.Address) {
 	file := g.drawingFile()
 	list := d.book.Tree(file).Find("wsDr")
 	var gone, used []string
@@ -284,7 +285,7 @@ func (g *grid) ensureDrawingFile() string {
 // writePart is the reverse of readPart: it converts part, which must be valid, back to XML. If part is an
 // anchor, the element that places a drawing on a sheet, its links get new IDs, because it shares its file
 // with other anchors.
-func (d *digester) writePart(file string, part *drawingPart, o *sheets.Object, isAnchor bool) *xmledit.Node {
+func (d *digester) writePart(file string, part *drawingPart, o *workbook.Object, isAnchor bool) *xmledit.Node {
 	root, _ := xmledit.Parse([]byte(part.XML))
 	for f := range root.All("f") {
 		f.SetText(o.TakeFormula())

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
 	"aergo/table/value"
@@ -46,7 +46,7 @@ type sheetText struct {
 type rowText struct{ number, from, cells, to int }
 
 // CutExcerpts implements workbook.Excerpter.
-func (Kind) CutExcerpts(old, now []byte, req sheets.ExcerptRequest) (before, after sheets.Excerpt, err error) {
+func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, after workbook.Excerpt, err error) {
 	a, err := openVersion(old, req.Sheet)
 	if err != nil {
 		return before, after, err
@@ -343,7 +343,7 @@ func (c *versionPair) hasSameOtherParts(table int) bool {
 // selectRows reports for each row of the table's sheet whether it is kept in the excerpts, the shortened
 // copies of the workbook's two versions. ok is false if most rows would be kept, or if the two versions of
 // the sheet differ in more than values.
-func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok bool) {
+func (c *versionPair) selectRows(req workbook.ExcerptRequest) (isKept []bool, ok bool) {
 	s := &c.a.table
 	isChanged, ok := c.changedRows(s, &c.b.table)
 	if !ok {
@@ -370,7 +370,7 @@ func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok b
 
 // calculatesRows reports whether a formula fills a cell in the rows that a shortened copy of the workbook (an
 // excerpt) may omit. An array formula can do so from a row above them.
-func (v *version) calculatesRows(req sheets.ExcerptRequest) bool {
+func (v *version) calculatesRows(req workbook.ExcerptRequest) bool {
 	for _, r := range v.table.rows {
 		if r.number >= req.To || !mayHaveFormula(v.table.of(r)) {
 			continue
@@ -400,11 +400,11 @@ func (v *version) keyIn(cells []cell, columns []int) string {
 		read, _ := v.readCell(c) // a damaged cell has no text
 		texts[at] = read.Text
 	}
-	return sheets.JoinKey(texts)
+	return workbook.JoinKey(texts)
 }
 
 // excerpt returns the workbook with only the rows of the table's sheet for which isKept is set.
-func (v *version) excerpt(sheet int, isKept []bool) (x sheets.Excerpt, err error) {
+func (v *version) excerpt(sheet int, isKept []bool) (x workbook.Excerpt, err error) {
 	s, name := &v.table, v.sheets[sheet].file
 	text := slices.Clone(s.text[:s.from])
 	for i, r := range s.rows {
@@ -420,7 +420,7 @@ func (v *version) excerpt(sheet int, isKept []bool) (x sheets.Excerpt, err error
 
 	var out bytes.Buffer
 	err = v.Write(&out)
-	return sheets.Excerpt{Data: out.Bytes(), Expand: func(edited []byte) ([]byte, error) {
+	return workbook.Excerpt{Data: out.Bytes(), Expand: func(edited []byte) ([]byte, error) {
 		b, err := readDocument(edited)
 		if err != nil {
 			return nil, err

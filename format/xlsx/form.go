@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"strings"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
 
 // Strip implements workbook.Book.
-func (b *document) Strip(tables []sheets.Placement) (sheets.Form, error) {
+func (b *document) Strip(tables []workbook.Placement) (workbook.Form, error) {
 	d := b.newDigester(tables)
 	for _, t := range d.tables {
 		t.findPattern()
@@ -27,9 +27,9 @@ func (b *document) Strip(tables []sheets.Placement) (sheets.Form, error) {
 	return form, b.Err()
 }
 
-// dropValues clears the table's cells. It saves in gap how each cell stored its value; see [sheets.Trait].
-func (p *patch) dropValues(gap *sheets.Gap) {
-	gap.Traits, gap.Numbers = sheets.Traits{}, map[int]bool{}
+// dropValues clears the table's cells. It saves in gap how each cell stored its value; see [workbook.Trait].
+func (p *patch) dropValues(gap *workbook.Gap) {
+	gap.Traits, gap.Numbers = workbook.Traits{}, map[int]bool{}
 	for column, c := range p.Columns {
 		if c.Type == value.TypeText && p.pattern.column(column).hasNumbers {
 			gap.Numbers[column] = true

@@ -10,29 +10,29 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/format"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/zipedit"
 	"aergo/internal/test/must"
 )
 
 // differences returns the addressable details in which two forms differ, and descriptions of all other
 // differences.
-func differences(before, after sheets.Form) (sheets.Changes, []string) {
+func differences(before, after workbook.Form) (workbook.Changes, []string) {
 	first := before.Snapshot(nil)
 	now := first.Follow(&after)
 	return now.ChangesSince(first), now.OtherChanges(first)
 }
 
-func formOf(t *testing.T, file []byte) sheets.Form {
+func formOf(t *testing.T, file []byte) workbook.Form {
 	t.Helper()
 	tab, _, err := sortedRows(file, byID())
 	must.Do(t, err)
-	form, err := workbooks.Form(file, sheets.Source{Rows: tab, Options: byID()})
+	form, err := workbooks.Form(file, workbook.Source{Rows: tab, Options: byID()})
 	must.Do(t, err)
 	return form
 }
 
-func filled(t *testing.T, form sheets.Form, csv string, renamed map[string]string) []byte {
+func filled(t *testing.T, form workbook.Form, csv string, renamed map[string]string) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	tab := csvTable(t, csv, nil)
@@ -55,11 +55,11 @@ func TestFormIsFilled(t *testing.T) {
 
 		checked by Ada`)
 	expect(t, file, 1, `=SUM(sales!$B$3:$B$5)>|=SUM(amounts)>|=sales!B6>|=1+1>|=sales!B4>`)
-	if b, err := openBytes(file); err != nil || b.File(sheets.GapPart) != nil {
+	if b, err := openBytes(file); err != nil || b.File(workbook.GapPart) != nil {
 		t.Errorf("the workbook is still a form: %v", err)
 	}
 
-	if _, err := workbooks.Fill(nil, file, outputOf(csvTable(t, "id\n", nil)), nil); !errors.Is(err, sheets.ErrForm) {
+	if _, err := workbooks.Fill(nil, file, outputOf(csvTable(t, "id\n", nil)), nil); !errors.Is(err, workbook.ErrForm) {
 		t.Errorf("a workbook that is no form: %v", err)
 	}
 }
@@ -142,7 +142,7 @@ func TestFormWithoutKeys(t *testing.T) {
 	}
 	file, tab := read(sample{rows: "text|n\nfee|1@3\nfee|1\nfee|1"})
 	tab.SetKeys("row", []string{"a", "b", "c"})
-	form, err := workbooks.Form(file, sheets.Source{Rows: tab, Options: opt})
+	form, err := workbooks.Form(file, workbook.Source{Rows: tab, Options: opt})
 	must.Do(t, err)
 
 	var out bytes.Buffer

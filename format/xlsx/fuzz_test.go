@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"aergo/format"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/internal/test/must"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -83,7 +83,7 @@ func FuzzSheet(f *testing.F) {
 		if _, there := before[string(added)]; there {
 			return
 		}
-		if _, err := workbooks.Form(file, sheets.Source{Rows: table, Options: opt}); err != nil {
+		if _, err := workbooks.Form(file, workbook.Source{Rows: table, Options: opt}); err != nil {
 			return
 		}
 		edited, _, err := workbooks.Edit(file, table, []format.Change{{Tuple: added, Added: true}}, opt)

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -53,7 +53,7 @@ func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[in
 // contains with a placeholder.
 func (p *patch) maskLinks() {
 	p.rewriteLinks(p.Header+1, p.Last, func(text string, values map[int]string) (string, bool) {
-		return sheets.MaskLink(text, values), true
+		return workbook.MaskLink(text, values), true
 	})
 }
 
@@ -79,19 +79,19 @@ func (d *digester) addLinks(g *grid) {
 		if place := e.Get("location"); place != "" {
 			text, gist = text+"#"+place, text+"#"+d.FormulaGist(place, g.name, 0)
 		}
-		if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
+		if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, workbook.Link); ok && !area.IsRange && at.Column > 0 {
 			d.AddDetail(at, text, gist)
 		} else {
-			d.AddLook(g.name, sheets.Links, sheets.Formula(d.Ref(area, g.name, 0)), gist)
+			d.AddLook(g.name, workbook.Links, workbook.Formula(d.Ref(area, g.name, 0)), gist)
 		}
 	}
 }
 
 // setLink replaces the hyperlink of a cell. text may have placeholders for values of the cell's row, and
 // setLink returns false if the row no longer has such a value.
-func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
+func (d *digester) setLink(g *grid, a workbook.Address, text string) (ok bool) {
 	if a.Key != "" {
-		if text, ok = sheets.UnmaskLink(text, d.tableIn(g).valuesIn(a.Row)); !ok {
+		if text, ok = workbook.UnmaskLink(text, d.tableIn(g).valuesIn(a.Row)); !ok {
 			return false
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -35,7 +35,7 @@ const (
 func (b *document) MayHaveMarks() bool {
 	return slices.ContainsFunc(b.sheets, func(s sheet) bool {
 		return slices.ContainsFunc(b.links(s.file), func(l link) bool {
-			return l.kind == "comments" && bytes.Contains(b.Part(l.file), []byte(strings.TrimSpace(sheets.MarkPrefix)))
+			return l.kind == "comments" && bytes.Contains(b.Part(l.file), []byte(strings.TrimSpace(workbook.MarkPrefix)))
 		})
 	})
 }
@@ -48,14 +48,14 @@ type noteEditor struct {
 }
 
 // SetMarks implements workbook.Marker.
-func (b *document) SetMarks(sheet int, marks sheets.Marks) (changed bool) {
+func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
 	n := &noteEditor{number: sheet + 1}
 	for _, l := range b.links(b.sheets[sheet].file) {
 		if l.kind == "comments" {
 			n.notes = l
 		}
 	}
-	old, emptied := sheets.Marks{}, map[[2]int]bool{}
+	old, emptied := workbook.Marks{}, map[[2]int]bool{}
 	b.Tree(n.notes.file).Remove(func(e *xmledit.Node, _ bool) bool {
 		if e.Name != "comment" {
 			return false
@@ -102,7 +102,7 @@ func removeMark(note *xmledit.Node) (text, rest string, found bool) {
 		runs.WriteString(run.Text())
 	}
 	all := runs.String()
-	before, after, found := strings.Cut(all, sheets.MarkPrefix)
+	before, after, found := strings.Cut(all, workbook.MarkPrefix)
 	if !found || before != "" && !strings.HasSuffix(before, "\n") {
 		return "", all, false
 	}
@@ -122,7 +122,7 @@ func removeMark(note *xmledit.Node) (text, rest string, found bool) {
 	return unescape(strings.TrimSuffix(text, "\r")), before + after, true
 }
 
-func (n *noteEditor) addMarks(places [][2]int, marks sheets.Marks) {
+func (n *noteEditor) addMarks(places [][2]int, marks workbook.Marks) {
 	b := n.book
 	if b.Tree(n.notes.file) == nil {
 		n.notes = n.addPart("xl/comments%d.xml", "comments", partKind+"comments+xml", plainNotes)
@@ -145,7 +145,7 @@ func (n *noteEditor) addMarks(places [][2]int, marks sheets.Marks) {
 	}
 	var fresh [][2]int
 	for _, place := range places {
-		line, text := sheets.MarkPrefix+escape(marks[place])+"\n", texts[place]
+		line, text := workbook.MarkPrefix+escape(marks[place])+"\n", texts[place]
 		if text == nil {
 			note := list.New("comment", "ref", formula.Cell(place[0], place[1]).String(), "authorId", strconv.Itoa(author))
 			line, text, fresh = strings.TrimSuffix(line, "\n"), list.New("text"), append(fresh, place)

@@ -13,7 +13,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/internal/test/must"
 	"aergo/internal/test/office"
 	"aergo/internal/test/random"
@@ -42,9 +42,9 @@ func afterCommands(t *testing.T, file []byte, commands ...string) []byte {
 // merged takes two edited copies of base, and returns each with the changes of the other applied.
 func merged(t *testing.T, base []byte, sides [2][]byte) (out [2][]byte) {
 	t.Helper()
-	var changes [2]sheets.Changes
-	var outlines [2]sheets.Outline
-	first, shared := formOf(t, base), sheets.Changes{}
+	var changes [2]workbook.Changes
+	var outlines [2]workbook.Outline
+	first, shared := formOf(t, base), workbook.Changes{}
 	for i, file := range sides {
 		form := formOf(t, file)
 		now := first.Snapshot(nil).Follow(&form)
@@ -54,9 +54,9 @@ func merged(t *testing.T, base []byte, sides [2][]byte) (out [2][]byte) {
 		}
 		maps.Copy(shared, changes[i])
 	}
-	to, _ := sheets.PlainOutline(first.Sheets).With(shared, first.TableSheets)
+	to, _ := workbook.PlainOutline(first.Sheets).With(shared, first.TableSheets)
 	for i, file := range sides {
-		done, err := workbooks.Update(file, sourceOf(t, file), sheets.Update{From: outlines[i], To: to, Details: changes[1-i]})
+		done, err := workbooks.Update(file, sourceOf(t, file), workbook.Update{From: outlines[i], To: to, Details: changes[1-i]})
 		if err != nil || len(done.Notes) > 0 {
 			t.Fatalf("notes %q: %v", done.Notes, err)
 		}
@@ -153,11 +153,11 @@ func TestObjectsTravel(t *testing.T) {
 
 func TestBadOutlinesAreRefused(t *testing.T) {
 	file := partsBook(t, noEdit)
-	from := sheets.PlainOutline(formOf(t, file).Sheets)
+	from := workbook.PlainOutline(formOf(t, file).Sheets)
 	for name, text := range map[string]string{"No. 2! name": "a/b", "sales! sheet": "removed", "sales!1 row": "deleted"} {
-		a, _ := sheets.ParseAddress(name)
-		to, _ := from.With(sheets.Changes{a: text}, nil)
-		if _, err := workbooks.Update(file, sourceOf(t, file), sheets.Update{From: from, To: to}); err == nil {
+		a, _ := workbook.ParseAddress(name)
+		to, _ := from.With(workbook.Changes{a: text}, nil)
+		if _, err := workbooks.Update(file, sourceOf(t, file), workbook.Update{From: from, To: to}); err == nil {
 			t.Errorf("%s = %s is taken", name, text)
 		}
 	}

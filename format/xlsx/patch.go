@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
@@ -13,7 +13,7 @@ import (
 // patch applies the edits of a table. The rest of the workbook changes only as far as it must follow the rows
 // that move, as cell references do.
 type patch struct {
-	sheets.Patch
+	workbook.Patch
 	*gridSet
 	tableGrid *grid // the sheet that holds the table
 	pattern   pattern
@@ -23,7 +23,7 @@ type patch struct {
 type gridSet struct {
 	book  *document
 	grids []*grid
-	runs  map[int][]sheets.Run // see sharedRuns
+	runs  map[int][]workbook.Run // see sharedRuns
 }
 
 func (b *document) readGrids() *gridSet {
@@ -42,7 +42,7 @@ func (s *gridSet) store() {
 }
 
 // Apply implements workbook.Book.
-func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
+func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 	p := b.readGrids().newPatch(e)
 	if err := p.checkCapacity(); err != nil {
 		return nil, err
@@ -69,14 +69,14 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	p.restoreTraits()
 	p.invalidateResults()
 	if p.IsForm || p.DropsStaleLinks {
-		p.rewriteLinks(p.Header+1, p.Move.NewLast(), sheets.UnmaskLink)
+		p.rewriteLinks(p.Header+1, p.Move.NewLast(), workbook.UnmaskLink)
 	}
 	p.store()
 	return p.Notes, nil
 }
 
-func (s *gridSet) newPatch(e *sheets.Edits) *patch {
-	p := &patch{Patch: sheets.NewPatch(e, s.grids[e.Sheet].name), gridSet: s}
+func (s *gridSet) newPatch(e *workbook.Edits) *patch {
+	p := &patch{Patch: workbook.NewPatch(e, s.grids[e.Sheet].name), gridSet: s}
 	for _, g := range s.grids {
 		for range g.calculatedCells() {
 			p.Touched = formula.CellSet{}
@@ -116,7 +116,7 @@ func (p *patch) checkCapacity() error {
 		for _, r := range p.tableGrid.between(p.Header, p.Last) {
 			for _, c := range p.tableGrid.peek(r) {
 				if read, _ := p.book.readCell(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
-					return sheets.ColumnBlockedError(name, column, r.number)
+					return workbook.ColumnBlockedError(name, column, r.number)
 				}
 			}
 		}
@@ -172,7 +172,7 @@ func (p *patch) moveRows() {
 	}
 	var moved []*row
 	for _, r := range below {
-		if !m.IsGone(r.number) && m.Row(r.number) <= sheets.MaxRows {
+		if !m.IsGone(r.number) && m.Row(r.number) <= workbook.MaxRows {
 			r.number = m.Row(r.number)
 			moved = append(moved, r)
 		}
@@ -244,12 +244,12 @@ func (p *patch) setCells() {
 }
 
 // setRow writes values to the cells of a row. It never overwrites a formula.
-func (p *patch) setRow(number int, values sheets.Values) {
+func (p *patch) setRow(number int, values workbook.Values) {
 	r := p.tableGrid.row(number)
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		has := slices.ContainsFunc(r.cells, func(c cell) bool { return c.column == column })
 		text, isText := value.AsText(values[column])
-		if p.IsForm && !has && (sheets.IsNothing(values[column]) || isText && len(text) == 0) {
+		if p.IsForm && !has && (workbook.IsNothing(values[column]) || isText && len(text) == 0) {
 			continue
 		}
 		style := p.pattern.column(column).style
@@ -258,7 +258,7 @@ func (p *patch) setRow(number int, values sheets.Values) {
 		}
 		c := p.tableGrid.cell(r, column, style)
 		if c.isFormula() {
-			p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: number, Enc: values[column]})
+			p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: number, Enc: values[column]})
 			continue
 		}
 		enc, dates := p.FormatValue(column, values[column])
@@ -291,7 +291,7 @@ func (p *patch) renameColumn(column int) {
 		}
 	}
 	if c := p.tableGrid.cell(r, column, style); c.isFormula() {
-		p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: p.Header, Enc: p.Heading(column)})
+		p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: p.Header, Enc: p.Heading(column)})
 	} else {
 		p.book.setCellValue(c, p.Heading(column), false)
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -33,9 +33,9 @@ func (p *pattern) column(n int) columnStyle { return p.columns[n] }
 
 // findPattern infers p.pattern, the formats and formulas that new rows get, from the last rows of the table.
 func (p *patch) findPattern() {
-	var tags sheets.Votes[string]
+	var tags workbook.Votes[string]
 	cells, rows := map[int][]rowCell{}, 0
-	for _, r := range p.tableGrid.between(max(p.Header+1, p.Last-sheets.SampleRows+1), p.Last) {
+	for _, r := range p.tableGrid.between(max(p.Header+1, p.Last-workbook.SampleRows+1), p.Last) {
 		tags.Add(string(xmledit.Without(r.open, "r", "spans", "hidden", "collapsed", "thickBot", "thickTop")))
 		all := p.tableGrid.peek(r)
 		for _, c := range all {
@@ -67,7 +67,7 @@ type rowCell struct {
 // commonStyle returns the most common style among a column's cells. If the cells show no common style, it
 // returns the style of the whole column.
 func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
-	var styles sheets.Votes[int]
+	var styles workbook.Votes[int]
 	for _, c := range cells {
 		styles.Add(c.style())
 	}
@@ -92,7 +92,7 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 // findFormula stores the column's formula in l. That is the formula of which most of the column's cells are
 // copies. Failing that, it is the formula that the sheet's Excel table defines for the column.
 func (p *patch) findFormula(l *columnStyle, column int, cells []rowCell, rows int) {
-	var shapes sheets.Votes[string]
+	var shapes workbook.Votes[string]
 	models := map[string]rowCell{}
 	for _, c := range cells {
 		if f := c.f; f != nil && (!f.isArray() || f.area.Top == f.area.Bottom && f.area.Left == f.area.Right) && formula.Reads(f.text) {

@@ -9,7 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 )
 
 // Kind is the workbook.Kind of Excel workbooks.
@@ -25,7 +25,7 @@ func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
 func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
 
 // Open implements workbook.Kind.
-func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openDocument(in) }
+func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openDocument(in) }
 
 // notesOnZeros returns a note for each column whose numbers are displayed with leading zeros that are not
 // part of the value. The sheet must have been read before.
@@ -35,7 +35,7 @@ func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 	}
 	clear(b.padded) // it also has entries from other sheets
 	names := map[int]string{}
-	err = b.rows(s, func(_ int, cells []sheets.Cell) (bool, error) {
+	err = b.rows(s, func(_ int, cells []workbook.Cell) (bool, error) {
 		for i, c := range cells {
 			if b.padded[i] == "" && c.IsText {
 				names[i] = c.Text // the last text above the numbers
@@ -53,11 +53,11 @@ func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 }
 
 // rows calls fn for each row of a sheet that has cells, until fn returns false.
-func (b *document) rows(s sheet, fn sheets.Row) error {
+func (b *document) rows(s sheet, fn workbook.Row) error {
 	var (
 		number int
 		parsed []cell
-		cells  []sheets.Cell
+		cells  []workbook.Cell
 		arrays arrays
 		shared = sharedFormulas{}
 	)
@@ -82,7 +82,7 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 				continue
 			}
 			for len(cells) < c.column-1 {
-				cells = append(cells, sheets.Empty())
+				cells = append(cells, workbook.Empty())
 			}
 			cells = append(cells, read)
 			if shown := b.zeroPadded(c, read); shown != "" && b.padded[c.column-1] == "" {

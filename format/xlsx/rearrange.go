@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
 // Rearrange implements workbook.Book.
-func (b *document) Rearrange(r *sheets.Rearrangement) error {
+func (b *document) Rearrange(r *workbook.Rearrangement) error {
 	s := b.readGrids()
 	deleted := formula.CellSet{}
 	for _, g := range s.grids {
@@ -43,7 +43,7 @@ func (b *document) Rearrange(r *sheets.Rearrangement) error {
 }
 
 // rewriteFormulas adjusts all references in the workbook to the rearranged sheets, rows and columns.
-func (s *gridSet) rewriteFormulas(r *sheets.Rearrangement) {
+func (s *gridSet) rewriteFormulas(r *workbook.Rearrangement) {
 	b := s.book
 	rewrite := func(root *xmledit.Node, on string, names ...string) {
 		for e := range root.All(names...) {
@@ -82,7 +82,7 @@ func (s *gridSet) rewriteFormulas(r *sheets.Rearrangement) {
 	}
 }
 
-func (g *grid) shiftCells(s *sheets.SheetChange) {
+func (g *grid) shiftCells(s *workbook.SheetChange) {
 	g.changed = true
 	g.rows = slices.DeleteFunc(g.rows, func(r *row) bool { return s.Rows.Line(r.number) == 0 })
 	for _, r := range g.rows {
@@ -103,13 +103,13 @@ func (g *grid) shiftCells(s *sheets.SheetChange) {
 	slices.SortFunc(g.rows, func(a, b *row) int { return a.number - b.number })
 }
 
-func (g *grid) shiftColumns(s sheets.Shift) {
+func (g *grid) shiftColumns(s workbook.Shift) {
 	if s.IsNone() || g.root.Find("cols") == nil {
 		return
 	}
 	var cols []*xmledit.Node
 	for _, col := range g.root.Find("cols").Elements() {
-		first, last := max(col.Int("min"), 1), min(col.Int("max"), sheets.MaxColumns)
+		first, last := max(col.Int("min"), 1), min(col.Int("max"), workbook.MaxColumns)
 		for ; first <= last && first < s.Extent(); first++ {
 			if to := s.Line(first); to > 0 {
 				cols = append(cols, spanColumns(col, to, to))
@@ -124,7 +124,7 @@ func (g *grid) shiftColumns(s sheets.Shift) {
 }
 
 // shiftArea moves the ranges that an element applies to, and reports whether any cell remains. s may be nil.
-func shiftArea(e *xmledit.Node, s *sheets.SheetChange) bool {
+func shiftArea(e *xmledit.Node, s *workbook.SheetChange) bool {
 	var moved []string
 	areas := areasOf(e)
 	if len(areas) == 0 || s == nil {
@@ -151,7 +151,7 @@ func shiftArea(e *xmledit.Node, s *sheets.SheetChange) bool {
 
 // shiftAreas moves the settings, links, notes and tables of a sheet, and removes any whose cells have all
 // been deleted.
-func (g *grid) shiftAreas(s *sheets.SheetChange) {
+func (g *grid) shiftAreas(s *workbook.SheetChange) {
 	b := g.book
 	for _, root := range slices.Concat(b.linked(g.file, "comments"), b.linked(g.file, "threadedComment"), []*xmledit.Node{g.root}) {
 		root.Remove(func(e *xmledit.Node, emptied bool) bool {
@@ -164,7 +164,7 @@ func (g *grid) shiftAreas(s *sheets.SheetChange) {
 			return !shiftArea(e, s) || emptied
 		})
 	}
-	for list, shift := range map[string]sheets.Shift{"rowBreaks": s.Rows, "colBreaks": s.Columns} {
+	for list, shift := range map[string]workbook.Shift{"rowBreaks": s.Rows, "colBreaks": s.Columns} {
 		for e := range g.root.Find(list).All("brk") {
 			e.Set("id", strconv.Itoa(shift.Nearest(e.Int("id")+1)-1))
 		}
@@ -180,7 +180,7 @@ func (g *grid) shiftAreas(s *sheets.SheetChange) {
 // shiftNativeTable adjusts an Excel table (a range formatted as a table) to the changed rows and columns of
 // its sheet, and keeps one tableColumn element for each of its columns. fitColumnNames later names the new
 // columns.
-func shiftNativeTable(table *xmledit.Node, s *sheets.SheetChange) {
+func shiftNativeTable(table *xmledit.Node, s *workbook.SheetChange) {
 	old, list := describeTable(table).Area, table.Find("tableColumns")
 	area := s.Area(old)
 	if area.IsEmpty() || list == nil {
@@ -222,7 +222,7 @@ func (s *gridSet) fitColumnNames() {
 }
 
 // shiftDrawings moves drawings and the boxes of notes with their first cells. They keep their sizes.
-func (g *grid) shiftDrawings(s *sheets.SheetChange) {
+func (g *grid) shiftDrawings(s *workbook.SheetChange) {
 	for _, anchor := range g.book.Tree(g.drawingFile()).Find("wsDr").Elements() {
 		column, row := anchorCell(anchor)
 		shiftAnchor(anchor, s.Columns.Nearest(column)-column, s.Rows.Nearest(row)-row)

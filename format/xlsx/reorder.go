@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
 // Reorder implements workbook.Book.
-func (b *document) Reorder(e *sheets.Edits, to map[int]int) error {
+func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 	p := b.readGrids().newPatch(e)
 	p.PlanMove()
 	p.chooseMovingColumns()
@@ -53,7 +53,7 @@ func (p *patch) checkMovable(to map[int]int) error {
 		areas = append(areas, area)
 	}
 	for _, area := range areas {
-		if err := sheets.CheckMovable(area, to); err != nil && p.Move.Moves(area.Left.N) {
+		if err := workbook.CheckMovable(area, to); err != nil && p.Move.Moves(area.Left.N) {
 			return err
 		}
 	}

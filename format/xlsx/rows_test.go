@@ -10,7 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/internal/test/must"
 	"aergo/table/value"
@@ -39,7 +39,7 @@ func sheetXML(rows, around string) string {
 			if style != "" {
 				fmt.Fprintf(&out, ` s="%s"`, style)
 			}
-			_, err := sheets.Number(text)
+			_, err := workbook.Number(text)
 			switch f, result, _ := strings.Cut(text, ">"); {
 			case text == "", text[0] == '<':
 				out.WriteString(">" + text)
@@ -419,7 +419,7 @@ func TestFormulasWithoutResults(t *testing.T) {
 		"id|n\n1|5\n2|=2*3": "line 3, column 2 (n): the formula in B3 has no result",
 		"id|n\n=ROW()|5":    "line 2, column 1 (id): the formula in A2 has no result",
 	} {
-		if _, _, err := sortedRows(sample{rows: rows}.file(t), byID()); !errors.Is(err, sheets.ErrNoResult) || err.Error() != want {
+		if _, _, err := sortedRows(sample{rows: rows}.file(t), byID()); !errors.Is(err, workbook.ErrNoResult) || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -31,7 +31,7 @@ func (g *grid) element(name string) *xmledit.Node {
 
 // settingKind describes the XML elements that hold one aspect of a sheet.
 type settingKind struct {
-	aspect   sheets.Aspect
+	aspect   workbook.Aspect
 	parent   string // a child of the sheet, or empty for the sheet itself
 	names    []string
 	words    string
@@ -40,14 +40,14 @@ type settingKind struct {
 
 func settingKinds() []settingKind {
 	return []settingKind{
-		{sheets.MergedCells, "mergeCells", []string{"mergeCell"}, "merged", true},
-		{sheets.ConditionalFormats, "", []string{"conditionalFormatting"}, "conditional format", true},
-		{sheets.Validations, "dataValidations", []string{"dataValidation"}, "validation", true},
-		{sheets.Filter, "", []string{"autoFilter"}, "filter", false},
-		{sheets.View, "", []string{"sheetViews", "sheetFormatPr"}, "view", false},
-		{sheets.PageSetup, "", []string{"printOptions", "pageMargins", "pageSetup", "headerFooter"}, "page setup", false},
-		{sheets.TabColor, "sheetPr", []string{"tabColor"}, "color", false},
-		{sheets.Protection, "", []string{"sheetProtection"}, "protected", false},
+		{workbook.MergedCells, "mergeCells", []string{"mergeCell"}, "merged", true},
+		{workbook.ConditionalFormats, "", []string{"conditionalFormatting"}, "conditional format", true},
+		{workbook.Validations, "dataValidations", []string{"dataValidation"}, "validation", true},
+		{workbook.Filter, "", []string{"autoFilter"}, "filter", false},
+		{workbook.View, "", []string{"sheetViews", "sheetFormatPr"}, "view", false},
+		{workbook.PageSetup, "", []string{"printOptions", "pageMargins", "pageSetup", "headerFooter"}, "page setup", false},
+		{workbook.TabColor, "sheetPr", []string{"tabColor"}, "color", false},
+		{workbook.Protection, "", []string{"sheetProtection"}, "protected", false},
 	}
 }
 
@@ -73,13 +73,13 @@ func areasOf(e *xmledit.Node) (areas []formula.Ref) {
 // settingAddress returns the address under which a sheet's setting, such as a filter or a conditional format,
 // is stored, given its XML element e. It returns false if the setting has no fixed address because it moves
 // with a table's rows.
-func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (sheets.Address, bool) {
-	a, areas := sheets.Address{Sheet: g.name, Aspect: k.aspect}, areasOf(e)
+func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (workbook.Address, bool) {
+	a, areas := workbook.Address{Sheet: g.name, Aspect: k.aspect}, areasOf(e)
 	if k.isInCell && len(areas) > 0 {
 		a.Column, a.Row = max(areas[0].Left.N, 1), max(areas[0].Top.N, 1)
 	}
 	moves := slices.ContainsFunc(areas, func(r formula.Ref) bool {
-		return !d.IsFixed(g.name, r.Bottom.N) || d.tableIn(g) != nil && (r.Top.N == 0 || k.aspect == sheets.Filter)
+		return !d.IsFixed(g.name, r.Bottom.N) || d.tableIn(g) != nil && (r.Top.N == 0 || k.aspect == workbook.Filter)
 	})
 	return a, !moves && (!k.isInCell || len(areas) > 0)
 }
@@ -90,10 +90,10 @@ func (d *digester) addSettings(g *grid) {
 		d.addColumns(g, col)
 	}
 	for e := range g.root.Find("worksheet").Child("extLst").All("conditionalFormatting", "dataValidation", "sparkline") {
-		d.addRuleFact(g, sheets.Rules, e)
+		d.addRuleFact(g, workbook.Rules, e)
 	}
 
-	all := sheets.Objects{}
+	all := workbook.Objects{}
 	for _, k := range settingKinds() {
 		for _, e := range k.elementsIn(g) {
 			if a, ok := d.settingAddress(g, &k, e); ok {
@@ -115,10 +115,10 @@ func (d *digester) addSettings(g *grid) {
 }
 
 // addRuleFact records a hash of a setting that applies to some cells but cannot be represented as a
-// [sheets.Detail]. A change to the setting can then be detected, but not merged.
+// [workbook.Detail]. A change to the setting can then be detected, but not merged.
 func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
 	var named []string
-	top := sheets.MaxRows
+	top := workbook.MaxRows
 	for _, r := range areasOf(e) {
 		r.IsRange = true
 		named, top = append(named, d.Ref(r, g.name, 0)), min(top, r.Top.N)
@@ -131,7 +131,7 @@ func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
 	for f := range e.All(ruleTexts()...) {
 		named = append(named, d.FormulaGist(f.Text(), g.name, top))
 	}
-	d.AddLook(g.name, topic, d.settingLook(e), sheets.Formula(strings.Join(named, ",")))
+	d.AddLook(g.name, topic, d.settingLook(e), workbook.Formula(strings.Join(named, ",")))
 }
 
 // settingLook describes the visible effect of a sheet's setting, such as a conditional format or the page
@@ -183,8 +183,8 @@ func areaAttribute(e *xmledit.Node) string {
 	return ""
 }
 
-func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Object {
-	o := sheets.Object{Words: k.words, Look: d.settingLook(e)}
+func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) workbook.Object {
+	o := workbook.Object{Words: k.words, Look: d.settingLook(e)}
 	e = e.Copy()
 	e.Remove(func(part *xmledit.Node, _ bool) bool { // selections and filter criteria are not settings
 		return slices.Contains([]string{"extLst", "selection", "filterColumn", "sortState"}, part.Name)
@@ -208,7 +208,7 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Objec
 
 // setSetting replaces the sheet's settings at address a, such as a data validation or the page setup, with
 // the settings that are encoded in text. It reports false if text is invalid.
-func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
+func (d *digester) setSetting(g *grid, a workbook.Address, text string) bool {
 	kinds := settingKinds()
 	i := slices.IndexFunc(kinds, func(k settingKind) bool { return k.aspect == a.Aspect })
 	o, isResolved := d.ResolveObject(text, g.name)
@@ -244,7 +244,7 @@ func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
 }
 
 // restoreSetting is the inverse of describeSetting. It reports false if a range is missing or invalid.
-func (d *digester) restoreSetting(e *xmledit.Node, o *sheets.Object) bool {
+func (d *digester) restoreSetting(e *xmledit.Node, o *workbook.Object) bool {
 	if name := areaAttribute(e); name != "" {
 		e.Set(name, strings.Join(strings.Fields(strings.ReplaceAll(o.TakeFormula(), formula.Invalid, "")), " "))
 		if n := len(areasOf(e)); n == 0 || n != len(strings.Fields(e.Get(name))) {

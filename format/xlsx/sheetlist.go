@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
 
@@ -24,8 +24,8 @@ func (b *document) sheetIndex(name string) int {
 }
 
 // nameAddress returns the address of a definedName element.
-func (b *document) nameAddress(e *xmledit.Node) sheets.Address {
-	a := sheets.Address{Key: e.Get("name"), Aspect: sheets.NamedRange}
+func (b *document) nameAddress(e *xmledit.Node) workbook.Address {
+	a := workbook.Address{Key: e.Get("name"), Aspect: workbook.NamedRange}
 	if all, n := b.sheetEntries(), e.Int("localSheetId"); e.Get("localSheetId") != "" && n >= 0 && n < len(all) {
 		a.Sheet = all[n].Get("name")
 	}
@@ -42,7 +42,7 @@ func (d *digester) addNames() {
 	}
 }
 
-func (d *digester) setName(a sheets.Address, text string) bool {
+func (d *digester) setName(a workbook.Address, text string) bool {
 	top, place := d.book.Tree(bookPart).Find("workbook"), d.book.sheetIndex(a.Sheet)
 	resolved, ok := d.ResolveFormula(strings.TrimPrefix(text, "="), a.Sheet)
 	if !ok || top == nil || a.Sheet != "" && place < 0 {
@@ -81,7 +81,7 @@ func (d *digester) touchReaders(name string) {
 
 func (b *document) setVisibility(name, text string) bool {
 	place := b.sheetIndex(name)
-	if place < 0 || text != "" && text != sheets.Hidden {
+	if place < 0 || text != "" && text != workbook.Hidden {
 		return false
 	}
 	e := b.sheetEntries()[place]
@@ -110,7 +110,7 @@ func (b *document) fitActiveSheet() {
 
 // arrangeSheets adds, removes, renames and reorders sheets. A chart sheet stays after the sheet that preceded
 // it.
-func (b *document) arrangeSheets(r *sheets.Rearrangement) error {
+func (b *document) arrangeSheets(r *workbook.Rearrangement) error {
 	list, before := b.Tree(bookPart).Find("sheets"), b.sheetEntries()
 	var after []*xmledit.Node
 	var gone []string

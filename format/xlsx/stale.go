@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/table/value"
 )
 
@@ -96,7 +96,7 @@ func (s *gridSet) namedAreas() map[string]formula.Ref {
 // cell yields that value. It adds a note for each formula whose inputs are unchanged but whose result differs
 // from the table's value, because recalculation will not produce that value.
 func (p *patch) assumeResults() {
-	var kept sheets.FormulaNotes
+	var kept workbook.FormulaNotes
 	for _, w := range p.Wishes {
 		c := p.tableGrid.cell(p.tableGrid.row(w.Row), w.Column, 0)
 		read, _ := p.book.readCell(c) // a damaged result differs from the table's value
@@ -116,14 +116,14 @@ func (p *patch) assumeResults() {
 // so that reading the cell yields the encoded value enc. style is the cell's style.
 func (b *document) assumedResult(enc []byte, style int) content {
 	switch plain := string(value.AppendPlain(nil, enc)); {
-	case sheets.IsNothing(enc):
+	case workbook.IsNothing(enc):
 		return content{exists: true}
-	case sheets.AsNumber(enc) != "":
+	case workbook.AsNumber(enc) != "":
 		return content{kind: "n", raw: plain, exists: true}
 	case value.KindOf(enc) == value.KindBool:
 		return content{kind: "b", raw: plain, exists: true}
 	case b.styleAt(style).moment != noMoment:
-		if m, ok := sheets.AsMoment(enc); ok && m.Type != value.TypeTime {
+		if m, ok := workbook.AsMoment(enc); ok && m.Type != value.TypeTime {
 			return content{kind: "d", raw: plain, exists: true}
 		}
 		fallthrough

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
@@ -103,7 +103,7 @@ func parseTimeFormat(code string) timeFormat {
 
 // formatOf returns the number format code with which to show the date or time m in a cell that has no
 // suitable format.
-func formatOf(m sheets.Moment) string {
+func formatOf(m workbook.Moment) string {
 	clock := "hh:mm:ss"
 	if m.At.Nanosecond() != 0 {
 		clock += ".000"
@@ -231,7 +231,7 @@ func (b *document) momentText(days float64, s style) string {
 }
 
 // daysOf returns the day number that stores m in a cell, or false if m is outside the workbook's date system.
-func (b *document) daysOf(m sheets.Moment) (float64, bool) {
+func (b *document) daysOf(m workbook.Moment) (float64, bool) {
 	milli := m.At.UnixMilli()
 	if m.Type == value.TypeTime {
 		return float64(milli) / milliPerDay, true

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
 )
 
 // runsOf returns the pieces of a cell's text if they have fonts of their own.
-func (s *gridSet) runsOf(c *cell) []sheets.Run {
+func (s *gridSet) runsOf(c *cell) []workbook.Run {
 	switch kind := string(xmledit.Raw(c.open, "t")); {
 	case c.isFormula():
 	case kind == "inlineStr" && bytes.Contains(c.body, []byte("rPr")):
@@ -27,13 +27,13 @@ func (s *gridSet) runsOf(c *cell) []sheets.Run {
 	return nil
 }
 
-// sharedRuns returns the pieces of text that have a font of their own ([sheets.Run]), for each of the
+// sharedRuns returns the pieces of text that have a font of their own ([workbook.Run]), for each of the
 // workbook's shared strings that has such pieces, by the string's index.
-func (s *gridSet) sharedRuns() map[int][]sheets.Run {
+func (s *gridSet) sharedRuns() map[int][]workbook.Run {
 	if s.runs != nil || s.book.File(textsPart) == nil {
 		return s.runs
 	}
-	s.runs = map[int][]sheets.Run{}
+	s.runs = map[int][]workbook.Run{}
 	n := 0
 	s.book.Fail(s.book.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
 		if runs := parseRuns(inner); runs != nil {
@@ -45,14 +45,14 @@ func (s *gridSet) sharedRuns() map[int][]sheets.Run {
 	return s.runs
 }
 
-func parseRuns(inner []byte) (runs []sheets.Run) {
+func parseRuns(inner []byte) (runs []workbook.Run) {
 	if !bytes.Contains(inner, []byte("rPr")) {
 		return nil
 	}
 	root, _ := xmledit.Parse(inner) // a damaged text has no runs
 	for _, e := range root.Elements() {
 		if e.Name == "r" || e.Name == "t" {
-			runs = append(runs, sheets.Run{Bytes: len(richText(e.Append(nil))), Font: portableXML(e.Find("rPr"))})
+			runs = append(runs, workbook.Run{Bytes: len(richText(e.Append(nil))), Font: portableXML(e.Find("rPr"))})
 		}
 	}
 	return runs
@@ -60,7 +60,7 @@ func parseRuns(inner []byte) (runs []sheets.Run) {
 
 // traitOf returns how a table's cell stores its value. It returns false if aergo would write the value the
 // same way by default.
-func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
+func (p *patch) traitOf(c *cell) (t workbook.Trait, ok bool) {
 	read, _ := p.book.readCell(c) // reading the table has already validated c
 	typ := p.Columns[c.column].Type
 	switch {
@@ -69,10 +69,10 @@ func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
 		t.Error = read.Text
 	case read.IsText:
 		_, hasTextDates := p.TextDates[c.column]
-		t.Text = typ != value.TypeText && !hasTextDates || p.pattern.column(c.column).hasNumbers && sheets.IsPlainNumber(read.Text)
+		t.Text = typ != value.TypeText && !hasTextDates || p.pattern.column(c.column).hasNumbers && workbook.IsPlainNumber(read.Text)
 		t.Runs = p.runsOf(c)
 		if t.Runs != nil {
-			t.Check = sheets.Checksum(read.Text)
+			t.Check = workbook.Checksum(read.Text)
 		}
 	case p.book.content(c).kind == "b":
 		t.Bool = typ != value.TypeBool
@@ -83,8 +83,8 @@ func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
 	return t, t.Constant || t.Number || t.Bool || t.Text || t.Error != "" || t.Runs != nil
 }
 
-// restoreTraits is called when a table's values are filled back into a [sheets.Form]. It makes each cell
-// store its value the way that the cell in the original workbook did; see [sheets.Trait].
+// restoreTraits is called when a table's values are filled back into a [workbook.Form]. It makes each cell
+// store its value the way that the cell in the original workbook did; see [workbook.Trait].
 func (p *patch) restoreTraits() {
 	for _, number := range slices.Sorted(maps.Keys(p.Traits)) {
 		if !p.Move.Holds(number) || p.Gone[number] {
@@ -102,11 +102,11 @@ func (p *patch) restoreTraits() {
 
 // restoreTrait makes the cell c store its value, enc, in the way that t describes, for example as a number or
 // as formatted text. It ignores t if t does not suit the value.
-func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
+func (p *patch) restoreTrait(c *cell, t workbook.Trait, enc []byte) {
 	text := string(value.AppendPlain(nil, enc))
 	switch {
 	case c.isFormula():
-	case sheets.IsNothing(enc) || text == "":
+	case workbook.IsNothing(enc) || text == "":
 		if strings.HasPrefix(t.Error, "#") {
 			c.setRaw("e", t.Error)
 		}
@@ -114,17 +114,17 @@ func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
 		c.setRaw("n", text)
 	case t.Bool && (text == "true" || text == "false"):
 		c.setRaw("b", boolText(text))
-	case t.Runs != nil && t.Check == sheets.Checksum(text):
+	case t.Runs != nil && t.Check == workbook.Checksum(text):
 		c.setRuns(text, t.Runs)
 	case t.Text:
-		c.setRuns(text, []sheets.Run{{Bytes: len(text)}})
+		c.setRuns(text, []workbook.Run{{Bytes: len(text)}})
 	}
 	c.isConstant = t.Constant && !c.isFormula()
 }
 
 // fitsAsNumber reports whether text, if stored in c as a number, would be read back unchanged.
 func (p *patch) fitsAsNumber(c *cell, text string) bool {
-	return sheets.IsPlainNumber(text) && p.book.styleAt(c.style()).moment == noMoment
+	return workbook.IsPlainNumber(text) && p.book.styleAt(c.style()).moment == noMoment
 }
 
 // isNumber reports whether c holds a number that is not the result of a formula.
@@ -139,7 +139,7 @@ func (p *patch) hasNumbers(column int, cells []rowCell) bool {
 	for _, c := range cells {
 		if read, _ := p.book.readCell(&c.cell); !read.IsText && p.book.isNumber(&c.cell) {
 			lead++
-		} else if read.IsText && sheets.IsPlainNumber(read.Text) {
+		} else if read.IsText && workbook.IsPlainNumber(read.Text) {
 			lead--
 		}
 	}
@@ -159,7 +159,7 @@ func (c *cell) setRaw(kind, raw string) {
 
 // setRuns sets the value of c to text in several fonts. runs gives the length and font of each consecutive
 // piece of text. It does nothing if these pieces do not match text.
-func (c *cell) setRuns(text string, runs []sheets.Run) {
+func (c *cell) setRuns(text string, runs []workbook.Run) {
 	prefix := xmledit.Prefix(c.open)
 	var inner []byte
 	for _, run := range runs {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"aergo/format"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/format/zipedit"
 	"aergo/table/value"
 )
@@ -26,7 +26,7 @@ const (
 )
 
 // New implements workbook.Kind.
-func (Kind) New() sheets.Book {
+func (Kind) New() workbook.Book {
 	b := &document{Archive: zipedit.New(nil, damagedError)}
 	for name, text := range map[string]string{
 		typesPart: `<Types xmlns="` + packSpace + `content-types">` +
@@ -45,7 +45,7 @@ func (Kind) New() sheets.Book {
 
 // registerSheet adds a sheet to the workbook's lists, and returns the name of its file.
 func (b *document) registerSheet(name string) (file string, err error) {
-	if !sheets.IsSheetName(name) {
+	if !workbook.IsSheetName(name) {
 		return "", format.NewError(format.ErrSheet, "%q is not a valid sheet name; choose another with --sheet", name)
 	}
 	for n := len(b.sheets) + 1; file == "" || b.Has(file); n++ {
@@ -65,7 +65,7 @@ func (b *document) registerSheet(name string) (file string, err error) {
 }
 
 // AddSheet implements workbook.Book.
-func (b *document) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
+func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
 	if file, err = b.registerSheet(name); err != nil {
 		return "", err
 	}
@@ -75,7 +75,7 @@ func (b *document) AddSheet(w *sheets.Writer, name string, columns []format.Colu
 	w.Append = func(text []byte, number int, tuple []byte, row [][]byte) ([]byte, error) {
 		text = fmt.Appendf(text, `<row r="%d">`, number)
 		for i, enc := range row {
-			if sheets.IsNothing(enc) {
+			if workbook.IsNothing(enc) {
 				continue
 			}
 			if err := b.Check(tuple, columns[i].Name, enc); err != nil {
@@ -98,10 +98,10 @@ func (b *document) prepareDates(columns []format.Column) (widths string) {
 			continue
 		}
 		for _, t := range []value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp} {
-			b.styleWith(0, formatOf(sheets.Moment{Type: t}))
-			b.styleWith(0, formatOf(sheets.Moment{Type: t, At: time.UnixMilli(1)}))
+			b.styleWith(0, formatOf(workbook.Moment{Type: t}))
+			b.styleWith(0, formatOf(workbook.Moment{Type: t, At: time.UnixMilli(1)}))
 		}
-		widths += fmt.Sprintf(`<col min="%d" max="%[1]d" width="%d" customWidth="1"/>`, i+1, sheets.Width(c.Type))
+		widths += fmt.Sprintf(`<col min="%d" max="%[1]d" width="%d" customWidth="1"/>`, i+1, workbook.Width(c.Type))
 	}
 	if widths == "" {
 		return ""

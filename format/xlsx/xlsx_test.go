@@ -13,20 +13,20 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/format"
-	sheets "aergo/format/workbook"
+	"aergo/format/workbook"
 	"aergo/internal/test/must"
 	"aergo/table/value"
 )
 
-var workbooks = sheets.Format{Kind: Kind{}}
+var workbooks = workbook.Format{Kind: Kind{}}
 
 func openBytes(file []byte) (*document, error) {
 	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
-// workbook returns an XLSX file with two sheets. One has notes. The other has a title, a table with a formula
-// in each row, and a totals row.
-func workbook(t *testing.T) string {
+// sampleWorkbook returns an XLSX file with two sheets. One has notes. The other has a title, a table with a
+// formula in each row, and a totals row.
+func sampleWorkbook(t *testing.T) string {
 	t.Helper()
 	f := excelize.NewFile()
 	_, err := f.NewSheet("people")
@@ -69,7 +69,7 @@ func rows(t *testing.T, in string, opt format.Options) string {
 func TestSheetIsFoundAndRead(t *testing.T) {
 	want := `{"key":"1","fields":{"price":2.5,"since":"2024-01-03","zip":"01234"}}` + "\n" +
 		`{"key":"2","fields":{"price":1.1,"since":"2024-01-04","zip":"98765"}}` + "\n"
-	in := workbook(t)
+	in := sampleWorkbook(t)
 	if got := rows(t, in, format.Options{LastRow: 5}); got != want {
 		t.Errorf("%s", got)
 	}
@@ -86,7 +86,7 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 
 // Exporting into an existing workbook preserves its formulas, other sheets, title and order.
 func TestExportPreservesRestOfWorkbook(t *testing.T) {
-	before := workbook(t)
+	before := sampleWorkbook(t)
 	tab, err := format.ReadCSV(strings.NewReader("id,price,since,zip,name\n2,1.1,2024-01-04,98765,=1+1\n3,7,,00000,Cy\n4,8,2024-02-01,00000,Di\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	var b bytes.Buffer
@@ -154,7 +154,7 @@ func TestNumbersOfSheets(t *testing.T) {
 }
 
 func TestExportTakesOutRowsThatAreGone(t *testing.T) {
-	before := workbook(t)
+	before := sampleWorkbook(t)
 	tab, err := format.ReadCSV(strings.NewReader("id,price\n2,1.1\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	var b bytes.Buffer

@@ -66,7 +66,7 @@ func (e *economy) audit(w *world, s *governedState, chain []*consensus.Block) {
 
 // auditConvictions checks that the contracts record exactly the convictions of the chain.
 func (e *economy) auditConvictions(w *world, s *governedState) {
-	if len(s.roll.Untold) > 0 || e.flaw.failing == "convict" {
+	if len(s.roll.Unreported) > 0 || e.flaw.failing == "convict" {
 		return
 	}
 

@@ -224,7 +224,7 @@ func (g *governed) final(w *world) *governedState {
 // of misbehaving, and every fault-free candidate that ranks high enough.
 func (g *governed) isSettled(w *world) bool {
 	s := g.final(w)
-	if len(s.roll.Untold) > 0 || slices.ContainsFunc(s.roll.Seated, s.roll.IsConvicted) {
+	if len(s.roll.Unreported) > 0 || slices.ContainsFunc(s.roll.Seated, s.roll.IsConvicted) {
 		return false
 	}
 
