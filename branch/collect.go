@@ -193,8 +193,7 @@ func (c *collector) declareTail(ctx context.Context, n int) error {
 	return nil
 }
 
-// isFull reports whether the last transaction that was added completes a [stage], the group of transactions
-// that are scheduled together.
+// isFull reports whether the last transaction that was added completes a [stage].
 func (c *collector) isFull() bool {
 	s := c.x.stage
 	return (c.x.count+len(s.txs)+len(s.tail.txs))%c.x.stageTransactions == 0

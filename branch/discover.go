@@ -101,8 +101,8 @@ func (x *Executor) isWorthDiscovery() bool {
 	return areMany || areLong
 }
 
-// discover runs the stage, the current group of transactions, in parallel without knowing their accesses in
-// advance. It writes their changes, and then builds the transaction tree from the rows that they touched.
+// discover runs the stage's transactions in parallel without knowing their accesses in advance. It writes
+// their changes, and then builds the transaction tree from the rows that they touched.
 func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	s := x.stage
 	execute := func(i int, v *accesslist.View) error {

@@ -13,10 +13,9 @@ import (
 	"aergo/repo/state"
 )
 
-// An edition is a version of the rules that give transactions, merges and verdicts their meaning. A block
-// names its edition in the header extension object.ExtensionEdition and is always executed by that edition,
-// so a newer program never changes the meaning of an old block. A header without the extension is of edition
-// 0, the rules of aergo 0.1.
+// A block names its edition in the header extension object.ExtensionEdition and is always executed by that
+// edition, so a newer program never changes the meaning of an old block. A header without the extension is of
+// edition 0, the rules of aergo 0.1.
 
 // Edition is the newest edition that this program knows.
 const Edition = editions.Latest
@@ -45,10 +44,10 @@ func EditionOf(b Block) (uint64, error) {
 	return edition, nil
 }
 
-// EditionFor returns the edition of a new block with the given parent and absorbed head (the source of a
-// merge), either of which may be nil: the latest of their editions and the ledger's. The error wraps
-// object.ErrLater if the network's delegates do not know the absorbed head's edition, and ErrUpgrade if the
-// repository has to be upgraded first.
+// EditionFor returns the edition of a new block with the given parent and absorbed head, either of which may
+// be nil: the latest of their editions and the ledger's. The error wraps object.ErrLater if the network's
+// delegates do not know the absorbed head's edition, and ErrUpgrade if the repository has to be upgraded
+// first.
 func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	edition := l.Edition
 	for _, b := range [...]*Block{parent, absorbed} {

@@ -378,10 +378,9 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 	return recorded.Rename(func(u dtt.Unit) (dtt.Unit, error) { return s.nameOfUnit(u, offset) })
 }
 
-// runTree runs a transaction tree whose first transaction has index from in the [stage], the group of
-// transactions that is being executed. The tree may state the values that rows have partway through its run
-// (see spaces.go). It must then identify these rows by the numbers that the stage has given them, not by the
-// names that a block publishes: see resolveClaims.
+// runTree runs a transaction tree whose first transaction has index from in the [stage]. The tree may state
+// the values that rows have partway through its run (see spaces.go). It must then identify these rows by the
+// numbers that the stage has given them, not by the names that a block publishes: see resolveClaims.
 func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, from int) error {
 	if tree.Cuts() > 0 {
 		err := x.pool.RunCheckpoints(ctx, tree, x.stage.newCheckpointer(spans, tree, from))
@@ -395,9 +394,8 @@ func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, fro
 	})
 }
 
-// recordResults records the outcome of the current stage, the group of transactions that has just run. It
-// appends their verdicts to the block's entries and receipts, and their transaction tree to the trees of the
-// earlier stages.
+// recordResults records the outcome of the current stage. It appends the verdicts to the block's entries
+// and receipts, and its transaction tree to the trees of the earlier stages.
 func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 	s, isMetered := x.stage, x.isMetered()
 	for i := range s.txs {

@@ -43,8 +43,8 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	return nil
 }
 
-// followStages runs the transactions in spans, one [stage] (a group of consecutive transactions) at a time.
-// Each stage is scheduled by the transaction tree that the block publishes for it, given in stages.
+// followStages runs the transactions in spans, one [stage] at a time. Each stage is scheduled by the
+// transaction tree that the block publishes for it, given in stages.
 func (x *Executor) followStages(ctx context.Context, spans []Span, stages []dtt.Tree) error {
 	return x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
 		if stage >= len(stages) {
@@ -97,7 +97,7 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 }
 
 // runPublishedTree checks the transaction tree that a block has published against the access lists of the
-// stage, the current group of transactions, and runs the tree.
+// stage and runs the tree.
 //
 // Whether parallel changes can make a row too large depends on the row's size when the changes begin. If the
 // block's producer ran the stage in several calls of Propose, it used the row sizes at the start of each
@@ -141,7 +141,7 @@ func seriesOf(t dtt.Tree) []dtt.Node {
 }
 
 // checkTree checks that tree runs no conflicting transactions in parallel. The argument from is the index of
-// the tree's first transaction in x.stage, the group of transactions that is being executed.
+// the tree's first transaction in x.stage.
 func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
 	err := x.checker.Check(lists, tree)
 	conflict := new(dtt.ConflictError)

@@ -30,7 +30,7 @@ func (n NextBlock) Height() uint64 {
 }
 
 // TimeMillis returns the time of the block: Now, moved forward if necessary to be later than the parent and
-// the absorbed head, which is the source of a merge.
+// the absorbed head.
 func (n NextBlock) TimeMillis() uint64 {
 	at := n.Now
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {

@@ -37,9 +37,7 @@ import (
 // and conflict records agree. A stage that consists only of its tail also gets the same transaction tree on
 // both paths.
 
-// plainTail holds the last transactions of a [stage], the group that is being executed, if they are single
-// operations on distinct rows of tables without rules. Such transactions are called plain. They cannot
-// conflict with each other, so their accesses have not been declared.
+// plainTail holds the last transactions of a [stage], if they are plain and name distinct rows.
 type plainTail struct {
 	txs     []stageTx
 	rows    []plainRow            // parallel to txs
@@ -57,8 +55,7 @@ type plainTail struct {
 	edits  []state.Edit
 }
 
-// plainRow is the row that a plain transaction touches. A transaction is plain if it is a single operation on
-// a row of a table without rules.
+// plainRow is the row that a plain transaction touches.
 type plainRow struct {
 	key, data []byte
 	schema    *schemaRow
@@ -163,9 +160,8 @@ func (t *plainTail) changes() []state.Edit {
 	return t.edits
 }
 
-// plainDeclarer returns the declarer that recognizes plain transactions: single-row operations whose accesses
-// need not be declared. It returns nil if all accesses must be declared. That includes edition 1, whose
-// conflict records are derived from the declared accesses.
+// plainDeclarer returns the declarer that recognizes plain transactions. It returns nil if all accesses must
+// be declared. That includes edition 1, whose conflict records are derived from the declared accesses.
 func (x *Executor) plainDeclarer() execution.PlainDeclarer {
 	if x.declaresAll || !editions.Of(x.edition).CellMerge || x.hasDisputes() {
 		return nil
@@ -176,9 +172,8 @@ func (x *Executor) plainDeclarer() execution.PlainDeclarer {
 
 // splitTree splits a block's published transaction tree into two trees that run one after the other. The
 // first tree is as short as possible, but has at least the given number of transactions. If t cannot be
-// split, the second tree is empty. A tree with cuts (parts that start early from values stated in advance;
-// see spaces.go) is never split, since a cut identifies its rows through the accesses that the transactions
-// declare.
+// split, the second tree is empty. A tree with cuts is never split, since a cut identifies its rows through
+// the accesses that the transactions declare.
 func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	if t.Cuts() > 0 {
 		return t, dtt.Tree{}
@@ -198,11 +193,10 @@ func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	return dtt.Seq(before...), dtt.Seq(after...)
 }
 
-// isTailSeparable reports whether the last transactions of the group s, whose accesses have not been declared
-// ([plainTail]), should run separately from the earlier transactions. They should not if they are too few to
-// be worth a second update of the state. Nor should they if both parts touch the same row: mayOverflow adds
-// up a row's growth over all transactions of s, so running the parts separately could change the result of
-// checking a block's published transaction tree.
+// isTailSeparable reports whether the tail of s should run separately from the earlier transactions. It
+// should not if it is too short to be worth a second update of the state. Nor should it if both parts touch
+// the same row: mayOverflow adds up a row's growth over all transactions of s, so running the parts
+// separately could change the result of checking a block's published transaction tree.
 func (s *stage) isTailSeparable() bool {
 	isDeclared := func(row plainRow) bool {
 		_, ok := s.table.find(row.key)
@@ -211,9 +205,9 @@ func (s *stage) isTailSeparable() bool {
 	return len(s.txs) == 0 || len(s.tail.txs) >= minParallelTransactions && !slices.ContainsFunc(s.tail.rows, isDeclared)
 }
 
-// runTail runs the transactions in [plainTail], which need no access lists, as a [stage] of their own, and
-// writes their changes. The argument given is the transaction tree that the block has published for them. If
-// it is nil, runTail plans a tree.
+// runTail runs the transactions in [plainTail] as a [stage] of their own, and writes their changes. The
+// argument given is the transaction tree that the block has published for them. If it is nil, runTail plans a
+// tree.
 func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.stage
 	s.reset()
@@ -251,8 +245,7 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 	return x.finishStage(ctx, spans, tree, s.tail.changes())
 }
 
-// runPlainLeaf runs the transactions [first, first+count) of s by the fast path. They must be among the
-// simple single-row transactions with which s ends.
+// runPlainLeaf runs the transactions [first, first+count) of s by the fast path. They must be in its tail.
 func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, first, count int) error {
 	h.plain = plainView{runtime: s.runtime, txContext: txContext{directory: s.directory, block: s.block}}
 	for i := first; i < first+count; i++ {
@@ -266,8 +259,7 @@ func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, 
 	return nil
 }
 
-// runPlain is a faster form of runOne for transaction i of s.tail. Each transaction in s.tail is a single
-// operation on a row of its own, in a table without rules.
+// runPlain is a faster form of runOne for transaction i of s.tail.
 func (s *stage) runPlain(span *Span, i int, h *workerState) error {
 	it, row := &s.txs[i], &s.tail.rows[i]
 	h.plain.row = row
@@ -311,8 +303,8 @@ func (s *stage) applyPlain(row *plainRow, h *workerState) error {
 	return nil
 }
 
-// plainView is the execution.View for a plain transaction: a single operation on a row of a table without
-// rules. It confines the transaction to that row and to the table's schema.
+// plainView is the execution.View for a plain transaction. It confines the transaction to its row and to the
+// table's schema.
 type plainView struct {
 	runtime Runtime
 	row     *plainRow

@@ -30,7 +30,7 @@ type Rehearsal struct {
 	traces  map[object.Hash]*dirtyrows.Trace // reads and writes of the batches that were run completely
 }
 
-// maxKnownMarks bounds how many marks (blocks on top of which batches were signed) a rehearsal caches.
+// maxKnownMarks bounds how many marks a rehearsal caches.
 const maxKnownMarks = 1 << 10
 
 // Rehearse returns a [Rehearsal], which runs transactions in memory as the next block of a branch would, or

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// shortcutsOf returns the data of the header extension that holds b's shortcuts (direct links to distant
-// ancestors), or nil if b must have no shortcuts. The result depends only on headers, which every clone has.
+// shortcutsOf returns the data of the header extension that holds b's shortcuts, or nil if b must have no
+// shortcuts. The result depends only on headers, which every clone has.
 func shortcutsOf(ctx context.Context, c Chain, b Block, edition uint64) ([]byte, error) {
 	if !editions.Of(edition).Shortcuts || b.Branch.IsZero() || ancestry.CountShortcuts(b.Height) == 0 {
 		return nil, nil

@@ -8,8 +8,7 @@ import (
 	"aergo/table/execution"
 )
 
-// slot holds one row that is accessed by the transactions of a [stage], the group of transactions that is
-// being executed.
+// slot holds one row that is accessed by the transactions of a [stage].
 type slot struct {
 	cell    // current value
 	key     []byte

@@ -88,7 +88,7 @@ func (l *Ledger) Replay(ctx context.Context, b Block, run func(*Overlay, *Span) 
 }
 
 // TraceBatch is like Trace, but runs the transactions of a batch as their author saw them run: on the batch's
-// mark, the block on which it was signed.
+// mark.
 func (l *Ledger) TraceBatch(ctx context.Context, batch Batch, fn func(TxTrace) error) error {
 	mark, err := l.Block(ctx, batch.Mark.Block)
 	if err != nil {

@@ -91,8 +91,7 @@ func (t Tree) cutEventsOf(u Unit) []cutEvent {
 }
 
 // transactionAt returns the position of the transaction whose mark for the unit u is h, or -1 if there is
-// none. A mark is the number that [Checker.Check] gives a transaction in order to test which transactions run
-// in parallel.
+// none.
 func (t Tree) transactionAt(u Unit, marks []uint32, h uint32) int {
 	events, shift := t.cutEventsOf(u), uint32(0)
 	for i := range t.nodes {

@@ -35,10 +35,9 @@ type Options struct {
 	// Found holds the types that have been inferred for columns so far. A value that does not fit widens the
 	// column's type or, if Typed is set, is kept as an exception: a text in a column of another type.
 	Found map[string]value.Type
-	// Typed enables the typing rules of repositories in edition 2 (an edition is a version of a repository's
-	// rules). New columns may then be dates, and spreadsheet errors are null. In a column of numbers, bools
-	// or dates whose type is not declared, a cell that does not fit the type is kept as a text, called an
-	// exception.
+	// Typed enables the typing rules of edition 2. New columns may then be dates, and spreadsheet errors are
+	// null. In a column of numbers, bools or dates whose type is not declared, a cell that does not fit the
+	// type is kept as a text, called an exception.
 	Typed bool
 	// DateOrder specifies whether the day or the month comes first. With NoOrder it is inferred from the
 	// cells.

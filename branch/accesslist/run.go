@@ -118,8 +118,8 @@ func (c *change) newest(prefix []byte) (rows []dirtyrows.Entry) {
 	return slices.CompactFunc(rows, func(a, b dirtyrows.Entry) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
-// windowBase is the state before the current window, the group of transactions that are being run together.
-// It implements optimistic.State, and changes only between windows.
+// windowBase is the state before the current window. It implements optimistic.State, and changes only between
+// windows.
 type windowBase struct {
 	ctx     context.Context
 	base    state.Tree

@@ -109,7 +109,7 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 }
 
 // changesBelow returns, in ascending order, the rows with the given key prefix that earlier transactions have
-// changed. Only the transactions in the current window, the group that is being run together, are considered.
+// changed. Only the transactions in the current window are considered.
 func (v *View) changesBelow(prefix []byte) ([]dirtyrows.Entry, error) {
 	if !v.touched.IsPartial {
 		c, err := v.units.Read(v.before.unitAbove(prefix))

@@ -89,7 +89,7 @@ type walk struct {
 // ancestors of another common ancestor. There may be several after criss-cross merges, and none for unrelated
 // branches. The second result, named alone, holds the blocks that are reachable from theirs but not from
 // ours. The cost is proportional to the number of these blocks, plus the number of blocks that are reachable
-// only from ours and that have no shortcuts (links to earlier blocks).
+// only from ours and that have no shortcuts.
 func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block, alone map[object.Hash]Block, err error) {
 	return (&walk{read: read, ours: ours, theirs: theirs}).run(ctx)
 }

@@ -96,8 +96,7 @@ const Stride = 16
 // Span returns how many blocks back along the parent chain a block's i-th [Shortcut] leads.
 func Span(i int) uint64 { return Stride << (4 * i) }
 
-// CountShortcuts returns how many shortcuts (direct links to distant ancestors) a block of the given height
-// has.
+// CountShortcuts returns how many shortcuts a block of the given height has.
 func CountShortcuts(height uint64) (n int) {
 	for ; height > 0 && height%Stride == 0; height /= Stride {
 		n++

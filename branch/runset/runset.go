@@ -64,10 +64,9 @@ func SubtractSorted(runs, have []object.Run) []object.Run {
 	return out
 }
 
-// Merge returns the union of two sets of runs (ranges of transactions with one verdict each). The result is
-// in canonical form: ascending, with adjacent runs of equal verdict joined. The runs in earlier must be
-// ascending. The runs in later may be in any order, but must not overlap each other. A transaction in both
-// sets gets its verdict from later.
+// Merge returns the union of two sets of runs. The result is in canonical form: ascending, with adjacent runs
+// of equal verdict joined. The runs in earlier must be ascending. The runs in later may be in any order, but
+// must not overlap each other. A transaction in both sets gets its verdict from later.
 func Merge(earlier, later []object.Run) []object.Run {
 	if len(earlier) == 0 && len(later) == 1 {
 		return slices.Clip(later)
@@ -173,7 +172,7 @@ func Count(runs []object.Run) uint64 {
 	return n
 }
 
-// Only returns the runs (ranges of consecutive transactions) that have the verdict v.
+// Only returns the runs that have the verdict v.
 func Only(runs []object.Run, v object.Verdict) []object.Run {
 	var out []object.Run
 	for _, run := range runs {

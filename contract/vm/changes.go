@@ -50,8 +50,7 @@ type undoEntry struct {
 	isFirst bool // this was the row's first change
 }
 
-// set replaces the fields of the row r with the encoded fields in the argument now. If that argument is nil,
-// it deletes r.
+// set replaces r's fields, or deletes r if now is nil.
 func (c *changeSet) set(r *stagedRow, now []byte) {
 	if c.log == nil {
 		c.order, c.log = make([]*stagedRow, 0, fewRows/2), make([]undoEntry, 0, fewRows/2)

@@ -116,7 +116,7 @@ func (c *cell[V]) estimate(tx uint32) {
 }
 
 // drop removes the version of the cell that the transaction tx has written, unless it was written by the
-// given incarnation, that is, by that execution of tx.
+// given incarnation.
 func (c *cell[V]) drop(tx, incarnation uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

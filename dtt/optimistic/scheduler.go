@@ -27,7 +27,7 @@ func newProgress(p phase, incarnation uint32) progress {
 func (p progress) phase() phase        { return phase(p & 3) }
 func (p progress) incarnation() uint32 { return uint32(p >> 2) }
 
-// task is the execution or validation of one incarnation of a transaction, that is, of one attempt to run it.
+// task is the execution or validation of one incarnation of a transaction.
 type task struct {
 	job         job
 	tx          uint32

@@ -28,9 +28,8 @@ import (
 //	theirs: t2: put ada city=Paris
 //
 // The outcome is known without package cellmerge: the row stays as it is, each field is in conflict between
-// the two values, and t2 is excluded. So such rows are removed from p.contested, the set of rows that
-// cellmerge will merge. A row stays in that set if anything could change the outcome, such as a rule, a call
-// or a list. The tests compare the two paths.
+// the two values, and t2 is excluded. So such rows are removed from p.contested. A row stays in that set if
+// anything could change the outcome, such as a rule, a call or a list. The tests compare the two paths.
 
 // clash is a row that may turn out to be a simple conflict between two puts: the source's only put on the
 // row, and the target's put.

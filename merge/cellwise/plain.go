@@ -345,10 +345,9 @@ func (p *planner) schemaRow(b *blockView, name string) []byte {
 	return p.shownRow(b, string(k))
 }
 
-// spreadContested extends p.contested, the set of rows that must be merged cell by cell. If one row of a
-// transaction is in the set, it adds all the transaction's rows, since the transaction may have to wait as a
-// whole, and repeats that to a fixed point. It decodes the transactions on the rows in the set, and returns
-// them by row, in order.
+// spreadContested extends p.contested. If one row of a transaction is in the set, it adds all the
+// transaction's rows, since the transaction may have to wait as a whole, and repeats that to a fixed point.
+// It decodes the transactions on the rows in the set, and returns them by row, in order.
 func (p *planner) spreadContested() map[string][]*incomingTx {
 	byRow := map[string][]*incomingTx{}
 	if len(p.contested) == 0 {

@@ -169,8 +169,7 @@ func (p *planner) needsRuling(t *incomingTx) bool {
 	return t.ops != nil && (!p.isReplay() || p.merge.Forced[t.Tx])
 }
 
-// contestWaiting finds the waiting transactions that a replay names, and adds their rows to p.contested, the
-// rows that are merged cell by cell.
+// contestWaiting finds the waiting transactions that a replay names, and adds their rows to p.contested.
 func (p *planner) contestWaiting() {
 	for i := range p.txs {
 		if t := &p.txs[i]; p.hasWaited(t) {
@@ -253,8 +252,7 @@ func (p *planner) isInherited(t *incomingTx) bool {
 	return !wasApplied || t.ops == nil
 }
 
-// resetMerge creates a new p.merge for the rows in p.contested, which are the rows that must be merged cell
-// by cell.
+// resetMerge creates a new p.merge for the rows in p.contested.
 func (p *planner) resetMerge() {
 	p.setWantedRows(maps.Clone(p.contested))
 	p.resolver = &resolver{

@@ -187,7 +187,7 @@ func (p *planner) addReferences(v *referenceReview, side int, row string, keep f
 
 // findStaleReferences examines the references in v.candidates. It records a reference as stale if its author
 // did not know that the referenced row was replaced. It adds the referring and the referenced rows to
-// p.contested, the rows that are merged cell by cell.
+// p.contested.
 func (p *planner) findStaleReferences(v *referenceReview) {
 	decisions := [2]map[string]cellmerge.Tx{{}, {}} // first replacement of each row, by the side of the reference
 	for _, r := range v.candidates {

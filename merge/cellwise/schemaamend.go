@@ -32,10 +32,9 @@ func isSchemaKey(row string) bool { return key.Kind(row[0]) == key.KindSchema }
 // replay refuses such values, because a user has explicitly asked for it.
 func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.isReplay() }
 
-// mayNeedMisfits reports whether a transaction on rows outside p.contested, the rows that are merged cell by
-// cell, might write a value that does not fit the merged schema. The trial run of the merge ([trial]) then
-// finds the transaction and adds its rows to p.contested, so that the merge computes the transaction's
-// changes instead of running it.
+// mayNeedMisfits reports whether a transaction on rows outside p.contested might write a value that does not
+// fit the merged schema. The trial run of the merge ([trial]) then finds the transaction and adds its rows to
+// p.contested, so that the merge computes the transaction's changes instead of running it.
 func (p *planner) mayNeedMisfits() bool {
 	return p.allowsMisfits() && slices.ContainsFunc(slices.Collect(maps.Keys(p.contested)), isSchemaKey)
 }

@@ -448,10 +448,9 @@ func columnsByName(s table.StoredSchema) map[string][]string {
 	return ids
 }
 
-// contestReviewed adds the schema row of r's table to p.contested, the rows that are merged cell by cell. It
-// does so if r holds objections or clashes, or if the merge brings a drop of the table or a part of it, which
-// a rule may refuse. If the two sides may be in conflict about dropping the table, it also adds the rows that
-// depend on the table.
+// contestReviewed adds the schema row of r's table to p.contested. It does so if r holds objections or
+// clashes, or if the merge brings a drop of the table or a part of it, which a rule may refuse. If the two
+// sides may be in conflict about dropping the table, it also adds the rows that depend on the table.
 func (p *planner) contestReviewed(r *tableReview) {
 	changesDrop := func(own, other table.StoredSchema) bool {
 		return slices.ContainsFunc(differingFields(own, other), table.IsDropField)

@@ -149,8 +149,7 @@ func (n *Node) startTransitionIfClosed() {
 }
 
 // commitOpening returns the hash that an epoch's first block has in the field Engine of its content. That
-// block has no engine state, so the hash covers only roll, the state of election terms and seats. It is zero
-// if roll is nil.
+// block has no engine state, so the hash covers only roll. It is zero if roll is nil.
 func commitOpening(roll *term.Roll) object.Hash {
 	if roll == nil {
 		return object.Hash{}

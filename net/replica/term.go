@@ -18,16 +18,16 @@ import (
 )
 
 // If the governor contract influences seats or is notified of terms, the node runs the elections through
-// package term, in place of the engine. Each block state then has a roll (a term.Roll, the record of terms
-// and seats). The roll is treated like the engine's own state: the next block with content commits to it, and
-// the journal and snapshots carry it. A chain retains its roll permanently, even without the governor, so
-// that term numbers only grow and the seats never revert to delegates who have left.
+// package term, in place of the engine. Each block state then has a roll. The roll is treated like the
+// engine's own state: the next block with content commits to it, and the journal and snapshots carry it. A
+// chain retains its roll permanently, even without the governor, so that term numbers only grow and the seats
+// never revert to delegates who have left.
 
 // errAbandoned is returned for a block on which the engine can no longer build.
 var errAbandoned = errors.New("its fork has been abandoned")
 
 // countsTerms reports whether package term runs the elections for the children of the block. Each child then
-// has a [term.Roll], the state of election terms and seats.
+// has a [term.Roll].
 func (s *blockState) countsTerms() bool {
 	return s.roll != nil || s.charter != nil && s.charter.NeedsTerms()
 }
@@ -67,8 +67,8 @@ type blockEffect struct {
 }
 
 // effectOf returns how a valid block changes the network's governance and elections ([blockEffect]). The
-// arguments before and after are the Tree of Life before and after the block. roll, the state of terms and
-// seats, must already be updated with the block's header, or be nil.
+// arguments before and after are the Tree of Life before and after the block. roll must already be updated
+// with the block's header, or be nil.
 func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, roll *term.Roll) (*blockEffect, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
@@ -127,8 +127,8 @@ func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 }
 
 // sandboxForTurn returns a [statemachine.Sandbox] for the block after parent. The sandbox starts from
-// parent's Tree of Life, and knows which calls of the governor contract that next block must make. roll, the
-// state of terms and seats, must already be updated with the header of the next block, or be nil.
+// parent's Tree of Life, and knows which calls of the governor contract that next block must make. roll must
+// already be updated with the header of the next block, or be nil.
 func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *term.Roll) (*statemachine.Sandbox, error) {
 	sandbox, err := n.sandboxAt(ctx, parent.tree)
 	if err != nil {

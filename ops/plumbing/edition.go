@@ -12,10 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// An edition is a version of the rules by which blocks are made and executed. Each repository has a current
-// edition, and no ref may point to a block of a later edition. The exception is that a repository of edition
-// 0 moves to edition 1 automatically. Config.Edition records the current edition. In a network the Directory
-// decides the edition, and the configuration only mirrors that decision.
+// Each repository has a current edition, and no ref may point to a block of a later edition. The exception is
+// that a repository of edition 0 moves to edition 1 automatically. Config.Edition records the current
+// edition. In a network the Directory decides the edition, and the configuration only mirrors that decision.
 
 // NewEdition is the default edition of new repositories, and the target of an upgrade. See branch.Edition.
 const NewEdition = branch.Edition

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// PendingJournal returns the journal that stores a branch's pool, that is, its pending transactions.
+// PendingJournal returns the journal that stores a branch's pool.
 func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
 	return journal.New(r.FS, ref.Locate(r.FS, path.Join(PoolsFolder, name.File())))
 }

@@ -2,9 +2,8 @@ package object
 
 // Header is the header of a block; its hash is the block's id. The producer's seal is stored separately.
 //
-// A header with a zero Parent begins a branch. A header with a zero Branch belongs to the Directory, the
-// chain that records the repository's keys and rights. The hash of the Directory's first header is the
-// lineage, which identifies the repository and all its clones.
+// A header with a zero Parent begins a branch. A header with a zero Branch belongs to the Directory. The hash
+// of the Directory's first header is the lineage, which identifies the repository and all its clones.
 type Header struct {
 	Lineage       Hash // zero in the Directory's own first header
 	Branch        Hash // id of the branch that the block was made on

@@ -84,14 +84,14 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	if bounded && (!hasBefore || p.priorityOfLast(last) >= beforePriority) {
 		return false, open && r.weight+last.end.weight <= p.maximum()
 	}
-	// The weight (the contribution to a node's size) of the previous node's last entry is unknown here. The
-	// length of the entry's key gives a lower bound.
+	// The weight of the previous node's last entry is unknown here. The length of the entry's key gives a
+	// lower bound.
 	return openLeft && r.weight+weight(p.level, len(before), 0) <= p.maximum(), false
 }
 
 // rightIsolation returns how well the last item of r keeps the edits in r from moving the node boundaries
-// after r; see [region]. It scans r leftwards for an item with a smaller priority, the number that decides
-// where nodes end. An equal priority counts as smaller, since the earlier item wins a tie.
+// after r; see [region]. It scans r leftwards for an item with a smaller priority. An equal priority counts
+// as smaller, since the earlier item wins a tie.
 func (p *planner) rightIsolation(r *region) isolation {
 	least, sum := p.priorityOfLast(r.last()), 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -123,8 +123,8 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 		if part.least < least {
 			return notIsolated
 		}
-		// The last entry on a level of the tree ends its node even if its priority, the hash that decides
-		// where nodes end, is not small. So check its priority too.
+		// The last entry on a level of the tree ends its node even if its priority is not small. So check its
+		// priority too.
 		if !part.closed && !part.isEmpty() && p.priorityOfLast(part) < least {
 			return notIsolated
 		}

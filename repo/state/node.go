@@ -18,8 +18,8 @@ const (
 	// MaxValueBytes is the maximum length of a value. Larger values belong in blobs.
 	MaxValueBytes = 512 << 10
 	// MaxNodeBytes is an upper bound on the size of an encoded node. It allows for entries up to a node's
-	// maximum weight (a measure of size), with two CBOR heads each, plus a last entry of the maximum size,
-	// and the node's header and key prefix.
+	// maximum weight, with two CBOR heads each, plus a last entry of the maximum size, and the node's header
+	// and key prefix.
 	MaxNodeBytes = MaxLeafWeight*(leafUnitBytes+8) + 2*MaxKeyBytes + MaxValueBytes + 64
 
 	maxLevel    = 255

@@ -223,8 +223,8 @@ func (p *planner) add(r *region, s *nodePath, front bool) {
 	r.delta += part.delta
 }
 
-// absorbCloser adds the weight (a measure of size) of the last entry in the tree node p to the weight of r.
-// It is called once p is no longer the last node of r.
+// absorbCloser adds the weight of the last entry in the tree node p to the weight of r. It is called once p
+// is no longer the last node of r.
 func (r *region) absorbCloser(p *part) {
 	r.weight += p.end.weight
 	r.delta += p.end.delta

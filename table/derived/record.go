@@ -104,9 +104,8 @@ func (r *Record) Load(ctx context.Context, tree state.Tree) error {
 	})
 }
 
-// AddRow adds to r a row of [Table], the hidden table that stores facts about formula results. Rows must be
-// added in key order. It skips rows that describe other tables, and rows that it cannot decode, such as
-// erased rows.
+// AddRow adds to r a row of [Table]. Rows must be added in key order. It skips rows that describe other
+// tables, and rows that it cannot decode, such as erased rows.
 func (r *Record) AddRow(tuple, row []byte) {
 	formula, _ := table.Lookup(row, formulaField)
 	facts, _ := table.Lookup(row, factsField)
