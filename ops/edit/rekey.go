@@ -145,7 +145,7 @@ func (ch *schemaChanger) fieldOf(name string) string {
 
 // moveRows returns the transactions that move each row from the key columns old to the requested key.
 func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
-	var dels, inserts []table.Spec
+	var moves [][]table.Spec // a deletion and an insertion each
 	var bad misfits
 	taken := map[string][]rowkey.Component{}
 	oldKeys := map[string]bool{}
@@ -174,8 +174,10 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 			return nil
 		}
 		oldKeys[string(tuple)] = true
-		dels = append(dels, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})
-		inserts = append(inserts, table.Spec{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true})
+		moves = append(moves, []table.Spec{
+			{Code: table.Del, Table: ch.req.Table, Key: comps},
+			{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true},
+		})
 		return nil
 	})
 	if err != nil {
@@ -190,19 +192,12 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	ch.moving = oldKeys
 	// Each row moves in one transaction. But if a new key is still another row's old key, all deletions must
 	// come before all insertions.
-	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return oldKeys[string(rowkey.Append(nil, s.Key...))] })
-	var out [][]table.Spec
-	for i := range dels {
-		if crossing {
-			out = append(out, []table.Spec{dels[i]})
-			continue
-		}
-		out = append(out, []table.Spec{dels[i], inserts[i]})
+	if !slices.ContainsFunc(moves, func(move []table.Spec) bool { return oldKeys[string(rowkey.Append(nil, move[1].Key...))] }) {
+		return moves, nil
 	}
-	for i := range inserts {
-		if crossing {
-			out = append(out, []table.Spec{inserts[i]})
-		}
+	out := make([][]table.Spec, 2*len(moves))
+	for i, move := range moves {
+		out[i], out[len(moves)+i] = move[:1:1], move[1:]
 	}
 	return out, nil
 }

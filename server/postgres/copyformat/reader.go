@@ -24,6 +24,9 @@ type Reader struct {
 	in          *bufio.Reader
 	maxRowBytes int
 	ended       bool
+
+	row   []byte // holds the cells that split returns
+	width int    // the number of cells in the previous row
 }
 
 // NewReader returns a Reader for rows of at most maxRowBytes bytes each.
@@ -49,6 +52,7 @@ func (r *Reader) Read() ([][]byte, error) {
 		return nil, io.EOF
 	}
 
+	r.width = len(written)
 	for i, cell := range written {
 		switch {
 		case string(cell) == r.format.null:
@@ -62,11 +66,12 @@ func (r *Reader) Read() ([][]byte, error) {
 	return written, nil
 }
 
-// split reads a row, and returns its cells without unquoting or unescaping them.
+// split reads a row, and returns its cells without unquoting or unescaping them. Their bytes are valid until
+// the next call.
 func (r *Reader) split() ([][]byte, error) {
 	f := r.format
-	var cells [][]byte
-	var cell []byte
+	cells, start := make([][]byte, 0, r.width), 0
+	r.row = r.row[:0]
 	inQuotes, escaped := false, false
 	for size := 0; ; size++ {
 		c, err := r.in.ReadByte()
@@ -75,7 +80,7 @@ func (r *Reader) split() ([][]byte, error) {
 			return nil, fmt.Errorf("%w: the closing quote is missing", ErrRow)
 		case errors.Is(err, io.EOF) && size > 0:
 			r.ended = true
-			return append(cells, cell), nil
+			return append(cells, r.row[start:]), nil
 		case err != nil:
 			return nil, err
 		case size >= r.maxRowBytes || len(cells) >= maxCells:
@@ -92,12 +97,12 @@ func (r *Reader) split() ([][]byte, error) {
 			inQuotes = !inQuotes
 		case inQuotes:
 		case c == f.delimiter:
-			cells, cell = append(cells, cell), nil
+			cells, start = append(cells, r.row[start:]), len(r.row)
 			continue
 		case c == '\n' || c == '\r':
-			return append(cells, cell), r.endLine(c)
+			return append(cells, r.row[start:]), r.endLine(c)
 		}
-		cell = append(cell, c)
+		r.row = append(r.row, c)
 	}
 }
 
