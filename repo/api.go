@@ -51,6 +51,7 @@ type Reader interface {
 	Distances(ctx context.Context) ([]Distance, error)
 	SearchLog(ctx context.Context, req LogRequest, fn func(Block) error) error
 	Show(ctx context.Context, rev string) (Block, error)
+	FindCommit(ctx context.Context, block object.Hash) (object.Hash, error)
 	CommitsOf(ctx context.Context, batches []object.Hash) ([]object.Hash, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error
 	Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error)

@@ -117,6 +117,16 @@ func (r *Repo) Show(ctx context.Context, rev string) (Block, error) {
 	return query.Show(ctx, r.in, rev)
 }
 
+// FindCommit returns the hash by which aergo log lists a block.
+func (r *Repo) FindCommit(ctx context.Context, block object.Hash) (object.Hash, error) {
+	b, err := r.in.Resolve(ctx, block.String())
+	if err != nil {
+		return object.Hash{}, err
+	}
+	shown, err := query.FindCommit(ctx, r.in, b)
+	return shown.ID, err
+}
+
 // CommitsOf returns, for each batch, the hash by which aergo log lists it.
 func (r *Repo) CommitsOf(ctx context.Context, batches []object.Hash) ([]object.Hash, error) {
 	return query.CommitsOf(ctx, r.in, batches)

@@ -282,6 +282,12 @@ func (c *Client) FetchFiles(ctx context.Context, req remote.FilesRequest) (out r
 	return out, err
 }
 
+// FindCommit implements repo.API.
+func (c *Client) FindCommit(ctx context.Context, block object.Hash) (out object.Hash, err error) {
+	err = c.do(ctx, request{verb: "FindCommit", args: []any{block}, out: []any{&out}})
+	return out, err
+}
+
 // Followed implements repo.API.
 func (c *Client) Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until repo.Until) (out repo.SubmitResult, err error) {
 	err = c.do(ctx, request{verb: "Followed", args: []any{remote, name, batch, until}, out: []any{&out}})

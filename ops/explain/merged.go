@@ -56,7 +56,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 
 // CountRows sets m.Rows, unless the merge is too large for that, or the clone lacks some of the rows.
 func (g MergeBlocks) CountRows(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) {
-	if m.Applied > query.MaxCountedRows {
+	if size, err := l.State(g.After).Count(ctx); err != nil || !query.IsCheapToCount(m.Applied, size) {
 		return
 	}
 	if rows, err := query.CountRows(ctx, l, g.Before, g.After); err == nil {

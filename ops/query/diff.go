@@ -72,6 +72,16 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 // MaxCountedRows is the largest number of differing rows that a report counts.
 const MaxCountedRows = 10_000
 
+// FewChanges is the largest number of transactions whose rows a report counts in tables of any size.
+const FewChanges = 200
+
+// IsCheapToCount reports whether a report can afford to count the rows that some transactions have changed in
+// a state of the given size. In a large table each may lie in a leaf of its own, and reading those again
+// takes as long as the change itself.
+func IsCheapToCount(transactions, stateRows uint64) bool {
+	return transactions <= FewChanges || transactions <= MaxCountedRows && stateRows <= 2*MaxCountedRows
+}
+
 // CountRows counts the rows of users' tables that differ between two blocks. It fails with
 // plumbing.ErrTooLarge after MaxCountedRows.
 func CountRows(ctx context.Context, l *branch.Ledger, from, to branch.Block) (n exchange.RowCounts, err error) {

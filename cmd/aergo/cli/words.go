@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -76,6 +75,9 @@ func CommitName(ctx context.Context, r repo.API, id object.Hash) string {
 	if b, err := r.Resolve(ctx, id.String()); err != nil || b.Absorbed.IsZero() {
 		return id.Short()
 	}
-	b, _ := r.Show(ctx, id.String()) // a shallow clone may lack it
-	return cmp.Or(b.StandsFor, id).Short()
+	shown, err := r.FindCommit(ctx, id)
+	if err != nil { // a shallow clone may lack its parents
+		return id.Short()
+	}
+	return shown.Short()
 }

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -419,7 +420,7 @@ func describeRows(m repo.MergeResult) string {
 	switch n := m.Rows; {
 	case n != nil:
 		return ": " + tables.DescribeRows(shape.DiffStat{Added: n.Added, Changed: n.Changed, Removed: n.Removed, Schema: n.HasColumns})
-	case m.Applied > tables.MaxCountedChanges:
+	case m.Applied > query.FewChanges:
 		return ": " + cli.Changes(m.Applied)
 	}
 	return ""

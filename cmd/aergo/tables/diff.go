@@ -197,7 +197,7 @@ func DescribeRows(tables ...shape.DiffStat) string {
 
 // DescribeCommit is DescribeRows for a new commit. For a large one it counts the transactions instead.
 func DescribeCommit(ctx context.Context, r repo.API, done repo.CommitResult) string {
-	if done.Transactions > MaxCountedChanges {
+	if done.Transactions > query.FewChanges && !query.IsCheapToCount(done.Transactions, countAllRows(ctx, r, done.Block.String())) {
 		return cli.Changes(done.Transactions)
 	}
 	counts, err := CountChanges(ctx, &bookkeepingFilter{API: r}, done.Block.String()+"^", done.Block.String(), "")
@@ -205,6 +205,15 @@ func DescribeCommit(ctx context.Context, r repo.API, done repo.CommitResult) str
 		return cli.Changes(done.Transactions)
 	}
 	return DescribeRows(counts...)
+}
+
+// countAllRows returns the number of rows in all tables at a revision, or 0 if they cannot be read.
+func countAllRows(ctx context.Context, r repo.API, rev string) (rows uint64) {
+	all, _ := r.Tables(ctx, rev)
+	for _, t := range all {
+		rows += t.Rows
+	}
+	return rows
 }
 
 // formatCounts lists the non-zero counts, each formatted by formatCount, as in "2 added, 1 removed".
