@@ -29,7 +29,7 @@ func TestWasmAgrees(t *testing.T) {
 	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
 	must.Do(t, err)
 	runner := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "go_js_wasm_exec")
-	run := exec.CommandContext(t.Context(), "bash", runner, binary, "-test.v", "-test.run=TheSameAgain", fmt.Sprint("-programs=", count))
+	run := exec.CommandContext(t.Context(), "bash", runner, binary, "-test.v", "-test.run=Deterministic", fmt.Sprint("-programs=", count))
 	run.Env = []string{"PATH=" + os.Getenv("PATH"), fmt.Sprint("AERGO_SEED=", random.Seed(t))} // Wasm limits the environment's size
 	said, err := run.CombinedOutput()
 	if err != nil {
