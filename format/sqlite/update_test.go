@@ -359,6 +359,14 @@ func TestTheSizeOfTheDatabaseDoesNotMatter(t *testing.T) {
 	p.want("SELECT v FROM t", "new")
 }
 
+// SQLite has 256 MiB of memory here, so the export cannot load the other table.
+func TestExportKeepsATableBeyondSQLitesMemory(t *testing.T) {
+	p := newProgram(t, "PRAGMA page_size = 65536; CREATE TABLE scans (image);"+
+		strings.Repeat("INSERT INTO scans VALUES (zeroblob(10000000));", 28))
+	must.Do(t, export(t, p.path, output(t, "t", "{'k':1}")))
+	p.want("SELECT k FROM t; SELECT sum(length(image)) FROM scans", "1 280000000")
+}
+
 func TestARowBeyondSQLitesMemoryIsAnError(t *testing.T) {
 	p := newProgram(t, "CREATE TABLE t (k, v CHECK (length(hex(zeroblob(v))) > 0))")
 	if err := export(t, p.path, output(t, "t", "{'k':1,'v':400000000}")); !errors.Is(err, format.ErrLimit) {

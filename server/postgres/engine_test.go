@@ -127,6 +127,19 @@ func TestAdditionsStayAdditions(t *testing.T) {
 	)
 }
 
+func TestStoredValuesKeepTheirTypesInExpressions(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("CREATE TABLE stays (id int, first date, last date, is_paid boolean, guests int)",
+		"INSERT INTO stays VALUES (1, '2027-06-28', '2027-07-04', false, 7)")
+	c.check(
+		"TABLE stays", "1|2027-06-28|2027-07-04|f|7", // without its hidden key
+		"WITH s AS (TABLE stays) SELECT last - first, coalesce(last, first) - first FROM s", "6|6",
+		"SELECT json_build_object('paid', is_paid) FROM stays", `{"paid" : false}`,
+		"SELECT json_agg(is_paid) FROM stays", "[false]",
+		"SELECT guests / 2, round(guests::numeric / 90000 * 5000000, 2) FROM stays", "3|388.89",
+	)
+}
+
 func TestLiteralsAreReadAsTheTypesOfTheirColumns(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.run("CREATE TABLE loans (id int PRIMARY KEY, due date NOT NULL, is_back boolean, title text)",
