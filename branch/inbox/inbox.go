@@ -144,7 +144,7 @@ func (b *Inbox) TornBytes(c *Contents) (int64, error) {
 // parseInbox decodes a file up to its end or a torn tail.
 func parseInbox(file uint64, data []byte) (*Contents, error) {
 	c := &Contents{}
-	length, err := wal.EachFrame(data, c.applyFrame)
+	length, err := wal.EachFrame(data, wal.ErrDamaged, c.applyFrame)
 	if err != nil {
 		return nil, err
 	}

@@ -104,7 +104,7 @@ func (j *Journal) Load() (Contents, error) {
 // parse decodes a file up to its end or a torn tail.
 func parse(file uint64, data []byte) (Contents, error) {
 	var c decoder
-	length, err := wal.EachFrame(data, c.applyFrame)
+	length, err := wal.EachFrame(data, wal.ErrDamaged, c.applyFrame)
 	if err == nil && c.result != nil {
 		c.Pending.Done, err = c.result.decode()
 	}

@@ -1,4 +1,5 @@
 // Package wal implements the write-ahead logs that hold pending transactions and submitted batches.
+// A network node's journal is a single file of the same frames.
 //
 // A log is a folder of numbered files. A file is a sequence of frames, each consisting of the payload's
 // length (4 bytes, big-endian), its CRC-32C (4 bytes) and the payload.
@@ -10,14 +11,18 @@ package wal
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"hash/crc32"
 	"slices"
+
+	"aergo/repo/object"
 )
 
 const (
 	// HeadBytes is the size of a frame's header.
 	HeadBytes = 8
-	// MaxBytes bounds a payload.
+	// MaxBytes bounds the payloads that are written to a Log.
 	MaxBytes = 64 << 20
 )
 
@@ -29,10 +34,10 @@ func Next(data []byte) (payload []byte, size int) {
 		return nil, 0
 	}
 	n := binary.BigEndian.Uint32(data)
-	if n == 0 || n > MaxBytes || int(n) > len(data)-HeadBytes {
+	if n == 0 || int64(n) > int64(len(data)-HeadBytes) {
 		return nil, 0
 	}
-	payload = data[HeadBytes : HeadBytes+n]
+	payload = data[HeadBytes:][:n]
 	if checksum(payload) != binary.BigEndian.Uint32(data[4:]) {
 		return nil, 0
 	}
@@ -52,7 +57,7 @@ func FindNextFrame(data []byte) int {
 	for i := 1; i < len(data)-HeadBytes; i++ {
 		// Every payload begins with an array header, so most offsets can be ruled out without computing a
 		// checksum.
-		if data[i+HeadBytes]&majorArray != majorArray {
+		if data[i+HeadBytes]&majorMask != majorArray {
 			continue
 		}
 		if payload, _ := Next(data[i:]); payload != nil {
@@ -62,5 +67,26 @@ func FindNextFrame(data []byte) int {
 	return -1
 }
 
-// majorArray marks the first byte of an encoded array.
-const majorArray = 0x80
+// The first byte of an encoded array has the bits majorArray under majorMask.
+const majorMask, majorArray = 0xe0, 0x80
+
+// EachFrame calls take with the payload of each frame, up to the end or a torn tail, and returns the length
+// of these frames. It reports damage, and any error from take but object.ErrLater, by wrapping errDamaged.
+func EachFrame(data []byte, errDamaged error, take func(payload []byte) error) (lengthBytes int64, err error) {
+	for {
+		rest := data[lengthBytes:]
+		payload, size := Next(rest)
+		if payload == nil {
+			if FindNextFrame(rest) >= 0 {
+				return 0, fmt.Errorf("%w at byte %d: a frame in the middle of the file is unreadable", errDamaged, lengthBytes)
+			}
+			return lengthBytes, nil
+		}
+		if err := take(payload); errors.Is(err, object.ErrLater) {
+			return 0, fmt.Errorf("at byte %d: %w", lengthBytes, err)
+		} else if err != nil {
+			return 0, fmt.Errorf("%w at byte %d: %w", errDamaged, lengthBytes, err)
+		}
+		lengthBytes += int64(size)
+	}
+}

@@ -34,7 +34,7 @@ func TestDamageIsToldFromATornTail(t *testing.T) {
 		{"malformed payload", nil, object.ErrMalformed, 0, wal.ErrDamaged},
 		{"payload of a later version", nil, object.ErrLater, 0, object.ErrLater},
 	} {
-		got, err := wal.EachFrame(slices.Concat(frame, test.second), func([]byte) error { return test.refusal })
+		got, err := wal.EachFrame(slices.Concat(frame, test.second), wal.ErrDamaged, func([]byte) error { return test.refusal })
 		isDamage := errors.Is(test.want, wal.ErrDamaged)
 		if got != int64(test.lengthBytes) || !errors.Is(err, test.want) || errors.Is(err, wal.ErrDamaged) != isDamage {
 			t.Errorf("%s: %d bytes, %v, want %d, %v", test.name, got, err, test.lengthBytes, test.want)

@@ -13,7 +13,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
-	"aergo/repo/object"
 )
 
 // ErrDamaged is wrapped when a log is corrupt.
@@ -165,25 +164,4 @@ func (l Log) Remove(file uint64) error {
 		return fmt.Errorf("%s: it is the current file", l.Name(file))
 	}
 	return l.fs.Remove(l.Name(file))
-}
-
-// EachFrame calls take with the payload of each frame, up to the end or a torn tail, and returns the length
-// of these frames. An error from take is reported as ErrDamaged, unless it wraps object.ErrLater.
-func EachFrame(data []byte, take func(payload []byte) error) (lengthBytes int64, err error) {
-	for {
-		rest := data[lengthBytes:]
-		payload, size := Next(rest)
-		if payload == nil {
-			if FindNextFrame(rest) >= 0 {
-				return 0, fmt.Errorf("%w at byte %d: a frame in the middle of the file is unreadable", ErrDamaged, lengthBytes)
-			}
-			return lengthBytes, nil
-		}
-		if err := take(payload); errors.Is(err, object.ErrLater) {
-			return 0, fmt.Errorf("at byte %d: %w", lengthBytes, err)
-		} else if err != nil {
-			return 0, fmt.Errorf("%w at byte %d: %w", ErrDamaged, lengthBytes, err)
-		}
-		lengthBytes += int64(size)
-	}
 }

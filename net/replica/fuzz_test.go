@@ -3,6 +3,7 @@ package replica
 import (
 	"testing"
 
+	"aergo/branch/wal"
 	"aergo/consensus"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -73,23 +74,27 @@ func FuzzSnapshot(f *testing.F) {
 
 // FuzzJournal reads a journal, frame by frame.
 func FuzzJournal(f *testing.F) {
-	b := appendFrame(nil, someBase().encode())
+	b := wal.Append(nil, someBase().encode())
 	for _, frame := range encodeEntries(someEntries()) {
 		b = append(b, frame...)
 	}
 	f.Add(b)
 	f.Add(append(b, 0, 0, 0, 0, 0, 0, 0, 0, 0))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if payload, whole := nextFrame(data); whole {
+		if payload, _ := wal.Next(data); payload != nil {
 			if g, err := readBase(payload); err == nil && string(g.encode()) != string(payload) {
 				t.Errorf("a base has two encodings")
 			}
 		}
 		// Decode payloads without a valid checksum, too.
 		if entries, err := readEntries(data); err == nil && len(entries) > 0 &&
-			string(encodeEntries(entries)[0][frameHeaderBytes:]) != string(data) {
+			string(encodeEntries(entries)[0][wal.HeadBytes:]) != string(data) {
 			t.Errorf("entries have two encodings")
 		}
-		_ = hasIntactTail(data)
+		if _, _, size, err := decodeJournal(data); err == nil {
+			if _, _, again, err := decodeJournal(data[:size]); err != nil || again != size {
+				t.Errorf("without its torn tail the journal has %d bytes instead of %d: %v", again, size, err)
+			}
+		}
 	})
 }

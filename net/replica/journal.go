@@ -1,15 +1,14 @@
 package replica
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/branch/wal"
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
@@ -25,13 +24,10 @@ var ErrDamaged = problem.Explain(errors.New("damaged journal"), "this node's rec
 	"stop the daemon, and run aergo network recover")
 
 const (
-	journalFile      = "journal"
-	frameHeaderBytes = 8 // length and checksum of a frame
-	// maxFrameBytes is the maximum size of a frame, the checksummed unit in which the journal is written. It
-	// is large enough for a Tree of Life, or for a block with its content.
+	journalFile = "journal"
+	// maxFrameBytes is large enough for a Tree of Life, or for a block with its content.
 	maxFrameBytes = directorytree.MaxTreeBytes + 1<<20
-	// fullFrameBytes is the size at which the journal ends a frame, a checksummed group of entries, and
-	// begins the next frame.
+	// fullFrameBytes is the size at which the journal ends a frame, and begins the next.
 	fullFrameBytes = 16 << 20
 	// compactBytes is the size at which a journal is compacted.
 	compactBytes = 32 << 20
@@ -69,24 +65,14 @@ type journalEntry struct {
 // when the journal is opened. Any other damage is an error, because a node that has lost the record of a vote
 // could contradict it. A journal is not safe for concurrent use.
 //
-// A frame is the length and the CRC-32C of its payload, 4 bytes each, big-endian, and the payload.
-// That is [1, tree, history, opening, roll] for the base, and [1, [[kind, data, content, roll], ...]] for
-// entries. An opening or roll that is absent is empty, and is left out at the end of its array.
+// The frames are those of package [wal]. A payload is [1, tree, history, opening, roll] for the base, and
+// [1, [[kind, data, content, roll], ...]] for entries. An opening or roll that is absent is empty, and is
+// left out at the end of its array.
 type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
 	sizeBytes int64
 	baseBytes int64 // size after the last replace
-}
-
-func checksum(payload []byte) uint32 {
-	return crc32.Checksum(payload, crc32.MakeTable(crc32.Castagnoli))
-}
-
-func appendFrame(b, payload []byte) []byte {
-	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
-	b = binary.BigEndian.AppendUint32(b, checksum(payload))
-	return append(b, payload...)
 }
 
 func (base *journalBase) encode() []byte {
@@ -159,7 +145,7 @@ func encodeEntries(entries []journalEntry) [][]byte {
 		}
 		b := object.AppendUint(object.AppendArray(make([]byte, 0, len(encoded)+16), 2), wireVersion)
 		b = append(object.AppendArray(b, n), encoded...)
-		frames, entries = append(frames, appendFrame(nil, b)), entries[n:]
+		frames, entries = append(frames, wal.Append(nil, b)), entries[n:]
 	}
 	return frames
 }
@@ -238,70 +224,22 @@ func (j *journal) read() (base *journalBase, entries []journalEntry, err error) 
 
 // decodeJournal returns the contents of a journal, and its size without a torn frame at the end.
 func decodeJournal(data []byte) (base *journalBase, entries []journalEntry, sizeBytes int64, err error) {
-	for {
-		rest := data[sizeBytes:]
-		payload, intact := nextFrame(rest)
-		if !intact && hasIntactTail(rest) {
-			return nil, nil, 0, fmt.Errorf("%w at byte %d, before its end", ErrDamaged, sizeBytes)
-		}
-		if !intact {
-			break
-		}
+	sizeBytes, err = wal.EachFrame(data, ErrDamaged, func(payload []byte) (err error) {
 		if base == nil {
 			base, err = readBase(payload)
-		} else {
-			var more []journalEntry
-			more, err = readEntries(payload)
-			entries = append(entries, more...)
+			return err
 		}
-		if errors.Is(err, object.ErrLater) {
-			return nil, nil, 0, fmt.Errorf("at byte %d: %w", sizeBytes, err)
-		}
-		if err != nil {
-			return nil, nil, 0, fmt.Errorf("%w at byte %d: %w", ErrDamaged, sizeBytes, err)
-		}
-		sizeBytes += frameHeaderBytes + int64(len(payload))
+		more, err := readEntries(payload)
+		entries = append(entries, more...)
+		return err
+	})
+	if err != nil {
+		return nil, nil, 0, err
 	}
 	if base == nil {
 		return nil, nil, 0, fmt.Errorf("%w: its first record is missing", ErrDamaged) // replace writes the base atomically
 	}
 	return base, entries, sizeBytes, nil
-}
-
-// nextFrame returns the payload of the first frame of data, and false if it is incomplete or corrupt.
-func nextFrame(data []byte) ([]byte, bool) {
-	if len(data) < frameHeaderBytes {
-		return nil, false
-	}
-	size := binary.BigEndian.Uint32(data)
-	if size == 0 || size > maxFrameBytes || int64(len(data)) < frameHeaderBytes+int64(size) {
-		return nil, false
-	}
-	payload := data[frameHeaderBytes : frameHeaderBytes+size]
-	return payload, checksum(payload) == binary.BigEndian.Uint32(data[4:])
-}
-
-// hasIntactTail reports whether the broken frame at the start of data is followed by intact frames up to the
-// end. If so, the frame is corrupt, because an interrupted write can only tear the last frame.
-func hasIntactTail(data []byte) bool {
-	for at := 1; at+frameHeaderBytes+1 < len(data); at++ {
-		// Every frame's payload begins with the header of a short CBOR array, followed by wireVersion.
-		if data[at+frameHeaderBytes]&0xf0 == 0x80 && data[at+frameHeaderBytes+1] == wireVersion && allFramesIntact(data[at:]) {
-			return true
-		}
-	}
-	return false
-}
-
-func allFramesIntact(data []byte) bool {
-	for len(data) > 0 {
-		payload, intact := nextFrame(data)
-		if !intact {
-			return false
-		}
-		data = data[frameHeaderBytes+len(payload):]
-	}
-	return true
 }
 
 // append appends and syncs entries.
@@ -323,7 +261,7 @@ func (j *journal) needsCompaction(bytes int64) bool { return j.sizeBytes > max(b
 
 // replace atomically replaces the journal's starting state (base) and all its entries.
 func (j *journal) replace(base *journalBase, entries []journalEntry) error {
-	b := appendFrame(nil, base.encode())
+	b := wal.Append(nil, base.encode())
 	for _, frame := range encodeEntries(entries) {
 		b = append(b, frame...)
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -128,6 +129,14 @@ func TestDamagedJournal(t *testing.T) {
 		must.Do(t, util.WriteFile(fs, journalFile, append(append([]byte(nil), whole...), tail...), 0o600))
 		if got, err := journalNames(t, fs); err != nil || got != "a b c" {
 			t.Errorf("with a tail of %d bytes: %q, %v", len(tail), got, err)
+		}
+
+		// A torn tail must not hide earlier damage: the node would forget its votes.
+		bent := slices.Concat(whole, tail)
+		bent[ends[1]-1] ^= 0x55
+		must.Do(t, util.WriteFile(fs, journalFile, bent, 0o600))
+		if got, err := journalNames(t, fs); !errors.Is(err, ErrDamaged) {
+			t.Errorf("with damage before a tail of %d bytes: %q, %v", len(tail), got, err)
 		}
 	}
 }

@@ -213,7 +213,7 @@ func (l *Log) lastValid(f billy.File) (last Entry, end, size int64, err error) {
 			return last, end, size, nil
 		}
 		err = l.damageError(offset, err)
-		if validPrefixLen(line) > 0 || errors.Is(err, object.ErrLater) || repairLine(line) != nil {
+		if !isTorn(line) {
 			break
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/bitrot"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/object"
 )
 
 // RepairResult describes the repairs that Repair has made.
@@ -47,7 +48,7 @@ func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	}
 	if newest, _ := durable.Noted(l.fs, l.path+NoteEnding); last < newest {
 		out.Lost = int(newest) - len(entries)
-	} else if isTorn(data) {
+	} else if isTorn(lastLine(data)) {
 		out.Lost-- // the torn last line was never acknowledged
 	}
 	if renumber(entries) {
@@ -95,11 +96,14 @@ func renumber(entries []Entry) (hadGap bool) {
 	return hadGap
 }
 
-// isTorn reports whether the last line was interrupted before it was acknowledged.
-func isTorn(data []byte) bool {
-	last := data[bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n')+1:]
-	_, err := decode(last)
-	return len(last) > 0 && err != nil && validPrefixLen(last) == 0 && repairLine(last) == nil
+func lastLine(data []byte) []byte {
+	return data[bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n')+1:]
+}
+
+// isTorn reports whether line can be the remains of an interrupted append.
+func isTorn(line []byte) bool {
+	_, err := decode(line)
+	return len(line) > 0 && err != nil && !errors.Is(err, object.ErrLater) && validPrefixLen(line) == 0 && repairLine(line) == nil
 }
 
 // read returns the entries of a damaged log that can be read.
