@@ -203,7 +203,7 @@ func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 		if f.Column < 0 {
 			return f.Number, true
 		}
-		return numberOf(b.Columns[f.Column].At(row))
+		return NumberOf(b.Columns[f.Column].At(row))
 	}
 
 	left, ok := f.Left.eval(b, row)
@@ -219,7 +219,8 @@ func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 	return left.Mul(right), true
 }
 
-func numberOf(enc []byte) (decimal.Number, bool) {
+// NumberOf returns the number that a value adds to a sum, or false if it is not a number.
+func NumberOf(enc []byte) (decimal.Number, bool) {
 	if coefficient, scale, ok := value.AsSmall(enc); ok {
 		return decimal.New(coefficient, scale), true
 	}

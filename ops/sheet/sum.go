@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"aergo/ops/columnar"
 	"aergo/ops/display"
 	"aergo/table/decimal"
 	"aergo/table/value"
@@ -157,7 +158,7 @@ func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
 			continue
 		}
 		s.count++
-		n, ok := numberOf(values[i])
+		n, ok := columnar.NumberOf(values[i])
 		if !ok || s.columns[i].declared.Type == value.TypeText {
 			continue
 		}
@@ -169,16 +170,6 @@ func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
 		s.sum = s.sum.Add(n)
 		s.isMixed = s.isMixed || f != s.format
 	}
-}
-
-func numberOf(enc []byte) (decimal.Number, bool) {
-	if !value.IsNumber(enc) {
-		return decimal.Number{}, false
-	}
-	if coefficient, scale, ok := value.AsSmall(enc); ok {
-		return decimal.New(coefficient, scale), true
-	}
-	return decimal.Parse(value.AppendPlain(nil, enc))
 }
 
 func (s *summer) summary() Summary {
