@@ -14,6 +14,10 @@ import (
 // repeat those, so they count as one if nothing else has changed, and otherwise not at all. They follow the
 // rows of their files, so only the last chunks are searched, and a count costs the same for any batch.
 
+// maySave reports whether a chunk of n transactions is worth that search, which a log makes for every commit.
+// The saved version of a file with many rows is a long value.
+func maySave(n uint64, hasLongValues bool) bool { return n <= 256 || hasLongValues }
+
 // CountPending returns the number of changes in p.
 func CountPending(ctx context.Context, c branch.Chain, p *branch.PendingBatch) uint64 {
 	var n uint64
@@ -21,7 +25,7 @@ func CountPending(ctx context.Context, c branch.Chain, p *branch.PendingBatch) u
 		closed := &object.Batch{Chunks: p.Closed, Count: p.Count(), Extensions: p.Extensions()}
 		n = uint64(len(lastSaved(ctx, c, branch.Batch{Batch: closed})))
 	}
-	if slices.ContainsFunc(p.Open.Names(), saved.IsTable) {
+	if maySave(uint64(p.Open.Count()), p.Extensions() != nil) && slices.ContainsFunc(p.Open.Names(), saved.IsTable) {
 		chunk, _ := object.DecodeChunk(p.Open.Encode()) // it has just been encoded
 		n += uint64(len(savedIn(chunk, 0)))
 	}
@@ -44,7 +48,7 @@ func CountChanges(ctx context.Context, c branch.Chain, b branch.Batch) func(firs
 // lastSaved returns the indices in b of the transactions on saved versions in its last chunk.
 func lastSaved(ctx context.Context, c branch.Chain, b branch.Batch) []uint64 {
 	last := len(b.Chunks) - 1
-	if last < 0 {
+	if last < 0 || !maySave(b.Chunks[last].Count, b.NamesValues()) {
 		return nil
 	}
 	chunk, _ := c.Chunk(ctx, b, last) // a partial clone may lack it, and then counts all transactions
