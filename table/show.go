@@ -112,20 +112,34 @@ func (s *Schema) Called(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// Names returns the names that refer to a stored field: its column's current name, and then the former names
-// that no other column has taken.
-func (s *Schema) Names(field string) []string {
+// NameOf returns the name under which a stored field is shown. s may be nil.
+func (s *Schema) NameOf(field string) string {
+	name, _ := s.findName(field)
+	return name
+}
+
+func (s *Schema) findName(field string) (name string, isDeclared bool) {
 	if s == nil {
-		return []string{field}
+		return field, false
 	}
 	i, ok := slices.BinarySearchFunc(s.shown, field, func(c shownColumn, id string) int { return strings.Compare(c.id, id) })
 	if !ok {
-		return []string{s.undeclaredName(field)}
+		return s.undeclaredName(field), false
 	}
-	names := []string{s.shown[i].name}
-	c, _ := s.Called(names[0])
+	return s.shown[i].name, true
+}
+
+// Names returns the names that refer to a stored field: its column's current name, and then the former names
+// that no other column has taken. Unlike NameOf, it searches all columns.
+func (s *Schema) Names(field string) []string {
+	current, isDeclared := s.findName(field)
+	names := []string{current}
+	if !isDeclared {
+		return names
+	}
+	c, _ := s.Called(current)
 	for _, name := range append([]string{field}, strings.Split(c.Was, "\n")...) {
-		if other, ok := s.Called(name); ok && other.Field() == field && name != names[0] {
+		if other, ok := s.Called(name); ok && other.Field() == field && name != current {
 			names = append(names, name)
 		}
 	}

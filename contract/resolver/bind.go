@@ -89,7 +89,7 @@ func (s *Session) contextDatum(r ref) datum {
 	case "cell.row_key":
 		return s.jsonArray(c.Key)
 	case "cell.field":
-		return text(c.Schema.Names(c.Field)[0])
+		return text(c.Schema.NameOf(c.Field))
 	}
 	return datum{typ: sqlite3.INTEGER, integer: c.TimeMillis}
 }

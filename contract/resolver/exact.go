@@ -241,7 +241,7 @@ func contextValue(c *Case, r ref) lang.Value {
 	case "cell.row_key":
 		return list(c.Key)
 	case "cell.field":
-		return lang.OfText(c.Schema.Names(c.Field)[0])
+		return lang.OfText(c.Schema.NameOf(c.Field))
 	}
 	return lang.OfInt(c.TimeMillis)
 }

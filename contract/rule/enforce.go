@@ -348,7 +348,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 					return err
 				}
 				if v.Kind() == lang.Null && set.IndexOfID(id) >= 0 {
-					h.reportViolation(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
+					h.reportViolation(c, []string{id}, "%s is required", set.Schema.NameOf(id))
 					return nil
 				}
 			}

@@ -76,7 +76,7 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemo
 func (r *Rule) formatColumns(s *table.Schema) string {
 	var names []string
 	for _, c := range r.Columns {
-		names = append(names, s.Names(c)[0])
+		names = append(names, s.NameOf(c))
 	}
 	return strings.Join(names, " and ")
 }

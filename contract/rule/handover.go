@@ -48,7 +48,7 @@ func (h Handover) Matches(row *relation.Row) (bool, error) {
 
 // Describe returns the handover's condition on rows as text, using the names that the columns have in s.
 func (h Handover) Describe(s *table.Schema) string {
-	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
+	return h.Condition.Renamed(s.NameOf)
 }
 
 // isByKey reports whether a row's key alone shows that the row was handed over. If not, a separate entry must

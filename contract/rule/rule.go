@@ -229,7 +229,7 @@ func Parse(f value.Field) (*Rule, error) {
 
 // Describe returns a readable description of the rule, with the columns' current names.
 func (r *Rule) Describe(s *table.Schema) string {
-	name := func(id string) string { return s.Names(id)[0] }
+	name := s.NameOf
 	var names []string
 	for _, c := range r.Columns {
 		names = append(names, name(c))
@@ -384,7 +384,7 @@ func referredKey(values []lang.Value) ([]byte, bool, error) {
 // already in fields, and the columns that the argument named lists.
 func (s *Set) WithDefaults(fields []value.Field, named []string) []value.Field {
 	for _, r := range s.Rules {
-		if r.Kind != lang.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {
+		if r.Kind != lang.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.NameOf(r.Columns[0])) {
 			continue
 		}
 		if !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == r.Columns[0] }) {

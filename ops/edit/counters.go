@@ -80,7 +80,7 @@ func (c *CounterWriter) lastWritten(requested []table.Spec) [][]table.Spec {
 			schema, _ := c.rewriter.Schema(specs[i].Table) // cached since Write
 			specs[i].Fields = slices.Clone(specs[i].Fields)
 			for j, f := range specs[i].Fields {
-				specs[i].Fields[j].Name = schema.Names(f.Name)[0]
+				specs[i].Fields[j].Name = schema.NameOf(f.Name)
 			}
 		}
 	}

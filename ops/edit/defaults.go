@@ -18,7 +18,7 @@ func (ch *schemaChanger) fillDefaults() error {
 	declared := ch.before.Copy()
 	for _, f := range ch.next.Rules {
 		d, isDefault := table.DefaultValue(table.RuleField(f.Name), f.Enc)
-		c, _ := ch.next.For(ch.next.Names(d.Name)[0])
+		c, _ := ch.next.For(ch.next.NameOf(d.Name))
 		if isDefault && ch.addsWithDefault(c) {
 			defaults = append(defaults, d)
 			declared = declared.With(c)

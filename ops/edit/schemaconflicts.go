@@ -61,7 +61,7 @@ func describeConflicts(
 		if err != nil {
 			return "", err
 		}
-		cells = append(cells, strings.TrimSpace(keytext.Format(key)+" "+schema.Names(d.Field)[0]))
+		cells = append(cells, strings.TrimSpace(keytext.Format(key)+" "+schema.NameOf(d.Field)))
 	}
 
 	if len(cells) > maxNamedMisfits {

@@ -37,7 +37,7 @@ func (f File) ListBadRows(refusal error, t *Table, prefix string) error {
 	for _, row := range bad.Rows {
 		_, id, tuple, _ := key.Split(row.Key)
 		if t.Name == id || t.Name == row.Table {
-			each := f.locate(tuple, t.Schema.Names(row.Field)[0])
+			each := f.locate(tuple, t.Schema.NameOf(row.Field))
 			each.text += ": " + strings.TrimPrefix(row.Reason, id+": ")
 			found = append(found, each)
 		}

@@ -87,7 +87,7 @@ func (s *Schemas) NameOf(name, field string) string {
 	if err != nil || field == "" {
 		return field
 	}
-	return sc.Names(field)[0]
+	return sc.NameOf(field)
 }
 
 // Invalidate makes the next call of Of read a table's schema again.

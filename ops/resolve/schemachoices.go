@@ -88,7 +88,7 @@ func (c *choiceCompleter) convertChoice(x choice) []byte {
 	if err != nil || kind != rowkey.KindRow || x.Value == nil { // addSpec reports the error
 		return x.Value
 	}
-	column, isDeclared := schema.Column(schema.Names(x.cell.Field)[0])
+	column, isDeclared := schema.Column(schema.NameOf(x.cell.Field))
 	if !isDeclared || column.Field() != x.cell.Field || column.Accepts(x.Value) {
 		return x.Value
 	}

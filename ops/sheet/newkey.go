@@ -64,7 +64,7 @@ func (g *grid) moveRow(ctx context.Context, c *Change, put table.Spec) ([]table.
 
 	kept := table.FieldList(g.Schema.Show(c.stored))
 	for _, f := range edit.DefaultsOf(g.ID(), g.Schema) { // an empty cell stays empty
-		kept = append(kept, value.Field{Name: g.Schema.Names(f.Name)[0], Enc: value.AppendNull(nil)})
+		kept = append(kept, value.Field{Name: g.Schema.NameOf(f.Name), Enc: value.AppendNull(nil)})
 	}
 	insert := table.Spec{Code: table.Insert, Table: c.Table, Fields: put.Fields}
 	for _, f := range kept {

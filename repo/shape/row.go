@@ -75,7 +75,7 @@ func Indexes(s *table.Schema) []Index {
 
 // columnNames returns the present names of columns, given their ids.
 func columnNames(s *table.Schema, ids []string) []string {
-	return mapSlice(ids, func(id string) string { return s.Names(id)[0] })
+	return mapSlice(ids, s.NameOf)
 }
 
 // Column is a column of a table.

@@ -219,7 +219,7 @@ func (t *Table) readRule(r *rule.Rule) {
 	case lang.RuleReferences:
 		c.Kind, c.Table = ForeignKey, r.Table
 	case lang.RuleCheck:
-		c.Kind, c.Check = Check, r.Check.Renamed(func(id string) string { return t.Schema.Names(id)[0] })
+		c.Kind, c.Check = Check, r.Check.Renamed(t.Schema.NameOf)
 		if len(columns) == 1 && t.Columns[columns[0]].applyPrecisionCheck(c.Check) {
 			return
 		}

@@ -53,7 +53,7 @@ func (x *executor) findTarget(st *dialect.Statement) (target, error) {
 		t.key = schema.Key
 	}
 	for _, f := range edit.DefaultsOf(name, schema) {
-		t.defaults = append(t.defaults, value.Field{Name: schema.Names(f.Name)[0], Enc: f.Enc})
+		t.defaults = append(t.defaults, value.Field{Name: schema.NameOf(f.Name), Enc: f.Enc})
 	}
 	return t, err
 }
