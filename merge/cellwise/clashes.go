@@ -58,7 +58,7 @@ func (p *planner) findClashes() {
 	}
 	base := p.rowsAt(p.view(p.common[0].ID).state.WithoutFilling(), rows) // the executor will need the target's nodes again
 	var theirs [][]byte                                                   // without merges, the source's rows follow from its transactions
-	if slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }) {
+	if p.hasSourceMerged() {
 		theirs = p.rowsAt(p.theirs.state.WithoutFilling(), rows)
 	}
 
@@ -76,6 +76,11 @@ func (p *planner) findClashes() {
 	p.fail(results[0].Err())
 	p.fail(results[1].Err())
 	p.Bases(p.ours.ID, p.theirs.ID) // extends the horizon as cellmerge would
+}
+
+// hasSourceMerged reports whether a block that only the source has is a merge.
+func (p *planner) hasSourceMerged() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), func(b ancestry.Block) bool { return !b.Absorbed.IsZero() })
 }
 
 // mayHaveClashes reports whether the merge may use the fast path for simple conflicts (see [clash]). That

@@ -6,6 +6,7 @@ import (
 
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/value"
 )
@@ -17,11 +18,15 @@ import (
 // computes the cell as the target's value plus the included increments. So including another transaction
 // changes the row just as running it does. If a check refuses that row, the retry would fail too, whatever
 // happens to the transaction's other rows, since a check reads only its own row.
+//
+// An order may also put other cells of the row, such as the date of the last sale. Cells merge independently,
+// so the same then holds for a check of a single cell that nobody has put.
 
 // An overdraft describes a row whose check has refused a full retry.
 type overdraft struct {
-	isSum  bool
-	fields map[string]bool // the cells of which an increment waits for good
+	isSum  bool // apart from the cells in put
+	put    map[string]bool
+	fields map[string]bool // the cells of which a change waits for good
 }
 
 // noteOverdraft records that the retry of a transaction has failed, while its rows still include it.
@@ -31,7 +36,8 @@ func (t *trial) noteOverdraft(in *incomingTx) {
 		return
 	}
 	if t.overdrafts[row] == nil {
-		t.overdrafts[row] = &overdraft{isSum: t.isSumRow(row), fields: map[string]bool{}}
+		put := t.findPutCells(row)
+		t.overdrafts[row] = &overdraft{isSum: t.isSumRow(row, put), put: put, fields: map[string]bool{}}
 	}
 	for _, f := range in.fieldsOn(row) {
 		t.overdrafts[row].fields[f.Name] = true
@@ -40,13 +46,41 @@ func (t *trial) noteOverdraft(in *incomingTx) {
 
 // isOverdraft reports whether a check of a sum row refuses the transaction.
 func (t *trial) isOverdraft(in *incomingTx) bool {
-	refusal := t.refusals[in.Tx]
-	if t.overdrafts[checkedRow(refusal)] == nil || slices.ContainsFunc(in.rowKeys(), isSchemaKey) {
+	row := checkedRow(t.refusals[in.Tx])
+	o := t.overdrafts[row]
+	if o == nil || slices.ContainsFunc(in.rowKeys(), isSchemaKey) {
 		return false
 	}
-	row := checkedRow(t.runAsWritten(in))
-	o := t.overdrafts[row]
-	return o != nil && o.isSum && !slices.ContainsFunc(in.fieldsOn(row), func(f operation.Arg) bool { return !o.fields[f.Name] })
+	var ruling *execution.Ruling
+	if len(o.put) > 0 { // a put would miss the value of the refused put before it
+		ruling = &execution.Ruling{Wide: true, AllowsMisfits: t.allowsMisfits(), Effects: in.incrementsOn(row)}
+	}
+	x := t.tryWith(in, ruling)
+	row = checkedRow(x)
+	if o = t.overdrafts[row]; o == nil || !o.isSum || len(o.put) > 0 && (x.Field == "" || o.put[x.Field]) {
+		return false
+	}
+	return !slices.ContainsFunc(in.fieldsOn(row), func(f operation.Arg) bool { return !o.fields[f.Name] })
+}
+
+// findPutCells returns the cells of a row that the source puts. It returns none if the source has merged
+// meanwhile: a retry of a put might then read further back, which the block records.
+func (t *trial) findPutCells(row string) map[string]bool {
+	if len(t.common) != 1 || t.hasSourceMerged() {
+		return nil
+	}
+	put := map[string]bool{}
+	for _, in := range t.byRow[row] {
+		for _, op := range in.ops {
+			if string(op.Key) != row || op.Code != operation.Put {
+				continue
+			}
+			for _, f := range op.Fields {
+				put[f.Name] = true
+			}
+		}
+	}
+	return put
 }
 
 // allowsOverdrafts reports whether nothing but the incoming operations changes the target's rows.
@@ -55,26 +89,50 @@ func (t *trial) allowsOverdrafts() bool {
 		len(t.undone)+len(t.kept)+len(t.frozen)+len(t.merge.Forced) == 0
 }
 
-// maySum implements cellmerge.Merge.MaySum. It leaves out reverts, for which planner.Saw reads more history.
-func (t *trial) maySum(row string) bool {
+// maySum implements cellmerge.Merge.MaySum.
+func (t *trial) maySum(row string) bool { return t.maySkipMerges(row) && t.isSumRow(row, nil) }
+
+// mayStandOff implements cellmerge.Merge.MayStandOff.
+func (t *trial) mayStandOff(row string) bool {
+	kind, name, _, _ := key.Split([]byte(row))
+	if kind != key.KindRow || len(t.decided) > 0 || !t.maySkipMerges(row) {
+		return false
+	}
+	put := t.findPutCells(row)
+	return len(put) > 0 && t.hasPlainEdits(row, put) && t.findTableDispute(name) == nil
+}
+
+// maySkipMerges is false for a row with reverts, among others: for those planner.Saw reads more history.
+func (t *trial) maySkipMerges(row string) bool {
 	_, name, _, _ := key.Split([]byte(row))
 	schema, err := key.Schema(name)
 	isRevert := func(in *incomingTx) bool {
 		_, ok := in.tx.Revert()
 		return ok
 	}
-	return err == nil && !t.contested[string(schema)] && t.allowsOverdrafts() &&
-		!slices.ContainsFunc(t.byRow[row], isRevert) && t.isSumRow(row)
+	return err == nil && !t.contested[string(schema)] && t.allowsOverdrafts() && !slices.ContainsFunc(t.byRow[row], isRevert)
 }
 
-func (t *trial) isSumRow(row string) bool {
+func (t *trial) isSumRow(row string, put map[string]bool) bool {
+	return len(t.merge.Row(row).Open) == 0 && t.hasPlainEdits(row, put)
+}
+
+// hasPlainEdits reports whether the source has only incremented a row, apart from puts of the cells in put.
+func (t *trial) hasPlainEdits(row string, put map[string]bool) bool {
 	merged := t.merge.Row(row)
 	_, name, _, _ := key.Split([]byte(row))
-	if t.reviews[name] != nil || len(merged.Open)+len(merged.Ours.Open)+len(merged.Theirs.Open) > 0 {
+	if t.reviews[name] != nil || len(merged.Ours.Open)+len(merged.Theirs.Open) > 0 {
 		return false
 	}
-	isOther := func(op operation.Op) bool { return string(op.Key) == row && op.Code != operation.Incr }
-	mayMisfit := func(f operation.Arg) bool { return !isModest(f.Value) || !isModest(merged.Ours.Cell(f.Name).Shown()) }
+	isOther := func(op operation.Op) bool {
+		return string(op.Key) == row && op.Code != operation.Incr && (put == nil || !isPlainPut(&op))
+	}
+	mayMisfit := func(f operation.Arg) bool {
+		if put[f.Name] {
+			return value.KindOf(f.Value) == value.KindList || value.IsLong(f.Value)
+		}
+		return !isModest(f.Value) || !isModest(merged.Ours.Cell(f.Name).Shown())
+	}
 	return !slices.ContainsFunc(t.byRow[row], func(in *incomingTx) bool {
 		return t.Lacks(t.ours.ID, in.Tx) || merged.IsOnRival(in.Tx) ||
 			slices.ContainsFunc(in.ops, isOther) || slices.ContainsFunc(in.fieldsOn(row), mayMisfit)
@@ -103,4 +161,21 @@ func (t *incomingTx) fieldsOn(row string) (fields []operation.Arg) {
 		}
 	}
 	return fields
+}
+
+// incrementsOn returns the effect of the transaction's increments on a row.
+func (t *incomingTx) incrementsOn(row string) (effects []execution.Effect) {
+	for i, op := range t.ops {
+		if string(op.Key) != row || op.Code != operation.Incr {
+			continue
+		}
+		if effects != nil { // a ruling has one effect for each row
+			return nil
+		}
+		effects = []execution.Effect{{Key: op.Key, Op: uint64(i)}}
+		for _, f := range op.Fields {
+			effects[0].Fields = append(effects[0].Fields, fieldEffect(&op, &f))
+		}
+	}
+	return effects
 }

@@ -212,7 +212,7 @@ func (p *planner) mergeContested(t *trial) {
 	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
 	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
 	p.resetMerge()
-	p.merge.MaySum = t.maySum
+	p.merge.MaySum, p.merge.MayStandOff = t.maySum, t.mayStandOff
 	var all []cellmerge.IncomingTx
 	for i := range p.txs {
 		in := &p.txs[i]

@@ -290,14 +290,18 @@ func (t *trial) Might(id cellmerge.IncomingTx) bool {
 	if slices.ContainsFunc(in.ops, func(op operation.Op) bool { return !op.Code.IsDelta() }) || in.ops == nil {
 		return !t.isOverdraft(in)
 	}
-	x := t.runAsWritten(in)
+	x := t.tryWith(in, nil)
 	return x == nil || x.Reason.Conflict()
 }
 
-// runAsWritten returns the exclusion, if any, of a refused transaction if it ran now without a ruling.
-func (t *trial) runAsWritten(in *incomingTx) (x *object.Exclusion) {
+// tryWith returns the exclusion, if any, of a refused transaction if it ran now. Without a ruling it runs as
+// it was written.
+func (t *trial) tryWith(in *incomingTx, ruling *execution.Ruling) (x *object.Exclusion) {
 	refusal := t.refusals[in.Tx]
 	delete(t.found.Rulings, in.Tx)
+	if ruling != nil {
+		t.found.Rulings[in.Tx] = ruling
+	}
 	if !t.run(in, false) {
 		x = t.refusals[in.Tx]
 	}

@@ -62,7 +62,13 @@ type Position struct {
 
 // Compare orders positions by time, then block, then number.
 func (p Position) Compare(q Position) int {
-	return cmp.Or(cmp.Compare(p.TimeMillis, q.TimeMillis), bytes.Compare(p.Block[:], q.Block[:]), cmp.Compare(p.Number, q.Number))
+	switch {
+	case p.TimeMillis != q.TimeMillis:
+		return cmp.Compare(p.TimeMillis, q.TimeMillis)
+	case p.Block != q.Block:
+		return bytes.Compare(p.Block[:], q.Block[:])
+	}
+	return cmp.Compare(p.Number, q.Number)
 }
 
 func compareOps(a, b *CellOp) int { return a.Place.Compare(b.Place) }
@@ -73,7 +79,9 @@ func sortedOps(lists ...[]*CellOp) []*CellOp {
 	if len(all) < 2 {
 		return all
 	}
-	slices.SortStableFunc(all, compareOps)
+	if !slices.IsSortedFunc(all, compareOps) {
+		slices.SortStableFunc(all, compareOps)
+	}
 	return slices.CompactFunc(all, func(a, b *CellOp) bool { return a.Place == b.Place && a.Tx == b.Tx && a.Field == b.Field })
 }
 

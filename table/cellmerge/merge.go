@@ -111,6 +111,9 @@ type Merge struct {
 	// MaySum, which may be nil, reports whether retries may add to a merged row without merging it again: see
 	// [runningSum]. It must be false if Join or Amend may change the row, or if an increment may not fit.
 	MaySum func(row string) bool
+	// MayStandOff is the same for a [standoff]. It must also be false unless each transaction of the source has
+	// seen all its earlier ones.
+	MayStandOff func(row string) bool
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool
@@ -118,7 +121,8 @@ type Merge struct {
 	// and their values are shown: see RowResult.Forced.
 	Forced map[Tx]bool
 
-	rows map[string]*RowResult
+	rows  map[string]*RowResult
+	pasts map[string]rowPast
 }
 
 // RowResult is the result of merging one row.
@@ -136,7 +140,6 @@ type RowResult struct {
 	// used the written value. The caller must include the transaction that made the write, and merge again.
 	CannotUndo bool
 
-	byTx   map[Tx][]*CellOp // built on demand by opsOf
 	merge  *rowMerge
 	rivals *rivalOutcome // nil unless the key has had rivals
 
@@ -145,17 +148,10 @@ type RowResult struct {
 
 // opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
 func (r *RowResult) opsOf(tx Tx) []*CellOp {
-	own := [2][]*CellOp{r.merge.ownOps(0).all, r.merge.ownOps(1).all}
-	if len(own[0])+len(own[1]) <= maxScannedOps {
-		return filterOps(slices.Concat(own[0], own[1]), func(a *CellOp) bool { return a.Tx == tx })
+	if ops := r.merge.ownOps(1).forTx(tx); ops != nil {
+		return ops
 	}
-	if r.byTx == nil {
-		r.byTx = map[Tx][]*CellOp{}
-		for _, a := range slices.Concat(own[0], own[1]) {
-			r.byTx[a.Tx] = append(r.byTx[a.Tx], a)
-		}
-	}
-	return r.byTx[tx]
+	return r.merge.ownOps(0).forTx(tx)
 }
 
 // SideValue returns the value that a side of the merge (0 for ours, 1 for theirs) showed in a field, after
@@ -176,9 +172,10 @@ func (r *RowResult) SideValue(side int, field string) ([]byte, bool) {
 func (m *Merge) Row(row string) *RowResult {
 	if m.rows[row] == nil {
 		if m.rows == nil {
-			m.rows = map[string]*RowResult{}
+			m.rows, m.pasts = map[string]*RowResult{}, map[string]rowPast{}
 		}
 		r := m.newRowMerge(row)
+		r.rowPast = m.pasts[row]
 		if v := r.findRivalry(); v != nil {
 			m.rows[row] = v.run()
 		} else {
@@ -187,6 +184,9 @@ func (m *Merge) Row(row string) *RowResult {
 		m.rows[row].CannotUndo = r.cannotUndo
 		if m.Amend != nil {
 			m.Amend(row, m.rows[row])
+		}
+		if theirs := r.owned[1]; r.void == nil && theirs != nil && len(theirs.all) > maxScannedOps {
+			m.pasts[row] = r.rowPast
 		}
 		r.rows, r.lists = nil, nil // free the caches: most rows are merged only once
 	}
@@ -254,26 +254,8 @@ type rowMerge struct {
 
 	cannotUndo bool // see RowResult.CannotUndo
 
-	// Caches of the History's answers. They are short, so a linear search is faster than a map.
-	rows  []*indexedRow
-	lists []*opList
-}
-
-// opList holds the ops on a row that one block (in) has and another (notIn) does not, sorted by position.
-type opList struct {
-	in, notIn Block
-	all       []*CellOp
-	byField   map[string][]*CellOp // an index of all; nil if there are at most maxScannedOps ops
-}
-
-// maxScannedOps is the number of ops up to which a scan is cheaper than an index.
-const maxScannedOps = 32
-
-func (l *opList) forField(field string) []*CellOp {
-	if l.byField == nil {
-		return filterOps(l.all, func(a *CellOp) bool { return a.Field == field })
-	}
-	return l.byField[field]
+	rowPast
+	rows []*indexedRow // a cache of the History's answers
 }
 
 func (m *Merge) newRowMerge(key string) *rowMerge {
@@ -297,29 +279,18 @@ func (r *rowMerge) rowAt(b Block) *indexedRow {
 // opsOnlyIn returns the operations on the row that the first block has and the second block does not. It
 // leaves out the operations of a side that only created the row and deleted it again; see findVoid.
 func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
-	for _, l := range r.lists {
-		if l.in == in && l.notIn == notIn {
-			return l
-		}
+	if l := r.lists[[2]Block{in, notIn}]; l != nil {
+		return l
 	}
 	ops := r.Only(in, notIn, r.key)
 	if r.void != nil {
 		ops = filterOps(ops, func(a *CellOp) bool { return !r.void[a.Tx] })
 	}
 	l := newOpList(ops)
-	l.in, l.notIn = in, notIn
-	r.lists = append(r.lists, l)
-	return l
-}
-
-func newOpList(ops ...[]*CellOp) *opList {
-	l := &opList{all: sortedOps(ops...)}
-	if len(l.all) > maxScannedOps {
-		l.byField = map[string][]*CellOp{}
-		for _, a := range l.all {
-			l.byField[a.Field] = append(l.byField[a.Field], a)
-		}
+	if r.lists == nil {
+		r.lists = map[[2]Block]*opList{}
 	}
+	r.lists[[2]Block{in, notIn}] = l
 	return l
 }
 
@@ -421,8 +392,8 @@ func (r *rowMerge) needsReplay(a *CellOp, side int) bool {
 func (r *rowMerge) fieldsToReplay(own [2]*opList) (fields map[string]bool, all bool) {
 	fields = map[string]bool{}
 	for side := range own {
-		for _, a := range own[side].all {
-			if r.needsReplay(a, side) {
+		for _, a := range slices.Backward(own[side].all) {
+			if (!fields[a.Field] || a.resetsRow()) && r.needsReplay(a, side) {
 				fields[a.Field] = true
 				all = all || a.resetsRow()
 			}

@@ -84,8 +84,12 @@ func (r *rowMerge) findRivalry() *rivalry {
 	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
 		v.addRecorded(r.Open(b, r.key)[Existence])
 	}
+	if r.hasOneOrigin && v.hasHiddenHistory() {
+		return nil
+	}
 	v.loadOps()
 	if !v.isRecorded && !v.hasIndependentOrigins() {
+		r.hasOneOrigin = len(v.origins) < 2 && v.hasHiddenHistory()
 		return nil
 	}
 
@@ -215,7 +219,7 @@ func (v *rivalry) hasHiddenHistory() bool {
 	isRemoval := func(a *CellOp) bool { return a.deletesRow() || a.Replaces && a.ChosenSide != Block{} }
 	for side, b := range v.sides {
 		ops := v.ownOps(side).forField(Existence)
-		if slices.ContainsFunc(ops, func(a *CellOp) bool { return v.needsReplay(a, side) }) {
+		if v.excludesAny(ops) || slices.ContainsFunc(ops, func(a *CellOp) bool { return v.Lacks(v.sides[1-side], a.Tx) }) {
 			return true
 		}
 		if slices.ContainsFunc(ops, isRemoval) && (v.rowAt(b).Fields != nil || len(v.ownOps(1-side).all) > 0) {

@@ -173,7 +173,10 @@ func (c *cellMerge) concurrentOps(start Block, missing []*CellOp) []*CellOp {
 		lists = append(lists, c.cellOpsWithClears(c.opsOnlyIn(start, before)))
 		return before, lists[len(lists)-1]
 	}
-	for _, e := range missing {
+	for i, e := range missing {
+		if i > 0 && e.Batch == missing[i-1].Batch && e.Place.Block == missing[i-1].Place.Block {
+			continue // the same block came before both
+		}
 		before, ops := since(e.Tx)
 		for _, a := range ops {
 			if c.Lacks(before, a.Tx) {

@@ -53,16 +53,20 @@ func (m *Merge) startSum(s *runningSum, tx Tx, row string) *runningSum {
 
 // isSum reports whether the merged row is the target's row plus increments of the source.
 func (r *RowResult) isSum() bool {
-	m := r.merge
-	isUnsettled := func(x Row) bool { return x.Fields == nil || len(x.Open) > 0 }
-	if r.rivals != nil || isUnsettled(r.Row) || isUnsettled(r.Ours) || isUnsettled(r.Theirs) {
-		return false
-	}
 	isOther := func(a *CellOp) bool {
 		return a.Field != Existence && a.Kind != Add || a.resetsRow() || a.Exact || a.Chooses
 	}
+	return r.isSettled() && !slices.ContainsFunc(r.merge.ownOps(1).all, isOther) && r.hasSettledSides()
+}
+
+func (r Row) isSettled() bool { return r.Fields != nil && len(r.Open) == 0 }
+
+// hasSettledSides reports whether both sides have the same row, without conflicts or calls, and the merge
+// keeps all that the target has done to it.
+func (r *RowResult) hasSettledSides() bool {
+	m := r.merge
 	isUndone := func(a *CellOp) bool { return m.needsReplay(a, 0) }
-	return !slices.ContainsFunc(m.ownOps(1).all, isOther) && !slices.ContainsFunc(m.ownOps(0).all, isUndone) &&
+	return r.rivals == nil && r.Ours.isSettled() && r.Theirs.isSettled() && !slices.ContainsFunc(m.ownOps(0).all, isUndone) &&
 		m.lastCall(m.Ours, m.Theirs) == Tx{} && m.lastCall(m.Theirs, m.Ours) == Tx{}
 }
 

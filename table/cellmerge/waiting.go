@@ -56,10 +56,11 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 		}
 	}
 
+	standoffs := map[string]*standoff{} // nil for a row that has none
 	for toCheck := incoming; ; {
 		found := map[Tx]*Obstacle{}
 		for _, t := range toCheck {
-			if o := m.FindObstacle(t); o != nil {
+			if o := m.findObstacle(t, standoffs); o != nil {
 				found[t.Tx] = o
 			}
 		}
@@ -72,6 +73,9 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 			break
 		}
 
+		for tx := range found {
+			m.addStandoffs(standoffs, byTx[tx].Rows)
+		}
 		changed := map[string]bool{}
 		for tx, o := range found {
 			waiting[tx] = o
@@ -82,7 +86,13 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 		}
 		toCheck = nil
 		for row := range changed {
-			toCheck = append(toCheck, byRow[row]...)
+			suspects, ok := standoffs[row].advance()
+			if !ok {
+				toCheck = append(toCheck, byRow[row]...)
+			}
+			for _, tx := range suspects {
+				toCheck = append(toCheck, byTx[tx])
+			}
 		}
 	}
 
@@ -164,26 +174,41 @@ func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, sums map[stri
 
 // FindObstacle returns the cell that keeps t from being applied in full. It returns nil if there is no such
 // cell, if t is excluded, or if a user applies t in spite of conflicts (m.Forced).
-func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
+func (m *Merge) FindObstacle(t IncomingTx) *Obstacle { return m.findObstacle(t, nil) }
+
+func (m *Merge) findObstacle(t IncomingTx, standoffs map[string]*standoff) *Obstacle {
 	if m.Left[t.Tx] || m.Forced[t.Tx] {
 		return nil
 	}
 	for _, key := range t.Rows {
-		row := m.Row(key)
-		if row.rivals != nil && row.rivals.blocks(t.Tx) {
-			return &Obstacle{Row: key, Field: Existence}
+		var o *Obstacle
+		if s := standoffs[key]; s != nil && s.isCurrent {
+			o = s.findObstacle(t.Tx)
+		} else {
+			o = m.findObstacleOn(key, t.Tx)
 		}
-		for _, a := range row.opsOf(t.Tx) {
-			if row.choosesExcluded(a) {
-				return &Obstacle{Row: key, Field: a.Field}
-			}
-			if a.Whole == (object.Hash{}) {
-				continue
-			}
-			if field, blocked := row.blockingField(a); blocked {
-				shown := row.Cells[field][0]
-				return &Obstacle{Row: key, Field: field, isPermanent: !a.Exact && (shown.By == Tx{} || m.Has(m.Ours, shown.By))}
-			}
+		if o != nil {
+			return o
+		}
+	}
+	return nil
+}
+
+func (m *Merge) findObstacleOn(key string, tx Tx) *Obstacle {
+	row := m.Row(key)
+	if row.rivals != nil && row.rivals.blocks(tx) {
+		return &Obstacle{Row: key, Field: Existence}
+	}
+	for _, a := range row.opsOf(tx) {
+		if row.choosesExcluded(a) {
+			return &Obstacle{Row: key, Field: a.Field}
+		}
+		if a.Whole == (object.Hash{}) {
+			continue
+		}
+		if field, blocked := row.blockingField(a); blocked {
+			shown := row.Cells[field][0]
+			return &Obstacle{Row: key, Field: field, isPermanent: !a.Exact && (shown.By == Tx{} || m.Has(m.Ours, shown.By))}
 		}
 	}
 	return nil
@@ -210,8 +235,12 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	if a.Field == Existence && (!a.Chooses || len(r.opsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
-	return slices.ContainsFunc(m.ownOps(1).forField(a.Field), func(w *CellOp) bool {
-		if !m.Left[w.Tx] || !m.isChoice(a) || m.restoresField(a) {
+	ops := m.ownOps(1).forField(a.Field)
+	if !m.excludesAny(ops) || !m.isChoice(a) || m.restoresField(a) {
+		return false
+	}
+	return slices.ContainsFunc(ops, func(w *CellOp) bool {
+		if !m.Left[w.Tx] {
 			return false
 		}
 		if w.isAddition() {
@@ -219,6 +248,16 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 		}
 		return m.isChosenBy(a, w)
 	})
+}
+
+// excludesAny reports whether the merge excludes one of the sorted ops. Most often it is the latest that wait.
+func (m *Merge) excludesAny(ops []*CellOp) bool {
+	for _, a := range slices.Backward(ops) {
+		if m.Left[a.Tx] {
+			return true
+		}
+	}
+	return false
 }
 
 // blockingField returns the field that keeps the operation a, a part of an atomic transaction, from being

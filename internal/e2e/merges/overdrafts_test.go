@@ -3,6 +3,8 @@ package merges_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"testing"
 
 	"aergo/branch"
@@ -22,6 +24,8 @@ func (p *repoSubject) execute(sql string) error {
 // forkShop makes a shop with a stock of three items, and two branches on which work changes it.
 func (p *repoSubject) forkShop(stock int, work func(side int)) (heads [2]branch.Block) {
 	p.must(p.execute(fmt.Sprintf(`CREATE TABLE stock (id INTEGER PRIMARY KEY, n INTEGER, held INTEGER, CHECK (n >= held));
+		CREATE TABLE bins (id INTEGER PRIMARY KEY, n INTEGER CHECK (n >= 0), day INTEGER, clerk INTEGER, CHECK (n + clerk <> 7));
+		INSERT INTO bins VALUES (0, %[1]d, 0, 9), (1, %[1]d, 0, 9), (2, %[1]d, 0, 9);
 		CREATE TABLE orders (id INTEGER PRIMARY KEY); INSERT INTO stock VALUES (0, %[1]d, 0), (1, %[1]d, 0), (2, %[1]d, 0)`, stock)))
 	start := repotest.Commit(p.t, p.r, "start").Block
 	for side := range heads {
@@ -82,14 +86,72 @@ func TestWaitingOrdersCostLinearWork(t *testing.T) {
 			script = append(script, order(-1-side, 0, fmt.Sprint("n = n + ", side*delivered))...)
 			p.must(p.execute(string(script)))
 		})
-		return testing.AllocsPerRun(1, func() {
-			_, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Reconcile(t.Context(), p.ledger, p.sides(heads[0], heads[1]))
-			p.must(err)
-		})
+		return p.countAllocations(heads)
 	}
 	for _, delivered := range []int{0, 30, 60} { // no retry succeeds, most, or all
 		if few, many := allocations(60, delivered), allocations(300, 5*delivered); many > 7*few {
 			t.Errorf("with %d delivered, five times the orders take %.0f allocations instead of %.0f", delivered, many, few)
+		}
+	}
+}
+
+func (p *repoSubject) countAllocations(heads [2]branch.Block) float64 {
+	return testing.AllocsPerRun(1, func() {
+		_, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Reconcile(p.t.Context(), p.ledger, p.sides(heads[0], heads[1]))
+		p.must(err)
+	})
+}
+
+// Each side has a few habits, so that many rows qualify for a short path, and others just fail to.
+func TestWaitingPutsAgreeWithCellmerge(t *testing.T) {
+	changes := []string{
+		"n = n - ?, day = ?", "n = n - ?, day = ?", "n = n - ?", "n = n - ?", "day = ?", "clerk = ?", "day = ?, clerk = ?",
+		"n = ?", "n = n + ?", "day = day + ?", "day = NULL", "n = n - ?, clerk = ?",
+	}
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(max(histories.For(t)/2, 24)); seed++ {
+		p, draw := newRepoSubjectOf(t, editions.Edition2+min(seed%4, 1)), rand.New(rand.NewPCG(seed, 0))
+		heads := p.forkShop(40, func(side int) {
+			habits := draw.Perm(len(changes))[:1+draw.IntN(3)]
+			for i := range 25 {
+				sql := ""
+				for range 1 + draw.IntN(5)/4 {
+					sql += fmt.Sprintf("UPDATE bins SET %s WHERE id = %d;", changes[habits[draw.IntN(len(habits))]], draw.IntN(3))
+				}
+				switch draw.IntN(80) {
+				case 0:
+					sql = "DELETE FROM bins WHERE id = 1; INSERT INTO bins VALUES (1, 20, ?, ?);"
+				case 1, 2, 3, 4: // perhaps not atomic
+				default:
+					sql += fmt.Sprintf("INSERT INTO orders VALUES (%d);", 24*side+i)
+				}
+				for strings.Contains(sql, "?") {
+					sql = strings.Replace(sql, "?", strconv.Itoa(1+draw.IntN(6)), 1)
+				}
+				_ = p.execute("BEGIN;" + sql + "COMMIT") // the checks refuse some
+				if draw.IntN(8) == 0 {
+					_, _ = p.r.Commit(t.Context(), repo.CommitRequest{Message: "some"})
+				}
+			}
+			p.must(p.execute(order(100+side, 0, "n = n + 1")))
+		})
+		p.comparePaths(heads[0], heads[1])
+		p.comparePaths(heads[1], heads[0])
+	}
+}
+
+func TestWaitingPutsCostLinearWork(t *testing.T) {
+	for _, ours := range []string{"n = n - ?", "day = -?"} { // a check refuses the orders, or they conflict
+		allocations := func(orders int) float64 {
+			p := newRepoSubjectOf(t, editions.Edition3)
+			scripts := [2][]byte{[]byte("UPDATE bins SET " + strings.Replace(ours, "?", strconv.Itoa(orders*3/4), 1))}
+			for i := range orders {
+				scripts[1] = fmt.Appendf(scripts[1], "UPDATE bins SET n = n - 1, day = %d WHERE id = 0;", i+1)
+			}
+			return p.countAllocations(p.forkShop(orders, func(side int) { p.must(p.execute(string(scripts[side]))) }))
+		}
+		if few, many := allocations(60), allocations(300); many > 7*few {
+			t.Errorf("after %s, five times the orders take %.0f allocations instead of %.0f", ours, many, few)
 		}
 	}
 }
