@@ -110,7 +110,9 @@ func (l Layout) Append(dst, iso []byte) []byte {
 
 // widenLayout extends a layout so that it shows all parts of a date.
 func widenLayout(form string, at time.Time, t value.Type, hasTime bool) string {
-	if year := at.Year(); year < firstShortYear || year >= firstShortYear+100 {
+	isBare := at.Day() < 10 && strings.Contains(form, "%-d.") || at.Month() < 10 && strings.Contains(form, "%-m.")
+	isVersion := isBare && strings.Contains(form, "m.") // 1.2.10 is not read as a date
+	if year := at.Year(); year < firstShortYear || year >= firstShortYear+100 || isVersion {
 		form = strings.Replace(form, "%y", "%Y", 1)
 	}
 	if hasTime && !strings.Contains(form, "%M") {
