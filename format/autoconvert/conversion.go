@@ -4,6 +4,7 @@
 package autoconvert
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -210,6 +211,21 @@ func lacksParts(before, after string) bool {
 		b = b.AddDate(years, 0, 0)
 	}
 	return ok && (b.Equal(a) || b.Equal(a.Truncate(time.Minute)))
+}
+
+// WithCentury returns the date after, which was read from a year of two digits, in the century of the date
+// that it has replaced. That is only for a correction by a few years, of a year that needs four digits.
+func WithCentury(before, after string) (string, bool) {
+	const fewYears = 10
+	a, _, _ := value.ParseDate([]byte(before))
+	b, t, ok := value.ParseDate([]byte(after))
+	shift := 100 * int(math.Round(float64(a.Year()-b.Year())/100))
+	moved := b.AddDate(shift, 0, 0)
+	isNear := max(moved.Year()-a.Year(), a.Year()-moved.Year()) <= fewYears
+	if !ok || t == value.TypeTime || !losesParts(before) || shift == 0 || !isNear || moved.Day() != b.Day() {
+		return after, false
+	}
+	return string(value.AppendDate(nil, t, moved)), true
 }
 
 // IsDate reports whether a text is a date like 2024-01-13.

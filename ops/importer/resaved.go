@@ -64,6 +64,11 @@ func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 			return slices.Contains(autoconvert.Conversions(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
+		if slices.Contains(reformatted[f.Name], autoconvert.Moment) && strings.Contains(string(b.Reading.Layouts[f.Name]), "%y") {
+			if date, ok := autoconvert.WithCentury(change.PlainText(f.Before), change.PlainText(f.After)); ok {
+				f.After = value.AppendText(nil, date)
+			}
+		}
 		return !isReformatted && !normalize.SamePlain(f.Before, f.After)
 	}), nil
 }
