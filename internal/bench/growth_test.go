@@ -23,6 +23,9 @@ import (
 // usualSize is a repository of a small team. Rows and columns are those of its working file.
 var usualSize = map[string]int{"rows": 5000, "columns": 10, "tables": 20, "commits": 100, "branches": 20, "conflicts": 100}
 
+// wideSize has enough columns to show a cost that grows with their square.
+var wideSize = map[string]int{"rows": 200, "columns": 200, "tables": 2, "commits": 1, "branches": 1, "conflicts": 10}
+
 // A growthStep is a front command in a day's work.
 type growthStep struct {
 	line  string
@@ -57,23 +60,32 @@ var growthSteps = []growthStep{
 // BenchmarkGrowth runs the front commands at the usual size, and with each size multiplied by ten. It fails
 // if a command's processor time triples with a size that it does not need, or grows fifteenfold with another.
 func BenchmarkGrowth(b *testing.B) {
-	const noise = 30 * time.Millisecond
 	program, err := Build(b.TempDir())
 	must.Do(b, err)
 	usual := measureDay(b, program, usualSize)
 	for _, name := range slices.Sorted(maps.Keys(usualSize)) {
-		size := maps.Clone(usualSize)
-		size[name] *= 10
-		for i, cost := range measureDay(b, program, size) {
-			step, limit := growthSteps[i], 3*usual[i]
-			if strings.Contains(step.needs, name) {
-				limit = 15 * usual[i]
-			}
-			line := fmt.Sprintf("%-9s  %-32s  %5d ms  %5d ms", name, step.line, usual[i].Milliseconds(), cost.Milliseconds())
-			fmt.Println(line)
-			if cost > limit+noise {
-				b.Error(line)
-			}
+		checkGrowth(b, name, usual, measureDay(b, program, tenfold(usualSize, name)))
+	}
+	checkGrowth(b, "wide", measureDay(b, program, wideSize), measureDay(b, program, tenfold(wideSize, "columns")))
+}
+
+func tenfold(size map[string]int, name string) map[string]int {
+	size = maps.Clone(size)
+	size[name] *= 10
+	return size
+}
+
+func checkGrowth(b *testing.B, name string, usual, grown []time.Duration) {
+	const noise = 30 * time.Millisecond
+	for i, step := range growthSteps {
+		limit := 3 * usual[i]
+		if strings.Contains(step.needs, name) || name == "wide" { // any command may read the schema
+			limit = 15 * usual[i]
+		}
+		line := fmt.Sprintf("%-9s  %-32s  %5d ms  %5d ms", name, step.line, usual[i].Milliseconds(), grown[i].Milliseconds())
+		fmt.Println(line)
+		if grown[i] > limit+noise {
+			b.Error(line)
 		}
 	}
 }
@@ -86,11 +98,12 @@ type growthRepo struct {
 func measureDay(b *testing.B, program string, size map[string]int) (costs []time.Duration) {
 	r := growthRepo{b, program, filepath.Join(b.TempDir(), "work")}
 	r.create(size)
+	last := fmt.Sprintf("\n%d,", size["rows"]-1)
 	for _, step := range growthSteps {
 		if file := filepath.Join(r.folder, "items.csv"); step.edits {
 			data, err := os.ReadFile(file)
 			must.Do(b, err)
-			must.Do(b, os.WriteFile(file, bytes.Replace(data, []byte("\n4000,"), []byte("\n4000,x"), 1), 0o666))
+			must.Do(b, os.WriteFile(file, bytes.Replace(data, []byte(last), []byte(last+"x"), 1), 0o666))
 		}
 		costs = append(costs, r.run(step.line, ""))
 	}

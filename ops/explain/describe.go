@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -37,6 +38,9 @@ type describer struct {
 	// history search for the same write, from which the block is copied.
 	blockLookups map[*Writer]**Writer
 	nodes        *state.Cache
+
+	named      *OpenRecord   // the last record whose row nameRow has read
+	nameFields []value.Field // the fields that may name that row
 }
 
 // describerCacheBytes is the size of the cache for the earlier states in which a describer looks up rows.
@@ -96,6 +100,11 @@ func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) 
 			writers = append(writers, v.By)
 		}
 	}
+	return d.setCommits(ctx, writers)
+}
+
+// setCommits sets the commits of writers whose batches have been loaded.
+func (d *describer) setCommits(ctx context.Context, writers []*Writer) error {
 	commits, err := query.FindCommits(ctx, d.ledger, d.batches, d.at)
 	for _, w := range writers {
 		w.Commit = commits[w.Transaction.Batch]
@@ -139,9 +148,18 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 		v.Fields = d.names.renameFields(to.Table, v.Fields)
 		v.Edited = d.names.renameFields(to.Table, v.Edited)
 	}
-	fields := d.names.renameFields(to.Table, table.FieldList(o.Fields))
-	to.Name = query.RowName(slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == to.Field }), "")
+	to.Name = d.nameRow(o, to)
 	return nil
+}
+
+// nameRow returns the name of a cell's row, which is never taken from that cell. It reads a wide row once,
+// and not for each of its cells.
+func (d *describer) nameRow(o *OpenRecord, cell *exchange.OpenCell) string {
+	if d.named == nil || d.named.Row != o.Row || !bytes.Equal(d.named.Fields, o.Fields) {
+		isNoName := func(f value.Field) bool { return query.RowName([]value.Field{f}, "") == "" }
+		d.named, d.nameFields = o, slices.DeleteFunc(d.names.renameFields(cell.Table, table.FieldList(o.Fields)), isNoName)
+	}
+	return query.RowName(slices.DeleteFunc(slices.Clone(d.nameFields), func(f value.Field) bool { return f.Name == cell.Field }), "")
 }
 
 // splitStateKey splits a state key into the table name and the row's key.

@@ -184,6 +184,7 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, change
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
 	before, after := conflicts.Cached(l.State(g.Before)), conflicts.Cached(l.State(g.After))
+	var writers []*Writer
 	for _, id := range changed {
 		was, errBefore := conflicts.StatusOf(ctx, before, id)
 		is, errAfter := conflicts.StatusOf(ctx, after, id)
@@ -215,8 +216,11 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, change
 		} else {
 			m.Staying = append(m.Staying, c)
 		}
+		if c.By != nil {
+			writers = append(writers, c.By)
+		}
 	}
-	return nil
+	return d.setCommits(ctx, writers)
 }
 
 // verdictReader reads the verdict tree of a block, and caches the verdicts by batch.
