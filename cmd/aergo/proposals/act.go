@@ -23,8 +23,8 @@ func (a Commands) Propose() *cobra.Command {
 		Short: "Ask for your commits to be reviewed and merged",
 		Long: `Ask for your commits to be reviewed and merged into master. In a clone, this
 pushes to your own branch on origin, such as ben+master, and opens a proposal
-there. The propose permission is enough. Run it again to add new commits to the
-proposal. Unrelated commits from another clone open another proposal.
+there. On a host, the propose permission is enough. Run it again to add new
+commits to the proposal. Unrelated commits from another clone open another one.
 
 In the repository itself, it proposes the current branch, or an existing BRANCH.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",

@@ -32,8 +32,8 @@ func (a Commands) Add() *cobra.Command {
 		Long: `Add your edits to a file to the next commit. The first time, aergo creates a
 table from the file and tracks it as a working file: commit, pull, merge and
 checkout keep it up to date, and preserve edits that you have not added yet. The
-file can be CSV, JSON, JSON lines, or a workbook. To create a table from another
-sheet too, add the workbook again with --sheet.
+file can be CSV, JSON, JSON lines, YAML, TOML or a workbook. To create a table
+from another sheet too, add the workbook again with --sheet.
 
 Given a folder, add reads your edits to the working files below it, and starts
 tracking the data files that aergo status lists as untracked.
