@@ -19,7 +19,7 @@ func commitOf(transactions ...[]table.Spec) step { return transactions }
 
 // A change that its own branch has reverted neither conflicts with the target's changes nor undoes them. If
 // the target already has the source's final value, the source's intermediate values cause no conflict.
-func TestSettlement(t *testing.T) {
+func TestRevertedChangesDoNotConflict(t *testing.T) {
 	n, m, tag := func(v uint64) value.Field { return num("n", v) }, func(v uint64) value.Field { return num("m", v) },
 		value.Field{Name: "tags", Enc: value.AppendText(nil, "x")}
 	for _, test := range []struct {

@@ -468,9 +468,9 @@ func conflict(a, b []execution.Access) bool {
 	return false
 }
 
-// TestCommute runs pairs of transactions whose lists do not conflict in both orders: the
-// verdicts, the reasons and the state are the same.
-func TestCommute(t *testing.T) {
+// TestIndependentTransactionsCommute runs pairs of transactions whose lists do not conflict in both orders:
+// the verdicts, the reasons and the state are the same.
+func TestIndependentTransactionsCommute(t *testing.T) {
 	g := generator{random.New(t)}
 	pairs := 0
 	rounds := tier.Rounds(t, 8000)
@@ -516,8 +516,8 @@ func TestCommute(t *testing.T) {
 	}
 }
 
-// TestGrowth checks that no transaction grows a row by more than it declares.
-func TestGrowth(t *testing.T) {
+// TestRowsGrowNoMoreThanDeclared checks that no transaction grows a row by more than it declares.
+func TestRowsGrowNoMoreThanDeclared(t *testing.T) {
 	g := generator{random.New(t)}
 	for range 1000 {
 		saw := g.model()

@@ -10,9 +10,9 @@ import (
 
 type rows = map[string]string
 
-// TestRules authors each transaction on one state and runs it on another, and checks the verdict and the
-// resulting rows.
-func TestRules(t *testing.T) {
+// TestTransactionsRunOnAnotherState authors each transaction on one state and runs it on another, and checks
+// the verdict and the resulting rows.
+func TestTransactionsRunOnAnotherState(t *testing.T) {
 	const applied, noop, excluded = object.VerdictApplied, object.VerdictNoop, object.VerdictExcluded
 	one := func(c Code, k, fields string, flags Flags, unset ...string) []Spec {
 		return []Spec{spec(t, c, k, fields, flags, unset...)}

@@ -11,7 +11,7 @@ import (
 
 // The daemon accepts the settings that the files in contrib use, and contrib/daemon.toml documents the
 // settings and their defaults correctly.
-func TestContrib(t *testing.T) {
+func TestDaemonAcceptsSettingsOfContrib(t *testing.T) {
 	text, err := os.ReadFile("../../contrib/daemon.toml")
 	if err != nil {
 		t.Fatal(err)

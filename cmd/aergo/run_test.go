@@ -136,9 +136,9 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-// TestInterrupted interrupts commands before they begin and in the middle of their input, and checks that
-// they change nothing.
-func TestInterrupted(t *testing.T) {
+// TestInterruptedCommandsChangeNothing interrupts commands before they begin and in the middle of their
+// input, and checks that they change nothing.
+func TestInterruptedCommandsChangeNothing(t *testing.T) {
 	d := newRunner(t)
 	d.must("init")
 	before := d.must("status", "--json")

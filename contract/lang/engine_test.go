@@ -18,9 +18,9 @@ func parseValue(t *testing.T, json string) lang.Value {
 	return v
 }
 
-// TestOrder pins the ordering on which blocks depend: values sort by kind first, then numbers numerically and
-// texts bytewise.
-func TestOrder(t *testing.T) {
+// TestValuesSortByKindThenContent pins the ordering on which blocks depend: values sort by kind first, then
+// numbers numerically and texts bytewise.
+func TestValuesSortByKindThenContent(t *testing.T) {
 	ascending := []string{`null`, `false`, `true`, `-1`, `1.5`, `10`, `""`, `"Z"`, `"a"`, `"ä"`, `[1]`}
 	for i, a := range ascending {
 		for j, b := range ascending {

@@ -79,9 +79,9 @@ func (m *puzzleNetwork) expectBacking(want string) {
 	}
 }
 
-// TestSolver checks that the contract accepts each of the solver's solutions only once, and only from the
-// person who solved it.
-func TestSolver(t *testing.T) {
+// TestSolutionCountsOnceForItsSolver checks that the contract accepts each of the solver's solutions only
+// once, and only from the person who solved it.
+func TestSolutionCountsOnceForItsSolver(t *testing.T) {
 	for kind, difficulties := range map[string][]int{puzzle.Hash: {12, 13, 14, 15}, puzzle.Network: {12000}} {
 		for _, difficulty := range difficulties {
 			m := newPuzzleNetwork(t, kind, difficulty)

@@ -56,10 +56,10 @@ func compile(t *testing.T, source string) lang.Program {
 	return p
 }
 
-// TestCases checks that each template passes its test cases, that the cases cover every line, and that there
-// are no warnings. The source is generated for a name with unusual characters, and installed under a
-// different name unless the template's name is fixed.
-func TestCases(t *testing.T) {
+// TestTemplatesPassTheirCases checks that each template passes its test cases, that the cases cover every
+// line, and that there are no warnings. The source is generated for a name with unusual characters, and
+// installed under a different name unless the template's name is fixed.
+func TestTemplatesPassTheirCases(t *testing.T) {
 	for _, template := range templates.Names() {
 		t.Run(template, func(t *testing.T) {
 			source := sourceOf(t, template, `3 é's-"x"`)
@@ -73,10 +73,10 @@ func TestCases(t *testing.T) {
 	}
 }
 
-// TestTables checks that the tables of each template but the starter are closed and named after their
-// contract. So only the contract's functions can change the rows, and a repository can install a template
-// twice.
-func TestTables(t *testing.T) {
+// TestTablesOfTemplatesAreClosed checks that the tables of each template but the starter are closed and named
+// after their contract. So only the contract's functions can change the rows, and a repository can install a
+// template twice.
+func TestTablesOfTemplatesAreClosed(t *testing.T) {
 	for _, template := range templates.Names() {
 		name := nameFor(template, "mine")
 		for _, table := range compile(t, sourceOf(t, template, name)).Describe().Tables {

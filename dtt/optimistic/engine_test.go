@@ -93,7 +93,7 @@ func checkNoResult(t *testing.T, e *Engine[uint64]) {
 }
 
 // After a run, memory that a transaction writes outside the View holds the values of its last execution.
-func TestOutcomes(t *testing.T) {
+func TestOutcomesAreThoseOfTheLastExecution(t *testing.T) {
 	rng := random.New(t)
 	pool, e := newPool(t, 4), New[uint64](sumLedger{})
 	for range 300 {

@@ -123,7 +123,7 @@ func (t *tableBench) measureCommands() (method string) {
 	small.doltHistory(few)
 	return "The table has " + formatCount(t.n) + ` rows of about 60 bytes. Changes are scattered over it, unless the line says otherwise.
 git has the rows as lines of a sorted file, and writing that file is not counted. Only aergo signs its changes,
-and SQLite and DuckDB keep no versions. Wide rows have about 600 bytes, and text keys in no order. The log is of a small table.`
+and the plain databases keep no versions. Wide rows have about 600 bytes, and text keys in no order. The log is of a small table.`
 }
 
 // file makes a file in the table's folder and returns its path.

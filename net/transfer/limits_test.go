@@ -95,7 +95,7 @@ func TestUnsafeRepositories(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
+func TestPeersAgreeOnAProtocolVersion(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
 	for _, test := range []struct {

@@ -278,7 +278,7 @@ func TestWritersAndReadersTogether(t *testing.T) {
 	})
 }
 
-func TestCancelled(t *testing.T) {
+func TestStoreFailsWithCancelledContext(t *testing.T) {
 	ctx, cancel := contextCancelled(t)
 	defer cancel()
 	s := NewStore(memfs.New())

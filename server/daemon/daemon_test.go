@@ -153,7 +153,7 @@ func TestSockets(t *testing.T) {
 
 // A client without read access gets the same error as for a repository that does not exist. The denial is
 // logged.
-func TestDenials(t *testing.T) {
+func TestDeniedRepositoryLooksMissing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("private")

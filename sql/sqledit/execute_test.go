@@ -166,9 +166,9 @@ func TestDefaults(t *testing.T) {
 	steps{{"SELECT * FROM t WHERE id >= 20", `20|7|"new"; 21|7|"new"`}}.check(t, r)
 }
 
-// TestOperations checks the operations that statements turn into. Adding a constant to a number becomes an
-// increment, which does not depend on the old value.
-func TestOperations(t *testing.T) {
+// TestStatementsBecomeOperations checks the operations that statements turn into. Adding a constant to a
+// number becomes an increment, which does not depend on the old value.
+func TestStatementsBecomeOperations(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n, price) VALUES ('a', 5, 1.10), ('b', 7, 2)")
 	before := pending(t, r)

@@ -298,7 +298,7 @@ func TestAddInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestSets(t *testing.T) {
+func TestSetsAddAndRemoveElements(t *testing.T) {
 	tests := []struct {
 		list    string
 		changes string // + or - before each element, ascending by encoding
@@ -322,7 +322,7 @@ func TestSets(t *testing.T) {
 	}
 }
 
-func TestPlain(t *testing.T) {
+func TestPlainTextIsParsedByType(t *testing.T) {
 	good := map[Type][]string{
 		TypeText: {"", "x", "1", "é"}, TypeInteger: {"0", "-1", "123456789012345678", "1234567890123456789012345678901234567890"},
 		TypeDecimal: {"0", "1.50", "-0.001", "0.0"}, TypeBool: {"true", "false"}, TypeBytes: {"", "00ff"}, TypeList: {"[]", `[1,"x"]`},
@@ -349,7 +349,7 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestFieldNamesSplitAndJoin(t *testing.T) {
 	for _, good := range []string{"a", "a.b", `a\.b`, `a\\b`, "é", ".", "a b"} {
 		if err := CheckName(good); err != nil || JoinPath(SplitPath(good)...) != good {
 			t.Errorf("%q: %v, %q", good, err, SplitPath(good))

@@ -51,9 +51,10 @@ func scriptedSession(handle func(stream grpc.ServerStream, id string) error) fun
 	}
 }
 
-// TestLifecycle checks that each start has its stop: after a failed registration, after a failure in a
-// transaction, and when the peer ends. A transaction that chaincode refuses does not stop the session.
-func TestLifecycle(t *testing.T) {
+// TestEachStartedChaincodeIsStopped checks that each start has its stop: after a failed registration, after a
+// failure in a transaction, and when the peer ends. A transaction that chaincode refuses does not stop the
+// session.
+func TestEachStartedChaincodeIsStopped(t *testing.T) {
 	closed := make(chan struct{})
 	sessions := make(chan func(grpc.ServerStream) error, 3)
 	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }

@@ -25,7 +25,7 @@ func terminal(width int) (s *Streams, out, err *bytes.Buffer) {
 	return s, out, err
 }
 
-func TestEnvironment(t *testing.T) {
+func TestEnvironmentChoosesColorAndPager(t *testing.T) {
 	tests := []struct {
 		name            string
 		terminal        bool

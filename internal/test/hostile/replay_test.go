@@ -7,9 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// TestReplays reuses honestly signed batches and orders, a second time or in another place. Their signatures
-// are valid, so they must be refused for where, when or how often they are used.
-func TestReplays(t *testing.T) {
+// TestReplayedBatchesAreRefused reuses honestly signed batches and orders, a second time or in another place.
+// Their signatures are valid, so they must be refused for where, when or how often they are used.
+func TestReplayedBatchesAreRefused(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
 		v.run(t, withoutTags(replays()))
 		v.checkStillWorking(t)

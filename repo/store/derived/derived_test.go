@@ -149,8 +149,9 @@ func TestInUse(t *testing.T) {
 	must.Do(t, x.Close())
 }
 
-// TestDamage checks that Use ends up with complete data, however the files of the index were damaged.
-func TestDamage(t *testing.T) {
+// TestUseRebuildsDamagedIndex checks that Use ends up with complete data, however the files of the index were
+// damaged.
+func TestUseRebuildsDamagedIndex(t *testing.T) {
 	rng := random.New(t)
 	path := filepath.Join(t.TempDir(), "index")
 	for range 12 {
