@@ -352,7 +352,8 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 	costs := s.costs()
 	tree := x.planner.Build(lists, costs, x.options)
 	path := tree.CriticalPath(nil)
-	if int(path) < x.cutTransactions || int(path) < len(s.txs)/4 {
+	// Releases up to 0.4 wrongly refuse most cuts beside a row that may overflow.
+	if int(path) < x.cutTransactions || int(path) < len(s.txs)/4 || s.anyMayOverflow() {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}
 

@@ -495,3 +495,29 @@ func TestShortPathEndsBeforeASystemBatch(t *testing.T) {
 		}
 	}
 }
+
+// A validator checks a tree a second time if a row may overflow, with lists that lack the claimed rows.
+func TestCutsAreValidBesideARowThatMayOverflow(t *testing.T) {
+	w := newPathComparer(t, editions.Latest)
+	w.advance(w.batchOf(insertRows("typed", 0, 3)))
+	var chain [][]table.Spec
+	for i := range uint64(8 * cutTransactions) {
+		put := rowOp(table.Put, "typed", 0, num("a", i))
+		put.Flags = table.Force
+		chain = append(chain, []table.Spec{put})
+	}
+	add := []table.Spec{rowOp(table.Incr, "typed", 1, num("n", 1))}
+	alone := defineTable("free", ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"a"}}))
+	growth := [][]table.Spec{add, add, alone} // a transaction that runs alone may grow any row
+	first, second := w.batchOf(chain), w.batchOf(growth)
+	all := slices.Concat(first, second)
+
+	apart, together := w.newExecutor(true), w.newExecutor(true)
+	must.Do(t, apart.Propose(t.Context(), first))
+	must.Do(t, apart.Propose(t.Context(), second))
+	must.Do(t, together.Propose(t.Context(), all))
+	if apart.Tree().Cuts() == 0 || together.Tree().Cuts() > 0 {
+		t.Errorf("%d cuts before the growth is known, and %d with it", apart.Tree().Cuts(), together.Tree().Cuts())
+	}
+	must.Do(t, w.newExecutor(true).Follow(t.Context(), all, apart.Tree()))
+}
