@@ -339,6 +339,9 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	if err := m.checkErased(ctx, res); err != nil {
 		return err
 	}
+	if err := m.checkHiddenRows(ctx, res.Block); err != nil {
+		return err
+	}
 	lost, err := m.findLostEdit(ctx, res)
 	if err != nil {
 		return err

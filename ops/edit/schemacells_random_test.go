@@ -28,8 +28,8 @@ import (
 var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRandomSchemaConflicts")
 
 // Three branches randomly change the schemas and rows of two tables, merge each other and resolve conflicts.
-// No merge may be refused, every table must stay readable, no value may be lost unless a user removed it, and
-// the branches must converge.
+// Every table must stay readable, no value may be lost unless a user removed it, and the branches must
+// converge. A merge may be refused only to protect a hidden row, and must succeed once that is resolved.
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
@@ -192,6 +192,13 @@ func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
 	run := func(mode object.Mode) {
 		h.log("merge %s %v", source, mode)
 		_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+		if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), "whose deletion is in conflict") {
+			for _, side := range []ref.Name{source, h.on} {
+				h.checkout(side)
+				h.decideAll()
+			}
+			_, err = h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+		}
 		must.Do(h.t, err)
 	}
 	run(mode)
@@ -215,6 +222,14 @@ func (h *schemaHistory) openCells() (cells []repo.OpenCell) {
 		return nil
 	}))
 	return cells
+}
+
+func (h *schemaHistory) decideAll() {
+	for n := 0; h.decideOne(); n++ {
+		if n > 100 {
+			h.t.Fatal("deciding does not end")
+		}
+	}
 }
 
 // decideOne decides a random open cell, and reports whether there was one.
@@ -363,11 +378,7 @@ func (h *schemaHistory) converge() {
 		h.checkout("x")
 		h.merge("y", object.ModeExclude)
 		h.merge("z", object.ModeExclude)
-		for n := 0; h.decideOne(); n++ {
-			if n > 100 {
-				h.t.Fatal("deciding does not end")
-			}
-		}
+		h.decideAll()
 
 		want, isDone := h.dump(), true
 		for _, name := range h.branches[1:] {
