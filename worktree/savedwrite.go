@@ -109,7 +109,8 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 	if err := s.putDraft(d, docversion.Read(old), docversion.Read(d.data())); err != nil {
 		return err
 	}
-	out.Left, out.Rearranged = nil, true
+	out.Left = nil
+	out.Rearranged = out.Rearranged || out.Rows == 0 // with changed rows, only a workbook's stamp may differ
 	return nil
 }
 
