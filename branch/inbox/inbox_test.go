@@ -282,10 +282,11 @@ func FuzzInbox(f *testing.F) {
 		outcomeRecord(&Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
 	f.Add(payload)
 	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Outcome{Receipt: all[0].Receipt, Refusal: "late"})...))
+	f.Add(append(object.AppendArray(nil, 1), wal.VersionRecord(48)...))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		c, err := parseInbox(1, wal.Append(nil, payload))
 		if err != nil {
-			if !errors.Is(err, wal.ErrDamaged) {
+			if !errors.Is(err, wal.ErrDamaged) && !errors.Is(err, object.ErrLater) {
 				t.Errorf("error is %v", err)
 			}
 			return

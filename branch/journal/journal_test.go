@@ -446,13 +446,14 @@ func FuzzJournal(f *testing.F) {
 	f.Add(data[:len(data)-3], false)
 	payload, _ := wal.Next(data)
 	f.Add(payload, true)
+	f.Add(append(object.AppendArray(nil, 1), wal.VersionRecord(48)...), true)
 	f.Fuzz(func(t *testing.T, data []byte, frame bool) {
 		if frame {
 			data = wal.Append(nil, data)
 		}
 		c, err := parse(1, data)
 		if err != nil {
-			if !errors.Is(err, wal.ErrDamaged) {
+			if !errors.Is(err, wal.ErrDamaged) && !errors.Is(err, object.ErrLater) {
 				t.Errorf("error is %v", err)
 			}
 			return

@@ -153,6 +153,9 @@ func TestViewsAgreeWithAModel(t *testing.T) {
 	followed := []modelView{{View: View{Sort: "name"}}, {View: View{Sort: "price", Descending: true, Search: "a"}}, {View: View{Search: "2"}}}
 	for round := range max(4, tier.Rounds(t, 28)) {
 		s.cache.maxSegmentBytes = round / 2 % 2 * smallCache
+		if round%4 == 2 { // outside this test the limit never shrinks
+			s.cache.segments.entries = nil
+		}
 		s.cache.topRows = []int{100, 103, 0}[round%3]
 		edited := map[int]modelRow{}
 		var edits []Edit

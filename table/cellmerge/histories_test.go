@@ -2,6 +2,7 @@ package cellmerge_test
 
 import (
 	"flag"
+	"math"
 	"testing"
 
 	"aergo/internal/test/historycheck"
@@ -58,7 +59,11 @@ func checkHistories(t *testing.T, playOne player, opts historycheck.Options, cal
 		}
 	}
 	t.Logf("%d histories with %d merges; %d have a question too many", count, merges, needlessConflicts)
-	if needlessConflicts > 1+count/rare {
+	limit := 1 + count/rare
+	if first != 1 { // the rate of rivals is at its bound, so allow other seeds four standard deviations
+		limit += int(4 * math.Sqrt(float64(limit)))
+	}
+	if needlessConflicts > limit {
 		t.Errorf("that is more than one in %d", rare)
 	}
 }

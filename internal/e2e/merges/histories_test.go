@@ -85,6 +85,8 @@ type repoSubject struct {
 	// ignored holds the transactions that were already waiting when the history began.
 	ignored map[cellmerge.Tx]conflicts.Status
 	views   []string // a description of each view so far
+	// byHash marks the cells in which a merge could show neither side's value, and so chose one by hash.
+	byHash [historycheck.Rows][1 + historycheck.Fields]bool
 }
 
 var (
@@ -167,6 +169,15 @@ func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View 
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
 	p.must(err)
 	v := p.view(merged.Block)
+	for r, row := range v.Cells {
+		for f, cell := range row {
+			isKept := func(side []int) bool { return len(side) > 0 && slices.Contains(cell, side[0]) }
+			if len(cell) > 1 && !isKept(ours.Cells[r][f]) && !isKept(theirs.Cells[r][f]) {
+				p.byHash[r][f] = true
+				p.views[len(p.views)-1] = p.describeView(v)
+			}
+		}
+	}
 	if merged.Block != ours.Head && merged.Block != theirs.Head {
 		v.Fault = p.checkPlain(merged.Block)
 	}
@@ -299,6 +310,6 @@ func (p *repoSubject) view(head object.Hash) *historycheck.View {
 			}
 		}
 	}
-	p.views = append(p.views, describeView(v))
+	p.views = append(p.views, p.describeView(v))
 	return v
 }

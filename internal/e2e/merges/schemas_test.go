@@ -286,13 +286,13 @@ func TestHistoriesBesideAnIndexOfWaitingTransactions(t *testing.T) {
 
 // describeView formats a view as text. It sorts the listed values of each cell, because their order depends
 // on hashes. So does the first value in a hidden row, if neither side of a merge had the row.
-func describeView(v *historycheck.View) string {
+func (p *repoSubject) describeView(v *historycheck.View) string {
 	var cells [][]int
-	for _, row := range v.Cells {
+	for r, row := range v.Cells {
 		isHidden := row[0][0] == historycheck.Absent // the first cell is the row's existence
 		for i, cell := range row {
 			sorted := slices.Clone(cell)
-			if isHidden && i > 0 {
+			if isHidden && i > 0 || p.byHash[r][i] {
 				slices.Sort(sorted)
 			} else {
 				slices.Sort(sorted[min(1, len(sorted)):])

@@ -12,7 +12,7 @@ func TestMain(m *testing.M) {
 		TestForgedHeaders,
 		TestForgedRights,
 		TestForgeriesInACopiedClone,
-		TestReplays,
+		TestReplayedBatchesAreRefused,
 	)
 	m.Run()
 }
