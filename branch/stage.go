@@ -331,8 +331,8 @@ func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 			s.builder.Add(s.unitOf(r, i), mode)
 		}
 	}
-	// A cut may claim units that these lists omit, and dtt accepts only those up to the largest listed. So list
-	// a larger one, which nothing else accesses.
+	// A cut may claim units that these lists omit, and dtt accepts only those up to the largest listed. So
+	// list a larger one, which nothing else accesses.
 	s.builder.Add(dtt.Unit(len(s.units)), dtt.Read)
 	return s.builder.Lists()
 }

@@ -57,7 +57,8 @@ func (t *trial) isOverdraft(in *incomingTx) bool {
 	}
 	x := t.tryWith(in, ruling)
 	row = checkedRow(x)
-	if o = t.overdrafts[row]; o == nil || !o.isSum || len(o.put) > 0 && (x.Field == "" || o.put[x.Field]) {
+	o = t.overdrafts[row]
+	if o == nil || !o.isSum || len(o.put) > 0 && (x.Field == "" || o.put[x.Field]) {
 		return false
 	}
 	return !slices.ContainsFunc(in.fieldsOn(row), func(f operation.Arg) bool { return !o.fields[f.Name] })

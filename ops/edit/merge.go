@@ -339,7 +339,7 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	if err := m.checkErased(ctx, res); err != nil {
 		return err
 	}
-	if err := m.checkHiddenRows(ctx, res.Block); err != nil {
+	if err := m.checkDrops(ctx, res.Block); err != nil {
 		return err
 	}
 	lost, err := m.findLostEdit(ctx, res)

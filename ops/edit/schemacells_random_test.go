@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,35 +30,49 @@ var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRando
 
 // Three branches randomly change the schemas and rows of two tables, merge each other and resolve conflicts.
 // Every table must stay readable, no value may be lost unless a user removed it, and the branches must
-// converge. A merge may be refused only to protect a hidden row, and must succeed once that is resolved.
+// converge. A merge may be refused only if a drop meets an earlier conflict, and its hint must help.
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
-		h := newSchemaHistory(t, seed, seen)
-		defer func() {
-			if t.Failed() {
-				t.Log("\n" + strings.Join(h.steps, "\n"))
-			}
-		}()
-		for range 24 {
-			h.checkout(h.branches[h.rng.IntN(3)])
-			switch n := h.rng.IntN(10); {
-			case n < 6:
-				h.change()
-			case n < 9:
-				h.merge(h.branches[h.rng.IntN(3)], []object.Mode{object.ModeOurs, object.ModeTheirs, 19: 0}[h.rng.IntN(20)])
-			default:
-				h.decideOne()
-			}
-		}
-		h.converge()
-		repotest.Verify(t, h.r)
+		playSchemaHistory(t, seed, seen)
 	})
 	for _, kind := range []string{"name", "type", "dropped", "dropped table"} {
 		if !seen[kind] && schemaHistories.For(t) >= 100 { // fewer histories may miss a kind by chance
 			t.Errorf("no history had a conflict of the kind %q", kind)
 		}
 	}
+}
+
+// In these histories the edition alone loses a value, leaves rows in a dropped table, or breaks a reference.
+func TestDropsBesideEarlierConflicts(t *testing.T) {
+	for _, seed := range []uint64{
+		1261760610569560457, 1261760610569560559, 13601281415440342720, 13601281415440342772, 13601281415440342896, 13601281415440342960,
+		13601281415440343027, 13601281415440343145, 13601281415440343167, 13601281415440343199, 13601281415440343202, 13452832504198955114,
+	} {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
+	}
+}
+
+func playSchemaHistory(t *testing.T, seed uint64, seen map[string]bool) {
+	h := newSchemaHistory(t, seed, seen)
+	defer func() {
+		if t.Failed() {
+			t.Log("\n" + strings.Join(h.steps, "\n"))
+		}
+	}()
+	for range 24 {
+		h.checkout(h.branches[h.rng.IntN(3)])
+		switch n := h.rng.IntN(10); {
+		case n < 6:
+			h.change()
+		case n < 9:
+			h.merge(h.branches[h.rng.IntN(3)], []object.Mode{object.ModeOurs, object.ModeTheirs, 19: 0}[h.rng.IntN(20)])
+		default:
+			h.decideOne()
+		}
+	}
+	h.converge()
+	repotest.Verify(t, h.r)
 }
 
 // schemaHistory plays one random history. Every value that it writes is unique, so its model needs only two
@@ -189,19 +204,31 @@ func (h *schemaHistory) makeChange(s *table.Schema, fresh string) (description s
 
 // merge merges a branch into the current one. Only a merge that chooses a side may remove values.
 func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
-	run := func(mode object.Mode) {
+	isMerged := func() bool {
 		h.log("merge %s %v", source, mode)
 		_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
-		if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), "whose deletion is in conflict") {
+		if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), "a drop meets an earlier conflict") {
+			h.log("%v", err)
+			return false
+		}
+		must.Do(h.t, err)
+		return true
+	}
+	for tries := 0; !isMerged(); tries++ { // follow the hint
+		switch tries {
+		case 0:
 			for _, side := range []ref.Name{source, h.on} {
 				h.checkout(side)
 				h.decideAll()
 			}
-			_, err = h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+		case 1:
+			s, err := h.r.Schema(h.t.Context(), "t", "")
+			must.Do(h.t, err)
+			mode = map[bool]object.Mode{true: object.ModeOurs, false: object.ModeTheirs}[s.IsDropped]
+		default:
+			h.t.Fatal("the hint does not help")
 		}
-		must.Do(h.t, err)
 	}
-	run(mode)
 	maps.Copy(h.written[h.on], h.written[source])
 	for v, isRemoved := range h.removed[source] {
 		h.removed[h.on][v] = h.removed[h.on][v] || isRemoved
@@ -251,6 +278,10 @@ func (h *schemaHistory) decideOne() bool {
 	decide := func() {
 		h.log("resolve %+v: %s", req, c.Summary)
 		_, err := h.r.Decide(h.t.Context(), req)
+		if err != nil && strings.Contains(err.Error(), "wrote both the current value and") {
+			req.Side, req.Of = object.ModeTheirs, ""
+			_, err = h.r.Decide(h.t.Context(), req)
+		}
 		if errors.Is(err, edit.ErrRefused) && req.Of != "" { // the value breaks a rule
 			h.log("refused: %v", err)
 			req.Side, req.Of = object.ModeOurs, ""

@@ -54,7 +54,27 @@ func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice)
 			return nil, err
 		}
 	}
-	return slices.Concat(c.stages[:]...), cmp.Or(c.checkTableNames(ctx), c.checkParents(ctx))
+	return slices.Concat(c.stages[:]...), cmp.Or(c.checkTableNames(ctx), c.checkParents(ctx), c.checkRestoredRows(choices))
+}
+
+// checkRestoredRows refuses to bring a hidden row back into a table that stays dropped.
+func (c *choiceCompleter) checkRestoredRows(choices []choice) error {
+	for _, x := range choices {
+		if !x.cell.IsHidden || x.deletes() {
+			continue
+		}
+		_, tableID, _, _ := rowkey.Split([]byte(x.cell.Row))
+		schema, err := c.schemas.Of(tableID)
+		if err != nil {
+			return err
+		}
+		k, _ := rowkey.Schema(tableID) // the ID is from a key
+		if schema != nil && schema.IsDropped && !c.written[[2]string{string(k), table.DroppedField}] {
+			return hint.With(fmt.Errorf("table %s is dropped: %w: it cannot take a row", tableID, edit.ErrRefused),
+				"bring the table back first, with aergo revert or aergo resolve "+tableID+" --schema; or resolve with --keep-local")
+		}
+	}
+	return nil
 }
 
 func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }

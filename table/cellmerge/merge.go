@@ -111,8 +111,8 @@ type Merge struct {
 	// MaySum, which may be nil, reports whether retries may add to a merged row without merging it again: see
 	// [runningSum]. It must be false if Join or Amend may change the row, or if an increment may not fit.
 	MaySum func(row string) bool
-	// MayStandOff is the same for a [standoff]. It must also be false unless each transaction of the source has
-	// seen all its earlier ones.
+	// MayStandOff is the same for a [standoff]. It must also be false unless each transaction of the source
+	// has seen all its earlier ones.
 	MayStandOff func(row string) bool
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.

@@ -14,7 +14,8 @@ import (
 // It applies to a row that both sides have only edited, without calls or choices, and without the source
 // seeing any of the target's edits. While one write of a cell waits, cellMerge.replay leaves two values in
 // it: the target's, which is shown, and that of the source's last included write. So that write is the only
-// op that the cell can block. A cell that only the source writes, or that is only incremented, blocks nothing.
+// op that the cell can block. A cell that only the source writes, or that is only incremented, blocks
+// nothing.
 type standoff struct {
 	merge     *rowMerge
 	cells     map[string]*disputedCell // by field

@@ -250,7 +250,8 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	})
 }
 
-// excludesAny reports whether the merge excludes one of the sorted ops. Most often it is the latest that wait.
+// excludesAny reports whether the merge excludes one of the sorted ops. Most often it is the latest that
+// wait.
 func (m *Merge) excludesAny(ops []*CellOp) bool {
 	for _, a := range slices.Backward(ops) {
 		if m.Left[a.Tx] {

@@ -1,0 +1,176 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/internal/hint"
+	"aergo/repo/editions"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// The edition gets some drops wrong when they meet an earlier conflict, because it looks only at the rows and
+// schemas that the sides show. Its rules are frozen, so these merges are refused.
+
+// checkDrops refuses a merge whose result loses a value with a column, has rows in a dropped table, or refers
+// to rows that a drop has deleted.
+func (m *mergeJob) checkDrops(ctx context.Context, merged branch.Block) error {
+	if !editions.Of(m.ledger.Edition).SchemaCells {
+		return nil
+	}
+	l, sides := WithWriter(m.ledger, m.writer), [...]branch.Block{m.plan.Target, m.plan.Source}
+	for i, side := range sides {
+		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(merged), mayDiscard: m.choosesSide()}
+		for _, b := range m.plan.Bases {
+			d.bases = append(d.bases, l.State(b))
+		}
+		if err := d.check(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A dropChecker compares the result of a merge with one of its sides.
+type dropChecker struct {
+	own, other, merged state.Tree
+	bases              []state.Tree
+	mayDiscard         bool // the user has chosen a side
+}
+
+// A mergedTable is the schema of a table, with its open cells, on that side and after the merge.
+type mergedTable struct {
+	id            string
+	old, now      table.StoredSchema
+	wasOpen, open map[string]cellmerge.Cell
+}
+
+func (t mergedTable) refuse(reason string) error {
+	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
+		"run aergo resolve on the side that has conflicts, and merge again; or choose the side that drops, with --keep-local or --take-other")
+}
+
+func (d dropChecker) check(ctx context.Context) error {
+	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	return state.DiffWithin(ctx, d.own, d.other, schemas, func(k, _, _ []byte) error {
+		old, errOld := conflicts.Row(ctx, d.own, string(k))
+		now, errNow := conflicts.Row(ctx, d.merged, string(k))
+		if err := cmp.Or(errOld, errNow); err != nil {
+			return err
+		}
+		_, id, _, _ := rowkey.Split(k)
+		t := mergedTable{id, table.ReadStoredSchema(old.Fields), table.ReadStoredSchema(now.Fields), old.Open, now.Open}
+		return cmp.Or(d.checkRows(ctx, t), d.checkColumns(ctx, t), d.checkReferences(ctx, t))
+	})
+}
+
+func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
+	if !t.now.IsDropped() || t.old.IsDropped() {
+		return nil
+	}
+	prefix := rowkey.TablePrefix(t.id)
+	rows, errMerged := d.merged.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+	had, errOther := d.other.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix)) // an earlier release may have left some
+	if err := cmp.Or(errMerged, errOther); err != nil || rows <= had {
+		return err
+	}
+	return t.refuse("would be dropped, and still have rows")
+}
+
+func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
+	for _, field := range t.old.ColumnIDs() {
+		was, _ := t.old.Column(field)
+		is, _ := t.now.Column(field)
+		mark := table.DroppedPart.Field(field)
+		if d.mayDiscard || was.Dropped && t.wasOpen[mark] == nil || !is.Dropped || t.open[mark] != nil {
+			continue
+		}
+		hasValue, err := d.hasUnseenValue(ctx, t.id, field, was.Dropped)
+		if err != nil {
+			return err
+		}
+		if hasValue {
+			return t.refuse("would lose column " + was.Name + ", with a new value that a conflict hides")
+		}
+	}
+	return nil
+}
+
+// checkReferences finds a rule that is in conflict with the drop of the table that it refers to. Such a rule
+// and the dropped rows are decided together, unless the table has been created again.
+func (d dropChecker) checkReferences(ctx context.Context, t mergedTable) error {
+	for _, field := range slices.Sorted(maps.Keys(t.open)) {
+		parent := table.ReferencedTable(field, t.open[field].Shown())
+		k, err := rowkey.Schema(parent)
+		if parent == "" || err != nil {
+			continue
+		}
+		isDisputed, hasDroppedRows := false, false
+		isOfDrop := func(a cellmerge.Alternative) bool {
+			isSameBatch := func(b cellmerge.Alternative) bool { return b.By.Batch == a.By.Batch }
+			return a.Value == nil && slices.ContainsFunc(t.open[field].Listed(), isSameBatch)
+		}
+		err = conflicts.EachCell(ctx, d.merged, func(row, name string, cell cellmerge.Cell) {
+			isDisputed = isDisputed || row == string(k) && name == table.DroppedField
+			if name == cellmerge.Existence && strings.HasPrefix(row, string(rowkey.TablePrefix(parent))) {
+				hasDroppedRows = hasDroppedRows || slices.ContainsFunc(cell, isOfDrop)
+			}
+		})
+		if err != nil {
+			return err
+		}
+		if hasDroppedRows && !isDisputed {
+			return t.refuse("would refer to deleted rows of " + parent)
+		}
+	}
+	return nil
+}
+
+// hasUnseenValue reports whether a field has a hidden value that the other side does not know.
+func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, isColumnHidden bool) (bool, error) {
+	rows, err := conflicts.OpenRows(ctx, d.own)
+	if err != nil {
+		return false, err
+	}
+	prefix := rowkey.TablePrefix(tableID)
+	if isColumnHidden {
+		err := state.DiffWithin(ctx, d.other, d.own, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, _ []byte) error {
+			rows = append(rows, string(k))
+			return nil
+		})
+		if err != nil {
+			return false, err
+		}
+	}
+
+	for _, k := range rows {
+		if !strings.HasPrefix(k, string(prefix)) {
+			continue
+		}
+		var versions []cellmerge.Row
+		for _, tree := range append([]state.Tree{d.own, d.merged, d.other}, d.bases...) {
+			row, err := conflicts.Row(ctx, tree, k)
+			if err != nil {
+				return false, err
+			}
+			versions = append(versions, row)
+		}
+		own, merged, v := versions[0], versions[1], versions[0].Cell(field).Shown()
+		has := func(r cellmerge.Row) bool { return r.Cell(field).Has(v) }
+		isHidden := isColumnHidden || own.IsHidden()
+		if isHidden && v != nil && value.KindOf(v) != value.KindNull && has(merged) && !slices.ContainsFunc(versions[2:], has) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
