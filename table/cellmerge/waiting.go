@@ -96,6 +96,12 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 		}
 	}
 
+	m.retryAll(incoming, waiting, byRow, trial)
+	return waiting
+}
+
+// retryAll retries each waiting transaction once, and removes from waiting those that succeed.
+func (m *Merge) retryAll(incoming []IncomingTx, waiting map[Tx]*Obstacle, byRow map[string][]IncomingTx, trial Trial) {
 	sums := map[string]*runningSum{}
 	for _, t := range incoming {
 		o, waits := waiting[t.Tx]
@@ -109,7 +115,6 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 			delete(m.rows, row) // to find the writers of its values
 		}
 	}
-	return waiting
 }
 
 // SetExcluded excludes a transaction from the merge or includes it again, and invalidates its rows.
