@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -51,6 +52,40 @@ func TestCrashWhileValuesMove(t *testing.T) {
 		gc,
 	}
 	d.crashEverywhere(all, d.initAndRecord(all))
+}
+
+// Readers find the objects of a volume's torn tail, but the next write cuts them off.
+func TestGCKeepsValuesThatAVolumeHasOnlyInItsTornTail(t *testing.T) {
+	t.Parallel()
+	d := newFaultHarness(t)
+	gc := do("gc", func(ctx context.Context, r *repo.Repo) error {
+		_, err := r.GC(ctx)
+		return err
+	})
+	all := []command{
+		doApply(putLong("a", longText("a"))), doCommit("first"), moveValues(true),
+		doApply(putLong("a", longText("another"))), doCommit("second"), gc,
+	}
+	before, torn := d.initAndRecord(all)[len(all)-1], 0
+	for n := range 10 {
+		disk := d.restore(before, gc)
+		disk.SetPlan(faultfs.CrashAt(n))
+		if gc.run(d) == nil {
+			t.Fatalf("gc has survived a crash at %d", n)
+		}
+		const name = "contents/pack-00000003.aergo"
+		written, _ := util.ReadFile(disk.Clone(), name) // it may not exist yet
+		crashed := disk.SyncedClone()
+		if synced, _ := util.ReadFile(crashed, name); len(synced) >= len(written) {
+			continue
+		}
+		torn++
+		must.Do(t, util.WriteFile(crashed, name, written[:len(written)-1], 0o644))
+		must.Do(t, d.recoverAndCheck(gc, before, crashed, true))
+	}
+	if torn == 0 {
+		t.Error("no crash has torn the volume's pack")
+	}
 }
 
 // countBlobs returns the number of objects of long values in a folder of packs.

@@ -62,9 +62,7 @@ func (c *valueCopier) copyObject(h object.Hash) error {
 		}
 	}
 	switch _, err := c.to.get(c.ctx, h); {
-	case err == nil: // copied by an interrupted command, or shared with a file
-		c.copied[h] = true
-		return nil
+	case err == nil: // perhaps only in a torn tail; the volume's writer skips it if it is committed
 	case errors.Is(err, store.ErrCorrupt):
 		return nil // keep the object in the packs until the volume is repaired
 	case !errors.Is(err, store.ErrNotFound):
