@@ -126,7 +126,7 @@ type plan struct {
 	after        uint64     // the last operation that the edits were merged with
 	newTable     string     // the table for a file that is not tracked yet
 	oldTable     string     // the table that the file leaves; see planNewTable
-	isRekeyed    bool       // the table has just given up its key, by which the shared order names the rows
+	isRekeyed    bool       // the key or its type has just changed; the shared order names rows by their keys
 	isBehind     bool       // the table will have changes that the file lacks
 	isPatched    bool       // the copy has been patched since the user saved it
 	hasLayout    bool       // the file is in the shared layout once it is staged
@@ -475,6 +475,7 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 
 	p.transactions = append(all, results.Record...)
 	p.addSummary(repo.PendingSummary{Grown: grown})
+	p.isRekeyed = p.isRekeyed || len(grown) > 0
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable.Then(results.Changes))
 	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
 	p.Renamed, p.DeletedColumns, p.Transactions = e.Renamed, e.Lacking, uint64(len(p.transactions))
