@@ -64,7 +64,7 @@ func (a *actor) returnToMaster() {
 	if a.repo.current != master {
 		a.must("checkout "+master, func() { a.repo.current = master })
 	}
-	if a.view.pending > 0 && !a.commit() {
+	if !a.commit() && a.view.pending > 0 {
 		a.must("restore", a.dropPending) // the pending work no longer applies
 	}
 }

@@ -158,13 +158,17 @@ func (m *model) list(s set) []*edit {
 
 // differOnlyInDecisions reports whether two sets have the same edits, apart from conflict resolutions. The
 // model records a resolution for each merge that was allowed to resolve conflicts. If that merge found no
-// conflict, no block holds the resolution. Nor does one hold a row that its own commit has deleted again.
+// conflict, no block holds the resolution. Nor does one hold a row that its own commit has deleted again,
+// or a write that was reverted before it was committed.
 func (m *model) differOnlyInDecisions(a, b set) bool {
 	differences := branchEdits(m.list(a.minus(b).union(b.minus(a))))
 	return !differences.any(func(e *edit) bool {
 		ofRow := differences.filter(func(other *edit) bool { return other.wholeRow() == e.wholeRow() })
 		isSquashed := e.row != "" && ofRow[0].kind == insertion && ofRow[len(ofRow)-1].kind == removal
-		return e.kind != decision && !isSquashed
+		isUndone := ofRow.any(func(other *edit) bool {
+			return e.kind == write && other.cancels.has(e) || other.kind == write && e.cancels.has(other)
+		})
+		return e.kind != decision && !isSquashed && !isUndone
 	})
 }
 
