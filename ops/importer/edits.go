@@ -45,6 +45,8 @@ type Edits struct {
 	IsCommitted bool
 
 	damage []string // examples of the changes that look like a spreadsheet's work, and that Changes leaves out
+	// centuryNotes replace, by column, the notes on how the file's dates were read; see restoreCenturies.
+	centuryNotes map[string][]string
 }
 
 // Find parses data, the user's version of a file, and compares it with e.Copy, the version from which the
@@ -254,6 +256,12 @@ func (e *Edits) Damage() []string { return e.damage }
 // Notes returns notes for the user on how the edits were found.
 func (e *Edits) Notes() []string {
 	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.Copy.formatNotes())
+	for _, column := range slices.Sorted(maps.Keys(e.centuryNotes)) {
+		isOutdated := func(note string) bool {
+			return strings.HasPrefix(note, column+": ") && strings.Contains(note, " is read as ")
+		}
+		notes = append(slices.DeleteFunc(notes, isOutdated), e.centuryNotes[column]...)
+	}
 	if len(e.Fresh) > 0 {
 		notes = append(notes, "new columns in the table: "+strings.Join(e.Fresh, ", "))
 	}

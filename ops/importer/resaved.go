@@ -32,7 +32,7 @@ func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 	if a.IsExcerpt() && len(tally.Kinds()) > 0 { // only the whole column shows whether it was reformatted
 		return nil, ErrExcerpt
 	}
-	e.damage = nil
+	e.damage, e.centuryNotes = nil, map[string][]string{}
 	for _, name := range b.Options.Key {
 		if a.Reading.Dates[name] != b.Reading.Dates[name] {
 			e.damage = append(e.damage, name+": the keys have lost their leading zeros")
@@ -58,20 +58,58 @@ func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 		return all, nil
 	}
 
-	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
+	all = all.Where(func(_ *format.Change, f *format.FieldChange) bool {
 		isReformatted := slices.ContainsFunc(reformatted[f.Name], func(m autoconvert.Conversion) bool {
 			before := change.PlainText(f.Before)
 			return slices.Contains(autoconvert.Conversions(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
-		if slices.Contains(reformatted[f.Name], autoconvert.Moment) && strings.Contains(string(b.Reading.Layouts[f.Name]), "%y") {
-			if date, ok := autoconvert.WithCentury(change.PlainText(f.Before), change.PlainText(f.After)); ok {
-				f.After = value.AppendText(nil, date)
+		return !isReformatted && !normalize.SamePlain(f.Before, f.After)
+	})
+	for name, conversions := range reformatted {
+		if slices.Contains(conversions, autoconvert.Moment) && strings.Contains(string(b.Reading.Layouts[name]), "%y") {
+			if err := e.restoreCenturies(all, name); err != nil {
+				return nil, err
 			}
 		}
-		return !isReformatted && !normalize.SamePlain(f.Before, f.After)
-	}), nil
+	}
+	return all, nil
 }
+
+// restoreCenturies corrects the edited dates of a column from whose years a spreadsheet has dropped the
+// century. A year that the user has typed with four digits stays.
+func (e *Edits) restoreCenturies(all change.List, column string) error {
+	texts := e.File
+	texts.Options.Types = maps.Collect(maps.All(texts.Options.Types))
+	texts.Options.Types[column] = value.TypeText
+	texts, err := texts.Reread(texts.Data)
+	if err != nil {
+		return err
+	}
+	e.centuryNotes[column] = nil
+	for _, c := range all {
+		at := slices.IndexFunc(c.Fields, func(f format.FieldChange) bool { return f.Name == column })
+		saved := texts.rowAt(e.File.Rows.Find(c.Tuple))
+		if at < 0 || saved == nil {
+			continue
+		}
+		f, written := &c.Fields[at], change.PlainText(cellIn(saved.data, column))
+		if year, _, _ := strings.Cut(change.PlainText(f.After), "-"); strings.Contains(written, year) {
+			continue
+		}
+		date, isMoved := autoconvert.WithCentury(change.PlainText(f.Before), change.PlainText(f.After))
+		if isMoved {
+			f.After = value.AppendText(nil, date)
+		}
+		if notes := e.centuryNotes[column]; len(notes) < maxCenturyNotes {
+			const note = "%s: %s is read as %s; for another century, write the year with four digits"
+			e.centuryNotes[column] = append(notes, fmt.Sprintf(note, column, words.Clean(written), date))
+		}
+	}
+	return nil
+}
+
+const maxCenturyNotes = 5 // for each column
 
 // countChangedCells adds to tally the old and the new text of each cell that c changes. It skips cells that
 // had no value before.
