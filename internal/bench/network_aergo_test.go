@@ -114,8 +114,7 @@ func startCluster(b *testing.B, program string, delegates int, settings aergoSet
 		l.nodes[i].start(b, program)
 	}
 	if err := l.awaitReady(b.Context()); err != nil {
-		log, _ := os.ReadFile(filepath.Join(l.nodes[0].home, "log"))
-		b.Fatalf("start a network of aergo: %v\n%s", err, log)
+		b.Fatalf("start a network of aergo: %v", err)
 	}
 	return l
 }
@@ -238,7 +237,8 @@ func (l *cluster) awaitReady(ctx context.Context) error {
 				}
 			}
 			if WaitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
-				return fmt.Errorf("%s is not ready: %w", l.nodes[i].name, errors.Join(err, ctx.Err()))
+				log, _ := os.ReadFile(filepath.Join(l.nodes[i].home, "log"))
+				return fmt.Errorf("%s is not ready: %w\n%s", l.nodes[i].name, errors.Join(err, ctx.Err()), log)
 			}
 		}
 	}
