@@ -71,7 +71,7 @@ func (c *choiceCompleter) checkRestoredRows(choices []choice) error {
 		k, _ := rowkey.Schema(tableID) // the ID is from a key
 		if schema != nil && schema.IsDropped && !c.written[[2]string{string(k), table.DroppedField}] {
 			return hint.With(fmt.Errorf("table %s is dropped: %w: it cannot take a row", tableID, edit.ErrRefused),
-				"bring the table back first, with aergo revert or aergo resolve "+tableID+" --schema; or resolve with --keep-local")
+				"bring the table back first: revert its drop, or, if aergo conflicts lists the drop, run aergo resolve "+tableID+" --schema")
 		}
 	}
 	return nil
