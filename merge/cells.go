@@ -3,12 +3,17 @@ package merge
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
@@ -88,14 +93,44 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
+	var mixed []string
+	sides.OnMixedRivals = func(row string) { mixed = append(mixed, row) }
 	reconciliation, err := reader.Reconcile(ctx, reader.Edition, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
 		return nil, newConflictError(joins.conflicts)
+	}
+	if len(mixed) > 0 {
+		return nil, refuseMixedRivals(ctx, sides, mixed)
 	}
 	if err == nil {
 		m.draft.Extensions = append(m.draft.Extensions, reconciliation.Extensions()...)
 	}
 	return reconciliation, err
+}
+
+// refuseMixedRivals returns the error for a merge or replay that would mix different rows with one key. It is
+// a *SchemaConflictError, which is how every caller and peer knows a merge that its edition gets wrong.
+func refuseMixedRivals(ctx context.Context, sides branch.Sides, rows []string) error {
+	advice := "on both sides, resolve the row's conflicts, and remove it with aergo del if it is still there; then merge, and enter it again"
+	if sides.Source.ID == sides.Target.ID {
+		advice = "discard the change with aergo resolve CHANGE --keep-local, and make it again"
+	}
+	var found []SchemaConflict
+	slices.Sort(rows)
+	for _, row := range rows {
+		_, id, tuple, _ := key.Split([]byte(row)) // rivals have the keys of rows
+		components, _ := key.Decode(tuple)
+		k, _ := key.Schema(id)
+		schema, _, err := state.New(sides.Nodes, sides.Target.State).Get(ctx, k)
+		if err != nil {
+			return err
+		}
+		found = append(found, SchemaConflict{
+			SchemaField: SchemaField{Table: cmp.Or(table.ReadStoredSchema(schema).Name(), id)}, Advice: advice,
+			Problem: "different rows that were added with the key " + keytext.Format(components) + " would be mixed up",
+		})
+	}
+	return newConflictError(found)
 }
 
 // runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,

@@ -134,7 +134,8 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		return nil, p.err
 	}
 	p.found.HorizonMillis = p.horizonMillis
-	return p.found, nil
+	p.reportMixedRivals() // last, since validators do not read what it reads
+	return p.found, p.err
 }
 
 func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m branch.Sides) (*planner, error) {

@@ -90,6 +90,17 @@ func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
 	}
 }
 
+func (p *planner) reportMixedRivals() {
+	if p.OnMixedRivals == nil {
+		return
+	}
+	for row := range p.contested {
+		if p.merge.MixesRivals(row) && p.err == nil {
+			p.OnMixedRivals(row)
+		}
+	}
+}
+
 // chosenSide returns the side that the merge of block id preferred, or zero if it preferred none.
 func (h *history) chosenSide(id cellmerge.Block) cellmerge.Block {
 	switch b := h.header(id); b.MergeMode {

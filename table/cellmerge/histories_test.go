@@ -43,13 +43,14 @@ type player func(func() historycheck.Subject, uint64, historycheck.Options) (his
 func checkHistories(t *testing.T, playOne player, opts historycheck.Options, calls bool, count, rare int) {
 	t.Parallel()
 	opts.MayDiffer = calls && opts.Back // judged by operations, a restored value is a change
-	first, merges, needlessConflicts, faults := random.Seed(t), 0, 0, 0
+	first, merges, needlessConflicts, refusals, faults := random.Seed(t), 0, 0, 0, 0
 	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
 		opts.Mirrored, opts.Strict = seed%8 == 0, *strict
 		opts := opts
 		opts.NoRivals = opts.NoRivals || seed/8%2 == 0 // half of the histories use edition 3
 		result, err := playOne(func() historycheck.Subject { return newWorld(calls, opts.NoRivals) }, seed, opts)
 		merges += result.Merges
+		refusals += min(1, result.Refusals)
 		if result.AsksTooMuch {
 			needlessConflicts++
 		}
@@ -58,7 +59,10 @@ func checkHistories(t *testing.T, playOne player, opts historycheck.Options, cal
 			t.Error(err)
 		}
 	}
-	t.Logf("%d histories with %d merges; %d have a question too many", count, merges, needlessConflicts)
+	t.Logf("%d histories with %d merges; %d have a question too many, and %d a refusal", count, merges, needlessConflicts, refusals)
+	if refusals > 4+count/1000 {
+		t.Error("that is more refusals than one in 1,000")
+	}
 	limit := 1 + count/rare
 	if first != 1 { // the rate of rivals is at its bound, so allow other seeds four standard deviations
 		limit += int(4 * math.Sqrt(float64(limit)))
@@ -84,6 +88,16 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 		opts := historycheck.Options{Back: true, NoRivals: true}
 		if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestMergesThatMixRivalsAreRefused(t *testing.T) {
+	for _, seed := range historycheck.MixingSeeds() {
+		opts := historycheck.Options{Groups: true}
+		result, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts)
+		if err != nil || result.Refusals == 0 {
+			t.Errorf("history %d has %d refusals: %v", seed, result.Refusals, err)
 		}
 	}
 }

@@ -80,10 +80,7 @@ func (r *rowMerge) findRivalry() *rivalry {
 	if !r.Options(r.key).MayHaveRivals {
 		return nil
 	}
-	v := &rivalry{rowMerge: r, sameAs: map[Tx]Tx{}, shown: map[Block]Tx{}, previous: map[Tx]Tx{}}
-	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
-		v.addRecorded(r.Open(b, r.key)[Existence])
-	}
+	v := r.newRivalry()
 	if r.hasOneOrigin && v.hasHiddenHistory() {
 		return nil
 	}
@@ -92,7 +89,20 @@ func (r *rowMerge) findRivalry() *rivalry {
 		r.hasOneOrigin = len(v.origins) < 2 && v.hasHiddenHistory()
 		return nil
 	}
+	v.assignOrigins()
+	return v
+}
 
+func (r *rowMerge) newRivalry() *rivalry {
+	v := &rivalry{rowMerge: r, sameAs: map[Tx]Tx{}, shown: map[Block]Tx{}, previous: map[Tx]Tx{}}
+	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
+		v.addRecorded(r.Open(b, r.key)[Existence])
+	}
+	return v
+}
+
+// assignOrigins finds the row that each of v.ops belongs to.
+func (v *rivalry) assignOrigins() {
 	v.byPlace = make(map[Position]*rowOp, len(v.ops))
 	v.joinEqualCreations()
 	for i, o := range v.ops {
@@ -103,10 +113,9 @@ func (r *rowMerge) findRivalry() *rivalry {
 		}
 		v.byPlace[o.Place] = o
 	}
-	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
+	for _, b := range append(v.sides[:], v.Bases(v.Ours, v.Theirs)...) {
 		v.originAt(b) // called for its side effect: it joins identical origins
 	}
-	return v
 }
 
 // originBefore returns the transaction that created the row on which the author of v.ops[i] worked.
@@ -175,6 +184,7 @@ func (v *rivalry) loadOps() {
 		}
 		if len(searched) == count {
 			v.loadAbsentDecisions(ops)
+			v.mayMissRivals = v.isDisputed || v.origins != nil || slices.ContainsFunc(v.ops, (*rowOp).deletesRow)
 			return
 		}
 		v.classify(ops)

@@ -39,6 +39,7 @@ type block struct {
 	unapplied uint64
 	decisions map[int]cellmerge.Decision
 	rows      map[string]cellmerge.Row
+	isRefused bool // it would mix rivals
 }
 
 type transaction struct {
@@ -302,6 +303,7 @@ func (w *world) merge(ours, theirs *block) *block {
 	maps.Copy(b.rows, theirs.rows)
 	for row := range b.rows {
 		b.rows[row] = m.Row(row).Row
+		b.isRefused = b.isRefused || m.MixesRivals(row)
 	}
 	return b
 }
@@ -371,6 +373,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 	for _, name := range w.incoming(tx).Rows {
 		row := m.Row(name)
 		b.rows[name] = row.Row
+		b.isRefused = b.isRefused || m.MixesRivals(name)
 		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
 		for _, field := range row.Forced {
 			if field != cellmerge.Existence && choice.keeps {
@@ -383,6 +386,9 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 			choices = append(choices, choice)
 		}
 	}
+	if b.isRefused {
+		return b
+	}
 	for _, choice := range choices {
 		b = w.commit(b, choice)
 		w.txs[len(w.txs)-1].before = on // the choices count as one block
@@ -391,7 +397,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 }
 
 func (w *world) view(b *block) *historycheck.View {
-	v := &historycheck.View{Head: b}
+	v := &historycheck.View{Head: b, IsRefused: b.isRefused}
 	for _, n := range txNumbers(b.unapplied) {
 		if b.decisions[n].Said == cellmerge.GivenUp {
 			v.GivenUp = append(v.GivenUp, n)

@@ -53,6 +53,25 @@ func TestHistoriesOfRivals(t *testing.T) {
 	})
 }
 
+func TestMergesThatMixRivalsAreRefused(t *testing.T) {
+	t.Parallel()
+	refusals := 0
+	for _, seed := range historycheck.MixingSeeds() {
+		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+			result, err := historycheck.PlayRivals(subject, seed, historycheck.Options{Groups: true})
+			refusals += result.Refusals
+			return result, err
+		})
+	}
+	if refusals == 0 { // not each history has one, since hashes order the rivals here
+		t.Error("no merge was refused")
+	}
+}
+
+func mixesRivals(err error) bool {
+	return err != nil && strings.HasSuffix(err.Error(), "would be mixed up")
+}
+
 func eachSeed(t *testing.T, count int, test func(t *testing.T, seed uint64)) {
 	t.Parallel()
 	first := random.Seed(t)
@@ -167,6 +186,9 @@ func (p *repoSubject) Do(on *historycheck.View, tx int, acts []historycheck.Act)
 func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	p.branchFrom(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
+	if mixesRivals(err) {
+		return &historycheck.View{IsRefused: true}
+	}
 	p.must(err)
 	v := p.view(merged.Block)
 	for r, row := range v.Cells {
@@ -220,6 +242,9 @@ func (p *repoSubject) Decide(on *historycheck.View, tx int, do bool) *historyche
 		if n == tx {
 			var err error
 			decided, err = decide(p.t.Context(), fmt.Sprintf("%s.%d", id.Batch, id.Index), "")
+			if mixesRivals(err) {
+				return &historycheck.View{IsRefused: true}
+			}
 			p.must(err)
 		}
 	}

@@ -69,6 +69,9 @@ func (h *history) checkValues(b *branch) *fault {
 	if b.Fault != nil {
 		return &fault{"own", b.Fault.Error()}
 	}
+	if b.IsRefused {
+		return &fault{"refused", "there are no rivals"}
+	}
 	return eachCell(b, func(row, field int) *fault {
 		got, want := b.Cell(row, field), h.judge(b.has, row, field)
 		for _, v := range want.must {

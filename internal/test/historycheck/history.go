@@ -38,6 +38,8 @@ type View struct {
 	// Fault is an error that the [Subject], the merge implementation under test, has itself detected in a
 	// merge. The history is then minimized as for any other fault.
 	Fault error
+	// IsRefused is set if the subject has refused a merge or decision that would mix rivals.
+	IsRefused bool
 }
 
 // Cell returns the values of a cell.
@@ -91,6 +93,7 @@ type Result struct {
 	Merges int // the number of merges that were checked
 	// AsksTooMuch is set if an open cell had a superfluous value. Such a value loses no data.
 	AsksTooMuch bool
+	Refusals    int // how often View.IsRefused was set
 }
 
 // step is a planned action of one person. Its meaning depends on the state of that person's branch, so any

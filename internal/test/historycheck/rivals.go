@@ -191,6 +191,10 @@ func (h *rivalHistory) move(person int, to *View, knows entrySet, what string) *
 func (h *rivalHistory) decide(person, tx int, do bool) *fault {
 	b := h.heads[person]
 	after, knows := h.subject.Decide(b.View, tx, do), b.knows
+	if after.IsRefused && do {
+		h.Refusals++
+		return h.decide(person, tx, false)
+	}
 	for _, acts := range after.Chosen {
 		choice := rivalTx{row: h.txs[tx].row, seen: b.has | 1<<tx}
 		for _, a := range acts {
@@ -209,7 +213,13 @@ func (h *rivalHistory) merge(person, from int) *fault {
 	if ours == theirs || theirs.knows == 0 {
 		return nil
 	}
-	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, fmt.Sprint("merges ", from))
+	view := h.subject.Merge(ours.View, theirs.View)
+	if view.IsRefused {
+		h.Refusals++
+		ours, theirs = h.deleteRows(person), h.deleteRows(from)
+		view = h.subject.Merge(ours.View, theirs.View)
+	}
+	merged := h.move(person, view, ours.knows|theirs.knows, fmt.Sprint("merges ", from))
 	h.Merges++
 	if f := h.check(merged); f != nil {
 		return f
@@ -227,6 +237,27 @@ func (h *rivalHistory) merge(person, from int) *fault {
 	return nil
 }
 
+// deleteRows follows the hint of a refused merge on one side: it resolves the key's conflicts, and deletes
+// the row that is left.
+func (h *rivalHistory) deleteRows(person int) *branch {
+	b := h.heads[person]
+	do := func(tx rivalTx, acts []Act) {
+		number := len(h.txs)
+		tx.seen = b.has
+		h.txs = append(h.txs, tx)
+		b = h.move(person, h.subject.Do(b.View, number, acts), b.knows|1<<number, fmt.Sprint("does ", number, acts))
+	}
+	if b.Rivals != nil {
+		var tx rivalTx
+		acts := h.choose(b, len(b.Rivals), &tx)
+		do(tx, acts)
+	}
+	if b.Cell(0, 0) != nil {
+		do(rivalTx{removes: []int{h.rowOf(slices.Concat(b.Cells[0][1:]...))}}, []Act{{Delete, 0, Existence, 0}})
+	}
+	return b
+}
+
 func (h *rivalHistory) numbers(in entrySet) (out []int) {
 	for n := 2; n < len(h.txs); n++ {
 		if in.has(n) {
@@ -240,6 +271,9 @@ func (h *rivalHistory) numbers(in entrySet) (out []int) {
 func (h *rivalHistory) check(b *branch) *fault {
 	if b.Fault != nil {
 		return &fault{"own", b.Fault.Error()}
+	}
+	if b.IsRefused {
+		return &fault{"refused", "the hint of a refusal does not help"}
 	}
 	got := map[int]*[Fields][]int{} // by row and field, the values that are shown or listed
 	versions := [][Fields][]int{[Fields][]int(b.Cells[0][1:])}
@@ -331,4 +365,9 @@ func (h *rivalHistory) isDisputed(in entrySet, n, field int) bool {
 		tx := &h.txs[x]
 		return x != n && tx.row == h.txs[n].row && tx.writes[field] != 0 && !tx.seen.has(n) && !h.txs[n].seen.has(x)
 	})
+}
+
+// MixingSeeds returns histories of PlayRivals, with Options.Groups, in which edition 3 overlooks a rival.
+func MixingSeeds() []uint64 {
+	return []uint64{701170, 6839805948818227727, 5493399234843452476, 5493399234843452954, 5493399234843453125}
 }
