@@ -398,7 +398,8 @@ func pushWaitingError(p repo.PushResult, where string) error {
 		return nil
 	}
 
-	hint := fmt.Sprintf("ask the owner to run aergo merge %s there; once the owner has run aergo upgrade, pushes by people who may write to every branch are merged at once", p.Left)
+	hint := fmt.Sprintf("ask the owner to run aergo merge %s there, on branch %s; "+
+		"from edition 2 on, pushes by people who may write to every branch are merged at once", p.Left, p.Branch)
 	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, because you may not sign merges there",
 		remote.ErrWaits, p.Branch, where, p.Left))
 }
