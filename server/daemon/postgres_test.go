@@ -18,6 +18,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/rpc"
 	"aergo/ops/edit"
+	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -101,6 +102,23 @@ func (w *world) grant(d *Daemon, repository, who string, may directory.Permissio
 		_, err := r.ChangeDirectory(w.t.Context(), addWithGrant(who, may))
 		return err
 	}))
+}
+
+// Tools repeat a transaction after an error of class 40, and here it could never succeed.
+func TestPostgresAsksForNoRetryOnAProtectedBranch(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	w.connectSQL(d, "ada", "shop").check(t, "CREATE TABLE notes (id INT PRIMARY KEY)", "CREATE TABLE")
+	w.grant(d, "shop", "bob", directory.Write)
+	must.Do(t, d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+		return err
+	}))
+
+	w.connectSQL(d, "bob", "shop").check(t, "INSERT INTO notes VALUES (1)", "42501")
+	w.connectSQL(d, "bob", "shop").check(t, "BEGIN; CREATE TABLE more (id INT PRIMARY KEY); INSERT INTO more VALUES (1); COMMIT", "42501")
 }
 
 func TestPostgresRights(t *testing.T) {
