@@ -1,5 +1,7 @@
 package oracle
 
+import "slices"
+
 // Verdict is the outcome of a transaction on a branch, spelled as in the product.
 type Verdict string
 
@@ -122,22 +124,16 @@ func changesNothing(s State, ops []Op) bool {
 
 // leavesEmptySet reports whether the last operation in ops removes an element from a set, after another
 // operation in ops has appended that element. It ignores a set that is assigned as a whole by any operation
-// in either of its two arguments.
+// in either of its two arguments, and an element that a later one appends again.
 func leavesEmptySet(ops, later []Op) bool {
 	last := &ops[len(ops)-1]
 	if last.Kind != Remove {
 		return false
 	}
 	for name, element := range last.Fields {
-		appended, made := false, false
-		for i := range ops {
-			appended = appended || ops[i].Kind == Append && ops[i].Key == last.Key && ops[i].Fields[name] == element
-			made = made || ops[i].sets(last.Key, name)
-		}
-		for i := range later {
-			made = made || later[i].sets(last.Key, name)
-		}
-		if appended && !made {
+		appends := func(op Op) bool { return op.Kind == Append && op.Key == last.Key && op.Fields[name] == element }
+		sets := func(op Op) bool { return op.sets(last.Key, name) }
+		if slices.ContainsFunc(ops, appends) && !slices.ContainsFunc(later, appends) && !slices.ContainsFunc(slices.Concat(ops, later), sets) {
 			return true
 		}
 	}
