@@ -73,7 +73,7 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 		}
 		cells[string(k)] = append(cells[string(k)], suspect{f.Name, &out[i]})
 	}
-	return out, newTracer(ctx, r, head, rowScope(k)).blame(ctx, head, cells)
+	return out, newTracer(ctx, r, head, rowScope(k)).blame(ctx, head, id, cells)
 }
 
 // BlameTable calls fn for every row of a table at a revision, in the order of keys.
@@ -98,7 +98,7 @@ func BlameTable(ctx context.Context, r *plumbing.Repository, tableName, at strin
 	if err != nil {
 		return err
 	}
-	if err := newTracer(ctx, r, head, tableScope(id)).blame(ctx, head, cells); err != nil {
+	if err := newTracer(ctx, r, head, tableScope(id)).blame(ctx, head, id, cells); err != nil {
 		return err
 	}
 	for _, row := range rows {
@@ -219,7 +219,7 @@ func (t *tracer) hasMerged(ctx context.Context, merge branch.Block) (bool, error
 //
 // As in git, each block hands a cell on to the first of its parents that has the same value, and is blamed
 // for the cells that are left. Only a diff is read for each step, so the cost follows the changes.
-func (t *tracer) blame(ctx context.Context, head branch.Block, all suspects) error {
+func (t *tracer) blame(ctx context.Context, head branch.Block, tableID string, all suspects) error {
 	waiting := map[object.Hash]suspects{head.ID: all}
 	for len(waiting) > 0 {
 		a := t.next()
@@ -232,8 +232,8 @@ func (t *tracer) blame(ctx context.Context, head branch.Block, all suspects) err
 		if len(cells) == 0 {
 			continue
 		}
-		if len(parents) == 2 && parents[1].Header.State == a.Header.State {
-			is, err := isForward(ctx, t.repo, a.Block, a.Absorbed, a.Parent)
+		if len(parents) == 2 {
+			is, err := t.isFromSource(ctx, tableID, a.Block, parents[0], parents[1])
 			if ignoreLacking(err) != nil {
 				return err
 			}
@@ -257,6 +257,22 @@ func (t *tracer) blame(ctx context.Context, head branch.Block, all suspects) err
 		}
 	}
 	return nil
+}
+
+// isFromSource reports whether a merge has taken the whole table from its source. git then ignores the first
+// parent, where a value may have been changed and changed back.
+func (t *tracer) isFromSource(ctx context.Context, tableID string, merge, target, source branch.Block) (bool, error) {
+	differs := func(parent branch.Block) (bool, error) {
+		err := tableScope(tableID).diff(ctx, t.ledger.State(parent), t.ledger.State(merge), func(_, _, _ []byte) error { return errStopWalk })
+		return errors.Is(err, errStopWalk), plumbing.Ignore(err, errStopWalk)
+	}
+	if is, err := differs(source); err != nil || is {
+		return false, err
+	}
+	if is, err := differs(target); err != nil || is || source.Header.State != merge.Header.State {
+		return is, err
+	}
+	return isForward(ctx, t.repo, merge, source.ID, target.ID)
 }
 
 // takeChanged removes from cells those whose values differ between two blocks, and returns them.
