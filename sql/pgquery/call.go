@@ -181,6 +181,9 @@ func (c *compiler) specialCall(e *pgparse.Expr, sc *scope) *expr {
 	case n == 1 && slices.Contains(castFunctions, e.Text):
 		x := c.expr(e.Args[0], sc)
 		t, mod := c.lookupType(&pgparse.Type{Name: e.Text})
+		if t == pgtype.Date && x.typ == pgtype.Unknown && e.Args[0].Op == pgparse.Param {
+			x = c.castValue(x, pgtype.TimestampZ, mod) // Postgres picks the function date(timestamptz)
+		}
 		if x.typ == pgtype.Unknown || pgtype.CanCast(x.typ, t, pgtype.Explicit) {
 			return c.castValue(x, t, mod)
 		}

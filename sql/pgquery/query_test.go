@@ -60,6 +60,7 @@ func TestParametersTakeTheTypesOfTheirPlaces(t *testing.T) {
 		"SELECT $1, $2::int + $3 FROM sales WHERE day = $4 AND id = ANY($5) LIMIT $6": "[text integer integer date bigint[] bigint]",
 		"INSERT INTO sales SELECT $1, $2, $3":                                         "[bigint bigint numeric]",
 		"UPDATE sales SET amount = amount + $1 WHERE id IN ($2, $3) OR $5 IS NULL":    "[numeric bigint bigint text text]",
+		"SELECT date($1), $2::date":                                                   "[timestamp with time zone date]",
 		"SELECT id FROM sales UNION SELECT $1":                                        "[bigint]",
 	} {
 		st, err := pgparse.Parse(sql)
