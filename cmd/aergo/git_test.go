@@ -52,14 +52,15 @@ type twin struct {
 	name     string
 	branch   string
 	hasSide  bool
-	lastEdit string // the message of the last commit, if nothing has happened to its row since
+	deleted  map[string]bool // the lines that the person has deleted, each after its file's name
+	lastEdit string          // the message of the last commit, if nothing has happened to its row since
 }
 
 func newTwinTeam(t *testing.T, seed uint64) *twinTeam {
 	team := &twinTeam{runner: newRunner(t), random: rand.New(rand.NewPCG(seed, 0))}
 	team.env.Clock = team.now
 	for _, name := range []string{"ann", "ben", "cyd"}[:2+team.random.IntN(2)] {
-		team.members = append(team.members, &twin{twinTeam: team, name: name, branch: "master"})
+		team.members = append(team.members, &twin{twinTeam: team, name: name, branch: "master", deleted: map[string]bool{}})
 		for _, tool := range []string{"git", "aergo"} {
 			must.Do(t, os.MkdirAll(filepath.Join(team.folder, tool, name), 0o777))
 		}
@@ -162,10 +163,12 @@ func (m *twin) commitEdit() {
 	lines := strings.Fields(m.read("git", file))
 	first, end := slices.Index(lines, zone+"-0,gap,gap")+1, slices.Index(lines, zone+"-z,gap,gap")
 	at := first + m.random.IntN(end-first)
+	deleted := ""
 	switch n := m.random.IntN(5); {
 	case n == 0:
 		lines = slices.Insert(lines, end, fmt.Sprintf("%s-n%03d,v,n", zone, m.ticks))
 	case n == 1 && end-first > 1:
+		deleted = file + " " + lines[at]
 		lines = slices.Delete(lines, at, at+1)
 	default:
 		cells := strings.Split(lines[at], ",")
@@ -173,6 +176,10 @@ func (m *twin) commitEdit() {
 		lines[at] = strings.Join(cells, ",")
 	}
 	m.save(file, lines)
+	if deleted != "" && m.deleted[deleted] { // after a revert; the file looks like an outdated copy
+		m.aergo("add", "--as-is", file)
+	}
+	m.deleted[deleted] = true
 	m.lastEdit = fmt.Sprint("Edit ", m.ticks)
 	m.both("commit", "-a", "-m", m.lastEdit)
 }
