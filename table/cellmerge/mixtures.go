@@ -9,23 +9,42 @@ import (
 // FindBlocked. It may read more history than the merge has.
 //
 // The edition searches for origins only among the operations that the merged ones had not seen. With three
-// rivals, some deleted or waiting, an origin can lie further back. The operations on its row then count
-// for every rival. That search is frozen with the edition, so a block's producer takes it further, and
-// refuses the merge if the row comes out differently.
+// rivals, some deleted or waiting, an origin can lie further back. The operations on its row then count for
+// every rival. The search may also miss a choice between two rows that waits on both sides. The two then
+// count as one, and one may be listed under the other's origin. That search is frozen with the edition, so a
+// block's producer takes it further, and refuses the merge if the row comes out differently.
 func (m *Merge) MixesRivals(row string) bool {
-	if merged := m.Row(row); merged.rivals == nil && !merged.merge.mayMissRivals {
+	merged := m.Row(row)
+	first := merged.merge.search
+	if merged.rivals != nil {
+		first = merged.rivals.rivalry
+	}
+	if first == nil {
 		return false
 	}
+	ops, hasMore := first.searchFurther()
+	if !hasMore {
+		return false
+	}
+
 	plain := &Merge{History: m.History, Ours: m.Ours, Theirs: m.Theirs, Done: m.Done, Left: m.Left, Forced: m.Forced}
 	v := plain.newRowMerge(row).newRivalry()
-	v.loadOps()
-	found := len(v.origins)
-	v.loadConcurrentOps()
-	if !slices.ContainsFunc(v.origins[found:], v.isConcurrentOrigin) {
+	v.classify(ops)
+	hasJoined := len(first.sameAs) > 0 && v.isRecorded
+	isOverlooked := func(origin Tx) bool { return !first.isOrigin(origin) && v.isConcurrentOrigin(origin) }
+	if !hasJoined && !slices.ContainsFunc(v.origins, isOverlooked) {
 		return false
 	}
+
 	v.assignOrigins()
-	return !v.run().sameValues(plain.Row(row).Row)
+	got, want := plain.Row(row), v.run()
+	if hasJoined && len(v.sameAs) < len(first.sameAs) && got.HasRivals() {
+		sameOrigin := func(a, b Alternative) bool { return a.By == b.By }
+		if !slices.EqualFunc(got.Open[Existence], want.Open[Existence], sameOrigin) {
+			return true
+		}
+	}
+	return !got.sameValues(want.Row)
 }
 
 // isConcurrentOrigin reports whether the authors of origin and of another origin did not know of each other.
@@ -36,26 +55,40 @@ func (v *rivalry) isConcurrentOrigin(origin Tx) bool {
 // maxSearchedBlocks keeps the search linear in the number of commits that change one row.
 const maxSearchedBlocks = 64
 
-// loadConcurrentOps extends v.ops until it has each operation that the author of one of them had not seen,
-// or had seen although it is now absent.
-func (v *rivalry) loadConcurrentOps() {
-	var ops []*CellOp
+// searchFurther returns v.ops, extended until they include each operation that the author of one of them had
+// not seen, and each that such an author or a merge base had although it is now absent.
+func (v *rivalry) searchFurther() (ops []*CellOp, hasMore bool) {
 	for _, o := range v.ops {
 		ops = append(append(ops, o.CellOp), o.fields...)
 	}
-	searched := map[Block]bool{}
-	for count := 0; count < len(ops); {
-		count = len(ops)
-		lists := [][]*CellOp{ops}
-		for _, a := range ops {
-			if b := v.Before(a.Tx); !searched[b] && len(searched) < maxSearchedBlocks {
-				searched[b] = true
-				lists = append(lists, v.Only(v.Ours, b, v.key), v.Only(v.Theirs, b, v.key), v.Only(b, v.Ours, v.key))
-			}
-		}
-		ops = sortedOps(lists...)
+	isNew := func(a *CellOp) bool {
+		_, found := slices.BinarySearchFunc(ops, a, compareOps)
+		return !found
 	}
-	v.classify(ops)
+	pending := slices.Clip(ops)
+	add := func(in, notIn Block) {
+		if more := v.Only(in, notIn, v.key); slices.ContainsFunc(more, isNew) {
+			pending = append(pending, sortedOps(filterOps(more, isNew))...)
+			ops, hasMore = sortedOps(ops, more), true
+		}
+	}
+
+	for _, base := range v.Bases(v.Ours, v.Theirs) {
+		add(base, v.Ours)
+	}
+	var searched []Block
+	for ; len(pending) > 0 && len(searched) < maxSearchedBlocks; pending = pending[1:] {
+		if pending[0].Field != Existence {
+			continue
+		}
+		if b := v.Before(pending[0].Tx); !slices.Contains(searched, b) {
+			searched = append(searched, b)
+			add(v.Ours, b)
+			add(v.Theirs, b)
+			add(b, v.Ours)
+		}
+	}
+	return ops, hasMore
 }
 
 // sameValues reports whether two rows have the same values, whoever wrote them and whichever are shown.

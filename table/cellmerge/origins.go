@@ -184,7 +184,9 @@ func (v *rivalry) loadOps() {
 		}
 		if len(searched) == count {
 			v.loadAbsentDecisions(ops)
-			v.mayMissRivals = v.isDisputed || v.origins != nil || slices.ContainsFunc(v.ops, (*rowOp).deletesRow)
+			if v.isDisputed || v.origins != nil || slices.ContainsFunc(v.ops, (*rowOp).deletesRow) {
+				v.search = v
+			}
 			return
 		}
 		v.classify(ops)

@@ -369,5 +369,5 @@ func (h *rivalHistory) isDisputed(in entrySet, n, field int) bool {
 
 // MixingSeeds returns histories of PlayRivals, with Options.Groups, in which edition 3 overlooks a rival.
 func MixingSeeds() []uint64 {
-	return []uint64{701170, 6839805948818227727, 5493399234843452476, 5493399234843452954, 5493399234843453125}
+	return []uint64{701170, 6839805948818227727, 5493399234843452476, 5493399234843452954, 5493399234843453125, 1094547664332865149}
 }
