@@ -91,7 +91,8 @@ func (c *csvLineEncoder) header() []byte {
 			text = appendQuoted(text, nil)
 		case i < 0, place == 0 && nameless:
 			text = c.appendCell(text, place, outCell{}, nil)
-		case needsQuotes(c.columns[i].Name):
+		// Early releases kept the padding of an aligned file in its names. Such a file stays aligned.
+		case needsQuotes(c.columns[i].Name), c.dialect.Columns == nil && strings.HasPrefix(c.columns[i].Name, "  "):
 			text = appendQuoted(c.appendSeparator(text, place), c.dialect.guard([]byte(c.columns[i].Name)))
 		default:
 			text = c.appendCell(text, place, outCell{state: cellText, isText: true}, []byte(c.columns[i].Name))

@@ -55,6 +55,7 @@ func FuzzReadCSV(f *testing.F) {
 	f.Add([]byte("\ufeffid,v,w\nx,1.50,\n\"y\n\",-2,true\n"), true)
 	f.Add([]byte("id\n0 \n\"\""), false)
 	f.Add([]byte("id\n0,\n\"\""), false)
+	f.Add([]byte("id,  0,"), false)
 	f.Add([]byte(multicodec), false)
 	f.Fuzz(func(t *testing.T, in []byte, withNull bool) {
 		opt := Options{Key: []string{"id"}}
