@@ -63,6 +63,7 @@ func TestRankPrefersMoreHitsInFewerWords(t *testing.T) {
 // FuzzPatterns checks that each alternative of a parsed pattern matches the pattern's own text.
 func FuzzPatterns(f *testing.F) {
 	f.Add(`Crème "red fo"* OR 東京 e-mail`)
+	f.Add("\xf2Ȏ ")
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := Parse(text)
 		if err != nil {

@@ -5,6 +5,7 @@
 package fulltext
 
 import (
+	"bytes"
 	"iter"
 	"unicode"
 	"unicode/utf8"
@@ -57,6 +58,9 @@ func Words(text []byte) iter.Seq[[]byte] {
 
 // decompose returns text in normal form NFKD, in which accents follow their letters and ligatures are split.
 func decompose(text []byte) []byte {
+	if !utf8.Valid(text) { // norm would skip a letter that follows a stray byte near the end
+		text = bytes.ToValidUTF8(text, []byte(string(utf8.RuneError)))
+	}
 	if norm.NFKD.QuickSpan(text) == len(text) {
 		return text
 	}
