@@ -86,10 +86,20 @@ func (e *Edits) restoreCenturies(all change.List, column string) error {
 	if err != nil {
 		return err
 	}
+	// Without a key column the two readings may sort their rows differently.
+	textRows, order := map[int]int{}, texts.Rows.InputOrder()
+	if len(order) != e.File.Rows.Len() {
+		return nil // the notes of the first reading then say how its years are taken
+	}
+	for place, i := range e.File.Rows.InputOrder() {
+		textRows[i] = order[place]
+	}
+
 	e.centuryNotes[column] = nil
 	for _, c := range all {
 		at := slices.IndexFunc(c.Fields, func(f format.FieldChange) bool { return f.Name == column })
-		saved := texts.rowAt(e.File.Rows.Find(c.Tuple))
+		i, found := e.File.Rows.Find(c.Tuple)
+		saved := texts.rowAt(textRows[i], found)
 		if at < 0 || saved == nil {
 			continue
 		}
