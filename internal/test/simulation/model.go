@@ -64,6 +64,7 @@ type edit struct {
 
 	seen    set     // the edits on the author's branch
 	origin  *origin // where the edit was committed
+	commit  set     // the edits that were committed with it
 	decider int     // where a decision was made
 	cancels set     // the edit that this one reverts
 	givesUp set     // the edits that this decision rejected
@@ -166,7 +167,7 @@ func (m *model) differOnlyInDecisions(a, b set) bool {
 		ofRow := differences.filter(func(other *edit) bool { return other.wholeRow() == e.wholeRow() })
 		isSquashed := e.row != "" && ofRow[0].kind == insertion && ofRow[len(ofRow)-1].kind == removal
 		isUndone := ofRow.any(func(other *edit) bool {
-			return e.kind == write && other.cancels.has(e) || other.kind == write && e.cancels.has(other)
+			return e.commit.has(other) && (e.kind == write && other.cancels.has(e) || other.kind == write && e.cancels.has(other))
 		})
 		return e.kind != decision && !isSquashed && !isUndone
 	})
@@ -187,6 +188,7 @@ func (m *model) commit(r *repository) {
 	for _, e := range m.list(b.pending) {
 		e.seen = e.seen.union(b.committed)
 		e.origin = &origin{r.clone, r.current}
+		e.commit = b.pending
 	}
 	b.committed = b.all()
 	b.pending = set{}
