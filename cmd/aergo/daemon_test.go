@@ -106,9 +106,7 @@ func cmdThrottle(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	var limit int64
 	ts.Check(json.Unmarshal([]byte(args[2]), &limit))
-	own, err := reservePort() // no other test takes this port after the shutdown
-	ts.Check(err)
-	l, err := net.Listen("tcp", own)
+	l, err := net.Listen("tcp", reservePort(ts)) // no other test takes this port after the shutdown
 	ts.Check(err)
 	ts.Defer(func() { _ = l.Close() })
 	ts.Setenv(args[0]+"_AT", l.Addr().String())

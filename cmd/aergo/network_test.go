@@ -2,13 +2,10 @@ package main
 
 import (
 	"aergo/cmd/aergo/network"
+	"aergo/internal/test/loopback"
 
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
-	"os"
-	"sync/atomic"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -33,25 +30,14 @@ func cmdPort(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: port NAME...")
 	}
 	for _, name := range args {
-		own, err := reservePort()
-		ts.Check(err)
-		ts.Setenv(name, own)
+		ts.Setenv(name, reservePort(ts))
 	}
 }
 
-// portsGiven counts the ports that reservePort has tried.
-var portsGiven atomic.Int64
-
-// reservePort returns an unused loopback address. No other test is given the same port in the meantime. Its
-// range is above the ports of local networks, which are below 30,000, and below the ports of outgoing
-// connections.
-func reservePort() (string, error) {
-	const first, count = 30000, 2700
-	for range count {
-		at := fmt.Sprintf("127.0.0.1:%d", first+(int64(os.Getpid())+portsGiven.Add(1))%count)
-		if l, err := net.Listen("tcp", at); err == nil {
-			return at, l.Close()
-		}
-	}
-	return "", errors.New("no ports are free")
+// reservePort returns a loopback address that is reserved until the story ends.
+func reservePort(ts *testscript.TestScript) string {
+	at, release, err := loopback.Reserve()
+	ts.Check(err)
+	ts.Defer(release)
+	return at
 }

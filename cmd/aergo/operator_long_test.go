@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 	"aergo/repo/shape"
 )
@@ -38,7 +39,7 @@ const (
 )
 
 func newOperator(t *testing.T, name string) *operator {
-	o := &operator{t: t, name: name, identity: name, home: t.TempDir(), address: freeAddress(t)}
+	o := &operator{t: t, name: name, identity: name, home: t.TempDir(), address: loopback.FreePort(t)}
 	t.Cleanup(func() {
 		o.stop(syscall.SIGKILL)
 		if log, _ := os.ReadFile(o.logFile()); t.Failed() {
@@ -46,12 +47,6 @@ func newOperator(t *testing.T, name string) *operator {
 		}
 	})
 	return o
-}
-
-func freeAddress(t *testing.T) string {
-	address, err := reservePort()
-	must.Do(t, err)
-	return address
 }
 
 func (o *operator) logFile() string { return filepath.Join(o.home, "daemon.log") }

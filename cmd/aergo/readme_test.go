@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aergo/internal/test/gitserver"
+	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 )
 
@@ -242,11 +243,7 @@ func logContains(log, words string) bool {
 func (r *tour) withFreeAddresses(line string) string {
 	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllStringFunc(line, func(at string) string {
 		if r.ports[at] == "" {
-			own, err := reservePort()
-			if err != nil {
-				r.t.Fatal(err)
-			}
-			r.ports[at] = own
+			r.ports[at] = loopback.FreePort(r.t)
 		}
 		return r.ports[at]
 	})

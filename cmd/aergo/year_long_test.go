@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"aergo/cmd/aergo/network"
+	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 )
@@ -280,7 +281,7 @@ func (y *year) giveRole() {
 
 func (y *year) move() {
 	o := y.anyoneElse()
-	next := freeAddress(y.t)
+	next := loopback.FreePort(y.t)
 	y.govern(y.admin(), "directory", "add", o.name, "--address", o.address, "--address", next)
 	o.stop(syscall.SIGTERM)
 	o.address = next
@@ -292,7 +293,7 @@ func (y *year) move() {
 func (y *year) moveAll() {
 	y.stopAll(syscall.SIGTERM)
 	for _, o := range y.members {
-		o.address = freeAddress(y.t)
+		o.address = loopback.FreePort(y.t)
 	}
 	y.startAll(y.nodeOptions()...)
 	for _, o := range y.members {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"aergo/internal/test/loopback"
 )
 
 const cometStartTimeout = time.Minute // time limit for all nodes to have a block
@@ -110,15 +111,15 @@ func startComet(b *testing.B, program string, validators int, settings cometSett
 	}
 	run("testnet", "--v", strconv.Itoa(validators), "--o", folder, "--config", config, "--populate-persistent-peers=false")
 
-	ports := freePorts(b, 2*validators)
-	var peers []string
+	var ports, peers []string
 	home := func(i int) string { return filepath.Join(folder, fmt.Sprint("node", i)) }
 	for i := range validators {
+		ports = append(ports, loopback.FreePort(b))
 		peers = append(peers, run("show-node-id", "--home", home(i))+"@"+ports[i])
 	}
 	c := &comet{settings: settings, newBlock: make(chan struct{})}
 	for i := range validators {
-		n := cometNode{at: ports[validators+i]}
+		n := cometNode{at: loopback.FreePort(b)}
 		n.process, n.stop = startSupervised(b, filepath.Join(home(i), "log"), program, "start", "--home", home(i),
 			"--proxy_app", "persistent_kvstore", "--log_level", "error", "--p2p.pex=false",
 			"--p2p.laddr", "tcp://"+ports[i], "--p2p.persistent_peers", strings.Join(peers, ","), "--rpc.laddr", "tcp://"+n.at)
@@ -136,20 +137,6 @@ func startComet(b *testing.B, program string, validators int, settings cometSett
 		b.Fatalf("blocks of CometBFT: %v", err)
 	}
 	return c
-}
-
-// freePorts returns n unused loopback addresses of the form HOST:PORT.
-func freePorts(b *testing.B, n int) []string {
-	var all []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			b.Fatal(err)
-		}
-		defer l.Close() // held until the end, so that no port repeats
-		all = append(all, l.Addr().String())
-	}
-	return all
 }
 
 // startSupervised starts a program that outlives neither the benchmark nor this process. It returns the

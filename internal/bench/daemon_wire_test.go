@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 )
 
@@ -37,10 +38,7 @@ func (w *benchEnv) serve(args ...string) (s serverAddresses) {
 
 // startGit starts git's daemon and returns its HOST:PORT.
 func (d *daemonBench) startGit(root string) string {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	d.check(err)
-	at := free.Addr().String()
-	d.check(free.Close())
+	at := loopback.FreePort(d.b)
 	_, port, err := net.SplitHostPort(at)
 	d.check(err)
 	cmd := exec.Command(d.git.binary, "daemon", "--export-all", "--enable=receive-pack", "--reuseaddr", "--listen=127.0.0.1",

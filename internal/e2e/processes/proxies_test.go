@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 )
 
@@ -53,7 +54,7 @@ func TestProxies(t *testing.T) {
 	with := func(p program, variables ...string) program { return program{t, append(variables, p.env...)} }
 
 	ada.run(dir, "init", "srv/prices")
-	gateway, front, forward := freeAddress(t), freeAddress(t), freeAddress(t)
+	gateway, front, forward := loopback.FreePort(t), loopback.FreePort(t), loopback.FreePort(t)
 	_, frontPort, _ := net.SplitHostPort(front)
 	_, forwardPort, _ := net.SplitHostPort(forward)
 	ada.daemon(in("srv"), "--listen", "127.0.0.1:0", "--gateway", gateway)
@@ -116,13 +117,6 @@ func TestProxies(t *testing.T) {
 			t.Errorf("%s: want %q", c.address, c.want)
 		}
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must.Do(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // startProxy runs a program until the test ends, and waits until it listens.

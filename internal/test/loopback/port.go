@@ -2,6 +2,7 @@
 package loopback
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -10,17 +11,38 @@ import (
 	"aergo/internal/test/must"
 )
 
-// FreePort returns a loopback address on which no process is listening. The port is below the ephemeral
-// range, so that no outgoing connection and no listener on port 0 takes it before the caller does.
+// Tests get count ports from first on, and the next count ports are their locks. Both lie above the ports of
+// local networks, and below those of outgoing connections and of listeners on port 0.
+const first, count = 30000, 1380
+
+// FreePort returns a loopback address that is reserved until the test ends.
 func FreePort(t testing.TB) string {
 	t.Helper()
-	for range 100 {
-		at, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(20000)))
-		if err == nil {
-			must.Do(t, at.Close())
-			return at.Addr().String()
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
+	at, release, err := Reserve()
+	must.Do(t, err)
+	t.Cleanup(release)
+	return at
 }
+
+// Reserve returns a loopback address on which nothing listens. No other caller gets it, in any process, until
+// release is called.
+//
+// The port is tried by dialing. A listener would keep the port after its Close if a child process were
+// starting at that moment.
+func Reserve() (at string, release func(), err error) {
+	for _, i := range rand.Perm(count) {
+		lock, err := net.Listen("tcp", formatAddress(first+count+i))
+		if err != nil {
+			continue
+		}
+		at = formatAddress(first + i)
+		taken, err := net.Dial("tcp", at)
+		if err != nil {
+			return at, func() { _ = lock.Close() }, nil
+		}
+		_ = errors.Join(taken.Close(), lock.Close())
+	}
+	return "", nil, errors.New("no port is free")
+}
+
+func formatAddress(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
