@@ -190,16 +190,14 @@ func (h *Host) listen(hostPort string) error {
 	return nil
 }
 
+// listenOnce calls AddListenAddr because its error, unlike that of Listen, wraps the system's.
 func (h *Host) listenOnce(at netip.AddrPort) error {
-	if err := checkPortFree(at); err != nil {
-		return err
-	}
 	byTCP, byQUIC, err := multiaddrs(at.String())
 	if err != nil {
 		return err
 	}
 	before := h.net.ListenAddresses()
-	if err := h.net.Listen(byTCP); err != nil {
+	if err := h.net.AddListenAddr(byTCP); err != nil {
 		return err
 	}
 	opened := slices.DeleteFunc(h.net.ListenAddresses(), func(a multiaddr.Multiaddr) bool {
@@ -212,29 +210,11 @@ func (h *Host) listenOnce(at netip.AddrPort) error {
 			}
 		}
 	}
-	if err := h.net.Listen(byQUIC); err != nil {
+	if err := h.net.AddListenAddr(byQUIC); err != nil {
 		h.net.ListenClose(opened...)
 		return err
 	}
 	return nil
-}
-
-// checkPortFree returns an error if a port cannot be listened on. Unlike the swarm's errors, it can be
-// inspected with errors.Is.
-func checkPortFree(at netip.AddrPort) error {
-	version := "6" // one family only: 0.0.0.0 and [::] are different endpoints
-	if at.Addr().Unmap().Is4() {
-		version = "4"
-	}
-	l, err := net.Listen("tcp"+version, at.String())
-	if err != nil {
-		return err
-	}
-	p, err := net.ListenPacket("udp"+version, l.Addr().String())
-	if err == nil {
-		err = p.Close()
-	}
-	return errors.Join(err, l.Close())
 }
 
 // ID returns the host's own ID.
