@@ -164,7 +164,7 @@ func CheckPresent(ctx context.Context, r *plumbing.Repository, enc []byte) error
 		return err
 	}
 	Release(r, ref)
-	has, err := disk.Has(ctx, ref.Hash)
+	has, err := disk.anyVolume(func(d *store.Disk) (bool, error) { return d.HasCommitted(ctx, ref.Hash) })
 	if err == nil && !has {
 		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -128,6 +129,27 @@ func TestRowsMayNameOnlyFilesThatAreHere(t *testing.T) {
 	without.Files = plumbing.NoFiles
 	r.SetConfig(without)
 	must.Do(t, blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, absent)))
+}
+
+// The next write cuts a torn tail off, so the row would lose its file.
+func TestRowsMayNotNameAFileInATornTail(t *testing.T) {
+	disk := faultfs.New()
+	r := create(t, disk)
+	put(t, r, []byte("first"))
+	crashed := disk.Clone()
+	torn := put(t, r, []byte("torn"))
+	const name = "contents/pack-00000001.aergo"
+	pack, err := util.ReadFile(disk, name)
+	must.Do(t, err)
+	must.Do(t, util.WriteFile(crashed, name, pack[:len(pack)-1], 0o644))
+
+	after := open(t, crashed)
+	wantContent(t, after, torn, []byte("torn"))
+	if err := blobstore.CheckPresent(t.Context(), after, value.AppendFile(nil, torn)); !errors.Is(err, blobstore.ErrNotHere) {
+		t.Errorf("got %v, want ErrNotHere", err)
+	}
+	put(t, after, []byte("torn"))
+	must.Do(t, blobstore.CheckPresent(t.Context(), after, value.AppendFile(nil, torn)))
 }
 
 func TestCollectKeepsWhatIsNeeded(t *testing.T) {

@@ -279,9 +279,14 @@ func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, er
 
 // Has reports whether a volume has an object.
 func (s *Volumes) Has(ctx context.Context, h object.Hash) (bool, error) {
+	return s.anyVolume(func(d *store.Disk) (bool, error) { return d.Has(ctx, h) })
+}
+
+// anyVolume reports whether test is true of a volume. Errors count only if it is true of none.
+func (s *Volumes) anyVolume(test func(*store.Disk) (bool, error)) (bool, error) {
 	var failed error
 	for _, v := range s.all {
-		has, err := v.disk.Has(ctx, h)
+		has, err := test(v.disk)
 		if has {
 			return true, nil
 		}

@@ -59,6 +59,15 @@ func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return hasResult(err)
 }
 
+// HasCommitted is like Has, but ignores the [Tail], which the next write may cut off.
+func (d *Disk) HasCommitted(ctx context.Context, h object.Hash) (bool, error) {
+	if has, err := d.Has(ctx, h); !has {
+		return false, err
+	}
+	_, ok, err := d.find(d.replacementOf(h))
+	return ok, err
+}
+
 // Holds returns a function that reports whether the store has an object. The function suits many lookups in a
 // row, because it does not check for later commits by other processes.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
