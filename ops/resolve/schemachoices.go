@@ -71,7 +71,8 @@ func (c *choiceCompleter) checkRestoredRows(choices []choice) error {
 		k, _ := rowkey.Schema(tableID) // the ID is from a key
 		if schema != nil && schema.IsDropped && !c.written[[2]string{string(k), table.DroppedField}] {
 			return hint.With(fmt.Errorf("table %s is dropped: %w: it cannot take a row", tableID, edit.ErrRefused),
-				"bring the table back first: revert its drop, or, if aergo conflicts lists the drop, run aergo resolve "+tableID+" --schema")
+				"if aergo conflicts lists the drop, choose the side that has the table with aergo resolve "+tableID+
+					" --schema --keep-local or --take-other; otherwise undo the drop with aergo revert")
 		}
 	}
 	return nil

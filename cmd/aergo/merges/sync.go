@@ -398,7 +398,7 @@ func pushWaitingError(p repo.PushResult, where string) error {
 		return nil
 	}
 
-	hint := fmt.Sprintf("ask the owner to run aergo merge %s there, on branch %s; "+
+	hint := fmt.Sprintf("ask the owner to run aergo merge %s there on branch %s, or aergo branch %[2]s %[1]s if the branch is new; "+
 		"from edition 2 on, pushes by people who may write to every branch are merged at once", p.Left, p.Branch)
 	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, because you may not sign merges there",
 		remote.ErrWaits, p.Branch, where, p.Left))
