@@ -11,9 +11,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	"aergo/repo/state/key"
-	"aergo/table"
-	"aergo/table/keytext"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
@@ -75,6 +72,9 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := m.runReconciled(ctx, found); err != nil {
 		return err
 	}
+	if err := m.checkRevertsKept(ctx, p.Source); err != nil {
+		return err
+	}
 	recalculated.countAsApplied(m.result)
 	m.result.Again = retriedIn(found.Spans)
 	return nil
@@ -118,16 +118,13 @@ func refuseMixedRivals(ctx context.Context, sides branch.Sides, rows []string) e
 	var found []SchemaConflict
 	slices.Sort(rows)
 	for _, row := range rows {
-		_, id, tuple, _ := key.Split([]byte(row)) // rivals have the keys of rows
-		components, _ := key.Decode(tuple)
-		k, _ := key.Schema(id)
-		schema, _, err := state.New(sides.Nodes, sides.Target.State).Get(ctx, k)
+		name, keyText, err := nameRow(ctx, state.New(sides.Nodes, sides.Target.State), []byte(row))
 		if err != nil {
 			return err
 		}
 		found = append(found, SchemaConflict{
-			SchemaField: SchemaField{Table: cmp.Or(table.ReadStoredSchema(schema).Name(), id)}, Advice: advice,
-			Problem: "different rows that were added with the key " + keytext.Format(components) + " would be mixed up",
+			SchemaField: SchemaField{Table: name}, Advice: advice,
+			Problem: "different rows that were added with the key " + keyText + " would be mixed up",
 		})
 	}
 	return newConflictError(found)

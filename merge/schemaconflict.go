@@ -1,10 +1,16 @@
 package merge
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
 	"aergo/internal/problem"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -70,3 +76,15 @@ func newConflictError(conflicts []SchemaConflict) error {
 
 // chooseSide is advice that works for every [SchemaConflict] whose fields Ours and Theirs are set.
 const chooseSide = "merge or pull with --keep-local or --take-other, which resolves all conflicts of the merge in favour of that side"
+
+// nameRow returns the name of a row's table, and the row's key as people write it.
+func nameRow(ctx context.Context, tree state.Tree, row []byte) (name, keyText string, err error) {
+	_, id, tuple, err := key.Split(row)
+	if err != nil {
+		return "", "", err
+	}
+	components, _ := key.Decode(tuple) // the key is of a row that has been written
+	k, _ := key.Schema(id)
+	schema, _, err := tree.Get(ctx, k)
+	return cmp.Or(table.ReadStoredSchema(schema).Name(), id), keytext.Format(components), err
+}

@@ -341,6 +341,9 @@ func followRemote(
 // adviseOnEditions adds a hint to a push's error if the cause is the edition or version of either side.
 func adviseOnEditions(err error, needsUpgrade bool) error {
 	switch {
+	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), merge.LostRevertText):
+		return hint.With(err, "to keep the remote's values here and in every conflict, run aergo push --take-other; "+
+			"if the call then still counts, reverse it with another call")
 	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText):
 		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
 	case errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ViolationText):

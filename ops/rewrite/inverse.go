@@ -203,10 +203,10 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 	if isMarked {
 		tx.Extensions = []object.Extension{mark.Extension()}
 	}
-	// Mark the transaction as the revert of a contract call only if it overwrites values and touches several
-	// cells. A revert that only adds to numbers preserves a contract's sums in any merge, and a single cell
-	// cannot be partly restored.
-	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
+	// A revert that only adds preserves a contract's sums in any merge, and needs no mark. Nor does that of a
+	// single cell, which cannot be partly restored, unless a merge could find its old number by coincidence.
+	restoresNumber := slices.ContainsFunc(ops[0].Fields, func(f table.Arg) bool { return isNumber(f.Value) })
+	if t.IsOfContract && overwrites && (cells > 1 || restoresNumber) && editions.Of(u.ledger.Edition).WritesAfterCalls {
 		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
 	}
 	if err := u.add(&tx); err != nil {

@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/merge"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -47,6 +48,8 @@ type bank struct {
 	t      *testing.T
 	r      *repo.Repo
 	played []string
+	// lostReverts counts the merges that were refused at first, because they would lose a revert.
+	lostReverts int
 }
 
 func newBank(t *testing.T) *bank {
@@ -92,6 +95,11 @@ func (b *bank) play(step string) (balances [3]int) {
 		_, err = b.r.ReplayExcluded(ctx, "", "")
 	case "drop":
 		_, err = b.r.DropExcluded(ctx, "", "")
+	}
+	if err != nil && strings.Contains(err.Error(), merge.LostRevertText) { // the hint must help
+		b.lostReverts++
+		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: words[2], Mode: object.ModeOurs})
+		must.Do(b.t, err)
 	}
 	if err != nil && !errors.Is(err, repo.ErrRefused) && !errors.Is(err, repo.ErrConflict) && !errors.Is(err, repo.ErrNothing) {
 		b.t.Fatalf("%s: %v", b, err)
@@ -176,11 +184,6 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			"a revert that is forced afterwards",
 			"ann pay a b 50; ben merge ann; ann revert; ben pay c b 52; ben merge ann; ben replay",
 			[3]int{50, 202, 48},
-		},
-		{
-			"a forced revert whose values are there by chance",
-			"ann pay a c 20; ben merge ann; ann revert; ben move b a 20; ben pay c b 20; ben merge ann; ben replay",
-			[3]int{100, 100, 100},
 		},
 		{
 			"a revert beside additions",
@@ -270,12 +273,23 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			for step := range strings.SplitSeq(c.steps, "; ") {
 				got = b.play(step)
 			}
-			if got != c.want {
-				t.Errorf("the balances are %v, want %v", got, c.want)
+			if got != c.want || b.lostReverts > 0 {
+				t.Errorf("the balances are %v after %d refusals, want %v after none", got, b.lostReverts, c.want)
 			}
 			repotest.Verify(t, b.r)
 		})
 	}
+}
+
+func TestRevertWhoseValuesAreThereByChanceNeedsAChoice(t *testing.T) {
+	b := newBank(t)
+	for step := range strings.SplitSeq("ann pay a c 20; ben merge ann; ann revert; ben move b a 20; ben pay c b 20; ben merge ann", "; ") {
+		b.play(step)
+	}
+	if got := b.play("ben replay"); got != [3]int{100, 100, 100} || b.lostReverts != 1 {
+		t.Errorf("the balances are %v after %d refusals, want 100 each after one", got, b.lostReverts)
+	}
+	repotest.Verify(t, b.r)
 }
 
 // Random payments, reverts and merges must keep the sum of the balances. Amounts are drawn from a few values,

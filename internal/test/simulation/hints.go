@@ -81,6 +81,9 @@ func (a *actor) runAdvised(line, hint string) bool {
 	case "pull":
 		return a.pullWith(strings.TrimPrefix(line, "pull"), last == "--keep-local" || last == "--take-other")
 	case "push":
+		if last == "--take-other" {
+			return a.pushWith(" "+last, true)
+		}
 		return a.pushWith("", false)
 	case "fetch":
 		return a.fetchAsAdvised(line, hint)

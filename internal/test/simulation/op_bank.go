@@ -39,6 +39,7 @@ func bankFamily() family {
 			first, _ := a.newRivalPayments()
 			return a.collideBy((*actor).collideWithRevert, clash{first.stage, first.offset(a).stage})
 		}},
+		{"revert-beside-refund", 2, (*actor).revertBesideRefund},
 		{"lose-race", 8, (*actor).loseRace},
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
@@ -117,6 +118,20 @@ func (p payment) offset(a *actor) payment {
 func (a *actor) collidePayments() bool {
 	first, rival := a.newRivalPayments()
 	return a.collide(clash{first.stage, pick(a.random, rival, rival, first.offset(a)).stage})
+}
+
+// revertBesideRefund reverts a payment while a colleague makes the opposite one, so that both reach the same
+// balances by different changes.
+func (a *actor) revertBesideRefund() bool {
+	other := a.meetColleague()
+	p, _ := a.newRivalPayments()
+	if other == nil || !p.stageCall(a) || !a.sync() || !other.sync() || !p.reversed().stageCall(other) || !a.revertCommits(0, 1, false) {
+		return false
+	}
+	if a.chance(2) {
+		return a.syncAsAdvised() && other.syncAsAdvised()
+	}
+	return other.syncAsAdvised() && pick(a.random, a.syncAsAdvised, a.pushAsAdvised)()
 }
 
 // loseRace has the hub refuse the actor's payment, because a colleague's came first. The colleague may then

@@ -1,0 +1,129 @@
+package merge
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/runset"
+	"aergo/repo/object"
+	"aergo/table/operation"
+)
+
+// The revert of a call puts old values back, and is a no-op where they are all in place. That is right if the
+// target has its own revert of the call, or has not run the call. But it can also be a coincidence:
+//
+//	base:   call pay(a, b, 10)   a: 90, b: 110
+//	ours:   call pay(b, a, 10)   a: 100, b: 100
+//	theirs: revert of the first  put a=100, put b=100
+//
+// Only one of the two changes would count, and nothing would wait. Edition 3 accepts such a block, so the
+// producer refuses to make it, unless the user chooses the target's side.
+
+// LostRevertText occurs in the error for a revert that a merge would lose. Peers send only an error's text.
+const LostRevertText = "would have no effect, because other changes happen to leave the same values"
+
+// checkRevertsKept fails if the merge has lost the revert of a call. It looks only at the reverts that had an
+// effect on the source, so that a choice is made once.
+func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block) error {
+	if m.result.Noop == 0 || m.Mode == object.ModeOurs {
+		return nil
+	}
+	chunks := &branch.ChunkReader{Chain: branch.Chain{Objects: m.writer}} // the merge may have signed a batch
+	revertedSince := map[object.Hash]map[branch.TxID]bool{}               // by the block that a revert was signed on
+	check := func(r callRevert) error {
+		runs, err := m.ledger.Verdicts(source).Runs(ctx, r.batch.Mark.Height, r.batch.ID)
+		if verdict, _ := runset.VerdictOf(runs, r.index); err != nil || verdict != object.VerdictApplied {
+			return err
+		}
+		if status, err := conflicts.StatusOf(ctx, m.draft.Run.State(), r.call); err != nil || status.IsAbsent {
+			return err
+		}
+		signedOn := r.batch.Mark.Block
+		if revertedSince[signedOn] == nil {
+			revertedSince[signedOn], err = findRevertedCalls(ctx, m.ledger, signedOn, m.target)
+		}
+		if err != nil || revertedSince[signedOn][r.call] {
+			return err
+		}
+		return m.refuseLostRevert(ctx, r.tx, r.chunk)
+	}
+
+	for _, e := range m.draft.Run.Entries() {
+		if err := eachCallRevert(ctx, chunks, e.Batch, runset.Only(e.Runs, object.VerdictNoop), check); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findRevertedCalls returns the calls that head has reverted by transactions which the block since lacks.
+func findRevertedCalls(ctx context.Context, l *branch.Ledger, since object.Hash, head branch.Block) (map[branch.TxID]bool, error) {
+	b, err := l.Block(ctx, since)
+	if err != nil {
+		return nil, err
+	}
+	calls, chunks := map[branch.TxID]bool{}, &branch.ChunkReader{Chain: l.Chain}
+	err = branch.EachMissing(ctx, l.Verdicts(b), l.Verdicts(head), func(e branch.BatchVerdicts) error {
+		applied := slices.DeleteFunc(slices.Clone(e.Runs), func(run object.Run) bool { return !run.Verdict.Applied() })
+		return eachCallRevert(ctx, chunks, e.Batch, applied, func(r callRevert) error {
+			calls[r.call] = true
+			return nil
+		})
+	})
+	return calls, err
+}
+
+// callRevert is a transaction that reverts a call.
+type callRevert struct {
+	batch branch.Batch
+	index uint64
+	tx    *object.Transaction
+	chunk *object.Chunk
+	call  branch.TxID
+}
+
+// eachCallRevert calls fn for the reverts of calls among some runs of a batch.
+func eachCallRevert(ctx context.Context, chunks *branch.ChunkReader, id object.Hash, runs []object.Run, fn func(callRevert) error) error {
+	if len(runs) == 0 {
+		return nil
+	}
+	batch, err := chunks.Chain.Batch(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, run := range runs {
+		err := chunks.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, c *object.Chunk) error {
+			if of, at, ok := tx.RevertedCall(); ok {
+				return fn(callRevert{batch, index, tx, c, branch.TxID{Batch: of, Index: at}})
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuseLostRevert returns the error for a lost revert, which names the first row that it writes.
+func (m *orderBuilder) refuseLostRevert(ctx context.Context, tx *object.Transaction, c *object.Chunk) error {
+	var first []byte
+	m.ledger.Runtime.Operations(tx, m.ledger.Runtime.Prepare(c.Names), func(ops []operation.Op) {
+		if len(ops) > 0 {
+			first = bytes.Clone(ops[0].Key)
+		}
+	})
+	name, row, err := nameRow(ctx, m.draft.Run.State(), first)
+	if err != nil {
+		return err
+	}
+	return newConflictError([]SchemaConflict{{
+		SchemaField: SchemaField{Table: name},
+		Problem:     "the revert of a call on row " + row + " " + LostRevertText,
+		Advice: "to keep your values here and in every conflict, run aergo pull --keep-local, or merge with that option; " +
+			"if the call then still counts, reverse it with another call",
+	}})
+}
