@@ -78,34 +78,18 @@ func findRevertedCalls(ctx context.Context, l *branch.Ledger, since object.Hash,
 
 // callRevert is a transaction that reverts a call.
 type callRevert struct {
-	batch branch.Batch
-	index uint64
-	tx    *object.Transaction
-	chunk *object.Chunk
-	call  branch.TxID
+	storedTx
+	call branch.TxID
 }
 
 // eachCallRevert calls fn for the reverts of calls among some runs of a batch.
 func eachCallRevert(ctx context.Context, chunks *branch.ChunkReader, id object.Hash, runs []object.Run, fn func(callRevert) error) error {
-	if len(runs) == 0 {
-		return nil
-	}
-	batch, err := chunks.Chain.Batch(ctx, id)
-	if err != nil {
-		return err
-	}
-	for _, run := range runs {
-		err := chunks.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, c *object.Chunk) error {
-			if of, at, ok := tx.RevertedCall(); ok {
-				return fn(callRevert{batch, index, tx, c, branch.TxID{Batch: of, Index: at}})
-			}
-			return nil
-		})
-		if err != nil {
-			return err
+	return eachTransaction(ctx, chunks, id, runs, func(t storedTx) error {
+		if of, at, ok := t.tx.RevertedCall(); ok {
+			return fn(callRevert{t, branch.TxID{Batch: of, Index: at}})
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // refuseLostRevert returns the error for a lost revert, which names the first row that it writes.

@@ -139,12 +139,19 @@ type mergeJob struct {
 	out    *exchange.MergeResult
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
+	strayRounds    int  // see maxStrayRounds
+	skipsLogic     bool // the target's merge logic is not used
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
 // left by earlier merges. Edition 0 never revisits earlier conflicts.
 func (m *mergeJob) choosesSide() bool {
 	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
+}
+
+// takesOneBlock reports whether the target accepts an approved merge, and no other block.
+func (m *mergeJob) takesOneBlock() bool {
+	return len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil
 }
 
 // MergeBlock merges source into target as part of c. A dry run only computes the report.
@@ -300,8 +307,8 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 	return strictMergeError(left, m.plan.Replayed+m.plan.Inherited+m.plan.Dropped == 0)
 }
 
-// makeBlocks makes the merge block, unless it would be empty. Changed keys, schema conflicts and edits of
-// rows that calls create need extra blocks.
+// makeBlocks makes the merge block, unless it would be empty. Changed keys, schema conflicts, stray reverts
+// and edits of rows that calls create need extra blocks.
 func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	tables, err := findKeyChanges(ctx, l, m.plan, m.Mode)
@@ -332,6 +339,12 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		if len(tables) > 0 {
 			return m.mergeByBaseKeys(ctx, tables)
 		}
+	}
+	switch strays, err := merge.FindStrayReverts(ctx, WithWriter(l, m.writer), m.plan, res.Block); {
+	case err != nil:
+		return err
+	case len(strays) > 0:
+		return m.mergeWithoutStrays(ctx, strays)
 	}
 	if err := m.checkRowsOfCalls(ctx, res); err != nil {
 		return err
@@ -458,7 +471,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	order.IsProtected = plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil
-	if order.Mode == object.ModeExclude {
+	if order.Mode == object.ModeExclude && !m.skipsLogic {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {
 			return nil, err

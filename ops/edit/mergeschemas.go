@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
-	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -82,8 +81,8 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 // planSchemaEdits returns the schema edits to commit before the merge, and the edits to commit after it. Its
 // error lists the conflicts that the user must resolve.
 func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
-	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil {
-		return nil, nil, refused // a protected branch takes the approved merge and no other block
+	if m.takesOneBlock() {
+		return nil, nil, refused
 	}
 
 	before, after = schemaEdits{}, schemaEdits{}

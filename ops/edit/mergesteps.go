@@ -11,7 +11,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/exchange"
-	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 )
@@ -64,7 +63,7 @@ func (m *mergeJob) findLostEdit(ctx context.Context, res *merge.Result) (*merge.
 func (m mergeJob) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
 	id := exchange.TxID{Batch: lost.Batch, Index: lost.Index}
 	refusal := fmt.Errorf("merge: %w: it would lose the change %s, to a row that a call creates", ErrConflict, id)
-	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil { // it takes one block only
+	if m.takesOneBlock() {
 		return hint.With(fmt.Errorf("%w%.0w", refusal, ErrNeedsSteps), "propose the commit with the call first, and then the rest")
 	}
 

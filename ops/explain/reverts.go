@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/branch"
+	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 )
@@ -47,8 +48,8 @@ func (f *repeatedRevertFinder) eachMark(ctx context.Context, id object.Hash, run
 	if err != nil {
 		return ignoreMissing(err)
 	}
-	err = f.chunks.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-		if mark, ok := tx.Revert(); ok {
+	err = f.chunks.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, c *object.Chunk) error {
+		if mark, ok := tx.Revert(); ok && !merge.HasBlankReverts(c) {
 			fn(mark)
 		}
 		return nil

@@ -247,6 +247,9 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 	if errors.Is(err, edit.ErrNeedsSteps) {
 		return refusedf(p.Number, "%v; %s must first propose a branch that ends with that call", err, p.Author)
 	}
+	if errors.Is(err, edit.ErrStrayRevert) {
+		return refusedf(p.Number, "%v; %s must merge it into a new branch from %s, and propose that", err, p.Author, p.Into)
+	}
 	if edit.IsViolation(err) {
 		return refusedf(p.Number, "%v; %s must merge %s into it and propose again", err, p.Author, p.Into)
 	}

@@ -58,6 +58,9 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		if err := d.checkKeepsOriginsCalls(ctx, head); err != nil {
 			return err
 		}
+		if err := edit.CheckReplayedReverts(ctx, v.repo, l, head, d.head); err != nil {
+			return err
+		}
 		if d.head, err = edit.EnforceOnHead(ctx, c, b, d.head); err != nil {
 			return err
 		}

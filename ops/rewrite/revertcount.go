@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/merge"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -66,10 +67,16 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 	}
 
 	statuses, err := conflicts.Statuses(ctx, l.State(head))
+	for o := range log {
+		if statuses[branch.TxID{Batch: o.Batch, Index: o.Index}].IsAbsent { // to wait or be discarded is like one revert
+			log.add(markedTx{Revert: object.Revert{Original: o}})
+		}
+	}
 	seen := map[branch.TxID]bool{}
 	for b := head; err == nil && len(unreached) > 0; {
 		var found []markedTx
-		found, err = revertsOfBlock(ctx, l, b, unreached)
+		var listed []object.Selection
+		found, listed, err = revertsOfBlock(ctx, l, b)
 		for _, tx := range slices.Backward(found) {
 			if _, isWanted := log[tx.Original]; isWanted && !seen[tx.TxID] && !statuses[tx.TxID].IsAbsent {
 				log[tx.Original] = append(log[tx.Original], tx)
@@ -79,7 +86,9 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 		if err != nil || b.Parent.IsZero() {
 			break
 		}
-		b, err = l.Block(ctx, b.Parent)
+		if b, err = l.Block(ctx, b.Parent); err == nil {
+			err = removeReached(ctx, l, b, listed, unreached)
+		}
 	}
 	if plumbing.IsLacking(err) {
 		return log, nil
@@ -87,24 +96,44 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 	return log, err
 }
 
-// revertsOfBlock returns the reverts among the transactions that a block has applied or excluded. It also
-// removes the block's transactions from unreached, the set that the caller's walk has yet to reach.
-func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, unreached map[object.Hash][]object.Run) ([]markedTx, error) {
+// revertsOfBlock returns the transactions that a block lists, and the reverts among them.
+func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block) (reverts []markedTx, listed []object.Selection, err error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var items []object.Selection
 	for _, e := range body.Entries {
 		for _, run := range e.Runs {
-			items = append(items, object.Selection{Batch: e.Batch, First: run.First, Count: run.Count})
-		}
-		unreached[e.Batch] = runset.Subtract(unreached[e.Batch], e.Runs)
-		if len(unreached[e.Batch]) == 0 {
-			delete(unreached, e.Batch)
+			listed = append(listed, object.Selection{Batch: e.Batch, First: run.First, Count: run.Count})
 		}
 	}
-	return findReverts(ctx, l, items)
+	reverts, err = findReverts(ctx, l, listed)
+	return reverts, listed, err
+}
+
+// removeReached removes from unreached the transactions that have got their first verdict in the block after
+// parent. A block also lists those that it replays or discards, whose reverts may be older.
+func removeReached(
+	ctx context.Context, l *branch.Ledger, parent branch.Block, listed []object.Selection, unreached map[object.Hash][]object.Run,
+) error {
+	for id, runs := range runset.ByBatch(listed) {
+		if unreached[id] == nil {
+			continue
+		}
+		batch, err := l.Batch(ctx, id)
+		if err != nil {
+			return err
+		}
+		earlier, err := l.Verdicts(parent).Runs(ctx, batch.Mark.Height, id)
+		if err != nil {
+			return err
+		}
+		unreached[id] = runset.Subtract(unreached[id], runset.Subtract(runs, earlier))
+		if len(unreached[id]) == 0 {
+			delete(unreached, id)
+		}
+	}
+	return nil
 }
 
 // findReverts returns the reverts among some transactions, in order.
@@ -115,8 +144,8 @@ func findReverts(ctx context.Context, l *branch.Ledger, items []object.Selection
 		if err != nil {
 			return nil, err
 		}
-		err = chunks.Transactions(ctx, batch, item.First, item.Count, func(index uint64, tx *object.Transaction, _ *object.Chunk) error {
-			if r, ok := tx.Revert(); ok {
+		err = chunks.Transactions(ctx, batch, item.First, item.Count, func(index uint64, tx *object.Transaction, c *object.Chunk) error {
+			if r, ok := tx.Revert(); ok && !merge.HasBlankReverts(c) {
 				found = append(found, markedTx{branch.TxID{Batch: item.Batch, Index: index}, r})
 			}
 			return nil

@@ -92,7 +92,7 @@ func (b *bank) play(step string) (balances [3]int) {
 	case "theirs":
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0], Mode: object.ModeTheirs})
 	case "replay":
-		_, err = b.r.ReplayExcluded(ctx, "", "")
+		_, err = b.r.ReplayExcluded(ctx, append(args, "")[0], "")
 	case "drop":
 		_, err = b.r.DropExcluded(ctx, "", "")
 	}

@@ -40,6 +40,7 @@ func bankFamily() family {
 			return a.collideBy((*actor).collideWithRevert, clash{first.stage, first.offset(a).stage})
 		}},
 		{"revert-beside-refund", 2, (*actor).revertBesideRefund},
+		{"revert-lost-payment", 3, (*actor).revertLostPayment},
 		{"lose-race", 8, (*actor).loseRace},
 		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
 		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
@@ -132,6 +133,27 @@ func (a *actor) revertBesideRefund() bool {
 		return a.syncAsAdvised() && other.syncAsAdvised()
 	}
 	return other.syncAsAdvised() && pick(a.random, a.syncAsAdvised, a.pushAsAdvised)()
+}
+
+// revertLostPayment reverts a payment that the hub cannot afford, and perhaps spends the money again. A
+// colleague may have discarded the payment meanwhile.
+func (a *actor) revertLostPayment() bool {
+	other := a.meetColleague()
+	first, second := a.newRivalPayments()
+	if other == nil || !first.stage(other) || !other.sync() || !second.stageTransaction(a) || !a.commit() {
+		return false
+	}
+	if a.chance(2) && other.pullBranchOf(a, "../"+a.folder) {
+		_ = other.resolveAsAdvised(false) && other.sync()
+	}
+	if !a.revertCommits(0, 1, false) {
+		return false
+	}
+	second.amount += 10
+	if a.chance(2) && second.stage(a) {
+		a.commit()
+	}
+	return pick(a.random, a.syncAsAdvised, a.pushAsAdvised, a.pullFromPeer)() && other.syncAsAdvised()
 }
 
 // loseRace has the hub refuse the actor's payment, because a colleague's came first. The colleague may then

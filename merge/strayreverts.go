@@ -1,0 +1,85 @@
+package merge
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// The revert of an increment is the opposite increment. It is stray if a merge applies it, but not the
+// transaction that it undoes:
+//
+//	base:   stock: 100
+//	ours:   sale of 90, and t1 has been discarded
+//	theirs: t1: sale of 60
+//	        t2: revert of t1, which would leave a stock of 70
+//
+// Edition 3 accepts such a block. But it gives up a revert if the target has another of the same transaction.
+// So the producer first commits a blank revert on the target: one that is marked like t2, and changes
+// nothing. Subtracting the 60 again would be no cure, since the source may have overwritten the number after
+// t2.
+
+// blankTable is the table from which a blank revert deletes a row, because a transaction needs an operation.
+// Its name is reserved, so it has no rows.
+const blankTable = "aergo.reverts"
+
+// AddBlankRevert adds a blank revert to a chunk that has no other kind of transaction.
+func AddBlankRevert(chunk *object.ChunkBuilder, mark object.Revert) error {
+	row := key.Append(nil, key.Bytes(mark.Extension().Data))
+	builder := table.NewBuilder(chunk)
+	if err := builder.Add(&table.Op{Code: table.Del, Flags: table.Force, Table: blankTable, Tuple: row}); err != nil {
+		return err
+	}
+	chunk.Add(&object.Transaction{Payload: builder.AppendPayload(nil), Extensions: []object.Extension{mark.Extension()}})
+	return nil
+}
+
+// HasBlankReverts reports whether a chunk was made by AddBlankRevert.
+func HasBlankReverts(c *object.Chunk) bool { return len(c.Names) == 1 && c.Names[0] == blankTable }
+
+// StrayRevert is a revert that a merge has applied although there was nothing to undo.
+type StrayRevert struct {
+	Tx       branch.TxID
+	Mark     object.Revert
+	IsOurs   bool // it comes from the target, not from the source
+	IsShared bool // both sides have it, so no merge can give it up
+	// Pick or Drop is the transaction that the other side must decide next. If both are zero, that side needs
+	// a blank revert.
+	Pick, Drop branch.TxID
+}
+
+// FindStrayReverts returns the stray reverts in merged, the block of the plan p. It returns at most one for
+// each original, and those of one side only. It ignores what was already wrong on a side, since someone may
+// have corrected that by hand.
+func FindStrayReverts(ctx context.Context, l *branch.Ledger, p *Plan, merged branch.Block) ([]StrayRevert, error) {
+	if !editions.Of(l.Edition).MarkedReverts {
+		return nil, nil
+	}
+	f := newStrayFinder(ctx, l, merged)
+	if found := f.find(p.Source, p.Target); len(found) > 0 || f.err != nil {
+		return found, f.err
+	}
+	found := f.find(p.Target, p.Source)
+	for i := range found {
+		found[i].IsOurs = true
+	}
+	if len(found) == 0 {
+		found = f.findShared(p)
+	}
+	return found, f.err
+}
+
+// FindReplayedStray returns a stray revert that a replay on target has applied, or the zero value.
+func FindReplayedStray(ctx context.Context, l *branch.Ledger, target, replayed branch.Block) (branch.TxID, error) {
+	f := newStrayFinder(ctx, l, replayed)
+	for _, r := range f.readRevertsAmong(f.findAbsent(target, replayed)) {
+		if f.isStray(r) {
+			return r.TxID, f.err
+		}
+	}
+	return branch.TxID{}, f.err
+}

@@ -1,0 +1,151 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/merge"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+)
+
+// ErrStrayRevert is wrapped if a merge would apply a [merge.StrayRevert], and cannot make the blocks that
+// prevent it.
+var ErrStrayRevert = errors.New("would undo a change that is not applied")
+
+// maxStrayRounds limits how often a merge starts over because of stray reverts. One round treats them all,
+// and three are usually enough.
+const maxStrayRounds = 16
+
+// mergeWithoutStrays implements makeBlocks for a merge that would apply stray reverts. It prepares the side
+// that lacks them, and merges again. The receiver is a copy, because its plan and ledger are replaced.
+func (m mergeJob) mergeWithoutStrays(ctx context.Context, strays []merge.StrayRevert) (err error) {
+	name := query.ChangeName(ctx, m.repo, exchange.TxID(strays[0].Tx))
+	refusal := fmt.Errorf("merge: %w: the revert %s %w", ErrConflict, name, ErrStrayRevert)
+	if m.takesOneBlock() || strays[0].IsOurs && !m.repo.Capabilities().DecidesAlone {
+		return hint.With(refusal, "make this merge on a branch of your own, in a clone; then run aergo push or aergo propose")
+	}
+	refusal = hint.With(refusal,
+		"merge in the other direction first, as aergo push does for a pull, and resolve the conflicts; or run aergo revert "+name)
+	m.strayRounds++
+	if strays[0].IsShared || m.strayRounds > maxStrayRounds {
+		return refusal
+	}
+	m.ledger = WithWriter(m.ledger, m.writer)
+
+	requested, target, source := m.plan, m.plan.Target, m.plan.Source
+	if strays[0].IsOurs {
+		source, err = m.prepareSource(ctx, strays)
+	} else {
+		target, err = m.prepareSide(ctx, target, strays)
+	}
+	if err != nil {
+		return err
+	}
+	merged, err := m.mergeAgain(ctx, target, source)
+	if err != nil {
+		return err
+	}
+	// The later rounds have excused what a pick has left wrong.
+	if strays, err = merge.FindStrayReverts(ctx, m.ledger, requested, merged); err != nil || len(strays) > 0 {
+		return cmp.Or(err, refusal)
+	}
+	return nil
+}
+
+// mergeAgain merges two other blocks in place of the planned ones, and returns the new head.
+func (m mergeJob) mergeAgain(ctx context.Context, target, source branch.Block) (_ branch.Block, err error) {
+	if m.plan, err = merge.NewPlan(ctx, m.ledger.Chain, m.ledger.Edition, target, source); err != nil {
+		return target, err
+	}
+	m.plan.Reopen()
+	m.KeepsEmpty, m.out.Block, m.out.Height = true, target.ID, target.Height
+	if err := m.makeBlocks(ctx); err != nil {
+		return target, err
+	}
+	m.out.UpToDate = m.out.Block == m.target.Head
+	return m.ledger.Block(ctx, m.out.Block)
+}
+
+// prepareSource is like prepareSide, with blocks that no branch points to. Of two reverts a merge gives up
+// the source's, so blank reverts must be followed by a merge in the other direction.
+func (m mergeJob) prepareSource(ctx context.Context, strays []merge.StrayRevert) (branch.Block, error) {
+	source, err := m.prepareSide(ctx, m.plan.Source, strays)
+	if err != nil || selectNextSteps(source, strays).Items != nil {
+		return source, err
+	}
+	m.out, m.Message, m.List = &exchange.MergeResult{}, "Discard the reverts of discarded changes", false
+	m.Mode, m.skipsLogic = object.ModeExclude, true // conflicts are for the real merge to decide
+	return m.mergeAgain(ctx, source, m.plan.Target)
+}
+
+// prepareSide adds a block to head, which takes the next step for the stray reverts that are furthest behind.
+func (m *mergeJob) prepareSide(ctx context.Context, head branch.Block, strays []merge.StrayRevert) (branch.Block, error) {
+	now := m.repo.Now()
+	signer, err := m.repo.Sealer(ctx, m.ledger)
+	if err != nil {
+		return head, err
+	}
+	if s := selectNextSteps(head, strays); s.Items != nil {
+		order := merge.Request{Branch: m.target.ID, Message: "Prepare reverted changes for a merge", Signer: signer, Orderer: m.Orderer, Now: now}
+		res, err := merge.Select(ctx, m.ledger, m.writer, s, order)
+		if err != nil {
+			return head, err
+		}
+		if res.Applied > 0 {
+			err = merge.ReviewPick(ctx, m.ledger, head, res)
+		}
+		return res.Block, err
+	}
+
+	p := branch.NewPendingBatch(head)
+	for _, s := range strays {
+		if err := errors.Join(merge.AddBlankRevert(p.Open, s.Mark), p.CloseChunk(m.writer, false)); err != nil {
+			return head, err
+		}
+	}
+	head, _, err = m.ledger.Commit(ctx, m.writer, p, branch.CommitRequest{
+		Branch: m.target.ID, Head: head, Author: signer, Sealer: signer, Now: now, Authored: now, Message: "Count discarded changes as reverted",
+	})
+	return head, err
+}
+
+// selectNextSteps returns the picks that the strays need, or else their drops.
+func selectNextSteps(head branch.Block, strays []merge.StrayRevert) merge.Selection {
+	var picks, drops []branch.TxID
+	for _, s := range strays {
+		if s.Pick != (branch.TxID{}) {
+			picks = append(picks, s.Pick)
+		} else if s.Drop != (branch.TxID{}) {
+			drops = append(drops, s.Drop)
+		}
+	}
+	out, txs := merge.Selection{Target: head, Kind: object.OrderPick}, picks
+	if picks == nil {
+		out.Kind, txs = object.OrderDrop, drops
+	}
+	slices.SortFunc(txs, branch.TxID.Compare)
+	for _, tx := range txs {
+		out.Items = runset.Extend(out.Items, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
+	}
+	return out
+}
+
+// CheckReplayedReverts fails if a replay on target has applied a stray revert.
+func CheckReplayedReverts(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, target, replayed branch.Block) error {
+	stray, err := merge.FindReplayedStray(ctx, l, target, replayed)
+	if err != nil || stray == (branch.TxID{}) {
+		return plumbing.Ignore(err, plumbing.ErrBeyond) // the original is older than a shallow clone
+	}
+	name := query.ChangeName(ctx, r, exchange.TxID(stray))
+	return hint.With(fmt.Errorf("%w: the revert %s %w", ErrConflict, name, ErrStrayRevert),
+		"apply that change first, or discard it and run aergo excluded drop "+name)
+}
