@@ -139,8 +139,7 @@ type mergeJob struct {
 	out    *exchange.MergeResult
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
-	strayRounds    int  // see maxStrayRounds
-	skipsLogic     bool // the target's merge logic is not used
+	strayRounds    int // see maxStrayRounds
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
@@ -471,7 +470,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	order.IsProtected = plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil
-	if order.Mode == object.ModeExclude && !m.skipsLogic {
+	if order.Mode == object.ModeExclude {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {
 			return nil, err

@@ -76,27 +76,38 @@ func (m mergeJob) mergeAgain(ctx context.Context, target, source branch.Block) (
 }
 
 // prepareSource is like prepareSide, with blocks that no branch points to. Of two reverts a merge gives up
-// the source's, so blank reverts must be followed by a merge in the other direction.
+// the incoming one. So after the blank reverts, it merges a fork of the source that has picked the strays.
 func (m mergeJob) prepareSource(ctx context.Context, strays []merge.StrayRevert) (branch.Block, error) {
 	source, err := m.prepareSide(ctx, m.plan.Source, strays)
 	if err != nil || selectNextSteps(source, strays).Items != nil {
 		return source, err
 	}
-	m.out, m.Message, m.List = &exchange.MergeResult{}, "Discard the reverts of discarded changes", false
-	m.Mode, m.skipsLogic = object.ModeExclude, true // conflicts are for the real merge to decide
-	return m.mergeAgain(ctx, source, m.plan.Target)
+	for i := range strays {
+		strays[i].Pick = strays[i].Tx
+	}
+	fork, err := m.runOrder(ctx, selectNextSteps(m.plan.Source, strays))
+	if err != nil {
+		return source, plumbing.Ignore(err, merge.ErrNothing)
+	}
+	m.out, m.Message, m.List, m.Mode = &exchange.MergeResult{}, "Discard the reverts of discarded changes", false, object.ModeExclude
+	return m.mergeAgain(ctx, source, fork.Block)
+}
+
+// runOrder makes the block of a pick or a drop.
+func (m *mergeJob) runOrder(ctx context.Context, s merge.Selection) (*merge.Result, error) {
+	signer, err := m.repo.Sealer(ctx, m.ledger)
+	if err != nil {
+		return nil, err
+	}
+	return merge.Select(ctx, m.ledger, m.writer, s, merge.Request{
+		Branch: m.target.ID, Message: "Prepare reverted changes for a merge", Signer: signer, Orderer: m.Orderer, Now: m.repo.Now(),
+	})
 }
 
 // prepareSide adds a block to head, which takes the next step for the stray reverts that are furthest behind.
 func (m *mergeJob) prepareSide(ctx context.Context, head branch.Block, strays []merge.StrayRevert) (branch.Block, error) {
-	now := m.repo.Now()
-	signer, err := m.repo.Sealer(ctx, m.ledger)
-	if err != nil {
-		return head, err
-	}
 	if s := selectNextSteps(head, strays); s.Items != nil {
-		order := merge.Request{Branch: m.target.ID, Message: "Prepare reverted changes for a merge", Signer: signer, Orderer: m.Orderer, Now: now}
-		res, err := merge.Select(ctx, m.ledger, m.writer, s, order)
+		res, err := m.runOrder(ctx, s)
 		if err != nil {
 			return head, err
 		}
@@ -106,6 +117,11 @@ func (m *mergeJob) prepareSide(ctx context.Context, head branch.Block, strays []
 		return res.Block, err
 	}
 
+	now := m.repo.Now()
+	signer, err := m.repo.Sealer(ctx, m.ledger)
+	if err != nil {
+		return head, err
+	}
 	p := branch.NewPendingBatch(head)
 	for _, s := range strays {
 		if err := errors.Join(merge.AddBlankRevert(p.Open, s.Mark), p.CloseChunk(m.writer, false)); err != nil {

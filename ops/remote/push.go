@@ -153,6 +153,8 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.RepeatedCallText) {
 		err = hint.With(err, fmt.Sprintf("to leave it out and keep your later changes, run aergo fetch, aergo reset %s/%s and aergo sync",
 			cmp.Or(name, DefaultName), req.Branch))
+	} else if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ErrStrayRevert.Error()) {
+		err = hint.With(err, hintPullFirst)
 	} else if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
@@ -338,6 +340,8 @@ func followRemote(
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
 }
 
+const hintPullFirst = "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again"
+
 // adviseOnEditions adds a hint to a push's error if the cause is the edition or version of either side.
 func adviseOnEditions(err error, needsUpgrade bool) error {
 	switch {
@@ -345,7 +349,7 @@ func adviseOnEditions(err error, needsUpgrade bool) error {
 		return hint.With(err, "to keep the remote's values here and in every conflict, run aergo push --take-other; "+
 			"if the call then still counts, reverse it with another call")
 	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText):
-		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
+		return hint.With(err, hintPullFirst)
 	case errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ViolationText):
 		return hint.With(err, "change the rows or the definition here, run aergo commit, then push again")
 	case errors.Is(err, branch.ErrUpgrade), needsUpgrade && branch.FaultOf(err) == branch.FaultLater:
