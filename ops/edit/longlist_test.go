@@ -49,6 +49,7 @@ func TestLongListsMergeWhatWasAppended(t *testing.T) {
 		})
 		repotest.Commit(t, r, "base")
 		repotest.CheckoutNew(t, r, "side")
+		maxBytes := 64 // a merge cannot repack, so the row has a reference and the changes of both sides
 		for side, name := range []string{"side", "master"} {
 			var all [][]table.Spec
 			for i := range 100 + rng.IntN(400) {
@@ -57,6 +58,9 @@ func TestLongListsMergeWhatWasAppended(t *testing.T) {
 				} else {
 					all = append(all, change(table.Append, strings.Repeat(name+" ", 1+rng.IntN(40))+fmt.Sprint(i)))
 				}
+			}
+			for _, tx := range all {
+				maxBytes += len(tx[0].Fields[0].Enc)
 			}
 			apply(all...)
 			repotest.Commit(t, r, name)
@@ -68,7 +72,7 @@ func TestLongListsMergeWhatWasAppended(t *testing.T) {
 		must.Do(t, err)
 		row, err := r.Get(t.Context(), "t", "a", "")
 		must.Do(t, err)
-		if len(m.Excluded) > 0 || !value.IsLong(row.Fields[0].Enc) || len(row.Fields[0].Enc) > 64<<10 {
+		if len(m.Excluded) > 0 || !value.IsLong(row.Fields[0].Enc) || len(row.Fields[0].Enc) > maxBytes {
 			t.Fatalf("%d are excluded, and the list has %d bytes in its row", len(m.Excluded), len(row.Fields[0].Enc))
 		}
 		whole, err := repo.WholeRow(t.Context(), r, row)
