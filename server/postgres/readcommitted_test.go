@@ -136,6 +136,21 @@ func TestDeadlockOfWritersFreesTheOther(t *testing.T) {
 	}
 }
 
+func TestWaitingDeleteLetsTheOtherWriteParentAndChild(t *testing.T) {
+	const child, parent = "INSERT INTO child (t) VALUES (1)", "UPDATE t SET n = 5 WHERE id = 1"
+	for _, order := range [][2]string{{child, parent}, {parent, child}} {
+		w := newWorld(t)
+		a := w.connect("shop")
+		a.run(meetingTables, "BEGIN", order[0])
+		answer := w.startWaiting(w.connect("shop"), "DELETE FROM t WHERE id = 1 RETURNING n")
+		a.run(order[1], "COMMIT")
+		if got := <-answer; got != "5" {
+			t.Errorf("after %q the deletion gets %s", order, got)
+		}
+		a.check("SELECT count(*) FROM child", "0")
+	}
+}
+
 func TestNewWritersQueueBehindADefinition(t *testing.T) {
 	w := newWorld(t)
 	a := w.connect("shop")

@@ -187,7 +187,7 @@ type Writer interface {
 	// Insert adds a row, and sets its ID.
 	Insert(row []pgtype.Value) error
 	// Claim is called for each row that an UPDATE or DELETE has found, and reports whether to go on with it.
-	Claim(row []pgtype.Value) (bool, error)
+	Claim(row []pgtype.Value, deletes bool) (bool, error)
 	// Update changes the existing row old: each column in assigned gets its value from the row next. It also
 	// stores the row's ID in next.
 	Update(old, next []pgtype.Value, assigned []Assigned) error

@@ -220,7 +220,7 @@ func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope
 		mayRepeat := st.From != nil || c.changes != nil
 		return j.run(func() bool {
 			old := ch.frame.row
-			if mayRepeat && ch.markWritten(old) || !must(ch.target.Writer.Claim(old)) {
+			if mayRepeat && ch.markWritten(old) || !must(ch.target.Writer.Claim(old, update == nil)) {
 				return true
 			}
 			if update == nil {

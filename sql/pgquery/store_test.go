@@ -70,11 +70,11 @@ func (s *memoryStore) Target(_, name string, _ []string) (*Target, error) {
 	return &Target{Name: name, Relation: Relation{Columns: t.columns, Table: t}, Rules: make([]ColumnRule, len(t.columns)), Writer: t}, nil
 }
 
-func (t *memoryTable) Count() (uint64, error)        { return uint64(len(t.rows)), nil }
-func (t *memoryTable) Key() []int                    { return []int{0} }
-func (t *memoryTable) Lock(string) error             { return nil }
-func (t *memoryTable) IsLocked(string) (bool, error) { return false, nil }
-func (*memoryTable) Claim([]value) (bool, error)     { return true, nil }
+func (t *memoryTable) Count() (uint64, error)          { return uint64(len(t.rows)), nil }
+func (t *memoryTable) Key() []int                      { return []int{0} }
+func (t *memoryTable) Lock(string) error               { return nil }
+func (t *memoryTable) IsLocked(string) (bool, error)   { return false, nil }
+func (*memoryTable) Claim([]value, bool) (bool, error) { return true, nil }
 
 func (t *memoryTable) Reload([]value) error { return nil }
 

@@ -51,7 +51,7 @@ func (db *Database) lock(c Claim, name string) error {
 // Claim implements pgquery.Writer. After a wait, Postgres looks again only at the rows that had matched
 // before. That is possible here too, unless the match depends on other rows, which the statement now sees
 // changed.
-func (t *target) Claim(row []pgtype.Value) (bool, error) {
+func (t *target) Claim(row []pgtype.Value, deletes bool) (bool, error) {
 	locks := t.db.opts.Locks
 	if locks == nil {
 		return true, nil
@@ -60,7 +60,26 @@ func (t *target) Claim(row []pgtype.Value) (bool, error) {
 	if t.db.relations == 1 && !t.db.pending.isRunning && locks.IsLate(name) {
 		return false, nil
 	}
+	if deletes && t.IsReferenced {
+		if err := t.awaitReferences(row); err != nil {
+			return false, err
+		}
+	}
 	return true, locks.Lock(WritesRow, name)
+}
+
+// awaitReferences waits for the transactions that refer to a row, and keeps no lock. They may yet write the
+// row, which would be a deadlock if the waiter had locked it.
+func (t *target) awaitReferences(row []pgtype.Value) (err error) {
+	t.db.opts.Locks.Try(func() bool {
+		for _, c := range t.Constraints {
+			if err == nil && c.Kind != pgschema.Check && c.Kind != pgschema.ForeignKey {
+				err = t.lockValues(RemovesParent, t.rows.ID(), c.Columns, row)
+			}
+		}
+		return false
+	})
+	return err
 }
 
 // lockWrite takes the locks for a change from old to next, either of which may be nil. The old row is locked

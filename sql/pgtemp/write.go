@@ -120,7 +120,7 @@ func (w *writer) Update(old, next []pgtype.Value, _ []pgquery.Assigned) error {
 	return cmp.Or(w.Delete(old), w.put(next))
 }
 
-func (*writer) Claim([]pgtype.Value) (bool, error) { return true, nil }
+func (*writer) Claim([]pgtype.Value, bool) (bool, error) { return true, nil }
 
 func (*writer) Reload([]pgtype.Value) error { return nil }
 
