@@ -107,6 +107,7 @@ func TestDecodeRefuses(t *testing.T) {
 
 func FuzzCheckRow(f *testing.F) {
 	f.Add(rowOf(f, `{"a":1,"b":[1,"x"],"c":{}}`))
+	f.Add(rowOf(f, `{"No":{"":1},"No.":{"$value":2}}`))
 	f.Add([]byte{0x80})
 	f.Fuzz(func(t *testing.T, row []byte) {
 		for range Fields(row) { // the iteration must end on any input
@@ -127,7 +128,7 @@ func FuzzCheckRow(f *testing.F) {
 		if slices.ContainsFunc(fields, func(f value.Field) bool { return value.IsLong(f.Enc) }) {
 			return // the JSON of a long value lacks its contents
 		}
-		text := value.AppendJSONObject(nil, fields)
+		text := value.AppendExactJSONObject(nil, fields)
 		back, err := value.ParseJSONObject(text)
 		if err != nil {
 			if errors.Is(err, value.ErrLimit) || errors.Is(err, value.ErrRange) {

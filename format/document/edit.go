@@ -124,7 +124,7 @@ func (f *file) rowOf(fields []value.Field) (*node, error) {
 
 func (f *file) mappingOf(fields []value.Field) (*node, error) {
 	slices.SortFunc(fields, compareFields)
-	row, err := JSON.parse(jsonscan.UnfoldDeep(value.AppendJSONObject(nil, fields)), 0)
+	row, err := JSON.parse(jsonscan.UnfoldDeep(value.AppendExactJSONObject(nil, fields)), 0)
 	if err != nil {
 		return nil, err
 	}

@@ -292,9 +292,29 @@ func appendNames(names []string, seen map[string]bool, n *node, path []string) [
 		}
 		return names
 	}
-	if name := value.JoinPath(path...); len(path) > 0 && !seen[name] {
+	if name := columnAt(path); len(path) > 0 && !seen[name] {
 		seen[name] = true
 		names = append(names, name)
 	}
 	return names
+}
+
+// columnAt returns the column that holds the value at a path of members.
+func columnAt(path []string) string {
+	name := value.JoinPath(path...)
+	if !strings.Contains(name, "$value") && !strings.Contains(name, "$bytes") {
+		return name
+	}
+
+	text := "{}" // the reader of JSON knows what these reserved members mean
+	for _, member := range slices.Backward(path) {
+		text = "{" + quote(member) + ":" + text + "}"
+		if member == "$bytes" {
+			text = "{}"
+		}
+	}
+	if fields, _ := value.ParseJSONObject([]byte(text)); len(fields) == 1 { // else fieldsOf reports the error
+		return fields[0].Name
+	}
+	return name
 }

@@ -301,7 +301,7 @@ func appendLine(out []byte, tx []table.Spec) []byte {
 		out = fmt.Appendf(out, `{"op":%q,"table":%s,"key":`, s.Code, value.AppendJSON(nil, value.AppendText(nil, s.Table)))
 		out = keytext.AppendJSON(out, s.Key)
 		if s.Code != table.Del {
-			out = value.AppendJSONObject(append(out, `,"fields":`...), s.Fields)
+			out = value.AppendExactJSONObject(append(out, `,"fields":`...), s.Fields)
 		}
 		out = append(out, "},"...)
 	}

@@ -366,6 +366,15 @@ func TestTablesWithoutKeyOrSchema(t *testing.T) {
 	s.shows("Cy", Request{Table: "free"}, "a|007|1", "b|008|2")
 }
 
+func TestCommitWritesColumnWithEscapedName(t *testing.T) {
+	s := newShop(t)
+	s.add("parts", "id,No.,No\\.\na,x,y\n", "id")
+	_, err := s.session("Bo").Edit(t.Context(), "parts", []Edit{s.set("new-1", "id", "b"), s.set("new-1", `No\.`, "z")})
+	must.Do(t, err)
+	must.Do(t, s.commit("Bo"))
+	s.shows("Cy", Request{Table: "parts"}, "a|x|y", "b||z")
+}
+
 func TestColumnsStandAsInTheFile(t *testing.T) {
 	s := newShop(t)
 	s.add("stock", "count,shelf,hall\n5,2,east\n", "hall", "shelf")

@@ -106,8 +106,8 @@ func (v *visit) editRow() (answer, error) {
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
 		line = append(keytext.AppendJSON(line, row.Key), `,"fields":`...)
-		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
-		line = append(value.AppendJSONObject(line, saw), "}\n"...)
+		line = append(value.AppendExactJSONObject(line, fields), `,"saw":`...)
+		line = append(value.AppendExactJSONObject(line, saw), "}\n"...)
 		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),
 			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
 		if errors.Is(err, repo.ErrRefused) {

@@ -251,3 +251,19 @@ func TestCountersAddWhatWasTyped(t *testing.T) {
 		}
 	}
 }
+
+func TestEditRouteWritesFieldWithEscapedName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	s := w.addEmpty("mine")
+	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"No.":{"$value":1}}}`)
+	g := w.editableGateway()
+	form := formValues(t, get(t, g, "ada", "/r/mine/-/row?table=t&key=a").Body.String(), "/r/mine/-/edit", 0)
+	form.Set("value", "2")
+	sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form)
+	row, err := s.r.Get(t.Context(), "t", "a", "HEAD")
+	must.Do(t, err)
+	if len(row.Fields) != 1 || row.Fields[0].Name != `No\.` || rowJSON(row) != `{"No.":2}` {
+		t.Errorf("the row is %q", row.Fields)
+	}
+}

@@ -140,32 +140,67 @@ func ParseJSONObject(raw []byte) ([]Field, error) {
 }
 
 // AppendJSONObject appends the JSON object of a row whose fields are sorted by name. Fields named by path
-// become nested objects. It is the inverse of ParseJSONObject.
-func AppendJSONObject(dst []byte, fields []Field) []byte {
+// become nested objects. It is the inverse of ParseJSONObject, except that an alias such as No\. (see
+// SplitPath) is read back as No., unless the row has both names.
+func AppendJSONObject(dst []byte, fields []Field) []byte { return appendObject(dst, fields, false) }
+
+// AppendExactJSONObject is like AppendJSONObject, but every name is read back as it is. Use it for fields
+// that will be written to the row that they came from.
+func AppendExactJSONObject(dst []byte, fields []Field) []byte { return appendObject(dst, fields, true) }
+
+func appendObject(dst []byte, fields []Field, exact bool) []byte {
 	flat := true
 	for _, f := range fields {
 		flat = flat && strings.IndexByte(f.Name, '.') < 0 && strings.IndexByte(f.Name, '\\') < 0
 	}
-	if flat {
-		dst = append(dst, '{')
-		for _, f := range fields {
-			dst = append(appendQuoted(dst, escapeMember(f.Name)), ':')
-			dst = append(AppendJSON(dst, f.Enc), ',')
-		}
-		return closeWith(dst, '}')
+	if !flat {
+		return appendNested(dst, leavesOf(fields, exact), 0)
 	}
-	leaves := make([]leaf, len(fields))
-	for i, f := range fields {
-		leaves[i] = leaf{path: SplitPath(f.Name), enc: f.Enc}
+	dst = append(dst, '{')
+	for _, f := range fields {
+		dst = append(appendQuoted(dst, escapeMember(f.Name)), ':')
+		dst = append(AppendJSON(dst, f.Enc), ',')
 	}
-	slices.SortFunc(leaves, func(a, b leaf) int { return slices.Compare(a.path, b.path) })
-	return appendNested(dst, leaves, 0)
+	return closeWith(dst, '}')
 }
 
 // leaf is a field whose name has been split into a path of member names.
 type leaf struct {
-	path []string
-	enc  []byte
+	path    []string
+	enc     []byte
+	wrapped bool // the value goes into a member $value, even if no other leaf is below it
+}
+
+// leavesOf returns the leaves of a row's fields, sorted by path. No two of them have the same path.
+//
+// Names that begin with the member "No." have two spellings, which JSONReader tells apart by the member's
+// value: a plain value belongs to the field No., and an object holds No\. and the fields below it. A row may
+// have both. Then No. gives way, and is split at its dots, which is read back as the same name:
+//
+//	No.  No\.  No\..x    {"No":{"":1},"No.":{"$value":2,"x":3}}
+func leavesOf(fields []Field, exact bool) []leaf {
+	leaves := make([]leaf, len(fields))
+	escaped := map[string]bool{} // the first members of names with escapes
+	for i, f := range fields {
+		leaves[i] = leaf{path: SplitPath(f.Name), enc: f.Enc}
+		if strings.IndexByte(f.Name, '\\') >= 0 {
+			escaped[leaves[i].path[0]] = true
+		}
+	}
+
+	displaced := map[string]bool{}
+	for i, f := range fields {
+		if escaped[f.Name] && isPlainName(f.Name) {
+			leaves[i].path, displaced[f.Name] = strings.Split(f.Name, "."), true
+		}
+	}
+	for i, f := range fields {
+		path := leaves[i].path
+		isAlias := len(path) == 1 && path[0] != f.Name && isPlainName(path[0])
+		leaves[i].wrapped = isAlias && (exact || displaced[path[0]])
+	}
+	slices.SortFunc(leaves, func(a, b leaf) int { return slices.Compare(a.path, b.path) })
+	return leaves
 }
 
 // appendNested appends the JSON object for leaves, which must be sorted by path and agree in the first depth
@@ -182,7 +217,7 @@ func appendNested(dst []byte, leaves []leaf, depth int) []byte {
 			n++
 		}
 		dst = append(appendQuoted(dst, escapeMember(member)), ':')
-		if n == 1 && len(leaves[0].path) == depth+1 {
+		if n == 1 && len(leaves[0].path) == depth+1 && !leaves[0].wrapped {
 			dst = AppendJSON(dst, leaves[0].enc)
 		} else {
 			dst = appendNested(dst, leaves[:n], depth+1)

@@ -223,7 +223,10 @@ func (r *JSONReader) object(path string, depth int) error {
 	case n == 0:
 		r.memory = AppendEmptyRecord(r.memory)
 	}
-	return r.addNew(JoinPath(SplitPath(path)...), from, start)
+	if depth == 1 { // the object is the value of a top-level member, whose name may need no escapes
+		path = JoinPath(SplitPath(path)...)
+	}
+	return r.addNew(path, from, start)
 }
 
 // add adds a field whose encoded value is r.memory[from:].

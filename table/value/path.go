@@ -12,7 +12,7 @@ import (
 const MaxNameBytes = 256
 
 // CheckName validates a field name. It must have 1 to MaxNameBytes bytes of UTF-8 without control characters.
-// A '\' may occur only before a '.' or a '\', so that different names are different paths.
+// A '\' may occur only before a '.' or a '\'.
 func CheckName(name string) error {
 	switch {
 	case name == "":
@@ -86,7 +86,8 @@ func isPlainName(name string) bool {
 }
 
 // SplitPath splits a field name into the member names of its path. It is the inverse of JoinPath for names
-// that CheckName accepts.
+// that CheckName accepts, except for aliases. An alias escapes dots that need no escape: No\. is a field of
+// its own, but has the same path as No.
 func SplitPath(name string) []string {
 	if isPlainName(name) {
 		return []string{name}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 
@@ -121,6 +122,51 @@ func TestJSONObject(t *testing.T) {
 	}
 }
 
+func TestJSONObjectSpellsAliases(t *testing.T) {
+	for _, c := range []struct{ names, usual, exact string }{
+		{`No.`, `{"No.":0}`, `{"No.":0}`},
+		{`No\.`, `{"No.":0}`, `{"No.":{"$value":0}}`}, // the name that 0.1 gave to this member
+		{`No. No\.`, `{"No":{"":0},"No.":{"$value":1}}`, `{"No":{"":0},"No.":{"$value":1}}`},
+		{`No. No\..x`, `{"No":{"":0},"No.":{"x":1}}`, `{"No":{"":0},"No.":{"x":1}}`},
+	} {
+		var fields []Field
+		for i, name := range strings.Fields(c.names) {
+			fields = append(fields, Field{Name: name, Enc: AppendInt(nil, int64(i))})
+		}
+		if usual, exact := string(AppendJSONObject(nil, fields)), string(AppendExactJSONObject(nil, fields)); usual != c.usual || exact != c.exact {
+			t.Errorf("%s: %s and %s, want %s and %s", c.names, usual, exact, c.usual, c.exact)
+		}
+	}
+}
+
+func TestExactJSONObjectIsReadBackWithAnyNames(t *testing.T) {
+	r := random.New(t)
+	parts := []string{"a", ".", `\.`, `\\`, " ", "$value", "$bytes"}
+	values := [][]byte{AppendInt(nil, 1), AppendNull(nil), AppendEmptyRecord(nil), AppendBytes(nil, []byte{0})}
+	for range 20000 {
+		var fields []Field
+		for range 1 + r.IntN(8) {
+			name := ""
+			for range 1 + r.IntN(4) {
+				name += parts[r.IntN(len(parts))]
+			}
+			fields = append(fields, Field{Name: name, Enc: values[r.IntN(len(values))]})
+		}
+		sortFields(fields)
+		fields = slices.CompactFunc(fields, func(a, b Field) bool { return a.Name == b.Name })
+
+		exact := AppendExactJSONObject(nil, fields)
+		back, err := ParseJSONObject(exact)
+		if err != nil || !slices.EqualFunc(back, fields, func(a, b Field) bool { return a.Name == b.Name && bytes.Equal(a.Enc, b.Enc) }) {
+			t.Fatalf("%q is %s, and then %q: %v", fields, exact, back, err)
+		}
+		usual := AppendJSONObject(nil, fields)
+		if back, err := ParseJSONObject(usual); err != nil || len(back) != len(fields) {
+			t.Fatalf("%q is %s, and then %q: %v", fields, usual, back, err)
+		}
+	}
+}
+
 func FuzzJSON(f *testing.F) {
 	for _, s := range []string{`{"a":[1,-2.50,{"$bytes":"AA=="}],"b":{"c":{}}}`, `"x\ud83d\ude00"`, `1e-5`} {
 		f.Add([]byte(s))
@@ -139,7 +185,7 @@ func FuzzJSON(f *testing.F) {
 			if !json.Valid(raw) {
 				t.Fatalf("%q is no JSON", raw)
 			}
-			out := AppendJSONObject(nil, fields)
+			out := AppendExactJSONObject(nil, fields)
 			again, err := ParseJSONObject(out)
 			if err != nil || len(again) != len(fields) {
 				t.Fatalf("%q becomes %s: %v", raw, out, err)
