@@ -31,6 +31,8 @@ type Output struct {
 	Null *string
 	// Guarded keeps texts in CSV from becoming formulas: see package formulaguard.
 	Guarded bool
+	// Exact makes plain JSON rows keep every column's name: see value.AppendExactJSONObject.
+	Exact bool
 	// Sheet names the table in a file with several tables. It defaults to Table.
 	Sheet string
 	// Before is the existing file that is being replaced, or nil. A format whose files hold several tables
@@ -102,7 +104,7 @@ func (JSON) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return NewJSONWriter(out, KeyNames(columns)), nil
+	return newJSONWriter(out, KeyNames(columns), t.Exact), nil
 }
 
 // KeyNames returns the names of the key's columns.

@@ -37,15 +37,19 @@ func NewJSONLinesWriter(w io.Writer) RowWriter {
 // numbers, and the fields are members of one object, sorted by path. A row with a field that is named like a
 // key column is refused.
 func NewJSONWriter(w io.Writer, keyNames []string) RowWriter {
+	return newJSONWriter(w, keyNames, false)
+}
+
+func newJSONWriter(w io.Writer, keyNames []string, exact bool) RowWriter {
 	j := &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), array: true, appendRow: AppendRowJSON}
 	if keyNames != nil {
-		j.appendRow = func(dst, tuple, row []byte) ([]byte, error) { return appendPlainRow(dst, keyNames, tuple, row) }
+		j.appendRow = func(dst, tuple, row []byte) ([]byte, error) { return appendPlainRow(dst, keyNames, tuple, row, exact) }
 	}
 	return j
 }
 
 // appendPlainRow appends a JSON object whose members are a row's fields and its key columns.
-func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, error) {
+func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte, exact bool) ([]byte, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return dst, err
@@ -68,7 +72,11 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 				"rename the column with aergo schema TABLE --rename OLD=NEW, or export in another format")
 		}
 	}
-	out := value.AppendJSONObject(dst, fields)
+	appendObject := value.AppendJSONObject
+	if exact {
+		appendObject = value.AppendExactJSONObject
+	}
+	out := appendObject(dst, fields)
 	return append(out[:len(dst)], jsonscan.UnfoldDeep(out[len(dst):])...), nil
 }
 

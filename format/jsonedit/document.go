@@ -305,7 +305,7 @@ func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Te
 		texts[row] = d.texts[d.objectOf[row]]
 	}
 	err := d.rows.EachRow(to.Rows, func(row int, values [][]byte) error {
-		texts[row] = w.renderRow(s, row, values)
+		texts[row] = d.mendRendered(texts[row], w.renderRow(s, row, values))
 		return nil
 	})
 

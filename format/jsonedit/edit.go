@@ -2,9 +2,10 @@ package jsonedit
 
 import (
 	"bytes"
-	"encoding/json"
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"aergo/format"
@@ -21,6 +22,11 @@ func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.O
 	e, err := newEditor(file, rows, opt)
 	if err != nil {
 		return nil, err
+	}
+	for _, c := range changes {
+		for _, f := range c.Fields {
+			e.nameSet.add(f.Name)
+		}
 	}
 	for i := range changes {
 		if err := e.changeRow(&changes[i]); err != nil {
@@ -39,20 +45,34 @@ func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options
 
 	var renamed [][2][]string
 	for _, old := range slices.Sorted(maps.Keys(s.Names)) {
-		renamed = append(renamed, [2][]string{e.path(old), e.path(s.Names[old])})
+		renamed = append(renamed, [2][]string{value.SplitPath(old), value.SplitPath(s.Names[old])})
+		e.nameSet.add(s.Names[old])
 	}
+	e.nameSet.add(s.Add...)
 
 	for i := range e.texts {
-		e.texts[i], _ = jsonscan.DropRepeated(e.texts[i])
+		text, _ := jsonscan.DropRepeated(e.texts[i])
+		at := e.fieldsSpan(text)
+		before := text[at.from:at.to]
+		after := before
 		for _, name := range s.Drop {
-			e.texts[i] = dropMember(e.texts[i], e.path(name))
+			after = dropMember(after, value.SplitPath(name))
 		}
-		e.texts[i] = renameMembers(e.texts[i], renamed)
+		after = renameMembers(after, renamed)
 		for _, name := range s.Add {
-			e.texts[i] = setMember(e.texts[i], e.path(name), null)
+			after = setMember(after, value.SplitPath(name), null)
 		}
+		e.texts[i] = replace(text, at, e.mendObject(before, after, func(old []value.Field) []value.Field { return reshapeFields(old, s) }))
 	}
 	return e.assemble(), nil
+}
+
+func reshapeFields(fields []value.Field, s format.Shape) []value.Field {
+	fields = slices.DeleteFunc(fields, func(f value.Field) bool { return slices.Contains(s.Drop, f.Name) })
+	for i, f := range fields {
+		fields[i].Name = cmp.Or(s.Names[f.Name], f.Name)
+	}
+	return fields
 }
 
 var null = []byte("null")
@@ -70,6 +90,7 @@ type editor struct {
 	exported    bool             // rows are {"key":K,"fields":{...}}
 	sortedByKey bool             // the file's rows are in key order
 	objectOf    []int            // index into objects for each row of the table
+	nameSet     nameSet          // the columns before and after the edit
 }
 
 // newEditor locates the rows in a file: the sequence of objects that begin on the same lines as the table's
@@ -98,6 +119,9 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 	if !found {
 		return nil, format.NewError(format.ErrSyntax, "the rows are not next to each other in the file")
 	}
+	for _, c := range rows.Columns() {
+		e.nameSet.add(c.Name)
+	}
 	for _, o := range e.objects {
 		e.texts = append(e.texts, file[o.from:o.to])
 	}
@@ -109,17 +133,35 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 	return e, nil
 }
 
-// path returns the names of the nested JSON object members under which a row stores a column's value.
-func (e *editor) path(column string) []string {
+// fieldsSpan returns the place of the object that holds the fields in a row's text.
+func (e *editor) fieldsSpan(text []byte) span {
 	if e.exported {
-		return append([]string{"fields"}, value.SplitPath(column)...)
+		for _, m := range parseMembers(text) {
+			if m.name == "fields" {
+				return m.value
+			}
+		}
 	}
-	return value.SplitPath(column)
+	return span{0, len(text)}
 }
 
-// encodeValue returns a value of a column as the file writes it.
-func (e *editor) encodeValue(column string, enc []byte) []byte {
-	return jsonscan.UnfoldDeep(value.AppendJSON(nil, e.rows.InLayout(column, enc)))
+// setFields returns a row's text with new values for some of its fields.
+func (e *editor) setFields(text []byte, fields []value.Field) []byte {
+	at := e.fieldsSpan(text)
+	before := text[at.from:at.to]
+	after := before
+	for _, f := range fields {
+		after = setMember(after, value.SplitPath(f.Name), jsonscan.UnfoldDeep(value.AppendJSON(nil, f.Enc)))
+	}
+	return replace(text, at, e.mendObject(before, after, func(old []value.Field) []value.Field { return slices.Concat(fields, old) }))
+}
+
+// changedFields returns the new values of a change, with dates as the file writes them.
+func (e *editor) changedFields(c *format.Change) (fields []value.Field) {
+	for _, f := range c.Fields {
+		fields = append(fields, value.Field{Name: f.Name, Enc: e.rows.InLayout(f.Name, f.After)})
+	}
+	return fields
 }
 
 func (e *editor) changeRow(c *format.Change) error {
@@ -132,10 +174,8 @@ func (e *editor) changeRow(c *format.Change) error {
 		e.texts[at] = nil
 		return nil
 	}
-	e.texts[at], _ = jsonscan.DropRepeated(e.texts[at])
-	for _, f := range c.Fields {
-		e.texts[at] = setMember(e.texts[at], e.path(f.Name), e.encodeValue(f.Name, f.After))
-	}
+	text, _ := jsonscan.DropRepeated(e.texts[at])
+	e.texts[at] = e.setFields(text, e.changedFields(c))
 	return nil
 }
 
@@ -150,43 +190,48 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 	if err != nil {
 		return err
 	}
-	if len(e.objects) == 0 {
-		text, err := e.firstRow(c)
-		e.added[at] = append(e.added[at], text)
-		return err
-	}
-	model := e.objects[min(at, len(e.objects)-1)]
-	text, _ := jsonscan.DropRepeated(e.file[model.from:model.to])
-	var r value.JSONReader
-	rounded, _ := jsonscan.RoundTiny(text)
-	rounded, _ = jsonscan.FoldDeep(rounded)
-	r.Begin(rounded)
-	fields, err := r.Fields()
-	if err != nil { // a trailing comma, which the new row would copy
-		return format.NewError(format.ErrSyntax, "line %d: %v", model.line, err)
-	}
-	for _, f := range fields {
-		if !e.exported || len(f.Name) > 7 && f.Name[:7] == "fields." {
-			text = setMember(text, value.SplitPath(f.Name), null)
-		}
-	}
+	var fields []value.Field
 	for i, name := range e.opt.Key {
 		if !e.exported && i < len(comps) {
 			enc, err := format.ValueOf(nil, comps[i])
 			if err != nil {
 				return err
 			}
-			text = setMember(text, e.path(name), e.encodeValue(name, enc))
+			fields = append(fields, value.Field{Name: name, Enc: e.rows.InLayout(name, enc)})
 		}
+	}
+	fields = append(fields, e.changedFields(c)...)
+
+	if len(e.objects) == 0 {
+		text, err := e.firstRow(c)
+		if err != nil {
+			return err
+		}
+		e.added[at] = append(e.added[at], e.mendObject([]byte("{}"), text, func([]value.Field) []value.Field { return fields }))
+		return nil
+	}
+	text, err := e.blankRow(e.objects[min(at, len(e.objects)-1)])
+	if err != nil {
+		return err
 	}
 	if e.exported {
 		text = setMember(text, []string{"key"}, keytext.AppendJSON(nil, comps))
 	}
-	for _, f := range c.Fields {
-		text = setMember(text, e.path(f.Name), e.encodeValue(f.Name, f.After))
-	}
-	e.added[at] = append(e.added[at], text)
+	e.added[at] = append(e.added[at], e.setFields(text, fields))
 	return nil
+}
+
+// blankRow returns the text of a row with null in all of its fields.
+func (e *editor) blankRow(row object) ([]byte, error) {
+	text, _ := jsonscan.DropRepeated(e.file[row.from:row.to])
+	fields, err := e.fieldsOf(text)
+	if err != nil { // a trailing comma, which the new row would copy
+		return nil, format.NewError(format.ErrSyntax, "line %d: %v", row.line, err)
+	}
+	for i := range fields {
+		fields[i].Enc = nil
+	}
+	return e.setFields(text, fields), nil
 }
 
 // firstRow formats the first row of a file that has no row to copy.
@@ -223,7 +268,10 @@ func (e *editor) usualGap() []byte {
 // as the table has rows.
 func (e *editor) areRows(objects []object) bool {
 	return len(objects) == 0 || !slices.ContainsFunc(parseMembers(e.file[objects[0].from:objects[0].to]), func(m member) bool {
-		isColumn := func(c format.Column) bool { return value.SplitPath(c.Name)[0] == m.name }
+		isColumn := func(c format.Column) bool {
+			first := value.SplitPath(c.Name)[0]
+			return first == m.name || "$"+first == m.name || strings.HasPrefix(c.Name, m.name+".") // or as mendObject writes it
+		}
 		return m.name != "key" && m.name != "fields" && !slices.ContainsFunc(e.rows.Columns(), isColumn)
 	})
 }
@@ -271,115 +319,4 @@ func (e *editor) assemble() []byte {
 		out = append(out, '\n')
 	}
 	return append(out, e.file[to:]...)
-}
-
-// setMember returns object with the member at path set to a new value, whose JSON text is the parameter to. A
-// missing member is added, unless it is nested and the new value is null.
-func setMember(object []byte, path []string, to []byte) []byte {
-	all := parseMembers(object)
-	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
-	if at >= 0 {
-		old := all[at]
-		if len(path) > 1 {
-			inner := []byte("{}")
-			if old.isObject {
-				inner = object[old.value.from:old.value.to]
-			} else if bytes.Equal(to, null) {
-				return object
-			}
-			to = setMember(inner, path[1:], to)
-		} else if bytes.Equal(to, null) && old.holdsColumns(object) {
-			return object
-		}
-		return replace(object, old.value, to)
-	}
-	if bytes.Equal(to, null) && len(path) > 1 {
-		return object
-	}
-	name, _ := json.Marshal(path[0]) // cannot fail for a string
-	if len(path) > 1 {
-		to = setMember([]byte("{}"), path[1:], to)
-	}
-	if len(all) == 0 {
-		return slices.Concat([]byte("{"), name, []byte(":"), to, []byte("}"))
-	}
-	last := all[len(all)-1]
-	begin := 1
-	if len(all) > 1 {
-		before := all[len(all)-2].value.to
-		begin = before + bytes.IndexByte(object[before:], ',') + 1
-	}
-	nameEnd := endOfString(object, last.at)
-	text := slices.Concat([]byte(","), object[begin:last.at], name, object[nameEnd:last.value.from], to)
-	return replace(object, span{last.value.to, last.value.to}, text)
-}
-
-func replace(text []byte, at span, with []byte) []byte {
-	return slices.Concat(text[:at.from], with, text[at.to:])
-}
-
-// dropMember returns the text of a JSON object with the member at path removed.
-func dropMember(object []byte, path []string) []byte {
-	all := parseMembers(object)
-	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
-	switch {
-	case at < 0, len(path) == 1 && all[at].holdsColumns(object):
-		return object
-	case len(path) > 1:
-		if !all[at].isObject {
-			return object
-		}
-		dropped := replace(object, all[at].value, dropMember(object[all[at].value.from:all[at].value.to], path[1:]))
-		if len(dropped) < len(object) && !parseMembers(dropped)[at].holdsColumns(dropped) { // {} would be a value
-			return dropMember(dropped, path[:1])
-		}
-		return dropped
-	case at > 0:
-		return replace(object, span{all[at-1].value.to, all[at].value.to}, nil)
-	case len(all) > 1:
-		return replace(object, span{all[0].at, all[1].at}, nil)
-	}
-	return []byte("{}")
-}
-
-// renameMembers moves members from their old paths to new paths. Members may swap names, so each first gets a
-// temporary name that no column can have.
-func renameMembers(object []byte, renamed [][2][]string) []byte {
-	between := make([][]string, len(renamed))
-	for i, r := range renamed {
-		between[i] = slices.Clone(r[0])
-		between[i][len(r[0])-1] += "\x00"
-		object = renameMember(object, r[0], between[i])
-	}
-	for i, r := range renamed {
-		object = renameMember(object, between[i], r[1])
-	}
-	return object
-}
-
-// renameMember moves a member to a new path. If the member stays in the same object, it keeps its position.
-func renameMember(object []byte, old, name []string) []byte {
-	all := parseMembers(object)
-	at := slices.IndexFunc(all, func(m member) bool { return m.name == old[0] })
-	if at < 0 {
-		return object
-	}
-	m := all[at]
-	inner := object[m.value.from:m.value.to]
-	switch {
-	case len(old) == 1 && len(name) == 1:
-		quoted, _ := json.Marshal(name[0]) // cannot fail for a string
-		return replace(object, span{m.at, endOfString(object, m.at)}, quoted)
-	case len(old) > 1 && len(name) > 1 && old[0] == name[0] && m.isObject:
-		return replace(object, m.value, renameMember(inner, old[1:], name[1:]))
-	}
-	for _, part := range old[1:] {
-		found := parseMembers(inner)
-		at := slices.IndexFunc(found, func(m member) bool { return m.name == part })
-		if at < 0 {
-			return object
-		}
-		inner = inner[found[at].value.from:found[at].value.to]
-	}
-	return setMember(dropMember(object, old), name, bytes.Clone(inner))
 }

@@ -121,7 +121,7 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	}
 	var out bytes.Buffer
 	w, err := f.NewWriter(written, &out,
-		format.Output{Table: t.Name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }}, t.Schema)
+		format.Output{Table: t.Name, Rows: each, Exact: true, Columns: func() ([]format.Column, error) { return columns, nil }}, t.Schema)
 	if err != nil {
 		return nil, 0, err
 	}
