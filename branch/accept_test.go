@@ -36,9 +36,10 @@ func (r *recordingWriter) PutSealed(kind object.Kind, h object.Hash, data, seal 
 	return r.Writer.PutSealed(kind, h, data, seal)
 }
 
-// TestAcceptAll gives the later blocks of a chain to a ledger that has only the first block and its state.
-// The blocks must be accepted in order, up to the first one with a forged seal.
-func TestAcceptAll(t *testing.T) {
+// TestAcceptAllAcceptsBlocksInOrderUntilForgedSeal gives the later blocks of a chain to a ledger that has
+// only the first block and its state. The blocks must be accepted in order, up to the first one with a forged
+// seal.
+func TestAcceptAllAcceptsBlocksInOrderUntilForgedSeal(t *testing.T) {
 	author := newTestLedger(t, 2)
 	rng := random.New(t)
 	people := &txGenerator{rng: rng, rows: 40, hotTenths: 2}

@@ -8,7 +8,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-func TestLongDiscovery(t *testing.T) {
+func TestLongDiscoveryMatchesSerialExecution(t *testing.T) {
 	rng := random.New(t)
 	for workers := 1; workers <= 16; workers++ {
 		for _, rows := range []int{5 * workers, 1000 * workers} {

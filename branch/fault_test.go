@@ -77,7 +77,7 @@ func TestFaultsAreDocumented(t *testing.T) {
 	}
 }
 
-func TestFaultOf(t *testing.T) {
+func TestFaultOfFindsFaultInWrappedErrors(t *testing.T) {
 	lineage := fmt.Errorf("batch: %w: %w: of another", FaultBatchLineage, ErrForeign)
 	malformed := fmt.Errorf("header: %w", FaultHeader.Of(object.ErrMalformed))
 	for _, test := range []struct {

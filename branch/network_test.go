@@ -167,7 +167,7 @@ func TestOwnersForeignBlocksMustPredateNetwork(t *testing.T) {
 
 // SealDirectory includes each submitted batch that is allowed, and returns the reason for each batch that it
 // refuses.
-func TestSealDirectory(t *testing.T) {
+func TestSealDirectoryIncludesAllowedBatchesAndRefusesOthers(t *testing.T) {
 	w, cleo := newNetwork(t)
 	var batches []Batch
 	sign := func(who Signer, changes ...directory.Change) {

@@ -80,7 +80,7 @@ func simpleConflict(t testing.TB, source string) *twoBranches {
 		[][]table.Spec{put("a", num("n", 13)), put("b", num("n", 11)), put("c", num("n", 4)), put("a", num("n", 14))})
 }
 
-func TestResolvedBlock(t *testing.T) {
+func TestResolvedBlockHasResolvedValuesAndVerdicts(t *testing.T) {
 	m := simpleConflict(t, "on *: sum;")
 	block := m.mustResolve(t)
 	must.Do(t, m.Validate(t.Context(), block))

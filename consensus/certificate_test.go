@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestCertificate(t *testing.T) {
+func TestLightClientAcceptsOnlyValidQuorumCertificate(t *testing.T) {
 	lineage, cache := object.Sum([]byte("lineage")), key.NewCache(8)
 	var keys []key.Private
 	var publics []key.Public

@@ -33,7 +33,7 @@ func TestBlockSizeLimits(t *testing.T) {
 	wantRefusal(t, "long body", open(1, consensus.MaxBodyBytes+1), object.ErrMalformed, "block of")
 }
 
-func TestMalformedMessages(t *testing.T) {
+func TestDecodeMessageRejectsMalformedMessages(t *testing.T) {
 	message := func(items int, number uint64, rest ...[]byte) []byte {
 		b := object.AppendUint(object.AppendArray(nil, items), consensus.Version)
 		return append(object.AppendUint(b, number), slices.Concat(rest...)...)

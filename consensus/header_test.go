@@ -31,7 +31,7 @@ func TestBlockRoundTrip(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestNewBlockRejectsMalformedHeaderOrWrongBody(t *testing.T) {
 	h, body := sample()
 	raw := h.Encode()
 	for name, c := range map[string]struct{ raw, body []byte }{

@@ -17,9 +17,10 @@ func processorTime(t *testing.T) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// TestLongBuildTime builds the tree of 10,000 transactions within 10 ms, a tenth of their execution at 10 µs
-// each. It takes the lowest processor time of many runs, so that other programs do not affect the result.
-func TestLongBuildTime(t *testing.T) {
+// TestLongBuildOf10000TransactionsTakesAtMost10ms builds the tree of 10,000 transactions within 10 ms, a
+// tenth of their execution at 10 µs each. It takes the lowest processor time of many runs, so that other
+// programs do not affect the result.
+func TestLongBuildOf10000TransactionsTakesAtMost10ms(t *testing.T) {
 	const n, limit, tries = 10_000, 10 * time.Millisecond, 5000
 
 	for _, l := range loads() {

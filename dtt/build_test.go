@@ -129,7 +129,7 @@ func checkNormal(t *testing.T, tree Tree) {
 	}
 }
 
-func TestBuildRandom(t *testing.T) {
+func TestBuildGivesValidRepeatableTreesForRandomBlocks(t *testing.T) {
 	rng := random.New(t)
 	var p Planner
 	for range 1500 {
@@ -139,7 +139,7 @@ func TestBuildRandom(t *testing.T) {
 	}
 }
 
-func TestBuildShapes(t *testing.T) {
+func TestBuildGivesValidRepeatableTreesForEveryShape(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {
 			rng := random.New(t)
@@ -224,7 +224,7 @@ func TestBuildLeafSize(t *testing.T) {
 }
 
 // Building takes time proportional to the size of the block, whatever its conflicts.
-func TestBuildWork(t *testing.T) {
+func TestBuildWorkIsLinearInBlockSize(t *testing.T) {
 	const n = 20_000
 	for _, s := range shapes() {
 		if s.name == "wide" {
@@ -248,7 +248,7 @@ func TestBuildWork(t *testing.T) {
 
 // A block that costs less than two minimal leaves becomes one leaf in its given order, whatever its
 // conflicts.
-func TestSmallBlocks(t *testing.T) {
+func TestSmallBlocksBecomeOneLeafInGivenOrder(t *testing.T) {
 	for _, s := range shapes() {
 		l := lists(t, s.make(random.New(t), 500))
 		for _, tt := range []struct {

@@ -71,7 +71,7 @@ func TestCheckRefusesWrongLength(t *testing.T) {
 
 // A reused Checker gives the same results as a new one, even when its counter of positions runs out and has
 // to be reset.
-func TestCheckerReuse(t *testing.T) {
+func TestReusedCheckerStaysCorrectAcrossCounterReset(t *testing.T) {
 	rng := random.New(t)
 	var c Checker
 	for i := range 2000 {
@@ -85,7 +85,7 @@ func TestCheckerReuse(t *testing.T) {
 
 // A mutation of a valid tree is refused, with the right pair and unit, if it lets conflicting transactions
 // run in parallel. Every other mutation is accepted.
-func TestMutatedTrees(t *testing.T) {
+func TestCheckRefusesMutatedTreesOnlyForParallelConflicts(t *testing.T) {
 	rng := random.New(t)
 	var c Checker
 	refused, accepted := 0, 0

@@ -225,7 +225,7 @@ func TestCutIsParallel(t *testing.T) {
 
 // The first false claim in block order is reported with its unit and position, whatever fails after it and
 // for any number of workers.
-func TestFalseClaims(t *testing.T) {
+func TestRunCheckpointsReportsFirstFalseClaim(t *testing.T) {
 	rng, pools, refused := random.New(t), pools(t), 0
 	for range 200 {
 		n := 2 + rng.IntN(40)
@@ -297,7 +297,7 @@ func TestCheckpointFirstError(t *testing.T) {
 	}
 }
 
-func TestCheckpointRefusals(t *testing.T) {
+func TestCheckpointsFailOnPlainRunBadClaimOrCancellation(t *testing.T) {
 	l := lists(t, [][]use{{{0, Write}}, {{0, Write}}})
 	tree := Halves(Serial(1), Serial(1), []Claim{{Unit: 0, Value: []byte("no")}})
 	ctx, cancel := context.WithCancel(context.Background())

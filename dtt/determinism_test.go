@@ -22,7 +22,7 @@ func adversarialBlock(rng *rand.Rand, n int) [][]use {
 // With 1 to 64 workers, random blocks give the same result as a serial run in the order that the builder
 // published. The test covers the given order, reordering, and random checkpoints. The flag -blocks sets the
 // number of blocks.
-func TestDeterminism(t *testing.T) {
+func TestParallelRunEqualsSerialForAnyWorkerCount(t *testing.T) {
 	rng, pools := random.New(t), pools(t)
 	var p Planner
 	for range *blockCount {
@@ -150,7 +150,7 @@ func (p *Planner) span(l *Lists, a, b int, opt Options) Tree {
 }
 
 // Merge combines small leaves, and does not change large ones.
-func TestMerge(t *testing.T) {
+func TestMergeCombinesSmallLeaves(t *testing.T) {
 	tests := []struct {
 		tree Tree
 		want string
@@ -173,7 +173,7 @@ func TestMerge(t *testing.T) {
 }
 
 // Checkpoint claims at most MaxClaims units, and only units that are Claimable.
-func TestCheckpointLimits(t *testing.T) {
+func TestCheckpointRespectsMaxClaimsAndClaimable(t *testing.T) {
 	const n = 64
 	txs := make([][]use, n)
 	for i := range txs {

@@ -166,7 +166,7 @@ func (j *journal) verify(t *testing.T, tree Tree) {
 	}
 }
 
-func TestRunOrder(t *testing.T) {
+func TestRunExecutesEveryLeafInTreeOrder(t *testing.T) {
 	rng := random.New(t)
 	for _, workers := range workerCounts {
 		pool := NewPool(workers)
@@ -278,7 +278,7 @@ func TestRunEarlierErrorComesLater(t *testing.T) {
 	}
 }
 
-func TestRunPanic(t *testing.T) {
+func TestRunReportsPanicOfEarliestLeaf(t *testing.T) {
 	for _, workers := range []int{1, 4} {
 		pool := NewPool(workers)
 		for range 20 {
@@ -300,7 +300,7 @@ func TestRunPanic(t *testing.T) {
 	}
 }
 
-func TestRunCancelled(t *testing.T) {
+func TestRunStartsNoMoreLeavesOnceCancelled(t *testing.T) {
 	for _, workers := range []int{1, 4} {
 		pool := NewPool(workers)
 		ctx, cancel := context.WithCancel(context.Background())
@@ -330,7 +330,7 @@ func TestRunCancelled(t *testing.T) {
 	}
 }
 
-func TestRunEmpty(t *testing.T) {
+func TestRunAcceptsEmptyTreeAndFailsAfterClose(t *testing.T) {
 	for _, workers := range []int{-1, 0, 1, 4} {
 		pool := NewPool(workers)
 		if err := pool.Run(context.Background(), Tree{}, nil); err != nil {
@@ -348,7 +348,7 @@ func TestRunEmpty(t *testing.T) {
 }
 
 // Several goroutines may use one pool: their runs wait for each other.
-func TestPoolShared(t *testing.T) {
+func TestSharedPoolRunsOneTreeAtATime(t *testing.T) {
 	pool := NewPool(4)
 	defer pool.Close()
 	var running, leaves atomic.Int32

@@ -194,7 +194,7 @@ func TestRangesStaySmall(t *testing.T) {
 	}
 }
 
-func TestRangesRefuse(t *testing.T) {
+func TestRangesRefuseUndeclaredOrUnnumberedAccesses(t *testing.T) {
 	x, y, z := []byte("x"), []byte("y"), []byte("z")
 	tests := []struct {
 		name string

@@ -8,13 +8,13 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotUnderRace(
-		TestBuildShapes,
-		TestBuildWork,
+		TestBuildGivesValidRepeatableTreesForEveryShape,
+		TestBuildWorkIsLinearInBlockSize,
 		TestCheckAgreesWithBruteForce,
 		TestCheckOfCutsAgreesWithBruteForce,
-		TestCheckpointLimits,
+		TestCheckpointRespectsMaxClaimsAndClaimable,
 		TestConflictsAgainstOracle,
-		TestTreeLimits,
+		TestTooDeepOrLargeCompositionBecomesSerial,
 	)
 	m.Run()
 }

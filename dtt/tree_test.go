@@ -43,7 +43,7 @@ func TestTreeNormalForm(t *testing.T) {
 }
 
 // A composition that would be too deep or too large is serial.
-func TestTreeLimits(t *testing.T) {
+func TestTooDeepOrLargeCompositionBecomesSerial(t *testing.T) {
 	deep := Serial(2)
 	for i := 0; deep.Depth() < MaxDepth; i++ {
 		if i%2 == 0 {
@@ -97,7 +97,7 @@ func TestTreeReportsWorkAndSize(t *testing.T) {
 }
 
 // The makespan is at least the lower bound for any schedule, and at most Graham's bound for greedy schedules.
-func TestMakespanBounds(t *testing.T) {
+func TestMakespanLiesBetweenLowerAndGrahamBounds(t *testing.T) {
 	rng := random.New(t)
 	for range 2000 {
 		n := rng.IntN(40)
@@ -114,7 +114,7 @@ func TestMakespanBounds(t *testing.T) {
 }
 
 // The subtree below a node equals the tree from which that node was composed.
-func TestNodeTree(t *testing.T) {
+func TestNodeSubtreesRecomposeIntoTheSameTree(t *testing.T) {
 	rng := random.New(t)
 	for range 500 {
 		tree := randomTree(rng, 1+rng.IntN(60), 6)
@@ -147,7 +147,7 @@ func record(t testing.TB, s string) []byte {
 	return b
 }
 
-func TestEncoding(t *testing.T) {
+func TestTreeEncodesToKnownBytesAndDecodesBack(t *testing.T) {
 	tests := []struct {
 		tree Tree
 		want string
@@ -170,7 +170,7 @@ func TestEncoding(t *testing.T) {
 	}
 }
 
-func TestDecodeRefuses(t *testing.T) {
+func TestDecodeRefusesMalformedTrees(t *testing.T) {
 	deep := "84 01 09 02" + strings.Repeat(" 83 00 83 01", 40)
 	tests := []struct{ name, record string }{
 		{"nothing", ""},
@@ -203,7 +203,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-func TestEncodingRandom(t *testing.T) {
+func TestEncodingOfRandomTreesRoundTripsAndIsCanonical(t *testing.T) {
 	rng := random.New(t)
 	for range 3000 {
 		tree := randomTree(rng, rng.IntN(400), 8)
@@ -250,7 +250,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(checkCanonical)
 }
 
-func TestLists(t *testing.T) {
+func TestListBuilderSortsAndCombinesAccessesByUnit(t *testing.T) {
 	var b ListBuilder
 	for round := range 3 { // each round after a Reset gives the same lists
 		b.Reset()
@@ -282,7 +282,7 @@ func TestLists(t *testing.T) {
 	}
 }
 
-func TestListsRefuse(t *testing.T) {
+func TestListsRefuseInvalidAccessesAndOrders(t *testing.T) {
 	tests := []struct {
 		name  string
 		build func(b *ListBuilder)
@@ -311,7 +311,7 @@ func TestListsRefuse(t *testing.T) {
 	}
 }
 
-func TestModes(t *testing.T) {
+func TestModesConflictUnlessBothReadOrBothDelta(t *testing.T) {
 	free := map[[2]Mode]bool{{Read, Read}: true, {Delta, Delta}: true}
 	for m := range Mode(5) {
 		if m.Valid() != (m == Read || m == Delta || m == Write) {

@@ -236,7 +236,7 @@ func TestReadJSONRefuses(t *testing.T) {
 	}
 }
 
-func TestJSONWriters(t *testing.T) {
+func TestJSONWritersWriteLinesArraysAndPlainObjects(t *testing.T) {
 	comps := key.Append(nil, key.Int(7), key.Text("x"))
 	row := appendRow(t, []value.Field{
 		{Name: "n.b", Enc: value.AppendUint(nil, 1)}, {Name: "n.a", Enc: value.AppendBytes(nil, []byte{0, 255})},
@@ -286,7 +286,7 @@ func TestWritersTakeOtherKeys(t *testing.T) {
 	}
 }
 
-func TestWritersRefuse(t *testing.T) {
+func TestWritersRefuseBadColumnsFieldsAndKeys(t *testing.T) {
 	id := key.Append(nil, key.Int(7))
 	row := appendRow(t, []value.Field{{Name: "id", Enc: value.AppendUint(nil, 1)}})
 	csvOf := func(columns ...Column) RowWriter {
@@ -323,7 +323,7 @@ func TestWritersRefuse(t *testing.T) {
 	}
 }
 
-func TestColumns(t *testing.T) {
+func TestColumnsFromScanOrSchemaListKeysFirst(t *testing.T) {
 	var s ColumnScan
 	empty := appendRow(t, nil)
 	row := appendRow(t, []value.Field{{Name: "z", Enc: value.AppendNull(nil)}, {Name: "a", Enc: value.AppendNull(nil)}})

@@ -25,7 +25,7 @@ func TestTableIsCompact(t *testing.T) {
 	}
 }
 
-func TestSort(t *testing.T) {
+func TestSortOrdersRowsByKeyAndKeepsLineNumbers(t *testing.T) {
 	r := random.New(t)
 	for _, prefix := range []string{"", "customer-"} {
 		for range 30 {
@@ -60,7 +60,7 @@ func TestSort(t *testing.T) {
 	}
 }
 
-func TestDuplicateKeys(t *testing.T) {
+func TestSortReportsDuplicateKeysWithBothLines(t *testing.T) {
 	for in, want := range map[string]string{
 		"id,v\n1,a\n2,b\n2,c\n":            "line 4: key 2 is already on line 3",
 		"id,v\nb,1\na,2\nc,3\na,4\nb,5\n":  "line 5: key a is already on line 3\nline 6: key b is already on line 2",
@@ -80,7 +80,7 @@ func TestDuplicateKeys(t *testing.T) {
 	}
 }
 
-func TestEachValues(t *testing.T) {
+func TestEachValuesYieldsValuesOfRequestedRowsOnly(t *testing.T) {
 	tab, err := ReadCSV(strings.NewReader("id,b,a\n1,x,2.5\n2,NA,3\n"), Options{Key: []string{"id"}, Null: ptr("NA")})
 	must.Do(t, err)
 	names, uniform := tab.FieldNames()

@@ -336,7 +336,7 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	}
 }
 
-func TestSelections(t *testing.T) {
+func TestPickAppliesOverlappingSelectionsOnlyOnce(t *testing.T) {
 	b := newTestLedger(t)
 	master, other := b.newBranch(1, b.root), b.newBranch(2, b.root)
 	batch := other.commit(put("a", num("n", 1)), put("b", num("n", 1)), put("c", num("n", 1)), put("d", num("n", 1)))

@@ -78,7 +78,7 @@ func (l *testBranch) resolve(from branch.Block) (*Plan, *Result, error) {
 	return plan, res, nil
 }
 
-func TestResolvedMerges(t *testing.T) {
+func TestMergeResolvesConflictsByRuleOrExcludesThem(t *testing.T) {
 	n, m := func(v uint64) value.Field { return num("n", v) }, func(v uint64) value.Field { return num("m", v) }
 	const sum, none = "on *: sum;", "on other: ours;"
 	for _, test := range []struct {

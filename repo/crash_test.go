@@ -456,9 +456,9 @@ func TestFaultAtEveryOperation(t *testing.T) {
 	}
 }
 
-// TestInitCrash checks that after Init is interrupted at any write, either the repository exists or a second
-// Init creates it, and that it is usable.
-func TestInitCrash(t *testing.T) {
+// TestInitCanBeRepeatedAfterCrashAtAnyWrite checks that after Init is interrupted at any write, either the
+// repository exists or a second Init creates it, and that it is usable.
+func TestInitCanBeRepeatedAfterCrashAtAnyWrite(t *testing.T) {
 	rng := random.New(t)
 	d := newFaultHarness(t)
 	for n, done := 0, false; !done; n++ {

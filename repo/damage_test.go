@@ -78,7 +78,7 @@ func repairStorage(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.S
 // the repair loses nothing.
 func TestRepairCorrectsFlippedBit(t *testing.T) {
 	t.Parallel()
-	flipBitsAndRepair(t, tier.Rounds(t, 40)) // TestMoreDamages runs these rounds and more
+	flipBitsAndRepair(t, tier.Rounds(t, 40)) // TestMoreRandomDamageIsRepaired runs these rounds and more
 }
 
 func flipBitsAndRepair(t *testing.T, rounds int) {

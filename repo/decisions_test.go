@@ -171,7 +171,7 @@ func TestDropKeepsTargetsSideOfDeletion(t *testing.T) {
 
 // An exclusion that a later write has resolved is listed as decided. Replaying or dropping all exclusions
 // skips it.
-func TestDecidedExclusions(t *testing.T) {
+func TestDropAndReplayOfAllSkipDecidedExclusions(t *testing.T) {
 	ctx := t.Context()
 	r, tx := excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"v":"old"}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"v":"bob"}}`, `{"op":"put","table":"t","key":"a","fields":{"v":"ann"}}`)

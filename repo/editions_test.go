@@ -20,7 +20,7 @@ import (
 
 var editionSeed = flag.Uint64("edition-seed", 6, "of the history that -write-edition makes")
 
-var corpora = tier.Flag("corpora", 3, "histories of TestRandomWork")
+var corpora = tier.Flag("corpora", 3, "histories of TestRandomWorkLeavesAValidRepository")
 
 var writeEdition = flag.String("write-edition", "", "file for a random history of the newest edition: see testdata/editions")
 
@@ -107,8 +107,9 @@ func requireSchemas(t *testing.T, r *repo.Repo) {
 	}
 }
 
-// TestEdition2People executes blocks of edition 2 that concern people and their keys, which 2.tar.gz lacks.
-func TestEdition2People(t *testing.T) {
+// TestEdition2BlocksAboutPeopleExecuteToSameResult executes blocks of edition 2 that concern people and their
+// keys, which 2.tar.gz lacks.
+func TestEdition2BlocksAboutPeopleExecuteToSameResult(t *testing.T) {
 	all := stored.Open(t, "../testdata/editions/2-people.tar.gz")
 	census := stored.Execute(t, all)
 
@@ -126,12 +127,13 @@ func TestEdition2People(t *testing.T) {
 // rulesWithoutBlocks lists the rules of edition 3 that the archives of this package cannot show.
 var rulesWithoutBlocks = []string{
 	"PrivateFiles",          // changes no block
-	"KeepsEthereumFailures", // needs the EVM: see TestEdition3 in cmd/aergo-evm/machine
+	"KeepsEthereumFailures", // needs the EVM: see TestEdition3BlocksExecuteToTheSameResult in cmd/aergo-evm/machine
 	"CountsHolders",         // only refuses approvals, which no command would put into a block
 }
 
-// TestEdition3 is like TestEditions. The random history covers the verdicts, modes and orders.
-func TestEdition3(t *testing.T) {
+// TestEdition3BlocksExecuteToTheSameResult is like TestEditions. The random history covers the verdicts,
+// modes and orders.
+func TestEdition3BlocksExecuteToTheSameResult(t *testing.T) {
 	all := stored.Open(t, "../testdata/editions/3.tar.gz")
 	census := stored.Execute(t, all)
 
@@ -161,9 +163,9 @@ func TestEdition3BlocksUseEveryRule(t *testing.T) {
 	}
 }
 
-// TestRandomWork generates histories like the stored corpus, from other seeds, and checks that each can be
-// read, merged and executed again.
-func TestRandomWork(t *testing.T) { randomWork(t, corpora.For(t)) }
+// TestRandomWorkLeavesAValidRepository generates histories like the stored corpus, from other seeds, and
+// checks that each can be read, merged and executed again.
+func TestRandomWorkLeavesAValidRepository(t *testing.T) { randomWork(t, corpora.For(t)) }
 
 func randomWork(t *testing.T, histories int) {
 	random.Each(t, histories, func(t *testing.T, seed uint64) {

@@ -68,7 +68,7 @@ func TestFsckNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestVerifyCounts(t *testing.T) {
+func TestVerifyCountsBlocksTransactionsAndSignatures(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)

@@ -15,9 +15,9 @@ import (
 	"aergo/repo/object"
 )
 
-// TestJoinPacks makes commits that each fill a pack, and checks that the packs are joined only when there are
-// at least as many as requested.
-func TestJoinPacks(t *testing.T) {
+// TestJoinPacksJoinsOnlyWhenThereAreEnoughPacks makes commits that each fill a pack, and checks that the
+// packs are joined only when there are at least as many as requested.
+func TestJoinPacksJoinsOnlyWhenThereAreEnoughPacks(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	rng := random.New(t)

@@ -31,7 +31,7 @@ func foundBranch(t testing.TB, r *repo.Repo, name ref.Name, logic string) ref.Br
 	return b
 }
 
-func TestContracts(t *testing.T) {
+func TestSetContractStoresVersionsAndRejectsInvalidOnes(t *testing.T) {
 	r := repotest.New(t)
 	const first, second = "on *: ours;\n-- case: t.n base none ours {\"n\":1} theirs {\"n\":2} answers 1\n", "on *: theirs;\n"
 	setContract(t, r, "stock", first)

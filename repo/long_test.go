@@ -4,8 +4,8 @@ package repo_test
 
 import "testing"
 
-// TestMoreRandomWork is TestRandomWork with more histories.
-func TestMoreRandomWork(t *testing.T) { randomWork(t, max(corpora.For(t), 12)) }
+// TestMoreRandomWorkLeavesAValidRepository is TestRandomWorkLeavesAValidRepository with more histories.
+func TestMoreRandomWorkLeavesAValidRepository(t *testing.T) { randomWork(t, max(corpora.For(t), 12)) }
 
 // TestMoreRandomHistoriesInPart is TestLongRandomHistoriesInPart with more histories.
 func TestMoreRandomHistoriesInPart(t *testing.T) { checkPartialCloneHistories(t, 3) }

@@ -119,7 +119,9 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 	repotest.Verify(t, r)
 }
 
-func TestRevert(t *testing.T) { sinceEdition(t, editions.Edition2, revertTwice) }
+func TestRevertUndoesABatchOnceAndKeepsLaterChanges(t *testing.T) {
+	sinceEdition(t, editions.Edition2, revertTwice)
+}
 
 func revertTwice(t *testing.T, edition uint64) {
 	ctx := t.Context()
@@ -171,7 +173,7 @@ func TestRevertOfWhatChangedSince(t *testing.T) {
 	}
 }
 
-func TestMergeModes(t *testing.T) { sinceEdition(t, 1, mergeInEachMode) }
+func TestMergeModeDecidesWhichSideWinsAConflict(t *testing.T) { sinceEdition(t, 1, mergeInEachMode) }
 
 func mergeInEachMode(t *testing.T, edition uint64) {
 	for _, test := range []struct {

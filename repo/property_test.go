@@ -161,7 +161,7 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 
 // In random histories, every merge accounts for every transaction, every block verifies when executed again,
 // and the blocks do not depend on the number of workers that made them.
-func TestRandomHistories(t *testing.T) {
+func TestRandomHistoriesVerifyAndIgnoreWorkerCount(t *testing.T) {
 	random.Each(t, tier.Rounds(t, 3), func(t *testing.T, seed uint64) {
 		h := runHistory(t, seed, 60, 1)
 		if _, err := h.r.Verify(t.Context(), repo.VerifyRequest{All: true}); err != nil {

@@ -24,7 +24,7 @@ func change(d *repo.RemoteDirectory, t *testing.T, c directory.Change) (repo.Dir
 }
 
 // Administrators can change a repository's Directory remotely, and other identities cannot.
-func TestRemoteDirectory(t *testing.T) {
+func TestOnlyAdministratorsChangeDirectoryRemotely(t *testing.T) {
 	w := repotest.NewWorld(t)
 	home := w.Init("home", "ada")
 	w.Change(home, repotest.Added("bob"), repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Admin),

@@ -229,9 +229,10 @@ func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bo
 	}
 }
 
-// TestRepairRefuses checks that a repair that is invalid or has no effect is refused, and changes nothing. In
-// edition 0, setting the value that the cell already has counts as no effect.
-func TestRepairRefuses(t *testing.T) {
+// TestRepairRefusesInvalidOrIneffectiveRequests checks that a repair that is invalid or has no effect is
+// refused, and changes nothing. In edition 0, setting the value that the cell already has counts as no
+// effect.
+func TestRepairRefusesInvalidOrIneffectiveRequests(t *testing.T) {
 	ctx := t.Context()
 	r, tx := excludedIn(t, initEdition0(t, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)

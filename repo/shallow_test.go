@@ -28,7 +28,7 @@ func heights(t testing.TB, r *repo.Repo, rev string) string {
 	return strings.Join(out, " ")
 }
 
-func TestShallowClone(t *testing.T) {
+func TestShallowCloneCanPullPushAndDeepen(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		up := w.Init("up", "ada")
 		for i := range 10 {
@@ -124,7 +124,7 @@ func newUpstreamWithTables(t testing.TB, w *repotest.World) *repo.Repo {
 	return up
 }
 
-func TestFilteredClone(t *testing.T) {
+func TestFilteredCloneHoldsOnlyChosenTablesAndIsReadOnly(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
 		up := newUpstreamWithTables(t, w)
@@ -240,7 +240,7 @@ func TestCloneThatEndsAtARevision(t *testing.T) {
 	})
 }
 
-func TestShallowMerges(t *testing.T) {
+func TestShallowCloneMergesAcrossItsBoundary(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
 		up := w.Init("up", "ada")
@@ -419,7 +419,7 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 
 // Deepening a shallow clone is atomic: if it is interrupted, neither the boundary nor anything else has
 // changed.
-func TestDeepenCrash(t *testing.T) {
+func TestDeepenIsAtomicAcrossCrashes(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	d := newFaultHarness(t)

@@ -170,8 +170,9 @@ func TestReceiptsAreKept(t *testing.T) {
 	}
 }
 
-// TestSubmittingLines submits JSON lines to a branch of a remote, and to a local branch.
-func TestSubmittingLines(t *testing.T) {
+// TestSubmitLinesSealsOnRemoteAndLeavesCloneUnchanged submits JSON lines to a branch of a remote, and to a
+// local branch.
+func TestSubmitLinesSealsOnRemoteAndLeavesCloneUnchanged(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	origin := w.Init("origin", "ada")

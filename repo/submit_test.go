@@ -333,9 +333,9 @@ func TestKeepSealingSealsAtOnceForLoneWaiter(t *testing.T) {
 	}
 }
 
-// TestKeepSealing submits from many goroutines while KeepSealing runs, and checks that each batch ends up in
-// exactly one block.
-func TestKeepSealing(t *testing.T) {
+// TestKeepSealingPutsEachBatchInExactlyOneBlock submits from many goroutines while KeepSealing runs, and
+// checks that each batch ends up in exactly one block.
+func TestKeepSealingPutsEachBatchInExactlyOneBlock(t *testing.T) {
 	const clients, each = 8, 5
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))

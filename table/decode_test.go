@@ -86,8 +86,9 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestDecodeRefuses checks that a valid payload is refused if it is truncated, or has a byte appended.
-func TestDecodeRefuses(t *testing.T) {
+// TestDecodeRefusesTruncatedOrExtendedPayloads checks that a valid payload is refused if it is truncated, or
+// has a byte appended.
+func TestDecodeRefusesTruncatedOrExtendedPayloads(t *testing.T) {
 	dict := NewDict(fuzzNames)
 	d := NewDecoder(dict)
 	for _, payload := range payloadsOfEveryKind(t) {
@@ -142,7 +143,7 @@ func FuzzCheckRow(f *testing.F) {
 	})
 }
 
-func TestTemplate(t *testing.T) {
+func TestTemplateEncodesSamePayloadAsBuilder(t *testing.T) {
 	d := newDictionary()
 	template, err := NewTemplate(d, "t", []string{"a", "b"})
 	must.Do(t, err)
@@ -163,7 +164,7 @@ func TestTemplate(t *testing.T) {
 	}
 }
 
-func TestApplyLimits(t *testing.T) {
+func TestApplyRefusesOversizedOrMissingRow(t *testing.T) {
 	big := value.AppendBytes(nil, make([]byte, value.MaxBytes-8))
 	var fields []value.Field
 	for i := range MaxRowBytes / value.MaxBytes {
@@ -182,7 +183,7 @@ func TestApplyLimits(t *testing.T) {
 	}
 }
 
-func TestSchema(t *testing.T) {
+func TestSchemaRoundTripsAndInvalidSchemasAreRefused(t *testing.T) {
 	s := &Schema{Key: []string{"id"}, Columns: []Column{
 		{Name: "id", Type: value.TypeInteger}, {Name: "b", Type: value.TypeAny, Position: 1}, {Name: "a.x", Type: value.TypeList, Position: 2}}}
 	row, err := AppendRow(nil, s.Fields())
@@ -213,7 +214,7 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-func TestInfer(t *testing.T) {
+func TestInferChoosesTypeThatPreservesEveryCell(t *testing.T) {
 	tests := []struct {
 		cells string
 		want  value.Type

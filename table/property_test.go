@@ -363,8 +363,9 @@ func encode(t *testing.T, saw model, ops []modelOp) (names []string, payload []b
 	return author(t, saw.state(t), specs...)
 }
 
-// TestModel runs random transactions on random states against the model.
-func TestModel(t *testing.T) {
+// TestExecutorAgreesWithModelOnRandomTransactions runs random transactions on random states against the
+// model.
+func TestExecutorAgreesWithModelOnRandomTransactions(t *testing.T) {
 	g := generator{random.New(t)}
 	verdicts := map[object.Verdict]int{}
 	for range 4000 {
@@ -547,8 +548,9 @@ func TestRowsGrowNoMoreThanDeclared(t *testing.T) {
 	}
 }
 
-// TestDiffRows checks that the operation that DiffRows returns turns the old row into the new one.
-func TestDiffRows(t *testing.T) {
+// TestDiffRowsOperationTurnsOldRowIntoNewRow checks that the operation that DiffRows returns turns the old
+// row into the new one.
+func TestDiffRowsOperationTurnsOldRowIntoNewRow(t *testing.T) {
 	g := generator{random.New(t)}
 	for range 1000 {
 		from, to := g.model(), g.model()

@@ -222,7 +222,7 @@ func TestTransactionsRunOnAnotherState(t *testing.T) {
 	}
 }
 
-func TestAuthorRefuses(t *testing.T) {
+func TestAuthorRefusesOperationsThatDoNotFitRowsOrSchema(t *testing.T) {
 	s := stateOf(t, rows{"": `{"col":{"a":["integer",0]}}`, "k": `{"a":1}`})
 	tests := []struct {
 		name string

@@ -89,9 +89,9 @@ func TestSettledOperationsAreSkippedButNumbered(t *testing.T) {
 	}
 }
 
-// TestSettledCells checks which cells of a row are settled, for various sequences of operations on the row
-// and various targets.
-func TestSettledCells(t *testing.T) {
+// TestCellsAreSettledWhenEditsCancelOutOrEndAtTarget checks which cells of a row are settled, for various
+// sequences of operations on the row and various targets.
+func TestCellsAreSettledWhenEditsCancelOutOrEndAtTarget(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		base   rows

@@ -220,7 +220,7 @@ func TestDifferingListsChangedRows(t *testing.T) {
 	}
 }
 
-func TestMalformedRecords(t *testing.T) {
+func TestOpenAndBatchesRejectMalformedRecords(t *testing.T) {
 	records := oneOfEach(t)
 	cell, wait := records[0], records[3]
 	changed := func(record []byte, at int, to byte) []byte {

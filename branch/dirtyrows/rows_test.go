@@ -38,8 +38,9 @@ func TestUpperLayerWinsInPrefixScan(t *testing.T) {
 	}
 }
 
-// TestEachSeeks compares iteration from a random key, in both directions, with the sorted list of all rows.
-func TestEachSeeks(t *testing.T) {
+// TestEachIteratesFromSeekKeyInBothDirections compares iteration from a random key, in both directions, with
+// the sorted list of all rows.
+func TestEachIteratesFromSeekKeyInBothDirections(t *testing.T) {
 	r := random.New(t)
 	anyKey := func() string { return string([]byte{'a' + byte(r.IntN(3)), byte(r.IntN(8))}[:1+min(r.IntN(5), 1)]) }
 	for range 500 {
@@ -80,7 +81,7 @@ func TestASeekPassesNoRows(t *testing.T) {
 }
 
 // A narrowed scan skips the rows of the tree that were not named, and none of the changed ones.
-func TestNarrowedScan(t *testing.T) {
+func TestNarrowedScanSkipsUnnamedRowsButNotChangedOnes(t *testing.T) {
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
 	must.Do(t, err)

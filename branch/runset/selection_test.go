@@ -7,7 +7,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestSelections(t *testing.T) {
+func TestSelectionsJoinNeighboursAndKeepOrderOnRemoval(t *testing.T) {
 	a, b := object.Hash{1}, object.Hash{2}
 	item := func(batch object.Hash, first, count uint64) object.Selection {
 		return object.Selection{Batch: batch, First: first, Count: count}

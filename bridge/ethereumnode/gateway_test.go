@@ -246,9 +246,9 @@ func TestGatewayTakesOnlyWholeDeposits(t *testing.T) {
 	f.submit(o, f.sign(f.open(), o, f.witnesses...), "the token refused")
 }
 
-// TestGatewayGas compares the gas for a release whose votes are verified for it alone with the gas per
-// release in a full order, which verifies the votes once.
-func TestGatewayGas(t *testing.T) {
+// TestGatewayGasPerReleaseIsLowerInFullOrder compares the gas for a release whose votes are verified for it
+// alone with the gas per release in a full order, which verifies the votes once.
+func TestGatewayGasPerReleaseIsLowerInFullOrder(t *testing.T) {
 	for _, n := range []int{4, 16, 64} {
 		f := newStarted(t, n)
 		g, quorum := f.open(), f.witnesses[:2*n/3+1]

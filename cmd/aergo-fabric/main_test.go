@@ -8,7 +8,7 @@ import (
 	"aergo/cmd/aergo-fabric/peer"
 )
 
-func TestBadOptions(t *testing.T) {
+func TestParseOptionsRejectsBadOptions(t *testing.T) {
 	const required = "--chaincode a=127.0.0.1:1 --msp A=ca.pem "
 	for line, want := range map[string]string{
 		"--msp A=ca.pem":                 "are required",

@@ -27,8 +27,8 @@ const (
 	anyoneScript  = "00204ae81572f06e1b88fd5ced7a1a000945432e83e1551e6f721ee9c00b8cc33260"
 )
 
-// TestBitcoinNode links ledgers to btcd in regtest, which must be in PATH.
-func TestBitcoinNode(t *testing.T) {
+// TestBitcoinNodeLinkQuotesConfirmedPayments links ledgers to btcd in regtest, which must be in PATH.
+func TestBitcoinNodeLinkQuotesConfirmedPayments(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir, params.Files = "", []string{filepath.Join(storyFolder, "interop", "bitcoin.txtar")}
 	for name, run := range map[string]func(*testscript.TestScript, string, string){

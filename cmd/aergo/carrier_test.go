@@ -71,7 +71,7 @@ func TestGitRemoteTakesConcurrentPushers(t *testing.T) {
 	d.wantValues(map[string]string{"t x": strconv.Itoa(len(pushers))})
 }
 
-func TestGitRemote(t *testing.T) {
+func TestGitRemoteSyncsAndErasesWithoutChangingGitBranches(t *testing.T) {
 	if !gitserver.HasGit(t) {
 		return
 	}
@@ -131,7 +131,7 @@ func gitHolds(t *testing.T, folder, text string) bool {
 	return strings.Contains(all, text)
 }
 
-func TestSitePublishes(t *testing.T) {
+func TestSitePublishesReadOnlyRepositoryOverHTTP(t *testing.T) {
 	for _, hasRanges := range []bool{true, false} {
 		d := newRunnerWithNoise(t)
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

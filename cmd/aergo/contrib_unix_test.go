@@ -23,7 +23,7 @@ func readProjectFile(t *testing.T, name string) string {
 
 // The dashboard and the alerts use only metrics that the manuals list. Other tests compare the manuals' lists
 // with the daemon.
-func TestContribMetrics(t *testing.T) {
+func TestContribDashboardAndAlertsUseOnlyDocumentedMetrics(t *testing.T) {
 	dashboard := readProjectFile(t, "contrib/grafana/aergo.json")
 	if !json.Valid([]byte(dashboard)) {
 		t.Error("the dashboard is no JSON")

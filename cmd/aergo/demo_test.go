@@ -258,8 +258,9 @@ func TestDemoShowsTheDesign(t *testing.T) {
 	}
 }
 
-// TestDemoNetwork checks that a commit becomes final on another delegate while one of four is stopped.
-func TestDemoNetwork(t *testing.T) {
+// TestDemoNetworkFinalizesCommitWithOneDelegateStopped checks that a commit becomes final on another delegate
+// while one of four is stopped.
+func TestDemoNetworkFinalizesCommitWithOneDelegateStopped(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network")
 

@@ -194,9 +194,9 @@ func shapes() map[string]any {
 	}
 }
 
-// TestDocumentedShapes decodes each example into the type that the program prints, and checks that it encodes
-// back to the same bytes. So the example has exactly the type's members, in order.
-func TestDocumentedShapes(t *testing.T) {
+// TestDocumentedJSONShapesMatchPrintedTypes decodes each example into the type that the program prints, and
+// checks that it encodes back to the same bytes. So the example has exactly the type's members, in order.
+func TestDocumentedJSONShapesMatchPrintedTypes(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)

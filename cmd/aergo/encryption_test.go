@@ -59,8 +59,9 @@ func filesWith(folder, text string) (found []string, err error) {
 	return found, err
 }
 
-// TestEncryptedStore encrypts a repository in an object store while another machine is connected to it.
-func TestEncryptedStore(t *testing.T) {
+// TestEncryptedStoreStaysUsableAndLeaksNoPlaintext encrypts a repository in an object store while another
+// machine is connected to it.
+func TestEncryptedStoreStaysUsableAndLeaksNoPlaintext(t *testing.T) {
 	const cell = "Qx7secretZk9"
 	server, d := objectstore.New(t), newRunner(t)
 	store := "s3://" + objectstore.Bucket + "/prices?endpoint=" + server.URL

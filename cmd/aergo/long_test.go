@@ -18,16 +18,17 @@ import (
 	"aergo/repo"
 )
 
-// TestLongStories runs the stories about whole networks, and the slowest stories about daemons.
-func TestLongStories(t *testing.T) {
+// TestLongStoriesOfNetworksAndDaemonsPass runs the stories about whole networks, and the slowest stories
+// about daemons.
+func TestLongStoriesOfNetworksAndDaemonsPass(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir = filepath.Join(storyFolder, "long")
 	testscript.Run(t, params)
 }
 
-// TestLongStoriesServed is like TestStoriesServed, but runs all stories. Together they must call every method
-// of the API.
-func TestLongStoriesServed(t *testing.T) {
+// TestLongStoriesServedPassAndCallEveryReachableAPIMethod is like TestStoriesServedPassAsWithoutServer, but
+// runs all stories. Together they must call every method of the API.
+func TestLongStoriesServedPassAndCallEveryReachableAPIMethod(t *testing.T) {
 	t.Parallel()
 	var calledMethods sync.Map // the API methods that were called
 	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
@@ -51,8 +52,8 @@ func TestLongStoriesServed(t *testing.T) {
 // serve only terminals, and methods that only Go programs use.
 var unreachableMethods = []string{"Close", "InTheWay", "ReplayExcluded", "Submit", "Submission"}
 
-// TestLongJobs has 50 jobs push to one ledger concurrently.
-func TestLongJobs(t *testing.T) {
+// TestLongJobsPushConcurrentlyWithoutLosingResults has 50 jobs push to one ledger concurrently.
+func TestLongJobsPushConcurrentlyWithoutLosingResults(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir, params.Files = "", []string{filepath.Join(storyFolder, "ci.txtar")}
 	setup := params.Setup
@@ -66,34 +67,34 @@ func TestLongJobs(t *testing.T) {
 
 // The tests below run the commands that the manual shows. The addresses on a page are replaced by free ones.
 
-func TestLongNetworkGuide(t *testing.T) {
+func TestLongNetworkGuideMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/networks.md", 25)
 }
 
-func TestLongRunningGuide(t *testing.T) {
+func TestLongRunningGuideMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/running.md", 25)
 }
 
-func TestLongNetworkChanges(t *testing.T) {
+func TestLongNetworkChangeExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Settings..Governing by contract", 25)
 }
 
-func TestLongFoundingExamples(t *testing.T) {
+func TestLongFoundingExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Founding from a file", 7)
 }
 
 // Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked. So are the counts
 // of rows, since a term can end in the block of a commit, and the note about a call that is pushed in a
 // later term.
-func TestLongEconomyGuide(t *testing.T) {
+func TestLongEconomyGuideMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Stakes and fees", 20, func(r *tour) {
 		r.varying = regexp.MustCompile(`: \d+ rows? (added|changed).*(\ncall .* has another answer .*)?| *\b[1-9][\d,]*\b`)
 	})
 }
 
-// TestLongDemoStakes checks that the demo shows a backer's first reward, and the move of the backer's tokens
-// to a side ledger.
-func TestLongDemoStakes(t *testing.T) {
+// TestLongDemoStakesShowsRewardAndMoveToSideLedger checks that the demo shows a backer's first reward, and
+// the move of the backer's tokens to a side ledger.
+func TestLongDemoStakesShowsRewardAndMoveToSideLedger(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network", "--stakes")
 	want := regexp.MustCompile(`(?s)stake.earned d3 ann\n +[1-9].*\n +d3\W+1\W+\d\W+400,?000\n.*totalSupply\n +5000\n.*check_supply\n +true\n`)
@@ -102,42 +103,42 @@ func TestLongDemoStakes(t *testing.T) {
 	}
 }
 
-func TestLongSplittingExamples(t *testing.T) {
+func TestLongSplittingExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/linked-ledgers.md#Splitting a table..The index", 25)
 }
 
-func TestLongMessageExamples(t *testing.T) {
+func TestLongMessageExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/messages.md", 20)
 }
 
-func TestLongTemplateExamples(t *testing.T) {
+func TestLongTemplateExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/reference/templates.md", 20)
 }
 
-func TestLongSQLExamples(t *testing.T) {
+func TestLongSQLExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/sql.md", 25)
 }
 
-func TestLongContractExamples(t *testing.T) {
+func TestLongContractExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/contracts.md", 22)
 }
 
-func TestLongLedgersGuide(t *testing.T) {
+func TestLongLedgersGuideMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/linked-ledgers.md#Quotes", 15)
 }
 
-func TestLongResolverExamples(t *testing.T) {
+func TestLongResolverExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "contract/resolver/RESOLVERS.md", 20)
 }
 
-func TestLongAgentExamples(t *testing.T) {
+func TestLongAgentExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/outside-data.md#Agents", 11)
 }
 
-func TestLongProposalsGuide(t *testing.T) {
+func TestLongProposalsGuideMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/browser.md", 11)
 }
 
-func TestLongDatasetExamples(t *testing.T) {
+func TestLongDatasetExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/spreadsheets.md", 12)
 }

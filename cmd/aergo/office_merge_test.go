@@ -17,7 +17,8 @@ type calcEdit struct {
 	calls [][]any
 }
 
-// calcEdits returns edits of the workbook of TestOfficeMerges. Any two fit into one file, in this order.
+// calcEdits returns edits of the workbook of TestOfficeMergesMatchWorkbookWithBothEdits. Any two fit into one
+// file, in this order.
 func calcEdits() []calcEdit {
 	return []calcEdit{
 		{"range", [][]any{{"write_range", "Sums", "B1", "=SUM($Sheet1.C{0}:C{1})", "power", "ink"}}},
@@ -47,8 +48,9 @@ func (c *calc) edit(t *testing.T, path string, calls ...[]any) string {
 	return strings.Join(rows, "\n")
 }
 
-// TestOfficeMerges compares the merge of any two edits with the workbook in which LibreOffice has made both.
-func TestOfficeMerges(t *testing.T) {
+// TestOfficeMergesMatchWorkbookWithBothEdits compares the merge of any two edits with the workbook in which
+// LibreOffice has made both.
+func TestOfficeMergesMatchWorkbookWithBothEdits(t *testing.T) {
 	office, edits := startCalc(t), calcEdits()
 	for _, file := range []string{"costs.xlsx", "costs.ods"} {
 		for i, first := range edits {
@@ -59,7 +61,8 @@ func TestOfficeMerges(t *testing.T) {
 	}
 }
 
-// TestOfficeMergesOtherSheets is like TestOfficeMerges, for edits that fit only some others.
+// TestOfficeMergesOtherSheets is like TestOfficeMergesMatchWorkbookWithBothEdits, for edits that fit only
+// some others.
 func TestOfficeMergesOtherSheets(t *testing.T) {
 	office, e := startCalc(t), map[string]calcEdit{}
 	for _, edit := range calcEdits() {

@@ -187,9 +187,10 @@ func (s *shop) editInAergo(clone string) {
 	}
 }
 
-// TestOfficeRounds takes a workbook with formulas, a table, names, rules, a chart and a picture through
-// rounds of edits in LibreOffice and in aergo, and compares the sums of both with a simple model.
-func TestOfficeRounds(t *testing.T) {
+// TestOfficeRoundsOfEditsKeepSumsEqualToModel takes a workbook with formulas, a table, names, rules, a chart
+// and a picture through rounds of edits in LibreOffice and in aergo, and compares the sums of both with a
+// simple model.
+func TestOfficeRoundsOfEditsKeepSumsEqualToModel(t *testing.T) {
 	office := startCalc(t)
 	for _, args := range [][]string{{"stock.xlsx"}, {"stock.ods", "--last-row", "11"}} { // ODS does not mark totals
 		file, options := args[0], args[1:]

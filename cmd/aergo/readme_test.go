@@ -21,14 +21,15 @@ import (
 
 var updateReadme = flag.Bool("update-readme", false, "rewrite the generated parts of README.md and of the manual")
 
-// TestReadme runs the README's commands in a shell with the real program, and compares their output with the
-// README. Hashes, keys and times are ignored.
-func TestReadme(t *testing.T) {
+// TestReadmeMatchesProgramOutput runs the README's commands in a shell with the real program, and compares
+// their output with the README. Hashes, keys and times are ignored.
+func TestReadmeMatchesProgramOutput(t *testing.T) {
 	runTour(t, "README.md", 10)
 }
 
-// TestMergingExamples runs the examples of docs/guides/conflicts.md and compares their output.
-func TestMergingExamples(t *testing.T) {
+// TestMergingExamplesMatchProgramOutput runs the examples of docs/guides/conflicts.md and compares their
+// output.
+func TestMergingExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/conflicts.md", 14)
 }
 
@@ -41,21 +42,21 @@ func TestFromGitExamples(t *testing.T) {
 	runTour(t, "docs/start/from-git.md", 12)
 }
 
-func TestGitGuide(t *testing.T) {
+func TestGitGuideMatchesProgramOutput(t *testing.T) {
 	if gitserver.HasGit(t) {
 		runTour(t, "docs/guides/git.md", 6)
 	}
 }
 
-func TestTutorial(t *testing.T) {
+func TestTutorialMatchesProgramOutput(t *testing.T) {
 	runTour(t, "docs/start/tutorial.md", 20)
 }
 
-func TestChaincodeExamples(t *testing.T) {
+func TestChaincodeExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/reference/languages.md#Fabric chaincode", 3)
 }
 
-func TestUndoingExamples(t *testing.T) {
+func TestUndoingExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/undoing.md", 12)
 }
 

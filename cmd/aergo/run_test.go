@@ -81,8 +81,9 @@ func TestWelcomeFitsAScreen(t *testing.T) {
 	}
 }
 
-// TestHelp checks the help of every command: it has a summary, and all but its examples fit 80 columns.
-func TestHelp(t *testing.T) {
+// TestHelpOfEveryCommandHasSummaryAndFitsLineWidth checks the help of every command: it has a summary, and
+// all but its examples fit 80 columns.
+func TestHelpOfEveryCommandHasSummaryAndFitsLineWidth(t *testing.T) {
 	d := newRunner(t)
 	all := d.must("help", "all")
 	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}})

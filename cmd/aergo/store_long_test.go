@@ -15,9 +15,10 @@ import (
 	"aergo/internal/test/objectstore"
 )
 
-// TestLongStoreDeaths has a machine die before and after each request of a commit. Another machine then
-// continues. It must find the history as it was before or after the commit, and the history must verify.
-func TestLongStoreDeaths(t *testing.T) {
+// TestLongStoreCommitIsAtomicWhenWriterDies has a machine die before and after each request of a commit.
+// Another machine then continues. It must find the history as it was before or after the commit, and the
+// history must verify.
+func TestLongStoreCommitIsAtomicWhenWriterDies(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		var dying sync.WaitGroup
 		for n := range 4 {

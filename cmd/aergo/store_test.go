@@ -279,9 +279,9 @@ func TestDaemonsOfTwoStores(t *testing.T) {
 	})
 }
 
-// TestStoreErrors checks the errors for a store without conditional writes, for a missing bucket, and for
-// invalid addresses.
-func TestStoreErrors(t *testing.T) {
+// TestStoreCheckAndInitRejectUnusableStores checks the errors for a store without conditional writes, for a
+// missing bucket, and for invalid addresses.
+func TestStoreCheckAndInitRejectUnusableStores(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
 	d, loose := newRunner(t), objectstore.New(t)

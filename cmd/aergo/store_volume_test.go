@@ -101,9 +101,9 @@ func TestVolumesInStore(t *testing.T) {
 	})
 }
 
-// TestSilentVolume checks that files can be stored and read while a volume's object store does not respond,
-// and that a repair copies them there later.
-func TestSilentVolume(t *testing.T) {
+// TestFilesWorkWithUnresponsiveVolumeAndRepairFillsIt checks that files can be stored and read while a
+// volume's object store does not respond, and that a repair copies them there later.
+func TestFilesWorkWithUnresponsiveVolumeAndRepairFillsIt(t *testing.T) {
 	inStores(t, func(t *testing.T, d *runner, store string) {
 		path, url, _ := strings.Cut(store, "?endpoint=")
 		var silent atomic.Bool

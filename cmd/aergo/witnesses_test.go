@@ -17,9 +17,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWitnessExamples runs the database and Bitcoin examples of docs/operating/outside-data.md. Its Bitcoin
-// node has nine blocks, the third with a payment.
-func TestWitnessExamples(t *testing.T) {
+// TestWitnessExamplesMatchProgramOutput runs the database and Bitcoin examples of
+// docs/operating/outside-data.md. Its Bitcoin node has nine blocks, the third with a payment.
+func TestWitnessExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/outside-data.md#Databases and Bitcoin", 20, func(r *tour) {
 		node := miner.New()
 		node.Mine(2)
@@ -35,9 +35,9 @@ func TestWitnessExamples(t *testing.T) {
 	})
 }
 
-// TestEthereumExamples runs the Ethereum examples of docs/operating/outside-data.md. Its chain has three
-// blocks, the first of which creates a token.
-func TestEthereumExamples(t *testing.T) {
+// TestEthereumExamplesMatchProgramOutput runs the Ethereum examples of docs/operating/outside-data.md. Its
+// chain has three blocks, the first of which creates a token.
+func TestEthereumExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/outside-data.md#Ethereum", 3, func(r *tour) {
 		chain := ethchain.New(t, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), "")
 		chain.Deploy("Token", "()")

@@ -21,14 +21,15 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestLongOperatorsYear gives whole nodes every kind of event that their operators meet, in a random order.
-// After each, the network must make a write final, and every node must have all earlier writes and tokens.
-func TestLongOperatorsYear(t *testing.T) {
+// TestLongOperatorEventsKeepFinalityWritesAndTokens gives whole nodes every kind of event that their
+// operators meet, in a random order. After each, the network must make a write final, and every node must
+// have all earlier writes and tokens.
+func TestLongOperatorEventsKeepFinalityWritesAndTokens(t *testing.T) {
 	t.Parallel()
 	playYears(t, 1, "dpos", "instant-staked", "raft")
 }
 
-func TestMoreOperatorsYears(t *testing.T) {
+func TestMoreOperatorEventsKeepFinalityWritesAndTokens(t *testing.T) {
 	playYears(t, 2, "dpos", "dpos-staked", "instant", "instant-staked", "raft", "raft-staked")
 }
 

@@ -39,7 +39,7 @@ func TestAmendmentStageFollowsVotesAndDeadline(t *testing.T) {
 	}
 }
 
-func TestAmendmentRules(t *testing.T) {
+func TestCheckAmendmentsEnforcesProposalVoteAndEnactmentRules(t *testing.T) {
 	both := []string{"ada", "hal"}
 	adopt := func(v *View) { v.amendments[0].Yes = both }
 	enact := func(v *View) { v.amendments[0].Enacted, v.network.Amended, v.network.Seats = 10, 10, 5 }
@@ -104,7 +104,7 @@ func TestAmendmentsTakeAnEdition(t *testing.T) {
 	}
 }
 
-func TestAmendmentBounds(t *testing.T) {
+func TestProposeRejectsBadSettingsAndTooManyAmendments(t *testing.T) {
 	d := withOpenAmendment(t)
 	propose := func(settings ...Setting) error {
 		_, err := d.Specs(Change{Propose: &Amendment{By: "ada", Settings: settings}})

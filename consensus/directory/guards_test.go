@@ -33,7 +33,7 @@ func TestMayActExplainsEachRefusal(t *testing.T) {
 	}
 }
 
-func TestChangeRefusals(t *testing.T) {
+func TestSpecsRefusesInvalidChanges(t *testing.T) {
 	d := withOpenAmendment(t)
 	d.identities["hal"].Addresses = []string{"host:1"}
 	fresh, addresses := keyOf(50), []string{"host:1"}
@@ -189,7 +189,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 	}
 }
 
-func TestProtectionRules(t *testing.T) {
+func TestInvalidProtectionNamesItsBrokenRule(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*Protection)

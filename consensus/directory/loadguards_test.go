@@ -10,7 +10,7 @@ import (
 	"aergo/repo/store"
 )
 
-func TestLoadRefusals(t *testing.T) {
+func TestLoadRefusesInvalidBlocksAndTooManyForks(t *testing.T) {
 	objects, err := store.NewMemory().Begin(t.Context())
 	must.Do(t, err)
 	empty, err := state.WriteEmpty(objects)

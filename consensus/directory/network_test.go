@@ -91,7 +91,7 @@ func TestCheckRejectsInvalidNetworks(t *testing.T) {
 	}
 }
 
-func TestCheckElection(t *testing.T) {
+func TestCheckEnforcesFoundingSettingAndCandidateRules(t *testing.T) {
 	for _, test := range []struct {
 		name, says    string
 		before, after func(d *Directory)

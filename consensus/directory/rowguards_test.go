@@ -72,7 +72,7 @@ func (r sampleRow) addTo(t *testing.T, v *View) error {
 	return v.readRow(r.table, parts, row{data})
 }
 
-func TestRowRefusals(t *testing.T) {
+func TestViewRefusesMalformedRows(t *testing.T) {
 	hash := slices.Repeat([]byte{1}, object.HashSize)
 	identity := sampleRow{tableIdentities, []any{"ben"}, map[string]any{fieldKind: "client", fieldKey: hash}}
 	public := sampleRow{tableKeys, []any{hash}, map[string]any{fieldIdentity: "ben", fieldState: "current"}}

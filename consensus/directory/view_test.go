@@ -105,7 +105,7 @@ func TestRotatedKeysCountForOlderMarks(t *testing.T) {
 	}
 }
 
-func TestPatterns(t *testing.T) {
+func TestGrantCoversBranchesThatMatchItsPattern(t *testing.T) {
 	for _, test := range []struct {
 		pattern, branch string
 		want            bool
@@ -121,7 +121,7 @@ func TestPatterns(t *testing.T) {
 	}
 }
 
-func TestOwnBranches(t *testing.T) {
+func TestOwnBranchIsIdentityNameWithOptionalPlusSuffix(t *testing.T) {
 	i := Identity{Name: "ada"}
 	for branch, want := range map[string]bool{
 		"ada": true, "ada+fix": true, "ada+": true, "adam": false, "ada.fix": false, "+ada": false, "": false,

@@ -36,7 +36,7 @@ func TestATagCannotTakeTheNameOfABranch(t *testing.T) {
 	wantRefusal(t, "master", err, ErrInvalid, "is both a branch and a tag")
 }
 
-func TestMalformedChanges(t *testing.T) {
+func TestDecodeContentRejectsMalformedChanges(t *testing.T) {
 	decode := func(c Change) error {
 		_, err := DecodeContent((&Content{Change: c}).Encode())
 		return err

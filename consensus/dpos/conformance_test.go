@@ -38,8 +38,8 @@ func genesis(keys []key.Private) *dpos.Genesis {
 	return g
 }
 
-// TestConformance runs the conformance suite for engines with real keys.
-func TestConformance(t *testing.T) {
+// TestConformanceSuitePasses runs the conformance suite for engines with real keys.
+func TestConformanceSuitePasses(t *testing.T) {
 	for _, n := range []int{1, 4} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			keys := delegates(n)

@@ -206,7 +206,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	t.Logf("convicted in round 1, the next candidate takes turns from round %d", handedAt)
 }
 
-func TestContradictions(t *testing.T) {
+func TestConflictsDetectsContradictingHeadersInEitherOrder(t *testing.T) {
 	at := func(slot, maxProduced, era, prevoted uint64) headerVote {
 		return headerVote{slot: slot, maxProduced: maxProduced, rank: rank{era: era, prevoted: prevoted}}
 	}

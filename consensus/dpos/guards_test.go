@@ -41,7 +41,7 @@ func evidenceOf(a, b *consensus.Block) consensus.Evidence {
 
 func changeContent(h *consensus.Header, _ *Extra) { h.Content[0]++ }
 
-func TestGenesisRefusals(t *testing.T) {
+func TestNewProtocolRefusesInvalidGenesis(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*Genesis)
@@ -65,7 +65,7 @@ func TestGenesisRefusals(t *testing.T) {
 	}
 }
 
-func TestIncompleteConfiguration(t *testing.T) {
+func TestNewRefusesIncompleteConfiguration(t *testing.T) {
 	c, _ := newChain(t, 1, 1)
 	signer := c.keys[c.Candidates[0].Key]
 	for name, change := range map[string]func(*Config){
@@ -83,7 +83,7 @@ func TestIncompleteConfiguration(t *testing.T) {
 	}
 }
 
-func TestMisplacedRecords(t *testing.T) {
+func TestNewRefusesMisplacedRecords(t *testing.T) {
 	c, s := newChain(t, 1, 1)
 	first := consensus.Record{Kind: consensus.RecordState, Data: s.encode()}
 	for name, second := range map[string]consensus.Record{"a second state": first, "a kind of other engines": {Kind: consensus.RecordOwn}} {
@@ -92,7 +92,7 @@ func TestMisplacedRecords(t *testing.T) {
 	}
 }
 
-func TestLedgerRefusals(t *testing.T) {
+func TestLedgerRefusesInvalidOperations(t *testing.T) {
 	honest, jailed, unknown := key.Public{1}, key.Public{2}, key.Public{3}
 	l, err := newLedger([]Registration{{Key: honest, Stake: 10}, {Key: jailed, Stake: 10}})
 	must.Do(t, err)
@@ -120,7 +120,7 @@ func TestLedgerRefusals(t *testing.T) {
 	}
 }
 
-func TestMalformedOperations(t *testing.T) {
+func TestDecodeOperationsRejectsMalformedOperations(t *testing.T) {
 	body := func(items int, kind OpKind, rest ...byte) []byte {
 		b := object.AppendUint(object.AppendArray(object.AppendArray(nil, 1), items), uint64(kind))
 		return append(object.AppendBytes(b, make([]byte, key.PublicSize)), rest...)
@@ -158,7 +158,7 @@ func TestStateOfAnotherChain(t *testing.T) {
 	}
 }
 
-func TestInconsistentStates(t *testing.T) {
+func TestDecodeStateRejectsInconsistentStates(t *testing.T) {
 	c, first := newChain(t, 4, 4)
 	valid := c.grow(t, first, 1, 2).encode()
 	handover := func(barrier uint64) func(*state) {
@@ -200,7 +200,7 @@ func TestInconsistentStates(t *testing.T) {
 	wantRefusal(t, "unchanged ledger written out", err, object.ErrMalformed, "stakes equal the old ones")
 }
 
-func TestBlockRefusals(t *testing.T) {
+func TestApplyRefusesInvalidBlocks(t *testing.T) {
 	c, first := newChain(t, 4, 4)
 	s := c.grow(t, first, 1, 1)
 	_, err := s.apply(c.makeBlock(s, 2, 0, nil, nil))
@@ -218,7 +218,7 @@ func TestBlockRefusals(t *testing.T) {
 	}
 }
 
-func TestEvidenceRefusals(t *testing.T) {
+func TestVerifyEvidenceRefusesUnrelatedOrConsistentHeaders(t *testing.T) {
 	c, s := newChain(t, 2, 2)
 	first := c.makeBlock(s, 1, 0, nil, nil)
 	verify := func(change func(*consensus.Header, *Extra)) error {

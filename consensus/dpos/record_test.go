@@ -131,7 +131,7 @@ func TestRecordsRoundTrip(t *testing.T) {
 	}
 }
 
-func TestLedger(t *testing.T) {
+func TestLedgerRanksCandidatesByVotedStake(t *testing.T) {
 	a, b, who := key.Public{1}, key.Public{2}, key.Public{9}
 	first, err := newLedger([]Registration{{Key: a, Stake: 10}, {Key: b, Stake: 10}})
 	must.Do(t, err)

@@ -134,13 +134,13 @@ func TestOrderStaysUniformWithMissedTurns(t *testing.T) {
 	checkUniform(t, fmt.Sprintf("n=%d, a third of the turns missed, places over %d rounds", n, rounds), places, rounds)
 }
 
-var biasRounds = flag.Int("bias-rounds", 1000, "rounds that TestWithholdingBias plays for each cluster")
+var biasRounds = flag.Int("bias-rounds", 1000, "rounds that TestWithholdingAtMostAboutDoublesShareOfFirstPlaces plays for each cluster")
 
-// TestWithholdingBias measures how much colluding delegates gain by withholding in-values. In its slot a
-// delegate knows its next place both if it reveals and if it withholds, and it withholds if only that puts it
-// first. In this way f delegates can at most about double their share of first places, and each withheld
-// value costs them a slot.
-func TestWithholdingBias(t *testing.T) {
+// TestWithholdingAtMostAboutDoublesShareOfFirstPlaces measures how much colluding delegates gain by
+// withholding in-values. In its slot a delegate knows its next place both if it reveals and if it withholds,
+// and it withholds if only that puts it first. In this way f delegates can at most about double their share
+// of first places, and each withheld value costs them a slot.
+func TestWithholdingAtMostAboutDoublesShareOfFirstPlaces(t *testing.T) {
 	rounds := *biasRounds
 	t.Logf("%2s %2s  %10s %12s %15s %21s", "n", "f", "fair share", "withholding", "slots per round", "never twice in a row")
 	for _, c := range [][2]int{{4, 1}, {7, 1}, {7, 2}, {10, 1}, {10, 3}, {13, 1}, {13, 4}, {21, 1}, {21, 6}} {

@@ -110,9 +110,9 @@ func TestRecordsStayShort(t *testing.T) {
 	}
 }
 
-// TestJoin starts an engine from nothing but another engine's state, once as a follower and once as the
-// delegate after it has lost its disk.
-func TestJoin(t *testing.T) {
+// TestEngineStartsFromStateSnapshotAlone starts an engine from nothing but another engine's state, once as a
+// follower and once as the delegate after it has lost its disk.
+func TestEngineStartsFromStateSnapshotAlone(t *testing.T) {
 	s := newSingleDelegate(t)
 	s.tickSlots(1, 50)
 	state, _ := s.State(s.Status().Final)

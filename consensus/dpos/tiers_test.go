@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestRecordsStayShort, TestWithholdingBias)
+	tier.NotShort(TestRecordsStayShort, TestWithholdingAtMostAboutDoublesShareOfFirstPlaces)
 	m.Run()
 }

@@ -33,7 +33,7 @@ func sampleOpening(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 	return &OpeningBlock{b, terms}, signers, set
 }
 
-func TestTally(t *testing.T) {
+func TestTallyCountsValidVotesOnceAndCertifiesAtQuorum(t *testing.T) {
 	o, signers, set := sampleOpening(t)
 	theirs, ours := NewTally(o), NewTally(o)
 	theirs.SetDelegates(set[1:])

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestGenesisRefusals(t *testing.T) {
+func TestNewChainRefusesInvalidGenesis(t *testing.T) {
 	for _, c := range []struct {
 		name              string
 		seats             int

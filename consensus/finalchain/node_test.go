@@ -186,7 +186,7 @@ func TestTheHistoryIsBoundedAndLoadsAgain(t *testing.T) {
 	}
 }
 
-func TestCatchingUp(t *testing.T) {
+func TestLaggingNodeAsksOncePerSlotAndGetsBoundedRunOfBlocks(t *testing.T) {
 	behind, ahead := newTestNode(t), newTestNode(t)
 	for range consensus.MaxRun + 1 {
 		ahead.grow(nil)

@@ -173,7 +173,7 @@ func TestLockFollowsTheLatestPrecommit(t *testing.T) {
 	}
 }
 
-func TestEvidence(t *testing.T) {
+func TestOnlyDoubleVoteCountsAsEvidence(t *testing.T) {
 	b := newTestNode(t)
 	b.vote(prevote, 0, object.Hash{1}, 1)
 	b.vote(prevote, 1, object.Hash{2}, 1)

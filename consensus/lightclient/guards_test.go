@@ -35,7 +35,7 @@ func TestRecordSizeLimits(t *testing.T) {
 	wantRefusal(t, "checkpoint", err, object.ErrMalformed, "too large")
 }
 
-func TestMalformedCheckpoints(t *testing.T) {
+func TestReadCheckpointRejectsMalformedCheckpoints(t *testing.T) {
 	origin, root := lightclient.Origin(object.Hash{1}), strings.Repeat("A", 43)+"="
 	read := func(lines ...string) error {
 		_, err := lightclient.ReadCheckpoint([]byte(strings.Join(lines, "\n") + "\n\n— node AAAAAAAA\n"))
@@ -78,7 +78,7 @@ func TestMalformedFinalityAndProof(t *testing.T) {
 	}
 }
 
-func TestFinalityRefusals(t *testing.T) {
+func TestFinalityProofRefusesNoTrustWrongGenesisOrWrongTree(t *testing.T) {
 	founder := privateKeys(0, 1)[0]
 	genesis := object.Header{Delegates: lightclient.TrustKeys(object.Hash{}, founder.Public()).Delegates}
 	c := chains.New(object.Sum(genesis.Encode()), founder)
@@ -156,8 +156,9 @@ func TestACertifiedBlockOfAnotherLineage(t *testing.T) {
 	wantRefusal(t, "row", err, lightclient.ErrUnproven, "belongs to an unrelated repository")
 }
 
-// TestOwnershipRefusals checks the refusals of a proof by the owner. The seals are valid in every case.
-func TestOwnershipRefusals(t *testing.T) {
+// TestOwnershipProofRefusesWrongGenesisOrProducer checks the refusals of a proof by the owner. The seals are
+// valid in every case.
+func TestOwnershipProofRefusesWrongGenesisOrProducer(t *testing.T) {
 	b, stranger := newTestLedger(t, 1), privateKeys(9, 1)[0]
 	verify := func(trust lightclient.Trust, producer key.Private, genesis []byte) error {
 		h, err := object.DecodeHeader(b.headers[0])

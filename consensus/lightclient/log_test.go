@@ -92,7 +92,7 @@ func TestInvalidConsistencyProofsAreRejected(t *testing.T) {
 	}
 }
 
-func TestEvidence(t *testing.T) {
+func TestEvidenceVerifiesOnlyForProvenFork(t *testing.T) {
 	founders := privateKeys(0, 4)
 	c := chains.New(object.Sum([]byte("lineage")), founders...)
 	c.Add(treeAt(1), privateKeys(3, 4)...)

@@ -64,7 +64,7 @@ func TestRefsVerifyOnlyWithTrustedSigner(t *testing.T) {
 	}
 }
 
-func TestDamagedRefs(t *testing.T) {
+func TestReadRefsRejectsDamagedRefs(t *testing.T) {
 	founder := privateKeys(0, 1)[0]
 	data := signedRefs(t, founder, "head")
 	lines := bytes.SplitAfter(data, []byte("\n"))

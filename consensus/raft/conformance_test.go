@@ -25,7 +25,7 @@ func (r cachingSigner) Sign(d key.Domain, lineage, id object.Hash) key.Signature
 	return r.signed[id]
 }
 
-func TestConformance(t *testing.T) {
+func TestConformanceSuitePasses(t *testing.T) {
 	var signers []consensus.Signer
 	var e consensus.Electorate
 	for i := range byte(3) {

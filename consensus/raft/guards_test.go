@@ -56,7 +56,7 @@ func TestDecodeStateRejectsInvalidLogPosition(t *testing.T) {
 	}
 }
 
-func TestMalformedMessages(t *testing.T) {
+func TestReadMessageRejectsMalformedMessages(t *testing.T) {
 	n := newCluster(t).nodes[0]
 	block, other := blockAt(t, n.Head, logPosition{2, 2}), blockAt(t, n.Head, logPosition{2, 3})
 	twin := blockAt(t, n.Head, logPosition{2, 2})

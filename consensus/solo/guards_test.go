@@ -23,7 +23,7 @@ func (l *testNetwork) firstBlock(by consensus.Signer, change func(*consensus.Hea
 	return b
 }
 
-func TestIncompleteConfiguration(t *testing.T) {
+func TestNewRefusesIncompleteConfiguration(t *testing.T) {
 	for name, change := range map[string]func(*Config){
 		"empty slots":       func(cfg *Config) { cfg.Genesis.SlotMillis = 0 },
 		"no certificates":   func(cfg *Config) { cfg.CertifyEvery = 0 },
@@ -50,7 +50,7 @@ func TestRecordOfAnotherKind(t *testing.T) {
 	}
 }
 
-func TestBlockRefusals(t *testing.T) {
+func TestApplyRefusesInvalidBlocks(t *testing.T) {
 	l := newTestNetwork(t)
 	apply := func(change func(*consensus.Header)) error {
 		_, err := l.leader.head.apply(&l.leader.Genesis, l.firstBlock(l.leader.Signer, change))

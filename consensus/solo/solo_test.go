@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestConformance(t *testing.T) {
+func TestConformanceSuitePasses(t *testing.T) {
 	owner := key.FromSeed([key.SeedSize]byte{1})
 	p := &solo.Protocol{
 		Chain: consensus.Genesis{

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestLeader(t *testing.T) {
+func TestElectLeaderPicksMostVotesAndKeepsLeaderOnTie(t *testing.T) {
 	a, b, c, voter := key.Public{1}, key.Public{2}, key.Public{3}, key.Public{9}
 	candidates := []consensus.EligibleCandidate{{Key: a}, {Key: b}, {Key: c, Resigned: true}}
 	for _, test := range []struct {
@@ -83,9 +83,9 @@ func (l *testNetwork) step(e *Engine, in consensus.Input, content object.Hash, b
 	}
 }
 
-// TestHandover has the leader elect another leader. The old leader must make one more block, which announces
-// the change to light clients.
-func TestHandover(t *testing.T) {
+// TestHandoverEndsWithOldLeadersBlockNamingNewLeader has the leader elect another leader. The old leader must
+// make one more block, which announces the change to light clients.
+func TestHandoverEndsWithOldLeadersBlockNamingNewLeader(t *testing.T) {
 	l, next := newTestNetwork(t), key.Public{7}
 	first := l.leader.head.leader
 	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, encodeBody(next))
@@ -103,9 +103,9 @@ func TestHandover(t *testing.T) {
 	}
 }
 
-// TestInvalidContent checks that a follower executes an invalid block only once, and does not advance past
-// it.
-func TestInvalidContent(t *testing.T) {
+// TestFollowerExecutesInvalidBlockOnceAndDoesNotAdvance checks that a follower executes an invalid block only
+// once, and does not advance past it.
+func TestFollowerExecutesInvalidBlockOnceAndDoesNotAdvance(t *testing.T) {
 	l := newTestNetwork(t)
 	l.invalid = object.Hash{2}
 	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, nil)

@@ -45,7 +45,7 @@ func newElection(votes, ranking string, maxSeats int) *Election {
 	return e
 }
 
-func TestElection(t *testing.T) {
+func TestElectionSeatsBestRankedPresentCandidates(t *testing.T) {
 	for _, c := range []struct {
 		name                                       string
 		seated, votes, ranking, present, convicted string
@@ -84,9 +84,10 @@ func TestElection(t *testing.T) {
 	}
 }
 
-// TestElectionInvariants checks, for any ranking, that a quorum of a new set is present, that validators need
-// only the presences of the set's members, and that the seats then stop changing.
-func TestElectionInvariants(t *testing.T) {
+// TestElectionSeatsPresentQuorumAndThenStopsChanging checks, for any ranking, that a quorum of a new set is
+// present, that validators need only the presences of the set's members, and that the seats then stop
+// changing.
+func TestElectionSeatsPresentQuorumAndThenStopsChanging(t *testing.T) {
 	rng := random.New(t)
 	some := func() string {
 		letters := []byte(everybody)
@@ -128,7 +129,7 @@ func countBlock(r *Roll, slot uint64, producer byte, missed ...consensus.Miss) *
 	return r.Count(h, consensus.Turn{Delegates: keysOf("ab"), Elected: keysOf("ab"), Missed: missed})
 }
 
-func TestReports(t *testing.T) {
+func TestTermReportCountsBlocksAndStaysDueUntilGovernorIsCalled(t *testing.T) {
 	a, b, e := key.Public{'a'}, key.Public{'b'}, newElection("ab", "", 2)
 	r := Begin(Schedule{Length: 10, BySlot: true}, &consensus.Header{Slot: 11}, nil)
 	r = countBlock(r, 11, 'a').Apply(Outcome{Election: e, Called: true, Originated: map[key.Public]uint64{b: 3, {'z'}: 9}}, Claims{})
@@ -206,7 +207,7 @@ func TestConvictionsAreToldOnce(t *testing.T) {
 	}
 }
 
-func TestRollEncoding(t *testing.T) {
+func TestRollRoundTripsAndAffectsCommitment(t *testing.T) {
 	r := countBlock(countBlock(Begin(Schedule{Length: 10, BySlot: true}, &consensus.Header{Slot: 1}, nil), 1, 'a'), 11, 'b')
 	e := newElection("", "ba", 2)
 	e.Seats = 2

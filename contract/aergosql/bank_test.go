@@ -72,7 +72,7 @@ func run(p *Program, l lang.Ledger, name string, args ...any) (lang.Value, int, 
 	return p.Run(l, lang.Invocation{Function: p.Function(name), Args: values, Steps: lang.DefaultSteps})
 }
 
-func TestABank(t *testing.T) {
+func TestBankContractGivesExpectedResultsRowsAndEvents(t *testing.T) {
 	p, l := newBank(t)
 	for _, c := range []struct {
 		name string

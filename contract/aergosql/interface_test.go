@@ -102,7 +102,7 @@ func TestAdviceFitsTheEdition(t *testing.T) {
 	}
 }
 
-func TestFiles(t *testing.T) {
+func TestFileValuesAllowEqualitySizeAndHashButNoOrderOrCasts(t *testing.T) {
 	file := func(size uint64) lang.Value {
 		v, err := lang.OfAny(value.AppendFile(nil, object.FileRef{SizeBytes: size, Hash: object.Hash{0xab, byte(size)}}))
 		must.Do(t, err)

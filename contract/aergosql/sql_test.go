@@ -32,8 +32,9 @@ func TestUnsupportedKeywordsGetAdvice(t *testing.T) {
 	must.Do(t, err)
 }
 
-// TestSizedDecimals compares casts to DECIMAL with a precision and scale with the results of PostgreSQL.
-func TestSizedDecimals(t *testing.T) {
+// TestCastToSizedDecimalRoundsOrRefusesLikePostgreSQL compares casts to DECIMAL with a precision and scale
+// with the results of PostgreSQL.
+func TestCastToSizedDecimalRoundsOrRefusesLikePostgreSQL(t *testing.T) {
 	for cast, want := range map[string]string{
 		"1.005 AS DECIMAL(12,2)": "1.01", "-1.005 AS NUMERIC(12, 2)": "-1.01", "1.004 AS DECIMAL(12,2)": "1.00",
 		"'2.5' AS DECIMAL(3)": "3", "0.999 AS DECIMAL(3,3)": "0.999",
@@ -57,9 +58,9 @@ func TestSizedDecimals(t *testing.T) {
 	}
 }
 
-// TestNames checks that CheckNames refuses names that are undefined where they are used, and accepts valid
-// names.
-func TestNames(t *testing.T) {
+// TestCheckNamesRefusesOnlyUndefinedNames checks that CheckNames refuses names that are undefined where they
+// are used, and accepts valid names.
+func TestCheckNamesRefusesOnlyUndefinedNames(t *testing.T) {
 	const tables = "CREATE TABLE o (id TEXT PRIMARY KEY, cust TEXT); CREATE TABLE c (id TEXT PRIMARY KEY); "
 	columns := func(name string) ([]string, error) {
 		return map[string][]string{"o": {"id", "cust"}, "c": {"id"}}[name], nil

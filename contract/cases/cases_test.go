@@ -93,7 +93,7 @@ func TestCaseLinesReportTheirResults(t *testing.T) {
 	}
 }
 
-func TestCoverage(t *testing.T) {
+func TestCoverageListsLinesThatNoCaseRuns(t *testing.T) {
 	result, err := run("-- case: unlock()  refuses not yet")
 	must.Do(t, err)
 	if want := []int{6, 7, 8, 9, 10, 14, 16}; result.Lines != 9 || !slices.Equal(result.Missed, want) {
@@ -121,7 +121,7 @@ var invalidLines = map[string]string{
 	"-- case: size('')\n-- has: locks {\"x\":1}": "has no column x",
 }
 
-func TestUnsoundLines(t *testing.T) {
+func TestInvalidCaseLinesAreReportedWithLineAndReason(t *testing.T) {
 	for text, words := range invalidLines {
 		_, err := run(text)
 		if at := new(lang.Error); !errors.As(err, &at) || at.Line != 1+strings.Count(text, "\n") || !strings.Contains(at.Message, words) {

@@ -129,7 +129,7 @@ func TestGasNeedsSteps(t *testing.T) {
 	contracttest.Expect(t, l.Run("simulate", zeroAddress, tokenAddress, nil, 0, 1000*GasPerStep+1), "the steps of the call cover")
 }
 
-func TestSendRefuses(t *testing.T) {
+func TestSendRefusesBadNonceRepeatOrCallFromContract(t *testing.T) {
 	for _, c := range []struct{ transaction, want, wantAfterMerge string }{
 		{"\x01", "", ""},
 		{"\x00", "nonce too low", ""},
@@ -166,7 +166,7 @@ func newClaim(t *testing.T) *claimFixture {
 
 func (f *claimFixture) claim() error { return f.Run("claim", f.address, f.signature) }
 
-func TestClaimRefuses(t *testing.T) {
+func TestClaimRefusesBadSignatureReplacedKeyOrContractCaller(t *testing.T) {
 	const unsigned = "has not signed the text"
 	check := contracttest.Refusals(t, newClaim, (*claimFixture).claim)
 	check("from a contract", "only a transaction", func(f *claimFixture) { f.Depth = 1 })

@@ -38,7 +38,7 @@ func TestValuesSortByKindThenContent(t *testing.T) {
 	}
 }
 
-func TestConditions(t *testing.T) {
+func TestConditionIsMetOnlyByComparableValues(t *testing.T) {
 	for _, c := range []struct {
 		column   string
 		relation lang.Relation
@@ -60,7 +60,7 @@ func TestConditions(t *testing.T) {
 	}
 }
 
-func TestFiles(t *testing.T) {
+func TestFileValueIsRefusedByOfButKeptByOfAny(t *testing.T) {
 	enc := value.AppendFile(nil, object.FileRef{SizeBytes: 3, Hash: object.Sum([]byte("abc"))})
 	if _, err := lang.Of(enc); err == nil || err.Error() != lang.NoFiles {
 		t.Errorf("Of takes a file: %v", err)

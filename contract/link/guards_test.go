@@ -53,7 +53,7 @@ func refusalsOf(t *testing.T, function string, args ...any) func(name, want stri
 
 func (f *fixture) freeze() { f.Do("freeze", "acme", "it has forked") }
 
-func TestAddRefuses(t *testing.T) {
+func TestAddRefusesUnauthorizedCallersAndInvalidLinks(t *testing.T) {
 	check := refusalsOf(t, "add", "beta", "stub", nil, object.Hash{2}, nil, nil, 0, 0, 0)
 	check("a stranger", "can manage links", func(f *fixture) { f.SignIn("eve") })
 	check("a closed contract", "", func(f *fixture) { f.SignIn("contract:index") })
@@ -123,7 +123,7 @@ func TestManagingALinkRefusesArguments(t *testing.T) {
 	contracttest.Expect(t, f.Run("remove", "acme"), "")
 }
 
-func TestQuoteRefuses(t *testing.T) {
+func TestQuoteRefusesBadProofsAndUnusableBlocks(t *testing.T) {
 	check := refusalsOf(t, "quote", "acme")
 	check("frozen link", link.IsFrozen, (*fixture).freeze)
 	check("bad proof", "forged", func(f *fixture) { f.kind.Failure = lang.Refuse("forged") })

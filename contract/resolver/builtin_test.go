@@ -10,9 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// TestBuiltins checks the result of each built-in logic for given base, ours and theirs rows. If a logic
-// cannot decide, its error must name the offending value.
-func TestBuiltins(t *testing.T) {
+// TestBuiltinsResolveCellsOrNameTheInvalidValue checks the result of each built-in logic for given base, ours
+// and theirs rows. If a logic cannot decide, its error must name the offending value.
+func TestBuiltinsResolveCellsOrNameTheInvalidValue(t *testing.T) {
 	const never = "" // the row does not exist
 	for _, test := range []struct {
 		logic, base, ours, theirs string
@@ -97,7 +97,7 @@ func TestBuiltins(t *testing.T) {
 }
 
 // A sum that exceeds the largest storable integer must fail the rule, rather than yield a wrong number.
-func TestSumOverflows(t *testing.T) {
+func TestSumFailsWhenResultIsTooLargeToStore(t *testing.T) {
 	n := new(big.Int).Lsh(big.NewInt(1), value.StoredBits-1)
 	enc, err := value.AppendBigInt(nil, n)
 	must.Do(t, err)
@@ -112,7 +112,7 @@ func TestSumOverflows(t *testing.T) {
 	}
 }
 
-func TestBuiltinSources(t *testing.T) {
+func TestBuiltinSourcesCompileAndNeedExactNames(t *testing.T) {
 	for _, name := range Builtins() {
 		source, ok := BuiltinSource(name)
 		r, err := Compile(source)
@@ -132,7 +132,7 @@ func TestBuiltinSources(t *testing.T) {
 
 // A word such as sum selects a built-in logic only if it is the whole body of a rule. Inside an expression it
 // is an ordinary name.
-func TestBuiltinWords(t *testing.T) {
+func TestBuiltinNameSelectsLogicOnlyAsWholeRule(t *testing.T) {
 	for _, test := range []struct{ source, want string }{
 		{"on stock.v: SUM;", "11"},
 		{"on stock.v: /* both */ Max -- of them", "13"},

@@ -9,8 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestDocumentedExamples runs the rules of RESOLVERS.md on the cases below them.
-func TestDocumentedExamples(t *testing.T) {
+// TestDocumentedExamplesGiveTheirStatedAnswers runs the rules of RESOLVERS.md on the cases below them.
+func TestDocumentedExamplesGiveTheirStatedAnswers(t *testing.T) {
 	text, err := os.ReadFile("RESOLVERS.md")
 	must.Do(t, err)
 	blocks := regexp.MustCompile("(?ms)^```(sql|cases)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
@@ -46,9 +46,9 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestDocumentedNames checks that every function available to rules is named in RESOLVERS.md or in
-// upgrading.md.
-func TestDocumentedNames(t *testing.T) {
+// TestEveryRuleFunctionIsNamedInDocumentation checks that every function available to rules is named in
+// RESOLVERS.md or in upgrading.md.
+func TestEveryRuleFunctionIsNamedInDocumentation(t *testing.T) {
 	text, err := os.ReadFile("RESOLVERS.md")
 	must.Do(t, err)
 	upgrading, err := os.ReadFile("../../docs/operating/upgrading.md") // lists the functions of the SQLite language

@@ -79,9 +79,9 @@ func (f ruleGenerator) condition(depth int) string {
 	return x + f.pick(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + y
 }
 
-// TestLanguagesAgree runs random rules on random cells, and checks that the exact language gives the same
-// answer wherever the SQLite language gives one.
-func TestLanguagesAgree(t *testing.T) {
+// TestExactLanguageAgreesWithSQLiteOnRandomRules runs random rules on random cells, and checks that the exact
+// language gives the same answer wherever the SQLite language gives one.
+func TestExactLanguageAgreesWithSQLiteOnRandomRules(t *testing.T) {
 	f := ruleGenerator{random.New(t)}
 	side := func() string {
 		fields := []string{`"n":` + f.pick(`"a"`, `"abc"`, `" Ada"`, "null"), `"u":` + f.pick("1", "5", "-7", "null")}
@@ -126,9 +126,9 @@ func TestLanguagesAgree(t *testing.T) {
 	}
 }
 
-// TestExactAnswers checks answers of the exact language, mainly where they differ from the answers of the
-// SQLite language.
-func TestExactAnswers(t *testing.T) {
+// TestExactRulesGiveExpectedAnswersAndErrors checks answers of the exact language, mainly where they differ
+// from the answers of the SQLite language.
+func TestExactRulesGiveExpectedAnswersAndErrors(t *testing.T) {
 	numbers := [3]string{`{"v":10,"left":1}`, `{"v":12,"left":5}`, `{"v":15,"left":9}`}
 	decimals := [3]string{`{"v":1.50}`, `{"v":10}`, `{"v":9.75}`}
 	lists := [3]string{`{"v":["a"]}`, `{"v":["a","b"]}`, `{"v":["c"]}`}

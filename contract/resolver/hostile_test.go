@@ -172,7 +172,7 @@ func TestSessionsRunConcurrently(t *testing.T) {
 	group.Wait()
 }
 
-func TestEndedContext(t *testing.T) {
+func TestCancelledResolveFailsAndLeavesSessionUsable(t *testing.T) {
 	r, err := Compile([]byte("ours"))
 	must.Do(t, err)
 	s := r.NewSession()

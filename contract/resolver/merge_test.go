@@ -98,7 +98,7 @@ func TestRuleErrorsFailTheMerge(t *testing.T) {
 
 // All workers of a merge share one step budget. With any number of workers, no case is refused if the budget
 // suffices exactly, and some case is refused if it is one step short.
-func TestMergeSteps(t *testing.T) {
+func TestMergeWorkersShareOneStepBudget(t *testing.T) {
 	const cases = 40
 	c := conflict(t, "stock", "n", `{"n":1}`, `{"n":2}`, `{"n":3}`)
 	for _, source := range []string{"ours + theirs - base", "on *: sum"} {

@@ -59,7 +59,7 @@ func formatAnswer(a Answer, err error) string {
 	return string(value.AppendJSON(nil, a.Value))
 }
 
-func TestAnswers(t *testing.T) {
+func TestSQLRulesGiveExpectedAnswersAndErrors(t *testing.T) {
 	numbers := [3]string{`{"v":10,"u":1}`, `{"v":12,"u":5}`, `{"v":15,"u":9}`}
 	decimals := [3]string{`{"v":1.50}`, `{"v":10}`, `{"v":9.75}`}
 	texts := [3]string{`{"v":"a"}`, `{"v":"ab"}`, `{"v":"ac","o":3,"n":"x"}`}

@@ -9,9 +9,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMemoryLedger checks the ledger on which the properties of the economy run: scans in both directions
-// stay in their table, a refusal changes nothing, and clones are independent.
-func TestMemoryLedger(t *testing.T) {
+// TestMemoryLedgerIsolatesTablesClonesAndRefusedCalls checks the ledger on which the properties of the
+// economy run: scans in both directions stay in their table, a refusal changes nothing, and clones are
+// independent.
+func TestMemoryLedgerIsolatesTablesClonesAndRefusedCalls(t *testing.T) {
 	first := memledger.New()
 	must.Do(t, first.Set("ada", "c", `
 CREATE TABLE a (n INTEGER PRIMARY KEY);

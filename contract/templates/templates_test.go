@@ -96,10 +96,10 @@ var (
 	number   = regexp.MustCompile(`^\d+$`)
 )
 
-// TestBadArguments takes one successful call of each function that a person calls directly, makes each of its
-// arguments invalid in turn, and expects a refusal. The calls in takesBack are exempt, because zero or NULL
-// is valid there.
-func TestBadArguments(t *testing.T) {
+// TestTemplateFunctionsRefuseBadArguments takes one successful call of each function that a person calls
+// directly, makes each of its arguments invalid in turn, and expects a refusal. The calls in takesBack are
+// exempt, because zero or NULL is valid there.
+func TestTemplateFunctionsRefuseBadArguments(t *testing.T) {
 	takesBack := []string{
 		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)", "coin: approve('ben', 0)",
 		"hub: charge('cash', 0)", "hub: appoint('kim', 0)",
@@ -185,9 +185,10 @@ func withCrooked(t *testing.T, template string, lines ...string) {
 	checkCases(t, "mine", source, cases.Source{Name: "crooked", Text: crooked, Language: 2})
 }
 
-// TestCrookedTokens runs the templates that handle tokens against a misbehaving token. They must not credit
-// payments that did not arrive, nor make payments from other people's funds.
-func TestCrookedTokens(t *testing.T) {
+// TestTemplatesRefuseFalsePaymentsOfMisbehavingTokens runs the templates that handle tokens against a
+// misbehaving token. They must not credit payments that did not arrive, nor make payments from other people's
+// funds.
+func TestTemplatesRefuseFalsePaymentsOfMisbehavingTokens(t *testing.T) {
 	for template, use := range map[string]struct{ given, payIn string }{
 		"escrow":    {"time 2026-01-01", "deposit('x', 'ada', 'crooked', 10, 'cy', 1)"},
 		"orderbook": {"time 2026-01-01", "sell('x', 'crooked', 10, 'coin', 1)"},
@@ -220,9 +221,9 @@ func TestCrookedTokens(t *testing.T) {
 		"then: pay('x', 'crooked', 'dan', 1) by ben  refuses has not paid", `lacks: mine_passed {"name":"x"}`)
 }
 
-// TestBarredBidder checks that a bidder can be outbid, and the auction completed, even if the token refuses
-// to pay that bidder back.
-func TestBarredBidder(t *testing.T) {
+// TestAuctionCompletesWhenBidderCannotBeRefunded checks that a bidder can be outbid, and the auction
+// completed, even if the token refuses to pay that bidder back.
+func TestAuctionCompletesWhenBidderCannotBeRefunded(t *testing.T) {
 	withCrooked(t, "auction",
 		"case: zoo.mint('ada', 'elk', 'an elk') by ada", "then: offer('zoo', 'elk', 'crooked', 1, 1) by ada",
 		"then: bid('zoo', 'elk', 'crooked', 1) by ben", "then: crooked.play('ben')", "then: bid('zoo', 'elk', 'crooked', 2) by cy",

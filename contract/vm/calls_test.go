@@ -174,7 +174,7 @@ func TestUnpredictableCallDeclaresWholeState(t *testing.T) {
 	}
 }
 
-func TestTrace(t *testing.T) {
+func TestTraceListsStepsOfNestedCallsInOrder(t *testing.T) {
 	w := newWorld(t)
 	w.set("till", 2, till)
 	w.add("by", lang.Function{Name: "fail"}, calling("till", "fail"))

@@ -66,7 +66,7 @@ func TestCompileRejectsLikeCosmWasmCheck(t *testing.T) {
 	}
 }
 
-func TestPacking(t *testing.T) {
+func TestPackRoundTripsAndEnforcesSizeLimits(t *testing.T) {
 	var l wasm.Language
 	r, noise := random.New(t), make([]byte, 2*wasm.MaxPackedBytes)
 	for i := range noise {
@@ -95,7 +95,7 @@ func TestPacking(t *testing.T) {
 	}
 }
 
-func TestEntryPoints(t *testing.T) {
+func TestEntryPointsEnforceOrderRightsAndReadOnlyQueries(t *testing.T) {
 	w := newWorld(t)
 	w.set("a", modules.Puppet)
 	w.refuses("a.instantiate has to run first", "a.execute", "")
@@ -157,7 +157,7 @@ func TestElementsArePaid(t *testing.T) {
 	}
 }
 
-func TestStorage(t *testing.T) {
+func TestStorageKeepsOrderedKeysWithinSizeLimits(t *testing.T) {
 	w := withPuppets(t, "a")
 	w.answers("null", "a.execute", "put \x01é% {\"n\":1};put b 2;put ~ 3;put c 4")
 	w.answers("\x01é%={\"n\":1},b=2,c=4,~=3,", "a.query", "up _ _")
@@ -182,7 +182,7 @@ func TestStorage(t *testing.T) {
 	w.refuses("only functions of contract a", "thief.steal")
 }
 
-func TestAddresses(t *testing.T) {
+func TestAddressCheckAcceptsOnlyWellFormedAddresses(t *testing.T) {
 	w := withPuppets(t, "a")
 	stranger := "key:" + strings.Repeat("0f", 32)
 	for _, address := range []string{
@@ -197,7 +197,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestEvents(t *testing.T) {
+func TestEventsAreEmittedUnlessKeyOrTypeIsInvalid(t *testing.T) {
 	w := withPuppets(t, "a")
 	const pair = `[{"key":"to","value":"ben"},{"key":"to","value":"cy"}]`
 	out := w.answers("null", "a.execute", `say {"ok":{"attributes":`+pair+`,"events":[{"type":"paid","attributes":[]}]}}`)

@@ -16,7 +16,7 @@ func smart(contract, message string) string {
 
 func answered(data string) string { return `{"ok":{"ok":"` + modules.Base64(data) + `"}}` }
 
-func TestReplyOn(t *testing.T) {
+func TestReplyOnDecidesWhichOutcomesGetAReply(t *testing.T) {
 	const works, fails = `put k new;say {"ok":{"attributes":[{"key":"a","value":"b"}]}}`, `put k new;say {"error":"no"}`
 	for _, c := range []struct {
 		on, message  string
@@ -185,7 +185,7 @@ func TestModulesAndAERGOSQLCallEachOther(t *testing.T) {
 	w.refuses("more than 20000 steps", "notes.relay", "loop")
 }
 
-func TestQueries(t *testing.T) {
+func TestQueriesReadContractsOrReturnCosmWasmErrors(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	w.answers("null", "b.execute", "put k v")
 	raw := func(contract, key string) string {

@@ -27,8 +27,9 @@ func readOfficialModule(t testing.TB, name string) string {
 	return string(module)
 }
 
-// TestOfficial runs wasmvm's test contracts, and checks a digest of all outcomes.
-func TestOfficial(t *testing.T) {
+// TestOfficialWasmvmContractsGiveKnownDigest runs wasmvm's test contracts, and checks a digest of all
+// outcomes.
+func TestOfficialWasmvmContractsGiveKnownDigest(t *testing.T) {
 	const want = "203ab6119524b370d1c90d063a399e5faea5e0660a5954d6f7500a31fe4d1910" // same as with wazero's interpreter
 	w, all := newWorld(t), sha256.New()
 	w.onOutcome = func(out *execution.Outcome) {
@@ -111,9 +112,9 @@ func useCyberpunk(w *world) {
 	w.steps = 0
 }
 
-// TestOfficialFloats checks that floating-point instructions yield the hash that wasmvm's own test expects
-// from Wasmer.
-func TestOfficialFloats(t *testing.T) {
+// TestOfficialFloatsGiveTheHashThatWasmvmExpects checks that floating-point instructions yield the hash that
+// wasmvm's own test expects from Wasmer.
+func TestOfficialFloatsGiveTheHashThatWasmvmExpects(t *testing.T) {
 	if got := useFloaty(newWorld(t), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
 		t.Errorf("floats come to %s", got)
 	}

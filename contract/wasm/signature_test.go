@@ -68,7 +68,7 @@ func wantAnswer(t *testing.T, want uint64, name string, args ...any) {
 	}
 }
 
-func TestECDSA(t *testing.T) {
+func TestECDSAImportsVerifySignaturesAndRecoverKeys(t *testing.T) {
 	sum := sha256.Sum256([]byte("a message"))
 	hash, other := sum[:], bytes.Repeat([]byte{1}, 32)
 	koblitz := secp256k1.PrivKeyFromBytes(other)
@@ -110,7 +110,7 @@ func TestECDSA(t *testing.T) {
 	}
 }
 
-func TestEd25519(t *testing.T) {
+func TestEd25519ImportsVerifySingleAndBatchSignatures(t *testing.T) {
 	private := ed25519.NewKeyFromSeed(make([]byte, 32))
 	key, a, b := []byte(private[32:]), []byte("a"), []byte("b")
 	ofA, ofB := ed25519.Sign(private, a), ed25519.Sign(private, b)

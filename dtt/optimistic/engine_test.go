@@ -24,7 +24,7 @@ func newPool(t testing.TB, workers int) *dtt.Pool {
 
 // Random blocks give the same values and access lists as a serial run, for any number of workers, and with
 // one engine reused for many blocks.
-func TestEqualsSerial(t *testing.T) {
+func TestRunEqualsSerialRunForAnyWorkerCount(t *testing.T) {
 	for workers := 1; workers <= 16; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
 			rng := random.New(t)
@@ -121,7 +121,7 @@ func TestOutcomesAreThoseOfTheLastExecution(t *testing.T) {
 }
 
 // Deltas alone never cause a transaction to be executed again, however hot their unit is.
-func TestDeltasCommute(t *testing.T) {
+func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 	const n = 2000
 	pool, e := newPool(t, 4), New[uint64](sumLedger{})
 	err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
@@ -148,7 +148,7 @@ func TestDeltasCommute(t *testing.T) {
 }
 
 // A transaction sees its own changes, and reading them does not count as a read of the state.
-func TestOwnChanges(t *testing.T) {
+func TestTransactionReadsItsOwnChanges(t *testing.T) {
 	e := New[uint64](sumLedger{})
 	var got []uint64
 	err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
@@ -214,7 +214,7 @@ func (l brokenLedger) Equal(a, b uint64) bool {
 	return a == b
 }
 
-func TestErrors(t *testing.T) {
+func TestFailedRunReturnsItsCauseAndLeavesNoResult(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	panics := new(dtt.PanicError)
@@ -281,7 +281,7 @@ func TestPanicInValidation(t *testing.T) {
 }
 
 // Cancelling the context stops a run midway, and leaves the engine usable.
-func TestCancel(t *testing.T) {
+func TestCancelStopsRunAndLeavesEngineUsable(t *testing.T) {
 	rng := random.New(t)
 	pool, e := newPool(t, 3), New[uint64](sumLedger{})
 	for range 50 {
@@ -307,7 +307,7 @@ func TestCancel(t *testing.T) {
 
 // When keys are numbered as they are discovered, the renumbered lists are the same for any number of workers,
 // whichever numbers the keys got first.
-func TestKeys(t *testing.T) {
+func TestRenumberedKeysAreTheSameForAnyWorkerCount(t *testing.T) {
 	rng := random.New(t)
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}
 	for range 200 {
@@ -353,7 +353,7 @@ func TestKeys(t *testing.T) {
 }
 
 // A Discoverer that is reused for many blocks gives the same result with several workers as with one.
-func TestDiscoverer(t *testing.T) {
+func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
 	rng := random.New(t)
 	var discoverers []*Discoverer[string, uint64]
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}

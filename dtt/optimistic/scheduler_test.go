@@ -13,7 +13,7 @@ import (
 
 // While the first transaction is slow, later ones run only a limited distance ahead of it. Their workers then
 // sleep, and wake when it has finished.
-func TestRunAhead(t *testing.T) {
+func TestWorkersRunLimitedDistanceAheadOfSlowTransaction(t *testing.T) {
 	const workers, n = 3, 1000
 	e := New[uint64](sumLedger{})
 	var ran atomic.Int64
@@ -61,7 +61,7 @@ func TestRunAheadWithTrust(t *testing.T) {
 }
 
 // Repeated reads of a unit return the same value, and are recorded as one read.
-func TestReadsOnce(t *testing.T) {
+func TestRepeatedReadsOfUnitAreRecordedOnce(t *testing.T) {
 	for _, units := range []dtt.Unit{3, 3 * maxLinear} {
 		e := New[uint64](sumLedger{})
 		err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {

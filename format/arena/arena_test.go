@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestRows stores more rows than the arena keeps in memory, and reads them all back unchanged in a different
-// order.
-func TestRows(t *testing.T) {
+// TestRowsBeyondMemoryLimitReadBackUnchanged stores more rows than the arena keeps in memory, and reads them
+// all back unchanged in a different order.
+func TestRowsBeyondMemoryLimitReadBackUnchanged(t *testing.T) {
 	var a Rows
 	const rows, rowBytes = 3000, 30_000 // 90 MB, of which 64 MiB are in memory
 	cell := func(i int) []byte { return bytes.Repeat([]byte{byte(i)}, rowBytes) }

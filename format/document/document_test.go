@@ -200,7 +200,7 @@ func TestRowsMoveWithTheirComments(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestReadRefusesMalformedOrOversizedDocuments(t *testing.T) {
 	laughs := "- {id: a, v: &x0 [" + strings.Repeat("ha, ", 9) + "]}\n"
 	chain := "- {id: a, v: &x0 1}\n"
 	for i := range 70 {

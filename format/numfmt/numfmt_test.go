@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNumbers(t *testing.T) {
+func TestNumbersFormatInShownAndExactForms(t *testing.T) {
 	const accounting = `_([$€-2]* #,##0.00_);_([$€-2]* \(#,##0.00\);_([$€-2]* "-"??_);_(@_)`
 	for _, c := range []struct{ code, plain, shown, exact string }{
 		{"0.0%", "0.310497", "31.0%", "31.0497%"},
@@ -33,7 +33,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-func TestDates(t *testing.T) {
+func TestDatesFormatInShownAndExactForms(t *testing.T) {
 	for _, c := range []struct{ code, iso, shown, exact string }{
 		{"d mmm yyyy", "2024-01-03", "3 Jan 2024", "3 Jan 2024"},
 		{`[$-F800]dddd\,\ mmmm\ dd\,\ yyyy`, "2024-01-03", "Wednesday, January 03, 2024", "Wednesday, January 03, 2024"},

@@ -87,7 +87,7 @@ func TestReadAcceptsLibreOfficeCells(t *testing.T) {
 	}
 }
 
-func TestBadSpreadsheets(t *testing.T) {
+func TestBadSpreadsheetsFailWithMatchingErrorKind(t *testing.T) {
 	sheet := func(rows string) []byte {
 		return file(t, "", `<table:table table:name="T">`+words("id", "v")+rows+`</table:table>`, "")
 	}

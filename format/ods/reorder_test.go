@@ -8,7 +8,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestReorder(t *testing.T) {
+func TestReorderMovesRowsAndUpdatesFormulas(t *testing.T) {
 	reorder := func(rows string) ([]byte, error) {
 		data := file(t, "", sheetXML("sales", rows, "")+sheetXML("other", "=[$sales.B2]>5", ""), "")
 		tab, opt := readSorted(t, data, 0)

@@ -235,7 +235,7 @@ func TestEqualRowsAreAllRead(t *testing.T) {
 	}
 }
 
-func TestForm(t *testing.T) {
+func TestFormOmitsRowDataAndCanBeFilledAgain(t *testing.T) {
 	formOf := func(data []byte, lastRow int) workbook.Form {
 		tab, opt := readSorted(t, data, lastRow)
 		form, err := workbooks.Form(data, workbook.Source{Rows: tab, Options: opt})
@@ -256,7 +256,7 @@ func TestForm(t *testing.T) {
 	}
 }
 
-func TestAddresses(t *testing.T) {
+func TestRewriteShiftsAddressesButNotTextOrExternalOnes(t *testing.T) {
 	down := func(r formula.Ref) string { return r.Copied(0, 1).String() }
 	if got := formula.RewriteODF(`of:=[$'a.b]'.A1:.B2]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]`,
 		down); got != `of:=[$'a.b]'.A2:.B3]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]` {

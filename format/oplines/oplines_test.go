@@ -45,7 +45,7 @@ func render(s table.Spec) string {
 	return b.String()
 }
 
-func TestRead(t *testing.T) {
+func TestReadParsesOperationsWithTheirLineNumbers(t *testing.T) {
 	in := "\ufeff" + `{"op":"put","table":"t","key":"k","fields":{"b":1.50,"a":{"x":null}},"unset":["c","d.e"]}` + "\r\n\n" +
 		`{"tx":[{"op":"insert","table":"t","key":["a","5"]} , {"op":"replace","table":"ints","key":"5","fields":{"v":[]},"force":true}]}` + "\n" +
 		` { "key" : 7 , "op" : "del" , "table" : "ints" , "exact" : true , "force" : false } ` + "\n" +
@@ -75,7 +75,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestReadRefuses(t *testing.T) {
+func TestReadRefusesInvalidLinesAndGivesPosition(t *testing.T) {
 	for in, want := range map[string]string{
 		`x`:                                     "line 1, column 1: 'x', want an object",
 		`[]`:                                    "line 1, column 1: '[', want an object",
@@ -138,7 +138,7 @@ func TestReadRefuses(t *testing.T) {
 	}
 }
 
-func TestReadStops(t *testing.T) {
+func TestReadStopsAtFirstCallbackError(t *testing.T) {
 	good := `{"op":"del","table":"t","key":"k"}` + "\n"
 	stop := errors.New("stop")
 	calls := 0

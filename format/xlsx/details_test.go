@@ -58,7 +58,7 @@ func withDetails(t *testing.T, file []byte, changes workbook.Changes) ([]byte, [
 	return done.Data, done.Notes
 }
 
-func TestDetailsTravel(t *testing.T) {
+func TestChangedCellDetailsApplyToAnotherWorkbook(t *testing.T) {
 	const other = "No. 2"
 	file := partsBook(t, noEdit)
 	before := formOf(t, file)

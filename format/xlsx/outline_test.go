@@ -116,7 +116,7 @@ func TestAnEditFollowsItsRowAndColumn(t *testing.T) {
 	}
 }
 
-func TestObjectsTravel(t *testing.T) {
+func TestMergeCarriesSheetObjectsToAnotherWorkbook(t *testing.T) {
 	const plan = "Plan"
 	base := partsBook(t, noEdit)
 	author := afterEdit(t, afterCommands(t, base, "Plan chart D2 sales!$A$2:$A$4", "Plan name all sales!$A$2:$A$4"),

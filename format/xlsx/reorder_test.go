@@ -17,7 +17,7 @@ func reordered(t *testing.T, file []byte, order ...int) ([]byte, error) {
 	return workbooks.Reorder(file, tab, order, byID())
 }
 
-func TestReorder(t *testing.T) {
+func TestReorderMovesRowsAndUpdatesFormulas(t *testing.T) {
 	s := sample{
 		rows:  "id|n|sum\n1|5@2|=SUM(B$2:B2)>5\n2|6|=SUM(B$2:B3)>11\n3|7|=SUM(B$2:B4)>18",
 		other: "=sales!B2>5|=SUM(sales!B2:B4)>18",

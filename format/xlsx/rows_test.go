@@ -319,7 +319,7 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 	})
 }
 
-func TestRunningTotals(t *testing.T) {
+func TestRunningTotalFormulasFollowAddedAndDeletedRows(t *testing.T) {
 	s := sample{rows: `id|n|balance|sum|share
 		1|1|=B2>1|=SUM(B$2:B2)>1|=B2/B$6>0.1
 		2|2|=C2+B3>3|=SUM(B$2:B3)>3|=B3/B$6>0.2

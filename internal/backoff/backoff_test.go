@@ -40,7 +40,7 @@ func TestJitterStaysInTheUpperHalf(t *testing.T) {
 	}
 }
 
-func TestSleep(t *testing.T) {
+func TestSleepWaitsForDurationOrUntilContextEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

@@ -9,9 +9,9 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestFind flips one bit of random data and expects Find to locate it. It then flips a second bit, and checks
-// that the damage is not mistaken for a single flip.
-func TestFind(t *testing.T) {
+// TestFindLocatesOneFlippedBitButNotTwo flips one bit of random data and expects Find to locate it. It then
+// flips a second bit, and checks that the damage is not mistaken for a single flip.
+func TestFindLocatesOneFlippedBitButNotTwo(t *testing.T) {
 	rng := random.New(t)
 	for range 300 {
 		data := make([]byte, 2+rng.IntN(5000))

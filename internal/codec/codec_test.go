@@ -26,7 +26,7 @@ func (s *sample) layout(c *Codec) {
 	Pointer(c, &s.next, func(next *sample) { next.layout(c) })
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestDecodeRestoresEncodedValueAndRejectsTruncation(t *testing.T) {
 	want := sample{-1, 200, true, "\xff", [2]byte{1, 2}, [][]byte{nil, {}, {7}}, &sample{}}
 	data := Encode(want.layout)
 	var got sample

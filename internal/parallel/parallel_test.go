@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-func TestSort(t *testing.T) {
+func TestSortOrdersElementsWithAnyWorkerCount(t *testing.T) {
 	rng := random.New(t)
 	for _, n := range []int{0, 1, 2 * sortShare, 9*sortShare + 1} {
 		for _, workers := range []int{1, 2, 3, 16} {

@@ -39,7 +39,7 @@ func TestFramesRoundTrip(t *testing.T) {
 	}
 }
 
-func TestBadFrames(t *testing.T) {
+func TestReadFrameRejectsTruncatedAndInvalidFrames(t *testing.T) {
 	limits := Limits{}.withDefaults()
 	for name, c := range map[string]struct {
 		data []byte

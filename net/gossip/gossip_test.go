@@ -128,7 +128,7 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	}
 }
 
-func TestLargeMessages(t *testing.T) {
+func TestSpreadDeliversLargeMessagesUpToTheLimit(t *testing.T) {
 	nodes := start(t, 3, Limits{})
 	large := strings.Repeat("x", 16<<20)
 	must.Do(t, nodes[0].net.Spread([]byte(large)))
@@ -147,7 +147,7 @@ func TestLargeMessages(t *testing.T) {
 	}
 }
 
-func TestRequests(t *testing.T) {
+func TestAskGetsAnswersWithinSizeAndConcurrencyLimits(t *testing.T) {
 	nodes := start(t, 2, Limits{Requests: 2})
 	asker, other := nodes[0].net, nodes[1].host.ID()
 	awaitConnected(t, nodes)

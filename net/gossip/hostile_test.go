@@ -10,7 +10,7 @@ import (
 )
 
 // A member that sends an invalid frame loses its stream. Other members are not affected.
-func TestHostileStreams(t *testing.T) {
+func TestInvalidFramesEndOnlyTheSendersStream(t *testing.T) {
 	victim, honest, bad := newNode(t), newNode(t), newNode(t)
 	who := members(victim, honest, bad)
 	victim.join(network, Limits{}, who)

@@ -34,7 +34,7 @@ func TestQueueKeepsTheNewest(t *testing.T) {
 	}
 }
 
-func TestQueueOrder(t *testing.T) {
+func TestQueuePopsUrgentFramesFirstAndDropsExpiredOnes(t *testing.T) {
 	q := newQueue(Limits{}.withDefaults())
 	q.push(frame{number: 1}, epoch)
 	q.push(frame{number: 2}, epoch.Add(5*time.Second))

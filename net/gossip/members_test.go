@@ -41,7 +41,7 @@ func TestMembersGoAndComeBack(t *testing.T) {
 
 // A member that restarts on another port reconnects to the other members, and a member that learns the new
 // address connects to it.
-func TestMembersMove(t *testing.T) {
+func TestMemberReconnectsAfterMovingToAnotherPort(t *testing.T) {
 	for _, finds := range []bool{true, false} {
 		first, moving := newNode(t), newNode(t)
 		identity := newIdentity(t)
@@ -72,7 +72,7 @@ func TestMembersMove(t *testing.T) {
 
 // Two networks on the same hosts are independent. Removing a member from one network does not disconnect it
 // from the other.
-func TestTwoNetworks(t *testing.T) {
+func TestTwoNetworksOnTheSameHostsAreIndependent(t *testing.T) {
 	a, b := newNode(t), newNode(t)
 	who := members(a, b)
 	a.join(network, Limits{}, who)
@@ -136,7 +136,7 @@ func TestHandlerChangesMembers(t *testing.T) {
 	nodes[0].awaitText("next")
 }
 
-func TestClosedNetworks(t *testing.T) {
+func TestClosedNetworkRefusesCallsAndHostCanRejoin(t *testing.T) {
 	nodes := start(t, 2, Limits{})
 	awaitConnected(t, nodes)
 	n := nodes[0].net

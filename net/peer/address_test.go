@@ -8,7 +8,7 @@ import (
 
 const someID = "12D3KooWMnqfwY2DWY2agqLtQbXvRwbKJXyiG86UxY3GUmUGRcxR"
 
-func TestAddresses(t *testing.T) {
+func TestAddressesParseAndPrintInCanonicalForm(t *testing.T) {
 	for s, want := range map[string]Address{
 		"aergo://example.org:4001/ledger":                 {HostPort: "example.org:4001", Repository: "ledger"},
 		"aergo://127.0.0.1:1/a/b":                         {HostPort: "127.0.0.1:1", Repository: "a/b"},
@@ -38,7 +38,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestBadAddresses(t *testing.T) {
+func TestParseAddressRejectsMalformedAddresses(t *testing.T) {
 	for _, s := range []string{
 		"", "aergo", "aergo://", "aergo:///x", "http://example.org:1/x", "AERGO://example.org:1/x", "aergo://example.org/x",
 		"aergo://example.org:/x", "aergo://example.org:65536/x", "aergo://example.org:-1/x", "aergo://example.org:01/x",

@@ -41,7 +41,7 @@ func TestStreamsByEveryFormOfAddress(t *testing.T) {
 	}
 }
 
-func TestTransports(t *testing.T) {
+func TestHostListensOnTCPAndQUICAndFallsBackToQUIC(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{})
 	at := server.Addresses()[0].HostPort
@@ -165,7 +165,7 @@ func TestOpenDistinguishesDialErrors(t *testing.T) {
 }
 
 // A server that accepts a connection and then sends nothing must not block the client for long.
-func TestSilentHost(t *testing.T) {
+func TestSilentHostIsReportedAsUnreachable(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
@@ -200,7 +200,7 @@ func TestListensToThisMachineOnly(t *testing.T) {
 	}
 }
 
-func TestLimitsHold(t *testing.T) {
+func TestHostEnforcesLimitOfStreamsPerPeer(t *testing.T) {
 	t.Parallel()
 	server := start(t, Options{Listen: []string{"127.0.0.1:0"}, Limits: Limits{StreamsPerPeer: 8}})
 	entered := make(chan Stream, 64)
@@ -229,7 +229,7 @@ func TestLimitsHold(t *testing.T) {
 	}
 }
 
-func TestDisconnect(t *testing.T) {
+func TestDisconnectEndsThePeersStream(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{})
 	client := start(t, Options{})
@@ -254,7 +254,7 @@ func TestDisconnect(t *testing.T) {
 
 // Clients that connect and send nothing may occupy at most half of the connection limit, and are eventually
 // dropped.
-func TestConnectionFlood(t *testing.T) {
+func TestConnectionFloodTakesAtMostHalfTheLimit(t *testing.T) {
 	t.Parallel()
 	const limit = 16
 	server := startEcho(t, Options{Limits: Limits{Conns: limit}})
@@ -287,7 +287,7 @@ func TestConnectionFlood(t *testing.T) {
 	})
 }
 
-func TestOpenTo(t *testing.T) {
+func TestOpenToReachesOnlyTheNamedPeerWithoutPinningIt(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{})
 	client := start(t, Options{})

@@ -22,7 +22,7 @@ func onEachFilesystem(t *testing.T, test func(t *testing.T, fs billy.Filesystem)
 	t.Run("disk", func(t *testing.T) { test(t, osfs.New(t.TempDir(), osfs.WithBoundOS())) })
 }
 
-func TestIdentityFile(t *testing.T) {
+func TestIdentityFileIsCreatedOnceAndPrivate(t *testing.T) {
 	onEachFilesystem(t, func(t *testing.T, fs billy.Filesystem) {
 		if _, err := ReadIdentity(fs, "peer"); !errors.Is(err, ErrNoIdentity) {
 			t.Errorf("nothing there: %v", err)
@@ -83,7 +83,7 @@ func TestIdentityOpenToOthers(t *testing.T) {
 	}
 }
 
-func TestDamagedIdentity(t *testing.T) {
+func TestDamagedIdentityIsRejectedWithoutShowingSeed(t *testing.T) {
 	good, err := encodeIdentity(newIdentity(t))
 	must.Do(t, err)
 	text := string(good)

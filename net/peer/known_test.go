@@ -15,7 +15,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestKnownPeers(t *testing.T) {
+func TestKnownPeersKeepPinsAndRejectChangedKeys(t *testing.T) {
 	onEachFilesystem(t, func(t *testing.T, fs billy.Filesystem) {
 		k := OpenKnownPeers(fs, "known")
 		a, b := newIdentity(t).ID(), newIdentity(t).ID()

@@ -60,7 +60,7 @@ func startBehindRelay(t *testing.T, through *Host, opts Options) (*Host, logLine
 	return h, log, all[len(all)-1]
 }
 
-func TestRelayedAddress(t *testing.T) {
+func TestRelayedAddressParsesOnlyWhenWellFormed(t *testing.T) {
 	peer, through := newIdentity(t).String(), newIdentity(t).String()
 	text := "aergo://" + peer + "@" + through + "@relay.example:7846/team/stock"
 	a, err := ParseAddress(text)
@@ -186,7 +186,7 @@ func awaitPuncher(t *testing.T, h *Host) {
 }
 
 // A relay with libp2p's default limits is used only for hole punching.
-func TestLimitedRelay(t *testing.T) {
+func TestLimitedRelayIsUsedOnlyForHolePunching(t *testing.T) {
 	through := start(t, Options{Listen: []string{"127.0.0.1:0"}})
 	service, err := relay.New(serviceHost{through})
 	must.Do(t, err)
@@ -216,7 +216,7 @@ func TestTryInTurnSharesDialTimeout(t *testing.T) {
 	must.Do(t, h.tryInTurn(t.Context(), []func(context.Context) error{silent, silent, context.Context.Err}))
 }
 
-func TestPunchableAddresses(t *testing.T) {
+func TestPunchableKeepsOnlyAFewDirectQUICAddresses(t *testing.T) {
 	const quic = "/udp/1/quic-v1"
 	var all []multiaddr.Multiaddr
 	for _, text := range []string{

@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotUnderRace(TestLimitedRelay, TestLimitsHold, TestTopicsHaveALimit)
+	tier.NotUnderRace(TestLimitedRelayIsUsedOnlyForHolePunching, TestHostEnforcesLimitOfStreamsPerPeer, TestTopicsHaveALimit)
 	m.Run()
 }

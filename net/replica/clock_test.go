@@ -10,9 +10,9 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// TestDelegateAhead sets the clock of one of four delegates a year ahead. None of its blocks may become
-// final, and the other delegates must include the submissions that it has accepted.
-func TestDelegateAhead(t *testing.T) {
+// TestDelegateWithClockAheadFinalizesNoFutureBlock sets the clock of one of four delegates a year ahead. None
+// of its blocks may become final, and the other delegates must include the submissions that it has accepted.
+func TestDelegateWithClockAheadFinalizesNoFutureBlock(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.member("d3").skew = year
@@ -30,9 +30,9 @@ func TestDelegateAhead(t *testing.T) {
 	})
 }
 
-// TestDelegateBehind sets the clock of one of four delegates a year back, so that all blocks seem to it to
-// come from the future. It must still apply the final blocks.
-func TestDelegateBehind(t *testing.T) {
+// TestDelegateWithClockBehindAppliesFinalBlocks sets the clock of one of four delegates a year back, so that
+// all blocks seem to it to come from the future. It must still apply the final blocks.
+func TestDelegateWithClockBehindAppliesFinalBlocks(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.member("d3").skew = -year

@@ -62,9 +62,9 @@ func crashNode(t *testing.T, crashes int) {
 	w.checkIntact()
 }
 
-// TestLostFiles restarts nodes without their journal, with an old backup of the repository, and with
-// corrupt files.
-func TestLostFiles(t *testing.T) {
+// TestNodeSurvivesLostFilesButStopsOnDamagedJournal restarts nodes without their journal, with an old backup
+// of the repository, and with corrupt files.
+func TestNodeSurvivesLostFilesButStopsOnDamagedJournal(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()

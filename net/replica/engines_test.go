@@ -10,9 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// TestEngines runs the same network with each engine that a Directory can name. All nodes accept
-// submissions, a delegate executes calls, every node recovers from a crash, and another node joins.
-func TestEngines(t *testing.T) {
+// TestEveryEngineAgreesThroughCrashesAndAJoin runs the same network with each engine that a Directory can
+// name. All nodes accept submissions, a delegate executes calls, every node recovers from a crash, and
+// another node joins.
+func TestEveryEngineAgreesThroughCrashesAndAJoin(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {
 			withSimulatedTime(t, func(t *testing.T) {

@@ -68,9 +68,9 @@ func TestLongEveryEngineFollowsEvery(t *testing.T) {
 	})
 }
 
-// TestLongGovernorBars has the governor contract bar the founder from its seat, with every engine. The
-// founder must stay unseated when the settings change.
-func TestLongGovernorBars(t *testing.T) {
+// TestLongGovernorBarsFounderEvenAfterSettingsChange has the governor contract bar the founder from its seat,
+// with every engine. The founder must stay unseated when the settings change.
+func TestLongGovernorBarsFounderEvenAfterSettingsChange(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {
 			withSimulatedTime(t, func(t *testing.T) {

@@ -16,9 +16,9 @@ func tokens(n uint64) repo.DirectoryChange {
 	return repo.DirectoryChange{As: "d0", Changes: []directory.Change{{Allot: &directory.Allotment{Name: "d1", Amount: n}}}}
 }
 
-// TestContradictingChanges makes conflicting changes to the Directory at several nodes concurrently. All must
-// become final, each in its own block.
-func TestContradictingChanges(t *testing.T) {
+// TestContradictingChangesBecomeFinalInSeparateBlocks makes conflicting changes to the Directory at several
+// nodes concurrently. All must become final, each in its own block.
+func TestContradictingChangesBecomeFinalInSeparateBlocks(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
 		const callers = 6
@@ -95,9 +95,9 @@ func TestChangeIsMadeOnce(t *testing.T) {
 	})
 }
 
-// TestGovernSigned submits Directory changes that were signed in advance. Submitting a change twice applies
-// it once, and a conflicting change or a wrong signature is refused.
-func TestGovernSigned(t *testing.T) {
+// TestGovernSignedAppliesOnceAndRefusesBadChanges submits Directory changes that were signed in advance.
+// Submitting a change twice applies it once, and a conflicting change or a wrong signature is refused.
+func TestGovernSignedAppliesOnceAndRefusesBadChanges(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 2)
 		for _, name := range w.names {

@@ -151,8 +151,8 @@ func (m *member) wantBlockRefused() {
 	}
 }
 
-// TestGovernorOrders has the contract put the later of two waiting submissions first.
-func TestGovernorOrders(t *testing.T) {
+// TestGovernorOrdersPreferredSubmissionFirst has the contract put the later of two waiting submissions first.
+func TestGovernorOrdersPreferredSubmissionFirst(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newCouncil(t, directory.Solo)
 		leader := w.member("d0")

@@ -165,9 +165,9 @@ func moveMaster(head object.Hash) lie {
 	}
 }
 
-// TestLyingDelegate has one of four delegates send manipulated blocks. The others refuse them and
-// continue. When the delegate is honest again, its pending calls succeed.
-func TestLyingDelegate(t *testing.T) {
+// TestHonestDelegatesContinueDespiteLyingDelegate has one of four delegates send manipulated blocks. The
+// others refuse them and continue. When the delegate is honest again, its pending calls succeed.
+func TestHonestDelegatesContinueDespiteLyingDelegate(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()

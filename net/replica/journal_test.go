@@ -45,9 +45,9 @@ func journalNames(t *testing.T, fs billy.Filesystem) (string, error) {
 	return strings.Join(names, " "), nil
 }
 
-// TestJournalCrash crashes at every write of a journal. All entries that append has confirmed survive in
-// order, and the journal can be continued.
-func TestJournalCrash(t *testing.T) {
+// TestJournalKeepsConfirmedEntriesAfterCrash crashes at every write of a journal. All entries that append has
+// confirmed survive in order, and the journal can be continued.
+func TestJournalKeepsConfirmedEntriesAfterCrash(t *testing.T) {
 	rng := random.New(t)
 	for n, done := 0, false; !done; n++ {
 		for range 20 {
@@ -96,9 +96,9 @@ func TestJournalCrash(t *testing.T) {
 	}
 }
 
-// TestDamagedJournal corrupts each byte of a journal in turn. A damaged last frame is dropped as an
-// interrupted write, and any other damage must be reported.
-func TestDamagedJournal(t *testing.T) {
+// TestJournalReportsDamageExceptInItsLastFrame corrupts each byte of a journal in turn. A damaged last frame
+// is dropped as an interrupted write, and any other damage must be reported.
+func TestJournalReportsDamageExceptInItsLastFrame(t *testing.T) {
 	fs := faultfs.New()
 	j, _, _, err := openJournal(fs)
 	must.Do(t, err)

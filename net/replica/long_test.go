@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// These tests are TestSoak and TestNodesSurviveCrashes with the real clock, so that slots pass while
-// nodes compute.
+// These tests are TestNodesAgreeAfterRandomFaults and TestNodesSurviveCrashes with the real clock, so that
+// slots pass while nodes compute.
 
-func TestMoreSoak(t *testing.T) {
+func TestMoreNodesAgreeAfterRandomFaultsInRealTime(t *testing.T) {
 	t.Parallel()
 	soakNodes(t, 30*time.Second)
 }
 
-func TestLongCrashes(t *testing.T) {
+func TestLongNodeSurvivesCrashesInRealTime(t *testing.T) {
 	t.Parallel()
 	crashNode(t, 20)
 }

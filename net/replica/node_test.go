@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestDelegatesAgree submits a row to each of four delegates.
-func TestDelegatesAgree(t *testing.T) {
+// TestDelegatesAgreeOnRowsSubmittedToEach submits a row to each of four delegates.
+func TestDelegatesAgreeOnRowsSubmittedToEach(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -106,9 +106,9 @@ func TestStoppedDelegateCatchesUp(t *testing.T) {
 	})
 }
 
-// TestCutOff partitions four delegates into halves. Nothing becomes final on either side. After the
-// partition all agree, and no row is lost.
-func TestCutOff(t *testing.T) {
+// TestPartitionedHalvesFinalizeNothingUntilReunited partitions four delegates into halves. Nothing becomes
+// final on either side. After the partition all agree, and no row is lost.
+func TestPartitionedHalvesFinalizeNothingUntilReunited(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -133,8 +133,8 @@ func TestCutOff(t *testing.T) {
 	})
 }
 
-// TestJoin adds a node to a running network, from a snapshot.
-func TestJoin(t *testing.T) {
+// TestNodeJoinsRunningNetworkAndFollowsWithoutSeat adds a node to a running network, from a snapshot.
+func TestNodeJoinsRunningNetworkAndFollowsWithoutSeat(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
 		w.startAll()
@@ -178,8 +178,8 @@ func TestAcceptedAndFinal(t *testing.T) {
 	})
 }
 
-// TestFarBehind restarts a node that is too far behind to fetch all blocks.
-func TestFarBehind(t *testing.T) {
+// TestNodeFarBehindCatchesUpAfterRestart restarts a node that is too far behind to fetch all blocks.
+func TestNodeFarBehindCatchesUpAfterRestart(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -199,9 +199,9 @@ func TestFarBehind(t *testing.T) {
 	})
 }
 
-// TestLargeTurn runs a call that takes longer than a round, while another delegate also has work. The other
-// delegates must wait for the slow block, so that it becomes final.
-func TestLargeTurn(t *testing.T) {
+// TestCallLongerThanARoundBecomesFinal runs a call that takes longer than a round, while another delegate
+// also has work. The other delegates must wait for the slow block, so that it becomes final.
+func TestCallLongerThanARoundBecomesFinal(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.startAll()
@@ -321,8 +321,9 @@ func TestHashChainIsRenewed(t *testing.T) {
 	})
 }
 
-// TestCallerLeaves cancels calls while they are executed. Their changes still become final.
-func TestCallerLeaves(t *testing.T) {
+// TestCallBecomesFinalAfterItsCallerCancels cancels calls while they are executed. Their changes still become
+// final.
+func TestCallBecomesFinalAfterItsCallerCancels(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		m := w.member("d0")

@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	soak    = flag.Duration("soak", 3*time.Second, "how long things go wrong in TestSoak, by the clock of its nodes")
+	soak    = flag.Duration("soak", 3*time.Second, "how long things go wrong in TestNodesAgreeAfterRandomFaults, by the clock of its nodes")
 	crashes = flag.Int("crashes", 4, "how often TestNodesSurviveCrashes cuts the power")
 	engine  = flag.String("engine", directory.DPoS, "the engine of the networks in tests that name none")
 )
@@ -38,8 +38,8 @@ type soakNetwork struct {
 	asked    int
 }
 
-// TestSoak runs a network with random faults.
-func TestSoak(t *testing.T) {
+// TestNodesAgreeAfterRandomFaults runs a network with random faults.
+func TestNodesAgreeAfterRandomFaults(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) { soakNodes(t, *soak) })
 }
 

@@ -48,9 +48,9 @@ func newStaking(t *testing.T, engine string) *world {
 	return w
 }
 
-// TestLongStakes has a new candidate win a seat and earn a reward, and then checks the penalties for double
-// signing and for absence.
-func TestLongStakes(t *testing.T) {
+// TestLongStakingSeatsRewardsAndPenalizesDelegates has a new candidate win a seat and earn a reward, and then
+// checks the penalties for double signing and for absence.
+func TestLongStakingSeatsRewardsAndPenalizesDelegates(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		t.Run(engine, func(t *testing.T) {
 			withSimulatedTime(t, func(t *testing.T) {
@@ -164,8 +164,8 @@ func TestLongPublicNetworkLosesAThird(t *testing.T) {
 	})
 }
 
-// TestLongSeatsGrow stops a network for a year, after which it has one more seat.
-func TestLongSeatsGrow(t *testing.T) {
+// TestLongSeatsGrowByOneAfterAYear stops a network for a year, after which it has one more seat.
+func TestLongSeatsGrowByOneAfterAYear(t *testing.T) {
 	withSimulatedTime(t, func(t *testing.T) {
 		w := newStaking(t, directory.DPoS)
 		first := w.member("d0")

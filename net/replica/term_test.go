@@ -217,9 +217,9 @@ func forEngines(t *testing.T, test func(t *testing.T, engine string), engines ..
 	}
 }
 
-// TestGovernorElects has a governor seat a candidate that has no votes, with each engine. The elected set of
-// delegates must survive crashes, a join from a snapshot, and a change of epoch.
-func TestGovernorElects(t *testing.T) {
+// TestGovernorElectsDelegatesWhoStayAcrossEpochs has a governor seat a candidate that has no votes, with each
+// engine. The elected set of delegates must survive crashes, a join from a snapshot, and a change of epoch.
+func TestGovernorElectsDelegatesWhoStayAcrossEpochs(t *testing.T) {
 	forEngines(t, func(t *testing.T, engine string) {
 		w, rng := newRecorded(t, engine), random.New(t)
 		first, newcomer, want := w.member("d0"), w.member("d4"), "d0 d1 d2 d4"

@@ -8,9 +8,9 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestEngines,
+		TestEveryEngineAgreesThroughCrashesAndAJoin,
 		TestEraseInANetwork,
-		TestFarBehind,
+		TestNodeFarBehindCatchesUpAfterRestart,
 		TestFilesAreSubmitted,
 		TestFilesForWhoWasAway,
 		TestFilesNeedAQuorumThatTakesThem,
@@ -18,10 +18,10 @@ func TestMain(m *testing.M) {
 		TestFilesOfAMerge,
 		TestFilesSurviveADelegate,
 		TestGovernorNamesProducers,
-		TestLostFiles,
-		TestLyingDelegate,
+		TestNodeSurvivesLostFilesButStopsOnDamagedJournal,
+		TestHonestDelegatesContinueDespiteLyingDelegate,
 		TestNodesSurviveCrashes,
-		TestSoak,
+		TestNodesAgreeAfterRandomFaults,
 	)
 	m.Run()
 }

@@ -16,7 +16,7 @@ import (
 
 // A caller with a short timeout gets the lock if it is free. If the lock is held, the caller is notified of
 // the holder and then gives up. With a timeout of zero it gives up without a notification.
-func TestTimeout(t *testing.T) {
+func TestTimedLockTakesFreeLockAndGivesUpOnHeldOne(t *testing.T) {
 	for _, limit := range []time.Duration{0, time.Nanosecond} {
 		path := filepath.Join(t.TempDir(), "lock") // a fresh file: a cancelled waiter lingers in the kernel
 		release, err := timedLock{lock.NewFile(path, "first"), limit}.Acquire(t.Context(), nil)

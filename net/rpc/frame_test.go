@@ -45,7 +45,7 @@ func frame(size uint32, call uint32, k byte, payload ...byte) []byte {
 	return append(append(b, k), payload...)
 }
 
-func TestBadFrames(t *testing.T) {
+func TestReadMessageRejectsTruncatedAndInvalidFrames(t *testing.T) {
 	full := make([]byte, framePayloadBytes)
 	more := byte(kindCall) | continued
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }

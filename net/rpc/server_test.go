@@ -365,7 +365,7 @@ func TestNobodyServesARepositoryThatHasMoved(t *testing.T) {
 	<-stopped
 }
 
-func TestStoppingServer(t *testing.T) {
+func TestStoppingServerEndsCallsAndRemovesItsSocket(t *testing.T) {
 	begun := make(chan struct{})
 	api := &fakeAPI{merge: func(ctx context.Context) (repo.MergeResult, error) {
 		close(begun)

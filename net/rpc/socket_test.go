@@ -169,7 +169,7 @@ func TestStrangersAreTurnedAway(t *testing.T) {
 	}
 }
 
-func TestBadCalls(t *testing.T) {
+func TestBadCallsFailAndLeaveConnectionUsable(t *testing.T) {
 	folder, _, _ := start(t, &fakeAPI{}, nil)
 	c := dial(t, folder, Notes{})
 	for _, r := range []request{

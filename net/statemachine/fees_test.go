@@ -604,8 +604,9 @@ func TestFreeChangesAreBounded(t *testing.T) {
 	}
 }
 
-// TestReviewersPay has peers, whose keys are not on the node, open and merge a proposal.
-func TestReviewersPay(t *testing.T) {
+// TestReviewersPayToOpenCommentOnAndMergeProposals has peers, whose keys are not on the node, open and merge
+// a proposal.
+func TestReviewersPayToOpenCommentOnAndMergeProposals(t *testing.T) {
 	t.Parallel()
 	x := newNetworkWithContracts(t, func(r *repo.Repo) { setTreasury(t, r, "bob") })
 	ctx := t.Context()

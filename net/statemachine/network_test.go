@@ -49,7 +49,7 @@ func sandboxRepo(w *repotest.World, r *repo.Repo) *repo.Repo {
 
 // This test follows a network's Directory through its life: the founding, the allotment of tokens, a
 // candidate that registers and resigns, and users who stake, vote and register names.
-func TestNetworksDirectory(t *testing.T) {
+func TestNetworkDirectoryRecordsCandidatesVotesAndNames(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := foundNetwork(w)

@@ -44,9 +44,10 @@ func newSoleDelegate(w *repotest.World, path string) (*repo.Repo, *statemachine.
 	return r, sandbox
 }
 
-// TestRelayedBatches checks that a delegate includes each batch that other nodes have relayed exactly once,
-// and that another node can execute the block without fetching the batches that were relayed to it.
-func TestRelayedBatches(t *testing.T) {
+// TestRelayedBatchesAreIncludedOnceAndNotRefetched checks that a delegate includes each batch that other
+// nodes have relayed exactly once, and that another node can execute the block without fetching the batches
+// that were relayed to it.
+func TestRelayedBatchesAreIncludedOnceAndNotRefetched(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r, sandbox := newSoleDelegate(w, "origin")

@@ -92,7 +92,7 @@ func TestCloneOverBadLine(t *testing.T) {
 }
 
 // Wherever a stream breaks, a clone or a push either completes or fails with ErrCut and can be repeated.
-func TestCutAnywhere(t *testing.T) {
+func TestCloneAndPushCutAnywhereSucceedOrReportTheCut(t *testing.T) {
 	random := random.New(t)
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -135,7 +135,7 @@ func TestCutAnywhere(t *testing.T) {
 }
 
 // If the reply to a merge is lost, the retry must return the original result without merging again.
-func TestLostAnswer(t *testing.T) {
+func TestMergeRetriedAfterLostAnswerRunsOnlyOnce(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)

@@ -105,7 +105,7 @@ func badFrames() map[string][]byte {
 
 // A server must answer each bad frame with a refusal or by closing the stream, and must keep serving other
 // clients.
-func TestHostileClients(t *testing.T) {
+func TestServerRefusesBadFramesAndKeepsServing(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
 	for name, bad := range badFrames() {
@@ -161,7 +161,7 @@ func (w *world) scriptServer(play func(c *wire, s Stream)) {
 	}
 }
 
-func TestHostileServers(t *testing.T) { synctest.Test(t, hostileServers) }
+func TestClientRejectsBadFramesFromServer(t *testing.T) { synctest.Test(t, hostileServers) }
 
 func hostileServers(t *testing.T) {
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage")), Directory: object.Sum([]byte("directory"))}}
@@ -210,7 +210,7 @@ func hostileServers(t *testing.T) {
 }
 
 // A client rejects objects that it did not request, and blocks that are not ancestors of the requested heads.
-func TestUnaskedObjects(t *testing.T) {
+func TestClientRejectsObjectsItDidNotRequest(t *testing.T) {
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage")), Directory: object.Sum([]byte("directory"))}}
 	known := func(context.Context, object.Hash) (bool, error) { return false, nil }
 	junk := (&object.Header{
@@ -307,7 +307,7 @@ func TestUnpackRejectsDecompressionBombs(t *testing.T) {
 
 // A peer that is silent or too slow is cut off after a timeout. Time is simulated, so that well-behaved peers
 // never miss the short timeouts.
-func TestSlowPeers(t *testing.T) { synctest.Test(t, slowPeers) }
+func TestSilentAndSlowPeersAreCutOff(t *testing.T) { synctest.Test(t, slowPeers) }
 
 func slowPeers(t *testing.T) {
 	w := newWorld(t)

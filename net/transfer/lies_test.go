@@ -130,7 +130,7 @@ func isOneOf(err error, wants []error) bool {
 }
 
 // A client detects a server's lies and stores nothing from that fetch. A later honest fetch succeeds.
-func TestLyingServer(t *testing.T) {
+func TestFetchFromLyingServerFailsAndStoresNothing(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
@@ -192,7 +192,7 @@ func TestLyingServerOfStates(t *testing.T) {
 
 // A server detects the lies of a client that pushes, and stores nothing from that push. A later honest push
 // succeeds.
-func TestLyingClient(t *testing.T) {
+func TestPushFromLyingClientFailsAndStoresNothing(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)

@@ -76,7 +76,7 @@ func TestServerEnforcesReadAndWriteRights(t *testing.T) {
 	}
 }
 
-func TestUnsafeRepositories(t *testing.T) {
+func TestClientAndServerRefuseUnsafeRepositoryNames(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"",
 		"/", "a/", "/a", "a//b", "..", "a/../b", ".hidden", "a/.b", "a\\b", "a\x00", "-f", "a b", "\xff", strings.Repeat("a", 101),
@@ -138,7 +138,7 @@ func (g gate) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge)
 
 // The server sends heartbeats during a merge, so that it may take longer than the client's timeout. The
 // server also notices a client that disconnects meanwhile.
-func TestLongMerge(t *testing.T) {
+func TestLongMergeSendsHeartbeatsAndCanBeCancelled(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)

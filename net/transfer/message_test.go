@@ -261,7 +261,7 @@ func (p *recordedStream) SetReadDeadline(time.Time) error  { return nil }
 func (p *recordedStream) SetWriteDeadline(time.Time) error { return nil }
 
 // A message that spans several frames arrives intact, and a message above the limit is refused.
-func TestLongMessages(t *testing.T) {
+func TestLongMessagesArriveIntactUpToTheLimit(t *testing.T) {
 	long := &mergeReply{Failed: refusal{Code: CodeConflict}}
 	for i := range 60000 {
 		long.Merged.Excluded = append(long.Merged.Excluded,

@@ -24,7 +24,7 @@ func (h *watchingHost) RightsChanged(string) <-chan struct{} { return h.changed 
 
 // A cached permission applies only to further submissions, and expires after a short time or when the
 // Directory changes.
-func TestPermitsEnd(t *testing.T) {
+func TestCachedPermitsEndOnTimeoutOrDirectoryChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		unwatched, changes bool
 		after              time.Duration

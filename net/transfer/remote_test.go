@@ -80,8 +80,8 @@ func (w *world) remote(y transport, name string) (repo.Remote, error) {
 	return repo.AsRemote(r), nil
 }
 
-// TestRemotes is the suite that every implementation of repo.Remote passes.
-func TestRemotes(t *testing.T) {
+// TestRemotesBehaveAlikeOverEveryTransport is the suite that every implementation of repo.Remote passes.
+func TestRemotesBehaveAlikeOverEveryTransport(t *testing.T) {
 	for _, y := range transports() {
 		t.Run(y.name, func(t *testing.T) {
 			for name, test := range map[string]func(*testing.T, *world, transport){

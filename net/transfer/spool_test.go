@@ -154,7 +154,7 @@ func TestSpoolIsBounded(t *testing.T) {
 }
 
 // A spool uses the intact records of a truncated or corrupted file, and never returns wrong data.
-func TestDamagedSpool(t *testing.T) {
+func TestDamagedSpoolNeverReturnsWrongData(t *testing.T) {
 	fs := faultfs.New()
 	s := openTestSpool(t, fs, gigabyte)
 	for i := range 20 {

@@ -46,7 +46,7 @@ func query(t testing.TB, r *repo.Repo, sql string) string {
 
 const byCity = "SELECT city, count(*), count(price), sum(amount), sum(price * amount - 1.5), min(price), max(amount) FROM orders GROUP BY 1"
 
-func TestAggregates(t *testing.T) {
+func TestAggregatesAreTheSameWithAndWithoutWorkers(t *testing.T) {
 	const rows = 40_000
 	p := startPool(t, startWorker(t), startWorker(t))
 	with, without := newOrders(t, p, rows), newOrders(t, nil, rows)

@@ -30,7 +30,7 @@ func repeated(format string, n int) string {
 	return all.String()
 }
 
-func TestInvalidFiles(t *testing.T) {
+func TestInvalidFoundingFilesAreRejectedWithAReason(t *testing.T) {
 	const one = "[[contract]]\nname = 'one'\nfile = 'one.sql'\n"
 	const call = "[[call]]\nfunction = 'one.f'\nargs = "
 	const someKey = "123872ba716cc695b6b6e483190bec7a539fb846d9093bb34adb63bf58e66a15"

@@ -20,7 +20,7 @@ func healthyNetwork() NetworkInfo {
 	return n
 }
 
-func TestChanges(t *testing.T) {
+func TestDescribeChangesShowsMissingVotesOrAdoption(t *testing.T) {
 	seats, voters := []directory.Setting{{Name: "seats", Value: "5"}}, []string{"ada", "ben", "cyd", "dee"}
 	got := DescribeChanges(NetworkInfo{Changes: []directory.Amendment{
 		{Number: 1, Settings: seats, Voters: voters, Yes: voters[:1], No: voters[3:]},
@@ -34,7 +34,7 @@ Change 2 (seats=5) is adopted for height 1,200 of the default branch`
 	}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestHealthOfGivesStateAndDetailsOfEachCondition(t *testing.T) {
 	type info = NetworkInfo
 	type queue = NetworkQueue
 	signers := func(writers int, names ...string) func(*info) {

@@ -214,7 +214,7 @@ func (s *source) Get(_ context.Context, h object.Hash) ([]byte, error) {
 
 func (*source) Seal(context.Context, object.Hash) ([]byte, error) { return nil, nil }
 
-func TestFetchResumes(t *testing.T) {
+func TestFetchResumesWithoutRequestingStoredPieces(t *testing.T) {
 	r, data := create(t, faultfs.New()), noise(1, severalPieces)
 	from, ref := newSource(t, data)
 	first, files := from.order[0], blobstore.SetOf(ref)

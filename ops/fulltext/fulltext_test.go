@@ -25,7 +25,7 @@ func TestWordsAreFolded(t *testing.T) {
 	}
 }
 
-func TestPatterns(t *testing.T) {
+func TestPatternsMatchWordsPrefixesAndPhrases(t *testing.T) {
 	texts := [][]byte{[]byte("The red red fox"), []byte("sends e-mail")}
 	for text, want := range map[string]bool{
 		"FOX mail": true, "fox wolf": false, "fox wolf OR sends": true, "fo": false, "fo*": true, "ox*": false, "e-mail": true, "mail-e": false,

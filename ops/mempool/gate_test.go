@@ -198,7 +198,7 @@ func TestGateCountsOutcomes(t *testing.T) {
 	}
 }
 
-func TestRetry(t *testing.T) {
+func TestRetryRepeatsBusyCallsUntilTimeRunsOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		patience    time.Duration
 		busy, calls int

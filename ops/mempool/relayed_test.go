@@ -22,7 +22,7 @@ type relayedCase struct {
 }
 
 // Put stores a relayed batch only if receiving it would have stored the same objects.
-func TestPutRelayed(t *testing.T) {
+func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 	chunkOf := func(payload string) []byte {
 		return (&object.Chunk{Transactions: []object.Transaction{{Payload: []byte(payload)}}}).Encode()
 	}
@@ -89,7 +89,7 @@ func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
 }
 
 // RelayNow never blocks. It cuts the pause between relays short only if batches are waiting to be relayed.
-func TestRelayNow(t *testing.T) {
+func TestRelayNowEndsPauseOnlyIfBatchesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(&plumbing.Repository{})
 		p.RelayNow()

@@ -54,7 +54,7 @@ func TestMergeKeepsTheTargetOfAnotherProposal(t *testing.T) {
 	}
 }
 
-func TestApprovalsLapse(t *testing.T) {
+func TestApprovalsLapseAfterNewCommitOrRevocation(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
 	approve := func() {

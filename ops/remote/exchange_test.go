@@ -179,7 +179,7 @@ func TestPushKeepsRemotesUncommittedChanges(t *testing.T) {
 	repotest.WantField(t, bobs, "p", "n", "7")
 }
 
-func TestCrissCross(t *testing.T) {
+func TestCrissCrossMergesCountEachIncrementOnce(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
 		up := w.Init("up", "ada")

@@ -273,7 +273,7 @@ func TestCountersAddUpAndCountOnce(t *testing.T) {
 	}
 }
 
-func TestViews(t *testing.T) {
+func TestViewsSortSearchAndFilterRows(t *testing.T) {
 	s := newShop(t)
 	filter := func(column, is, text string) Request {
 		return Request{View: View{Filters: []Filter{{column, is, text}}}}

@@ -216,7 +216,7 @@ func TestNoncesAreNotReusedAfterTruncation(t *testing.T) {
 	}
 }
 
-func TestFileRefusals(t *testing.T) {
+func TestFileRefusesOverwritesBadOffsetsAndWrongKeys(t *testing.T) {
 	disk, cipher := faultfs.New(), New()
 	must.Do(t, util.WriteFile(cipher.Wrap(disk), "f", []byte("0123456789"), 0o644))
 	f := openFile(t, cipher.Wrap(disk), "f")

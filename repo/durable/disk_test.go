@@ -13,8 +13,9 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestDisk checks that Disk writes and finds files inside its folder, and that no path leads outside it.
-func TestDisk(t *testing.T) {
+// TestDiskKeepsEveryPathInsideItsFolder checks that Disk writes and finds files inside its folder, and that
+// no path leads outside it.
+func TestDiskKeepsEveryPathInsideItsFolder(t *testing.T) {
 	around := t.TempDir()
 	folder := filepath.Join(around, "inside")
 	d := durable.Disk(folder)

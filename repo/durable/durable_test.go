@@ -57,7 +57,7 @@ func (c syncCounter) Open(name string) (billy.File, error) {
 	return countedFile{f, c.syncs, nil}, err
 }
 
-func TestOnDisk(t *testing.T) {
+func TestSyncOnDiskSucceedsOrReturnsTheError(t *testing.T) {
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
 	syncs := 0
 	if err := durable.Folder(syncCounter{fs, &syncs}, "."); err != nil || syncs != 1 {
@@ -78,7 +78,7 @@ func TestOnDisk(t *testing.T) {
 }
 
 // Syncing succeeds on a file system that has nothing to sync.
-func TestInMemory(t *testing.T) {
+func TestSyncSucceedsOnInMemoryFileSystem(t *testing.T) {
 	fs := memfs.New()
 	f, err := fs.Create("folder/file")
 	must.Do(t, err)

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestNames checks that Names lists a folder alike on disk and in memory.
-func TestNames(t *testing.T) {
+// TestNamesListsFolderSortedOnDiskAndInMemory checks that Names lists a folder alike on disk and in memory.
+func TestNamesListsFolderSortedOnDiskAndInMemory(t *testing.T) {
 	for _, d := range []billy.Filesystem{durable.Disk(t.TempDir()), memfs.New()} {
 		for _, name := range []string{"b", "a", "c"} {
 			must.Do(t, util.WriteFile(d, "folder/"+name, nil, 0o600))

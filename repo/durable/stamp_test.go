@@ -10,8 +10,9 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestStamps checks that a stamp detects every way in which another process can change a file.
-func TestStamps(t *testing.T) {
+// TestStampDetectsChangedOrRemovedFile checks that a stamp detects every way in which another process can
+// change a file.
+func TestStampDetectsChangedOrRemovedFile(t *testing.T) {
 	folder := t.TempDir()
 	fs, path := durable.Disk(folder), filepath.Join(folder, "file")
 	write := func(text string, age time.Duration) {

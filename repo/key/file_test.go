@@ -36,7 +36,7 @@ func put(t *testing.T, fs billy.Filesystem, path, text string, mode os.FileMode)
 	must.Do(t, fs.(billy.Chmod).Chmod(path, mode))
 }
 
-func TestKeyring(t *testing.T) {
+func TestKeyringListsLoadsAndNeverOverwritesKeys(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		ctx, ring := t.Context(), NewKeyring(fs)
 		if names, err := ring.List(ctx); err != nil || len(names) != 0 {
@@ -124,7 +124,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 	})
 }
 
-func TestCheckName(t *testing.T) {
+func TestCheckNameAndKeyringRejectInvalidNames(t *testing.T) {
 	good := []string{"a", "Z", "0", "alice", "alice.smith", "a_b-c", "a@b.c+d", "+1", "@", "_", strings.Repeat("x", 64), "a.", "a-"}
 	bad := []string{"", ".", "..", ".a", "-a", "a..b", "a/b", `a\b`, "a b", "a\n", "a\x00", "é", "\xff", "a:b", "~", "*",
 		strings.Repeat("x", 65), strings.Repeat("é", 64)}

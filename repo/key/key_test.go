@@ -108,7 +108,7 @@ func TestZeroPrivateSignsNothing(t *testing.T) {
 	}
 }
 
-func TestGenerate(t *testing.T) {
+func TestGenerateDerivesKeyFromItsRandomSource(t *testing.T) {
 	a, err := Generate(nil)
 	must.Do(t, err)
 	b, err := Generate(nil)
@@ -145,7 +145,7 @@ func smallOrder(t testing.TB) []Public {
 	return list
 }
 
-func TestPublicKeys(t *testing.T) {
+func TestPublicKeyParsingRejectsWeakAndMalformedKeys(t *testing.T) {
 	good := testKey(3).Public()
 	for _, p := range smallOrder(t) {
 		if _, err := ParsePublic(p.String()); !errors.Is(err, ErrBadPublic) {

@@ -7,7 +7,7 @@ import (
 
 // A signatureSet matches a signature only together with its key, domain, lineage and record, and retains only
 // the newest entries.
-func TestSignatureSet(t *testing.T) {
+func TestSignatureSetMatchesExactlyAndForgetsOldEntries(t *testing.T) {
 	var set signatureSet
 	first := signedMessage{domain: DomainBatch}
 	set.add(first)

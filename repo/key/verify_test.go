@@ -206,7 +206,7 @@ func TestVerifyAllNamesTheFirstBad(t *testing.T) {
 }
 
 // A cached valid signature does not make another signature of the same record valid.
-func TestKnownSignatures(t *testing.T) {
+func TestCachedSignatureDoesNotValidateOtherSignatures(t *testing.T) {
 	cache, priv, other := NewCache(4), testKey(1), testKey(2)
 	sig := priv.Sign(DomainBatch, testLineage, testID)
 	v := NewVerifier(cache)

@@ -53,8 +53,9 @@ func TestOpenLooksInTheFoldersAbove(t *testing.T) {
 	}
 }
 
-// TestUsualUser checks that the zero User has the same configuration folder and identity as the command line.
-func TestUsualUser(t *testing.T) {
+// TestZeroUserUsesDefaultConfigFolderAndIdentity checks that the zero User has the same configuration folder
+// and identity as the command line.
+func TestZeroUserUsesDefaultConfigFolderAndIdentity(t *testing.T) {
 	config := t.TempDir()
 	for _, name := range []string{"XDG_CONFIG_HOME", "HOME", "AppData"} {
 		t.Setenv(name, config)
@@ -189,9 +190,9 @@ func TestPageHasTheExample(t *testing.T) {
 	}
 }
 
-// TestClosedRepositories checks that methods of a closed repository fail with ErrClosed, and that closing it
-// again is harmless.
-func TestClosedRepositories(t *testing.T) {
+// TestClosedRepositoryFailsWithErrClosed checks that methods of a closed repository fail with ErrClosed, and
+// that closing it again is harmless.
+func TestClosedRepositoryFailsWithErrClosed(t *testing.T) {
 	r, err := local.Init(t.Context(), t.TempDir(), local.User{Home: t.TempDir(), Identity: "ada"})
 	if err != nil {
 		t.Fatal(err)

@@ -89,7 +89,7 @@ func TestWaiterLearnsLockHolder(t *testing.T) {
 	})
 }
 
-func TestCancelledBeforehand(t *testing.T) {
+func TestAcquireFailsWithAlreadyCancelledContext(t *testing.T) {
 	onEveryLock(t, func(t *testing.T, l Lock) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -99,7 +99,7 @@ func TestCancelledBeforehand(t *testing.T) {
 	})
 }
 
-func TestNoFolder(t *testing.T) {
+func TestAcquireFailsWhenTheFolderIsMissing(t *testing.T) {
 	l := NewFile(filepath.Join(t.TempDir(), "absent", "lock"), "aergo test")
 	if _, err := l.Acquire(t.Context(), nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error is %v", err)

@@ -126,7 +126,7 @@ func TestMutantsAllocateByTheirInput(t *testing.T) {
 	}
 }
 
-func TestLimits(t *testing.T) {
+func TestDecodersAcceptEachLimitAndRejectOneMore(t *testing.T) {
 	text := func(n int) string { return strings.Repeat("a", n) }
 	many := func(n int) []object.Extension {
 		exts := make([]object.Extension, n)

@@ -45,7 +45,7 @@ func TestHeadsAreTheShortest(t *testing.T) {
 	}
 }
 
-func TestReaderRefuses(t *testing.T) {
+func TestReaderRefusesMalformedCBORWithAReason(t *testing.T) {
 	longest := map[int]string{32: "5a7fffffff", 64: "5b7fffffffffffffff"}[strconv.IntSize]
 	uint := func(r *object.Reader) { r.Uint() }
 	bytes4 := func(r *object.Reader) { r.Bytes(4) }
@@ -192,7 +192,7 @@ func TestReaderSharesNoCapacity(t *testing.T) {
 	}
 }
 
-func TestHashText(t *testing.T) {
+func TestHashTextRoundTripsAndBadTextIsRejected(t *testing.T) {
 	h := object.Sum(nil)
 	const empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	if h.String() != empty || h.Short() != empty[:8] || h.IsZero() || !(object.Hash{}).IsZero() {
@@ -222,7 +222,7 @@ func TestHashText(t *testing.T) {
 	}
 }
 
-func TestSkipKnown(t *testing.T) {
+func TestSkipKnownAdvancesOnlyOverMatchingBytes(t *testing.T) {
 	r := object.NewReader([]byte{1, 2, 3})
 	if r.SkipKnown([]byte{1, 3}) || r.SkipKnown([]byte{1, 2, 3, 4}) || !r.SkipKnown([]byte{1, 2}) || r.Pos() != 2 {
 		t.Errorf("the reader is at byte %d, want 2", r.Pos())

@@ -110,7 +110,7 @@ func TestSplitOfLargeRecords(t *testing.T) {
 	}
 }
 
-func TestSplitRefuses(t *testing.T) {
+func TestSplitRefusesMalformedOrWrongKindOfRecord(t *testing.T) {
 	g := newGen(t)
 	tag := g.tag().Encode()
 	padded := func(head ...byte) []byte { return append(head, make([]byte, object.MaxSizeBytes)...) }
@@ -134,9 +134,9 @@ func TestSplitRefuses(t *testing.T) {
 	}
 }
 
-// TestJoinRefuses checks that Join rejects lists that a hostile peer could make, in which every object has
-// the right hash but the objects do not fit together.
-func TestJoinRefuses(t *testing.T) {
+// TestJoinRefusesPiecesThatDoNotFitTogether checks that Join rejects lists that a hostile peer could make, in
+// which every object has the right hash but the objects do not fit together.
+func TestJoinRefusesPiecesThatDoNotFitTogether(t *testing.T) {
 	g := newGen(t)
 	const size = 3*pieceBytes - 100
 	s := mapGetter{}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestOffer(t *testing.T) {
+func TestOfferRoundTripsAndTooHighTipIsRejected(t *testing.T) {
 	want := Offer{MaxFee: MaxAmount, Tip: 1, MaxSteps: 2, MaxStored: 3, MaxSent: 4}
 	b := Batch{Extensions: want.AddTo([]Extension{{ID: ExtensionOffer + 1}})}
 	if got, err := b.Offer(); err != nil || got != want || b.Extensions[0].ID != ExtensionOffer {

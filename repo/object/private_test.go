@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestPrivateFiles(t *testing.T) {
+func TestCutPrivateLabelsEveryPieceAndSaltsTheHash(t *testing.T) {
 	longest := strings.Repeat("a", object.MaxReadersBytes)
 	noise := make([]byte, 1<<20+1)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)

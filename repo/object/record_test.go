@@ -141,7 +141,7 @@ func TestKindOf(t *testing.T) {
 	}
 }
 
-func TestUnknownCritical(t *testing.T) {
+func TestUnknownCriticalFindsFirstCriticalExtension(t *testing.T) {
 	exts := []object.Extension{{ID: 3}, {ID: 7, Critical: true}, {ID: 9, Critical: true}}
 	if id, found := object.UnknownCritical(exts); !found || id != 7 {
 		t.Errorf("got %d, %v", id, found)
@@ -166,7 +166,7 @@ func TestReceiptsAddJoinsEqualReceipts(t *testing.T) {
 	}
 }
 
-func TestBodyTransactions(t *testing.T) {
+func TestBodyTransactionsSumsTheCountsOfAllRuns(t *testing.T) {
 	b := object.Body{Entries: []object.Entry{
 		{Runs: []object.Run{{Count: 5}, {First: 9, Count: 2}}}, {Runs: []object.Run{{Count: 1}}},
 	}}

@@ -6,7 +6,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestRevertMark(t *testing.T) {
+func TestRevertMarkRoundTripsUnlessTruncatedOrOnACall(t *testing.T) {
 	for _, restores := range []bool{false, true} {
 		want := object.Revert{Original: object.Original{MarkHeight: 300, Batch: object.Hash{1}, Index: 7}, Restores: restores}
 		tx := object.Transaction{Extensions: []object.Extension{want.Extension()}}

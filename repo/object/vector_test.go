@@ -61,9 +61,9 @@ func golden(t *testing.T, name string, made any) []byte {
 	return got
 }
 
-// TestGoldenVectors checks every vector as another implementation would: it reads the file, and encodes each
-// record from its JSON form alone.
-func TestGoldenVectors(t *testing.T) {
+// TestRecordsEncodeAndDecodeAsGoldenVectorsSay checks every vector as another implementation would: it reads
+// the file, and encodes each record from its JSON form alone.
+func TestRecordsEncodeAndDecodeAsGoldenVectorsSay(t *testing.T) {
 	goods, bads := goodCases(), badCases()
 	for _, c := range codecs() {
 		t.Run(c.name, func(t *testing.T) {

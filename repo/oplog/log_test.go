@@ -238,7 +238,7 @@ func TestDamageIsNoticed(t *testing.T) {
 }
 
 // After any sequence of appends, reopenings and torn appends, the log holds exactly the acknowledged entries.
-func TestRandomHistory(t *testing.T) {
+func TestLogHoldsExactlyTheAcknowledgedEntries(t *testing.T) {
 	rng := random.New(t)
 	disk := memfs.New()
 	var want []Entry
@@ -315,7 +315,7 @@ func (f *brokenFile) Truncate(size int64) error {
 	return f.File.Truncate(size)
 }
 
-func TestAppendTogether(t *testing.T) {
+func TestConcurrentAppendsLoseNoEntry(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		l := New(fs, path)
 		const writers, each = 4, 10

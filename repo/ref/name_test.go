@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestNames(t *testing.T) {
+func TestParseNameAcceptsValidNamesAndNamesBrokenRule(t *testing.T) {
 	good := []string{"a", "master", "Straße", "日本語", "feature-1", "v1.0", "a.b", "_x", "+", "=", "a,b;c", "$x", "%41", "x.locked",
 		"lock", "head", "Head", "HEADS", "cafe", "deadbeef", strings.Repeat("a", 63), strings.Repeat("a", 65), strings.Repeat("g", 64),
 		strings.Repeat("x", 100), strings.Repeat("é", 50), "#1", "!", "(a)", "e\u0301", "👍",

@@ -113,7 +113,7 @@ func TestCompareAndSet(t *testing.T) {
 	})
 }
 
-func TestLists(t *testing.T) {
+func TestStoreListsBranchesTagsAndRemotesSorted(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		ctx, s := t.Context(), NewStore(fs)
 		if b, err := s.Branches(ctx); err != nil || len(b) != 0 {

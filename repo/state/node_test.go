@@ -53,7 +53,7 @@ func TestNodesRoundTrip(t *testing.T) {
 	}
 }
 
-func TestDecodeRefuses(t *testing.T) {
+func TestDecodeRefusesCorruptNodes(t *testing.T) {
 	raw := func(build func(b []byte) []byte) []byte { return build(nil) }
 	head := func(elements int, version, kind, level uint64, prefix string) []byte {
 		b := object.AppendArray(nil, elements)
@@ -231,7 +231,7 @@ func goldenRows() map[string][]Edit {
 	}
 }
 
-func TestGoldenTrees(t *testing.T) {
+func TestTreeEncodingMatchesGoldenFiles(t *testing.T) {
 	for name, rows := range goldenRows() {
 		tree, store := emptyTree(t)
 		tree = update(t, tree, store, rows, 1)

@@ -135,9 +135,9 @@ func TestManyWorkersAndWindows(t *testing.T) {
 	}
 }
 
-// TestSmallWindows uses windows and chunks so small that regions constantly meet at their borders and have to
-// be rebuilt.
-func TestSmallWindows(t *testing.T) {
+// TestUpdateWithSmallWindowsMatchesReferenceRoot uses windows and chunks so small that regions constantly
+// meet at their borders and have to be rebuilt.
+func TestUpdateWithSmallWindowsMatchesReferenceRoot(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {
 			r := random.New(t)

@@ -153,9 +153,9 @@ func TestFaultAtEveryOperation(t *testing.T) {
 	}
 }
 
-// TestFullDisk checks that a commit that does not fit fails as a whole, and succeeds once there is enough
-// space.
-func TestFullDisk(t *testing.T) {
+// TestCommitOnFullDiskFailsWholeAndSucceedsWithSpace checks that a commit that does not fit fails as a whole,
+// and succeeds once there is enough space.
+func TestCommitOnFullDiskFailsWholeAndSucceedsWithSpace(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
 	d := mustOpen(t, fs, tinyOptions())
@@ -194,10 +194,10 @@ func TestFailedSync(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestFailedWrite checks that a failed write is sticky: every later Get of the writer's objects, and Commit,
-// return its error, and nothing is committed. The write cannot be retried, because a part of it is in the
-// file and all later offsets would be wrong.
-func TestFailedWrite(t *testing.T) {
+// TestFailedWriteMakesLaterGetsAndCommitFail checks that a failed write is sticky: every later Get of the
+// writer's objects, and Commit, return its error, and nothing is committed. The write cannot be retried,
+// because a part of it is in the file and all later offsets would be wrong.
+func TestFailedWriteMakesLaterGetsAndCommitFail(t *testing.T) {
 	rng := random.New(t)
 	for short := range 40 {
 		fs := faultfs.New()

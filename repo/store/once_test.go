@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGetOnce checks that GetOnce reads objects of all sizes, compressed or not, through one reused buffer,
-// and never returns damaged data.
-func TestGetOnce(t *testing.T) {
+// TestGetOnceReadsObjectsAndNeverReturnsDamagedData checks that GetOnce reads objects of all sizes,
+// compressed or not, through one reused buffer, and never returns damaged data.
+func TestGetOnceReadsObjectsAndNeverReturnsDamagedData(t *testing.T) {
 	for _, opt := range []Options{{Quick: true}, {}} {
 		fs := faultfs.New()
 		d, all := mustOpen(t, fs, opt), sample{}

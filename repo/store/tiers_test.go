@@ -12,7 +12,7 @@ func TestMain(m *testing.M) {
 		TestConformanceInObjectStores,
 		TestCrashAtEveryOperation,
 		TestEveryDamageIsFound,
-		TestFailedWrite,
+		TestFailedWriteMakesLaterGetsAndCommitFail,
 		TestFaultAtEveryOperation,
 		TestNamedTailsAreKept,
 		TestRepairCorrectsFlippedBits,

@@ -23,7 +23,7 @@ func FuzzClean(f *testing.F) {
 	})
 }
 
-func TestNumbers(t *testing.T) {
+func TestNumbersCountsAndFirstLinesAreFormattedForReading(t *testing.T) {
 	for got, want := range map[string]string{
 		Number(0): "0", Number(999): "999", Number(1000): "1,000", Number(-1234567): "-1,234,567",
 		Count(1, "block", ""): "1 block", Count(2, "batch", "batches"): "2 batches", Count(0, "row", ""): "0 rows",

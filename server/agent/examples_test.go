@@ -89,7 +89,7 @@ func (w *world) wantNoSecrets(secrets ...string) {
 	}
 }
 
-func TestHTTPSource(t *testing.T) {
+func TestHTTPJobAnswersFromSourceWithoutLeakingSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	source := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -123,7 +123,7 @@ func TestHTTPSource(t *testing.T) {
 	w.wantEqual("the reading", w.eventValues("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
 }
 
-func TestWebhook(t *testing.T) {
+func TestWebhookJobPostsSignedAndEscapedBodies(t *testing.T) {
 	t.Parallel()
 	w, secret, got := newWorld(t), webhook.NewSecret(), make(chan string, 9)
 	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -146,7 +146,7 @@ func TestWebhook(t *testing.T) {
 	w.wantEqual("the form", <-got, "Body=a%26To%3Db false [a&To=b]")
 }
 
-func TestMail(t *testing.T) {
+func TestMailJobKeepsMessageIDOnRetryAndLimitsRecipients(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
@@ -207,7 +207,7 @@ func checkMail(w *world, above, server string, arrived func() []string) {
 	w.wantEqual("the letters", len(arrived()), "1")
 }
 
-func TestDatabase(t *testing.T) {
+func TestSQLJobExecutesOnceDespiteCrashAndBindsValues(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	checkDatabase(w, w.write("stock.db", ""))

@@ -263,7 +263,7 @@ func TestAnswerSurvivesResetOfItsBase(t *testing.T) {
 	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[kept]")
 }
 
-func TestFailures(t *testing.T) {
+func TestFailingJobIsRetriedUntilGiveUpTimeOrRefusal(t *testing.T) {
 	t.Parallel()
 	w, hook := newWorld(t), newReceiver(t)
 	w.settings(bell+`give_up = "1h"`, hook.URL)
@@ -282,7 +282,7 @@ func TestFailures(t *testing.T) {
 	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
 }
 
-func TestTimers(t *testing.T) {
+func TestTimerRunsLastOrAllMissedTicksAsConfigured(t *testing.T) {
 	t.Parallel()
 	for missed, want := range map[string]string{"last": "00:00 0, 03:00 2, 04:00 0", "all": "00:00 0, 01:00 0, 02:00 0, 03:00 0, 04:00 0"} {
 		w := newWorld(t)

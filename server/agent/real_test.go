@@ -54,7 +54,7 @@ func output(t *testing.T, c *exec.Cmd) string {
 	return string(said)
 }
 
-func TestRealPostgres(t *testing.T) {
+func TestRealPostgresJobExecutesOnceAndBindsValues(t *testing.T) {
 	folder, command := unprivilegedDir(t)
 	programs, at := strings.TrimSpace(output(t, exec.Command("pg_config", "--bindir"))), loopback.FreePort(t)
 	must.Do(t, os.WriteFile(folder+"/password", []byte(databasePassword), 0o644))
@@ -100,7 +100,7 @@ plain:
   server_condition = ${if eq{$auth3}{the password of the shop}}
 `
 
-func TestRealMail(t *testing.T) {
+func TestRealMailJobDeliversOnlyToAllowedRecipients(t *testing.T) {
 	folder, command := unprivilegedDir(t)
 	certificate, key := accounts.Certificate(t)
 	at, user := loopback.FreePort(t), os.Getuid()

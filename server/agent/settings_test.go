@@ -8,7 +8,7 @@ import (
 	"aergo/contract/lang"
 )
 
-func TestBadSettings(t *testing.T) {
+func TestBadSettingsAreRefusedWithReasonAndWithoutSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.write("stock.db", "")
@@ -67,7 +67,7 @@ func TestBadSettings(t *testing.T) {
 	}
 }
 
-func TestArguments(t *testing.T) {
+func TestAnswerArgumentsAreConvertedToParameterTypes(t *testing.T) {
 	result, _ := decodeJSON([]byte(`{"n":1.5e-7,"one":[{"a":"12"}],"two":[{"a":1},{"a":2}],"none":[],"nil":null}`))
 	for _, c := range [][3]string{
 		{"{@result.n}", "decimal", "0.00000015"}, {"{@result.one.a}", "any", `"12"`}, {"{@result.one.a}", "integer", "12"},

@@ -45,7 +45,7 @@ func TestLargeChangesWaitUntilFinal(t *testing.T) {
 }
 
 // A node pauses while most writers sign on commits that it lacks, and resumes when they no longer do.
-func TestForkAlarm(t *testing.T) {
+func TestForkAlarmPausesNodeWhileMostWritersAreOnAFork(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 1)
 	d := l.daemons["d0"]

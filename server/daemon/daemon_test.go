@@ -105,7 +105,7 @@ func TestSubmissionsBecomeBlocks(t *testing.T) {
 }
 
 // Local commands reach a repository through its socket, and each call sees the repository's current state.
-func TestSockets(t *testing.T) {
+func TestSocketServesCurrentStateAndIsRecreatedIfRemoved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	folder := w.init("a")

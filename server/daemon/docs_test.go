@@ -37,7 +37,7 @@ func (w *world) initWithStuckLink(name string) {
 }
 
 // docs/operating/daemon.md lists exactly the metrics that the daemon exports.
-func TestDocumentedMetrics(t *testing.T) {
+func TestDocumentedMetricsMatchExportedMetrics(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/operating/daemon.md")
 	must.Do(t, err)

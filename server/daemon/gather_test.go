@@ -13,9 +13,10 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGatheredRequests sends concurrent requests of one identity that change the same row, each together with
-// an invalid line. Every valid line must become a transaction of its own.
-func TestGatheredRequests(t *testing.T) {
+// TestGatheredRequestsGiveEachValidLineItsOwnTransaction sends concurrent requests of one identity that
+// change the same row, each together with an invalid line. Every valid line must become a transaction of its
+// own.
+func TestGatheredRequestsGiveEachValidLineItsOwnTransaction(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 1)
 	token, err := TokensOf(l.roots["d0"]).Add(object.Identity{Name: "d0", Key: repotest.Key("d0").Public()})

@@ -21,9 +21,9 @@ import (
 
 const aRow = `{"op":"put","table":"t","key":"late","fields":{"n":1}}`
 
-// TestHealth stops two of the four delegates of an idle network and restarts one. The API, the pages,
-// /readyz, the metrics and the log must all report each change of health.
-func TestHealth(t *testing.T) {
+// TestHealthReportsLossAndReturnOfQuorum stops two of the four delegates of an idle network and restarts one.
+// The API, the pages, /readyz, the metrics and the log must all report each change of health.
+func TestHealthReportsLossAndReturnOfQuorum(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 4)
 	d := l.daemons["d0"]

@@ -150,10 +150,10 @@ func firstSubmatch(t *testing.T, pattern, page string) string {
 	return match[1]
 }
 
-// TestRealHosting follows docs/operating/hosting.md from an empty machine to a merged proposal, then wipes
-// the machine and restores a backup. It needs Debian's nginx in addition to the sign-in servers. It skips the
-// steps that need root: the package, systemd, and the user aergo.
-func TestRealHosting(t *testing.T) {
+// TestRealHostingGuideWorksFromSetupToRestoredBackup follows docs/operating/hosting.md from an empty machine
+// to a merged proposal, then wipes the machine and restores a backup. It needs Debian's nginx in addition to
+// the sign-in servers. It skips the steps that need root: the package, systemd, and the user aergo.
+func TestRealHostingGuideWorksFromSetupToRestoredBackup(t *testing.T) {
 	m, site := newManual(t)
 	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"
 	kill := m.serve()

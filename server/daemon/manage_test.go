@@ -152,7 +152,7 @@ func TestADaemonPrunes(t *testing.T) {
 
 // Delegates keep agreeing although each prunes to a different boundary, so that one node's merge block reads
 // states that the other nodes lack.
-func TestPrunedDelegates(t *testing.T) {
+func TestDelegatesAgreeAfterPruningToDifferentBoundaries(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 3)
 	ctx := t.Context()

@@ -12,9 +12,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestNotifiesSystemd listens on the notification socket, as systemd does, and expects the daemon to report
-// that it is ready and that it is stopping.
-func TestNotifiesSystemd(t *testing.T) {
+// TestDaemonNotifiesSystemdWhenReadyAndStopping listens on the notification socket, as systemd does, and
+// expects the daemon to report that it is ready and that it is stopping.
+func TestDaemonNotifiesSystemdWhenReadyAndStopping(t *testing.T) {
 	w := newWorld(t)
 	w.init("a")
 	socket := filepath.Join(t.TempDir(), "notify")

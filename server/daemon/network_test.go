@@ -174,9 +174,9 @@ func (l *cluster) heads(name string) string {
 	return out
 }
 
-// TestDelegates has daemons run a repository together, and checks that a change made at any daemon reaches
-// all of them. It is a single scenario because founding a network is slow.
-func TestDelegates(t *testing.T) {
+// TestChangeAtAnyDelegateReachesAllDelegates has daemons run a repository together, and checks that a change
+// made at any daemon reaches all of them. It is a single scenario because founding a network is slow.
+func TestChangeAtAnyDelegateReachesAllDelegates(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 3)
 	l.awaitSeated()

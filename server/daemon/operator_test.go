@@ -80,7 +80,7 @@ func TestSearchOverRepositories(t *testing.T) {
 	ben.Wants(400, "", "/api/v1/search?q="+strings.Repeat("x", search.MaxTextBytes+1), nil)
 }
 
-func TestQuotas(t *testing.T) {
+func TestQuotasRefuseExcessWritesButAllowRevoking(t *testing.T) {
 	t.Parallel()
 	c := &company{world: newWorld(t)}
 	c.registry = people.Open(c.root, people.Options{Own: c.ring})

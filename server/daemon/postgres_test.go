@@ -121,7 +121,7 @@ func TestPostgresAsksForNoRetryOnAProtectedBranch(t *testing.T) {
 	w.connectSQL(d, "bob", "shop").check(t, "BEGIN; CREATE TABLE more (id INT PRIMARY KEY); INSERT INTO more VALUES (1); COMMIT", "42501")
 }
 
-func TestPostgresRights(t *testing.T) {
+func TestPostgresChecksCurrentRightsOnEveryStatement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("team/shop")

@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 )
 
-func TestNames(t *testing.T) {
+func TestOnlyRepositoriesInsideRootAreListedAndOpened(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, name := range []string{"b", "a/deep/one", "a/deep", "Größe"} {

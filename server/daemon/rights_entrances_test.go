@@ -44,7 +44,8 @@ const (
 	rowEdits  = `{"edits":[{"do":"set","row":"new-$id","column":"key","text":"$id"},{"do":"set","row":"new-$id","column":"n","text":"1"}]}`
 )
 
-// entrances lists the ways of TestRightsTable. [attempt.variable] has the words that begin with $.
+// entrances lists the ways of TestEveryEntranceEnforcesTheRightsTable. [attempt.variable] has the words that
+// begin with $.
 var entrances = []struct {
 	name  string
 	start func(*testing.T) *site

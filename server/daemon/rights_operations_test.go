@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// operation is a change in TestRightsTable, whatever the entrance.
+// operation is a change in TestEveryEntranceEnforcesTheRightsTable, whatever the entrance.
 type operation struct {
 	name    string
 	prepare func(*attempt) // run by the owner

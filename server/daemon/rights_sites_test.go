@@ -24,7 +24,7 @@ import (
 	"aergo/server/provision"
 )
 
-// site is the repository "stock" behind one entrance of TestRightsTable.
+// site is the repository "stock" behind one entrance of TestEveryEntranceEnforcesTheRightsTable.
 type site struct {
 	*world
 	d         *Daemon    // nil for a shared folder

@@ -119,9 +119,9 @@ var rights = []struct {
 	{deleteRepository, allowed{"master": admins}},
 }
 
-// TestRightsTable lets every role try every operation, in every way that an entrance offers. The repositories
-// are public, so that a stranger's request gets as far as it can.
-func TestRightsTable(t *testing.T) {
+// TestEveryEntranceEnforcesTheRightsTable lets every role try every operation, in every way that an entrance
+// offers. The repositories are public, so that a stranger's request gets as far as it can.
+func TestEveryEntranceEnforcesTheRightsTable(t *testing.T) {
 	t.Parallel()
 	for _, e := range entrances {
 		t.Run(e.name, func(t *testing.T) {

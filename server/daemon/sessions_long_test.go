@@ -17,9 +17,9 @@ import (
 	"aergo/net/transfer"
 )
 
-// TestLongManySessions keeps 10,000 loopback sessions open, each of which has made a request, and checks that
-// another client can still clone.
-func TestLongManySessions(t *testing.T) {
+// TestLongCloneWorksBesideManySessions keeps 10,000 loopback sessions open, each of which has made a request,
+// and checks that another client can still clone.
+func TestLongCloneWorksBesideManySessions(t *testing.T) {
 	const peers, each = 100, 100
 	w := newWorld(t)
 	w.init("a")

@@ -21,7 +21,7 @@ import (
 
 // Signing in works in a real browser, which has its own rules for cookies, forms and redirects back from
 // another site.
-func TestRealBrowser(t *testing.T) {
+func TestRealBrowserSignsInWithOpenIDAndLDAP(t *testing.T) {
 	provider := accounts.NewProvider(t)
 	provider.Say(accounts.Claims{"sub": "id of eve", "preferred_username": "eve", "groups": []string{people.Admins, "finance"}}, nil)
 	server, certificate := accounts.NewDirectory(t, staffEntries()...)

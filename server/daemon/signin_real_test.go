@@ -20,13 +20,13 @@ import (
 // These tests sign in at real servers on the loopback: make interop SUITE=signin. They need Debian's slapd,
 // in PATH or /usr/sbin, and node with the package oidc-provider in the folder that AERGO_NODE_MODULES names.
 
-func TestRealLDAP(t *testing.T) {
+func TestRealLDAPSignsInOnlyGroupMembersWithRightPassword(t *testing.T) {
 	plain, secure, certificate, _ := accounts.RunSlapd(t, staffEntries()...)
 	t.Run("StartTLS", func(t *testing.T) { checkLDAP(t, "ldap://"+plain, certificate) })
 	t.Run("ldaps", func(t *testing.T) { checkLDAP(t, "ldaps://"+secure, certificate) })
 }
 
-func TestRealOpenID(t *testing.T) {
+func TestRealOpenIDSignsPeopleInUntilTheyAreRevoked(t *testing.T) {
 	at := loopback.FreePort(t)
 	c := newCompany(t, func(c *signin.Config) {
 		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = "http://"+at, accounts.Client, hosttest.SecretFile(t, accounts.Secret)

@@ -12,15 +12,15 @@ func TestMain(m *testing.M) {
 	tier.NotUnderRace(TestConversationsHaveALimit, TestPushesHaveALimit, TestTokensHaveALimit)
 	tier.NotShort(
 		TestAMergeWaitsForARevocation,
-		TestDelegates,
+		TestChangeAtAnyDelegateReachesAllDelegates,
 		TestDelegatesVoteForAnEdition,
 		TestEthereumInANetwork,
-		TestGatheredRequests,
-		TestHealth,
+		TestGatheredRequestsGiveEachValidLineItsOwnTransaction,
+		TestHealthReportsLossAndReturnOfQuorum,
 		TestPeopleInANetwork,
 		TestPostgresInANetwork,
-		TestQuotas,
-		TestRightsTable,
+		TestQuotasRefuseExcessWritesButAllowRevoking,
+		TestEveryEntranceEnforcesTheRightsTable,
 	)
 	evmtest.Main(m, machine.Serve)
 }

@@ -189,7 +189,7 @@ func TestReceiptsFollowMergesAndResets(t *testing.T) {
 	w.want(w.call(master, "eth_uninstallFilter", logs), true)
 }
 
-func TestSubscriptions(t *testing.T) {
+func TestSubscriptionsDeliverLogsAndHeadsOverWebSocket(t *testing.T) {
 	w := newWorld(t, "")
 	at := w.deploy(master)
 	w.want(w.call(master, "eth_subscribe", "newHeads"), "error -32601: notifications not supported over HTTP")
@@ -227,7 +227,7 @@ func TestSubscriptions(t *testing.T) {
 	w.want(next(), "error: websocket: close 1001 (going away): unknown token")
 }
 
-func TestDevelopment(t *testing.T) {
+func TestDevelopmentChainSetsStateAndRevertsToSnapshots(t *testing.T) {
 	w := newWorld(t, "team/shop")
 	start, from, stranger := repotest.Head(t, w.repo), w.accounts[0].Address, wire.Address{0xab}
 	w.want(w.call(dev, "eth_chainId"), "0x7a69")

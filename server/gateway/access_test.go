@@ -159,7 +159,7 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 	}
 }
 
-func TestTokens(t *testing.T) {
+func TestValidTokenAuthenticatesAsBearerOrBasicPassword(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()

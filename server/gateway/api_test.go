@@ -36,9 +36,9 @@ func excludedTxOf(t testing.TB, w *world, name string) string {
 	return tx
 }
 
-// TestDocumentedExamples sends each example request of API.md and compares the response. Hashes and cursors
-// are replaced by "..." first.
-func TestDocumentedExamples(t *testing.T) {
+// TestDocumentedExamplesMatchAPIResponses sends each example request of API.md and compares the response.
+// Hashes and cursors are replaced by "..." first.
+func TestDocumentedExamplesMatchAPIResponses(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("API.md")
 	if err != nil {

@@ -224,9 +224,9 @@ func pressSlash(ctx context.Context, t *chromedp.Target) (chromedp.Void, error) 
 	return chromedp.Void{}, err
 }
 
-// TestBrowserSearches checks features that need the page's script: the search shortcut, choosing a branch,
-// and times.
-func TestBrowserSearches(t *testing.T) {
+// TestBrowserSearchShortcutAndBranchChooserNavigate checks features that need the page's script: the search
+// shortcut, choosing a branch, and times.
+func TestBrowserSearchShortcutAndBranchChooserNavigate(t *testing.T) {
 	w := newWorld(t)
 	r := newBrowser(t, w)
 	r.open("/r/codecs")
@@ -329,8 +329,9 @@ func TestBrowserNeedsNoScript(t *testing.T) {
 	}
 }
 
-// TestBrowserSignsIn checks that a private repository is visible only after signing in with a token.
-func TestBrowserSignsIn(t *testing.T) {
+// TestBrowserShowsPrivateRepositoryOnlyAfterSignIn checks that a private repository is visible only after
+// signing in with a token.
+func TestBrowserShowsPrivateRepositoryOnlyAfterSignIn(t *testing.T) {
 	w := newWorld(t)
 	r := newBrowser(t, w)
 	r.open("/r/secret")

@@ -143,9 +143,9 @@ func TestPageOfFiles(t *testing.T) {
 	}
 }
 
-// TestUpload sends a file in parts and submits a row that refers to it. From then on, garbage collection must
-// keep the file.
-func TestUpload(t *testing.T) {
+// TestUploadedFileSurvivesGCOnceASubmittedRowRefersToIt sends a file in parts and submits a row that refers
+// to it. From then on, garbage collection must keep the file.
+func TestUploadedFileSurvivesGCOnceASubmittedRowRefersToIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions = true })

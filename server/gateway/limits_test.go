@@ -96,7 +96,7 @@ func TestLongTextsAndListsAreTruncated(t *testing.T) {
 	}
 }
 
-func TestLongAddresses(t *testing.T) {
+func TestLongAddressesAndOversizedParametersAreRefused(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway()
 	for target, want := range map[string]int{

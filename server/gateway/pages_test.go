@@ -90,9 +90,9 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	}
 }
 
-// TestEmptyKeys reads a row whose key is the empty string, as importing a file with an empty key cell
-// creates.
-func TestEmptyKeys(t *testing.T) {
+// TestRowWithEmptyKeyIsLinkedAndReadable reads a row whose key is the empty string, as importing a file with
+// an empty key cell creates.
+func TestRowWithEmptyKeyIsLinkedAndReadable(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.addEmpty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":"held by the row"}}`)

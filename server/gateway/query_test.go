@@ -20,8 +20,9 @@ func queryURL(repository, sql, more string) string {
 	return "/api/v1/repositories/" + repository + "/-/query?sql=" + url.QueryEscape(sql) + more
 }
 
-// TestQueriesAnswer checks each output format, and the errors for invalid queries.
-func TestQueriesAnswer(t *testing.T) {
+// TestQueriesAnswerInEachFormatAndExplainErrors checks each output format, and the errors for invalid
+// queries.
+func TestQueriesAnswerInEachFormatAndExplainErrors(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
 	for _, c := range []struct {
@@ -149,8 +150,9 @@ func statusUnlessBroken(t *testing.T, g http.Handler, target string) int {
 	return tryGet(t, g, "", target).Code
 }
 
-// TestQueryPage checks that the query page shows a result as a table, with all values escaped.
-func TestQueryPage(t *testing.T) {
+// TestQueryPageShowsResultsWithValuesEscaped checks that the query page shows a result as a table, with all
+// values escaped.
+func TestQueryPageShowsResultsWithValuesEscaped(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
 	text := strings.ReplaceAll(strings.Trim(hostileText, "\x1b"), "'", "''")

@@ -45,8 +45,9 @@ func bodyOf(s submissionJSON) string { return string(encode(s)) }
 
 const submitTo = "/api/v1/repositories/shared/-/submit?branch=master"
 
-// TestSubmitting submits a batch, submits it again to wait for its block, and then queries its status.
-func TestSubmitting(t *testing.T) {
+// TestSubmittedBatchIsSealedAndKeepsItsReceipt submits a batch, submits it again to wait for its block, and
+// then queries its status.
+func TestSubmittedBatchIsSealedAndKeepsItsReceipt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	batch := signBatch(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
@@ -92,9 +93,9 @@ func (s lineSigner) SubmitLines(
 	return s.repos[repository].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch})
 }
 
-// TestSubmittingLines submits unsigned operations, which are accepted only if the server has the caller's
-// key.
-func TestSubmittingLines(t *testing.T) {
+// TestUnsignedLinesAreAcceptedOnlyIfServerHasCallersKey submits unsigned operations, which are accepted only
+// if the server has the caller's key.
+func TestUnsignedLinesAreAcceptedOnlyIfServerHasCallersKey(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.may = func(object.Identity, string, Action, ref.Name) bool { return true }

@@ -8,7 +8,7 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestDocumentedExamples,
+		TestDocumentedExamplesMatchAPIResponses,
 		TestEveryLinkLeadsSomewhere,
 		TestSettleRouteResolvesConflicts,
 		TestFilesAreSafeToShow,
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 		TestQueriesCannotReachUnreadableBranch,
 		TestRequestsAtATimeAreBounded,
 		TestMatchingETagGives304,
-		TestUpload,
+		TestUploadedFileSurvivesGCOnceASubmittedRowRefersToIt,
 		TestWideHistoriesHaveShortPageLinks,
 	)
 	m.Run()

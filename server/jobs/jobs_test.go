@@ -31,13 +31,13 @@ func callTimes(t *testing.T, want []int, job func(ctx context.Context, record fu
 	})
 }
 
-func TestEvery(t *testing.T) {
+func TestEveryCallsJobAtFixedInterval(t *testing.T) {
 	callTimes(t, []int{3, 6, 9}, func(ctx context.Context, record func() int) {
 		Every(ctx, 3*time.Second, func() { record() })
 	})
 }
 
-func TestRepeat(t *testing.T) {
+func TestRepeatWaitsForThePauseThatEachCallReturns(t *testing.T) {
 	callTimes(t, []int{2, 3, 5, 8}, func(ctx context.Context, record func() int) {
 		Repeat(ctx, 2*time.Second, func() time.Duration { return time.Duration(record()) * time.Second })
 	})

@@ -195,8 +195,9 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 	})
 }
 
-// TestBrowserSheetScrolls scrolls through a table that is taller than a browser allows a page to be.
-func TestBrowserSheetScrolls(t *testing.T) {
+// TestBrowserSheetScrollsHugeTableRenderingFewRows scrolls through a table that is taller than a browser
+// allows a page to be.
+func TestBrowserSheetScrollsHugeTableRenderingFewRows(t *testing.T) {
 	const rows = 300_000
 	file := []byte("sku,name\n")
 	for i := range rows {

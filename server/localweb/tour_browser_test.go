@@ -147,9 +147,9 @@ func (h *sheetDriver) inspect(name string) {
 	}
 }
 
-// TestBrowserEveryPage opens each kind of page, with hostile text wherever users can write. With AERGO_AXE it
-// also audits them. Each page is a subtest, so that -run can choose it.
-func TestBrowserEveryPage(t *testing.T) {
+// TestBrowserEveryPageShowsItsTextAndNoInternalNames opens each kind of page, with hostile text wherever
+// users can write. With AERGO_AXE it also audits them. Each page is a subtest, so that -run can choose it.
+func TestBrowserEveryPageShowsItsTextAndNoInternalNames(t *testing.T) {
 	r := newShop(t)
 	s := serveWithAPI(t, r, fiveDelegates{r})
 	head, err := r.Show(t.Context(), "master")

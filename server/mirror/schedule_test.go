@@ -8,7 +8,7 @@ import (
 	"aergo/server/daemon/setting"
 )
 
-func TestRules(t *testing.T) {
+func TestScheduleRulesAreParsedAndInvalidOnesRefused(t *testing.T) {
 	for line, want := range map[string]job{
 		"a/b:ours from master every 1h":                         {"a/b", "ours", "", "master", time.Hour, ""},
 		"a:ours from master every 1h as nightly":                {"a", "ours", "", "master", time.Hour, "nightly"},

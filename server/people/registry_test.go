@@ -93,7 +93,7 @@ func TestChangesThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestTokensEnd(t *testing.T) {
+func TestTokensStopWorkingWhenExpiredOrRemoved(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	b := Open(t.TempDir(), Options{Clock: func() time.Time { return now }})

@@ -19,10 +19,10 @@ import (
 
 var update = flag.Bool("update", false, "write what the clients print to testdata/clients")
 
-// TestClients has real Postgres tools inspect a repository, and compares their output with testdata/clients.
-// It needs a Java runtime and Debian's postgresql-client, libpostgresql-jdbc-java, python3-sqlalchemy,
-// python3-psycopg2 and python3-pandas.
-func TestClients(t *testing.T) {
+// TestClientsInspectRepositoryWithRecordedOutput has real Postgres tools inspect a repository, and compares
+// their output with testdata/clients. It needs a Java runtime and Debian's postgresql-client,
+// libpostgresql-jdbc-java, python3-sqlalchemy, python3-psycopg2 and python3-pandas.
+func TestClientsInspectRepositoryWithRecordedOutput(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	driver := cmp.Or(os.Getenv("AERGO_PGJDBC"), "/usr/share/java/postgresql.jar")
 

@@ -60,7 +60,7 @@ func TestConflictsWithPartialIndexesAreFound(t *testing.T) {
 	c.check("INSERT INTO people (mail) VALUES ('a') ON CONFLICT (mail) WHERE NOT (gone IS NOT NULL) DO NOTHING", "0A000")
 }
 
-func TestEnumsMerge(t *testing.T) {
+func TestMergedTableUsesNewEnumLabelAndTextForDroppedEnum(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.run(
 		"CREATE TYPE size AS ENUM ('small', 'large')", "CREATE TYPE gone AS ENUM ('b', 'a')", "SELECT aergo_commit('types')",

@@ -15,9 +15,10 @@ import (
 	"aergo/repo"
 )
 
-// TestDumps moves databases between Debian's PostgreSQL 15 and repositories, with pg_dump, psql and
-// pg_restore. Each copy ends in Postgres, whose dump of it must equal that of the original.
-func TestDumps(t *testing.T) {
+// TestDumpsRoundTripBetweenPostgresAndRepository moves databases between Debian's PostgreSQL 15 and
+// repositories, with pg_dump, psql and pg_restore. Each copy ends in Postgres, whose dump of it must equal
+// that of the original.
+func TestDumpsRoundTripBetweenPostgresAndRepository(t *testing.T) {
 	cluster := pgcluster.Start(t)
 	newDatabase := func(t *testing.T, name string) string {
 		runClient(t, "", "psql", "-X", "-c", "CREATE DATABASE "+name, cluster)

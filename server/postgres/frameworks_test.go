@@ -16,10 +16,10 @@ import (
 
 var nodeModules = flag.String("node-modules", "", "the folder with the packages of testdata/frameworks/node/package.json")
 
-// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files hold
-// the programs' output with PostgreSQL 15 at DATABASE_URL. `make interop SUITE=frameworks` lists the
-// prerequisites.
-func TestFrameworks(t *testing.T) {
+// TestFrameworksGiveSameOutputAsWithPostgres runs migrations, introspection, reads and writes with each
+// framework. The .out files hold the programs' output with PostgreSQL 15 at DATABASE_URL. `make interop
+// SUITE=frameworks` lists the prerequisites.
+func TestFrameworksGiveSameOutputAsWithPostgres(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	for _, f := range []struct {
 		name, folder string
@@ -52,9 +52,9 @@ func TestFrameworks(t *testing.T) {
 	}
 }
 
-// TestPgbench runs the standard script with several clients in each protocol, and checks that the balances
-// add up.
-func TestPgbench(t *testing.T) {
+// TestPgbenchBalancesAddUpAfterRunsInEveryProtocol runs the standard script with several clients in each
+// protocol, and checks that the balances add up.
+func TestPgbenchBalancesAddUpAfterRunsInEveryProtocol(t *testing.T) {
 	w := newEmptyWorld(t)
 	runAgainst(t, w, "", "pgbench", "-i", "-q", w.address)
 	for _, protocol := range []string{"simple", "extended", "prepared"} {

@@ -42,7 +42,7 @@ func testLocksMakeClientsTakeTurns(t *testing.T, newWorld func(testing.TB) *worl
 	}
 }
 
-func TestRowLocks(t *testing.T) { inOldAndNewWorld(t, testRowLocks) }
+func TestRowLocksBlockOtherSessionsOnlyOnLockedRows(t *testing.T) { inOldAndNewWorld(t, testRowLocks) }
 
 func testRowLocks(t *testing.T, newWorld func(testing.TB) *world) {
 	w := newWorld(t)
@@ -65,7 +65,7 @@ func testRowLocks(t *testing.T, newWorld func(testing.TB) *world) {
 	a.check("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE", "40001")
 }
 
-func TestAdvisoryLocks(t *testing.T) {
+func TestAdvisoryLocksExcludeOtherSessionsUntilReleased(t *testing.T) {
 	w := newOldWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	a.check("SELECT pg_advisory_lock(7), pg_try_advisory_lock(7), pg_try_advisory_lock_shared(8)", "|t|t")

@@ -14,7 +14,7 @@ func (c *client) succeed(script string) {
 	must.Do(c.t, err)
 }
 
-func TestVersionControl(t *testing.T) {
+func TestSQLProceduresBranchCommitMergeResolveAndRevert(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")
 	a.check(

@@ -24,7 +24,7 @@ import (
 
 const endlessCTE = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
 
-func TestLogin(t *testing.T) {
+func TestLoginRefusesWrongPasswordDatabaseOrEncoding(t *testing.T) {
 	w := newWorld(t)
 	for want, change := range map[string]func(*pgx.ConnConfig){
 		"": func(c *pgx.ConnConfig) {
@@ -130,7 +130,7 @@ func TestDescribeRunsNothing(t *testing.T) {
 	}
 }
 
-func TestReturning(t *testing.T) {
+func TestReturningSendsChangedRowsToClient(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	var id, balance int
 	err := c.QueryRow(t.Context(), "INSERT INTO accounts SELECT max(id) + 1, $1, 7 FROM accounts RETURNING id, balance", "Cy").Scan(&id,
@@ -181,7 +181,7 @@ func (c *client) exchange(all ...pgproto3.FrontendMessage) string {
 	}
 }
 
-func TestPortals(t *testing.T) {
+func TestPortalsSuspendAndResumeUntilTransactionEnds(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	type messages = []pgproto3.FrontendMessage
 	open := func(name, sql string) messages {
@@ -213,7 +213,7 @@ func TestPortals(t *testing.T) {
 	}
 }
 
-func TestCommands(t *testing.T) {
+func TestSessionCommandsChangeSettingsAndMoveCursors(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
 		"SET application_name = 'it''s'; SET my.own TO a, 1.5; SHOW my.own; SHOW TRANSACTION ISOLATION LEVEL",
@@ -280,7 +280,7 @@ func TestExceptionsAreNull(t *testing.T) {
 	)
 }
 
-func TestCopy(t *testing.T) {
+func TestCopyReadsAndWritesTextAndCSVAndRefusesBadRows(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	from := func(sql, data string) string {
 		tag, err := c.PgConn().CopyFrom(t.Context(), strings.NewReader(data), sql)
@@ -314,7 +314,7 @@ func TestCopy(t *testing.T) {
 	}
 }
 
-func TestCopyBinary(t *testing.T) {
+func TestCopyBinaryRoundTripsRows(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	rows := pgx.CopyFromRows([][]any{{3, "", 0.25}, {4, nil, nil}})
 	_, err := c.CopyFrom(t.Context(), pgx.Identifier{"accounts"}, []string{"id", "owner", "balance"}, rows)
@@ -367,7 +367,7 @@ func TestClientThatDoesNotRead(t *testing.T) {
 	slow.check("ROLLBACK; SELECT sum(balance) FROM accounts", "ROLLBACK; 2")
 }
 
-func TestLimits(t *testing.T) {
+func TestExceedingConnectionOrSessionLimitsIsRefused(t *testing.T) {
 	w := newWorld(t, func(o *Options) {
 		connect := o.Connect
 		o.Connections, o.Connect = 1, func(ctx context.Context, login Login) (*database.Database, error) {

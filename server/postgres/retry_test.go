@@ -82,7 +82,7 @@ func TestCursorsWithHold(t *testing.T) {
 	)
 }
 
-func TestLockTable(t *testing.T) { inOldAndNewWorld(t, testLockTable) }
+func TestLockTableBlocksConflictingLocksButNotReads(t *testing.T) { inOldAndNewWorld(t, testLockTable) }
 
 func testLockTable(t *testing.T, newWorld func(testing.TB) *world) {
 	w := newWorld(t)

@@ -66,7 +66,7 @@ func TestConcurrentTransactionsCommitOrConflict(t *testing.T) {
 	}
 }
 
-func TestSavepoints(t *testing.T) {
+func TestRollbackToSavepointUndoesOnlyLaterWork(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
 		"SAVEPOINT a", "25P01",

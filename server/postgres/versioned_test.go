@@ -202,8 +202,9 @@ func TestCascadeOfMoreThanOneTransaction(t *testing.T) {
 		"INSERT INTO t SELECT 2000 + i, 2, 2000 + (i + 1) % 1000, repeat('x', 640) FROM generate_series(0, 999) i", "54000")
 }
 
-// TestEdition2 checks that the statements that release 0.3 supported work in a repository of edition 2.
-func TestEdition2(t *testing.T) {
+// TestEdition2RepositoryRunsStatementsOfOlderRelease checks that the statements that release 0.3 supported
+// work in a repository of edition 2.
+func TestEdition2RepositoryRunsStatementsOfOlderRelease(t *testing.T) {
 	opts := repotest.Options(t)
 	opts.Edition = new(uint64(editions.Edition2))
 	w := newWorldWithOptions(t, opts)

@@ -15,7 +15,7 @@ func formatTokens(x Syntax, source string) string {
 	return strings.Join(all, " ")
 }
 
-func TestTokens(t *testing.T) {
+func TestTokensFollowSQLiteOrPostgresSyntax(t *testing.T) {
 	const same = ""
 	for _, c := range []struct{ source, sqlite, postgres string }{
 		{"a$1 Ä_b;", "w:a$1 w:Ä_b s:;", same},
@@ -50,7 +50,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-func TestEscapes(t *testing.T) {
+func TestUnquotedDecodesPostgresEscapeStrings(t *testing.T) {
 	for source, want := range map[string]string{
 		`E'\t\q\\'''`: "\tq\\'", `e'\xc3\xa4\303\244'`: "ää", `E'\u00e4\U0001F600'`: "ä😀", `E'\u12'`: "\xff", `E'\ud800'`: "\xff",
 	} {
@@ -60,7 +60,7 @@ func TestEscapes(t *testing.T) {
 	}
 }
 
-func TestCursor(t *testing.T) {
+func TestCursorAcceptsAllWordsOrNoneAndStopsAtEnd(t *testing.T) {
 	c, _ := SQLite.Cursor(`Order /* so */ BY a, "by" `)
 	if c.Accept("order", "a") || !c.Is("by", "order") || !c.Accept("order", "by") {
 		t.Fatal("words are accepted all together or not at all")

@@ -59,7 +59,7 @@ func pending(t *testing.T, r repo.API) uint64 {
 
 const stock = `CREATE TABLE stock (id TEXT PRIMARY KEY, n INTEGER, price DECIMAL(10,2), note TEXT, sold BOOL, tags LIST)`
 
-func TestRowsChange(t *testing.T) {
+func TestInsertUpdateAndDeleteChangeAndCountRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
@@ -143,9 +143,9 @@ func TestUpsertSeesEarlierRowsOfStatement(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestDefaults creates rows in every way that a statement can. A default applies only to a column that the
-// statement omits, not to an explicit NULL.
-func TestDefaults(t *testing.T) {
+// TestDefaultsApplyToOmittedColumnsButNotToExplicitNull creates rows in every way that a statement can. A
+// default applies only to a column that the statement omits, not to an explicit NULL.
+func TestDefaultsApplyToOmittedColumnsButNotToExplicitNull(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER DEFAULT 7, s TEXT NOT NULL DEFAULT 'new')", "CREATE TABLE t 0-0"},
@@ -189,7 +189,7 @@ func TestStatementsBecomeOperations(t *testing.T) {
 	}
 }
 
-func TestTransactions(t *testing.T) {
+func TestTransactionsCommitOrRollBackAsAWhole(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 5), ('b', 7)")
 	before := pending(t, r)
@@ -280,7 +280,7 @@ func TestMergeSumsUpdatesOfTwoBranches(t *testing.T) {
 	}
 }
 
-func TestTablesChange(t *testing.T) {
+func TestCreateAlterAndDropChangeTableDefinitions(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INTEGER NOT NULL, day DATE, PRIMARY KEY (id))", "CREATE TABLE t 0-0"},
@@ -407,8 +407,9 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestLongValues reads a long value, which is stored outside its row, in the same script that writes it.
-func TestLongValues(t *testing.T) {
+// TestLongValuesAreReadableInTheScriptThatWritesThem reads a long value, which is stored outside its row, in
+// the same script that writes it.
+func TestLongValuesAreReadableInTheScriptThatWritesThem(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},

@@ -8,8 +8,8 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// TestLongManyRows changes more rows than the writer of a script buffers in memory.
-func TestLongManyRows(t *testing.T) {
+// TestLongScriptChangesMoreRowsThanItBuffers changes more rows than the writer of a script buffers in memory.
+func TestLongScriptChangesMoreRowsThanItBuffers(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER)", "CREATE TABLE t 0-0"},

@@ -33,7 +33,7 @@ func runWith(t *testing.T, r repo.API, script string, params []param.Param) stri
 	return strings.Join(lines, "; ")
 }
 
-func TestParameters(t *testing.T) {
+func TestParametersBindAsValuesTypedByContext(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock)
 	for _, c := range [][]string{

@@ -6,7 +6,7 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-func TestReturning(t *testing.T) {
+func TestReturningYieldsInsertedUpdatedAndDeletedRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 7, price DECIMAL(8,2), day DATE)", "CREATE TABLE t 0-0"},

@@ -13,7 +13,7 @@ import (
 
 const priced = "CREATE TABLE t (id INT PRIMARY KEY, price DECIMAL); INSERT INTO t VALUES (1, 9.50), (2, 10.25), (3, 0.10)"
 
-func TestViews(t *testing.T) {
+func TestViewsCanBeQueriedAndInvalidDefinitionsAreRefused(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, priced)
 	steps{

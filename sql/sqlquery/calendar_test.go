@@ -17,7 +17,7 @@ func formatTimeOrError(at time.Time, err error) string {
 	return at.Format("2006-01-02 15:04:05.999")
 }
 
-func TestTruncate(t *testing.T) {
+func TestTruncateTimeRoundsDownToStartOfUnit(t *testing.T) {
 	for unit, want := range map[string]string{
 		"Seconds": "2024-01-31 13:05:09", "day": "2024-01-31 00:00:00", "week": "2024-01-29 00:00:00",
 		"quarter": "2024-01-01 00:00:00", "decade": "2020-01-01 00:00:00", "fortnight": "error",
@@ -28,7 +28,7 @@ func TestTruncate(t *testing.T) {
 	}
 }
 
-func TestAdd(t *testing.T) {
+func TestAddIntervalShiftsTimeAndRefusesInvalidIntervals(t *testing.T) {
 	for interval, want := range map[string]string{
 		"1 mon": "2024-02-29 13:05:09.25", "-2 months 1d": "2023-12-01 13:05:09.25", "1.5 days": "2024-02-02 01:05:09.25",
 		"-01:05:09.25": "2024-01-31 12:00:00", "750ms": "2024-01-31 13:05:10", "60": "2024-01-31 13:06:09.25",

@@ -96,7 +96,7 @@ func TestScriptsAreBounded(t *testing.T) {
 	cases{{longest, "1"}, {longest + " ", "error: line 1, column 1: the script has more than 16 MiB"}}.check(t, r, "")
 }
 
-func TestExactNumbers(t *testing.T) {
+func TestQueriesComputeExactlyWithDecimalsAndBigIntegers(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{
 		"p": "id,price,n,note\n1,1.10,5,a\n2,2.675,-3,b\n3,1.1,7,a\n4,100000000000000000.25,2,c\n",
@@ -238,9 +238,9 @@ func TestRevisionsAndFields(t *testing.T) {
 	cases{{"SELECT sum(n), count(*) FROM t", "3.5|2"}, {"SELECT max(height) FROM aergo_log", "1"}}.check(t, r, "v1")
 }
 
-// TestLargeTables queries a table with a long value, which is stored outside its row, and a table with more
-// columns than SQLite supports.
-func TestLargeTables(t *testing.T) {
+// TestQueriesReadVeryWideTablesAndLongValues queries a table with a long value, which is stored outside its
+// row, and a table with more columns than SQLite supports.
+func TestQueriesReadVeryWideTablesAndLongValues(t *testing.T) {
 	r := repotest.New(t)
 	names, cells := []string{"id"}, []string{"1"}
 	for i := range 2_500 {
@@ -280,9 +280,9 @@ func TestColumnsThatChange(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestGroups groups rows by a text column with missing and empty values, values that differ only in case, and
-// a value that looks like a number.
-func TestGroups(t *testing.T) {
+// TestGroupByKeepsNullEmptyAndDifferentlyCasedTextApart groups rows by a text column with missing and empty
+// values, values that differ only in case, and a value that looks like a number.
+func TestGroupByKeepsNullEmptyAndDifferentlyCasedTextApart(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{
 		"p": "id,town,n,note\n1,Rome,5,a\n2,Oslo,-3,b\n3,,7,a\n4,Rome,2,\n5,rome,1,c\n6,12,4,c\n7,Ätna,3,d\n8,Rome,5,a\n",

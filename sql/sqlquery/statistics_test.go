@@ -13,7 +13,7 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-func TestStatistics(t *testing.T) {
+func TestStatisticsComputeMedianVarianceAndStandardDeviation(t *testing.T) {
 	r := repotest.New(t)
 	of := func(values string) string { return " FROM (SELECT column1 AS x FROM (VALUES " + values + "))" }
 	const all = "SELECT median(x), var_pop(x), stddev_pop(x), variance(x), var_samp(x), stddev(x), stddev_samp(x)"

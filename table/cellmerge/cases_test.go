@@ -121,7 +121,7 @@ var cases = []struct{ name, story string }{
 		hub: r.v=[1,2]; ann < hub; bob < hub; ann: r.v>1; bob: r.v<3; ann < bob; ann ? r.v [2,3]`},
 }
 
-func TestCases(t *testing.T) {
+func TestMergeCasesGiveExpectedCellsAndConflicts(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(false, false)

@@ -16,9 +16,9 @@ var (
 	strict    = flag.Bool("strict", false, "a question too many is a fault, which shows its history")
 )
 
-// TestHistories checks the merge rules against a reference model, in random histories of three to five
-// people. In every eighth history each merge is also made in the other direction.
-func TestHistories(t *testing.T) {
+// TestMergesAgreeWithModelInRandomHistories checks the merge rules against a reference model, in random
+// histories of three to five people. In every eighth history each merge is also made in the other direction.
+func TestMergesAgreeWithModelInRandomHistories(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) { checkHistories(t, historycheck.Play, opts, false, histories.For(t), 500) })
 		// The effects of calls are not available as cell operations, so more cells stay in conflict.

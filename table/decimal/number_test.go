@@ -19,7 +19,7 @@ func number(t *testing.T, text string) Number {
 	return n
 }
 
-func TestArithmetic(t *testing.T) {
+func TestArithmeticGivesExpectedDigitsAndScale(t *testing.T) {
 	for _, test := range []struct{ a, op, b, want string }{
 		{"0.1", "+", "0.2", "0.3"},
 		{"1.10", "+", "2", "3.10"},
@@ -59,7 +59,7 @@ func TestArithmetic(t *testing.T) {
 	}
 }
 
-func TestRounding(t *testing.T) {
+func TestRoundTruncateAndFloorEachRoundInTheirDirection(t *testing.T) {
 	for _, test := range []struct {
 		n      string
 		digits int
@@ -102,7 +102,7 @@ func TestParseAcceptsOnlyDecimalSyntax(t *testing.T) {
 	}
 }
 
-func TestOrder(t *testing.T) {
+func TestCompareOrdersNumbersByValueBeforeOtherText(t *testing.T) {
 	sorted := []string{"-100000000000000000000", "-2", "-1.50", "0", "0.1", "1.5", "2", "10", "99999999999999999999", "", "007", "abc"}
 	for i, a := range sorted {
 		for j, b := range sorted {

@@ -7,8 +7,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestRowFilter compares the filter with a map of counts.
-func TestRowFilter(t *testing.T) {
+// TestRowFilterReportsExactlyTheRepeatedKeys compares the filter with a map of counts.
+func TestRowFilterReportsExactlyTheRepeatedKeys(t *testing.T) {
 	random := random.New(t)
 	for _, keys := range []int{1, 40, 50, 10_000} {
 		f, counts := New(), map[uint64]int{}

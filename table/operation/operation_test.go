@@ -66,7 +66,7 @@ func TestDecoderAndBuilderRefuse(t *testing.T) {
 	}
 }
 
-func TestBuilderLimits(t *testing.T) {
+func TestBuilderRefusesOperationsBeyondPayloadLimit(t *testing.T) {
 	b := NewBuilder(indexNamer(names))
 	op := Op{Code: Insert, Table: "t", Tuple: key.Append(nil, key.Int(1)),
 		Fields: []Arg{{Name: "a", Value: value.AppendBytes(nil, make([]byte, value.MaxBytes-64))}}}

@@ -23,7 +23,7 @@ func mustJSON(t testing.TB, text string) []byte {
 	return enc
 }
 
-func TestJSON(t *testing.T) {
+func TestJSONValuesRoundTripInCanonicalForm(t *testing.T) {
 	big255 := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 256), big.NewInt(1)).String()
 	tests := []struct {
 		in, want string // want is empty if it equals in
@@ -60,7 +60,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-func TestJSONRefuses(t *testing.T) {
+func TestParseJSONRefusesBadSyntaxAndValuesBeyondLimits(t *testing.T) {
 	tests := []struct {
 		in   string
 		want error
@@ -83,7 +83,7 @@ func TestJSONRefuses(t *testing.T) {
 	}
 }
 
-func TestJSONObject(t *testing.T) {
+func TestJSONObjectFlattensToFieldPathsAndRoundTrips(t *testing.T) {
 	tests := []struct{ in, names, want string }{
 		{`{"b":1,"a":"x"}`, "a b", `{"a":"x","b":1}`},
 		{`{"name":{"first":1,"last":{"x":null}},"e":{}}`, "e name.first name.last.x", `{"e":{},"name":{"first":1,"last":{"x":null}}}`},
@@ -261,7 +261,7 @@ func FuzzCheck(f *testing.F) {
 	})
 }
 
-func TestCheckRefuses(t *testing.T) {
+func TestCheckRefusesMalformedEncodingsAndOversizedOperands(t *testing.T) {
 	for _, bad := range [][]byte{
 		{}, {0x80}, {0x82, 0, 0}, {0x82, 1, 2}, {0x81, 1}, {0x83, 3, 0, 0x41, 5},
 		{0x84, 4, 0, 0, 0x41, 5}, {0x84, 4, 1, 1, 0x40}, {0x84, 4, 1, 0, 0x42, 0, 1},

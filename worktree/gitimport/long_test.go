@@ -30,9 +30,10 @@ type file struct {
 
 const fileCount = 3
 
-// TestLongRenames imports random git histories in which files are edited, renamed, deleted and merged, and
-// take names that other files have had. At every commit, each table must hold the rows of its own file.
-func TestLongRenames(t *testing.T) {
+// TestLongImportKeepsEachTableWithItsFileAcrossRenames imports random git histories in which files are
+// edited, renamed, deleted and merged, and take names that other files have had. At every commit, each table
+// must hold the rows of its own file.
+func TestLongImportKeepsEachTableWithItsFileAcrossRenames(t *testing.T) {
 	random.Each(t, 20, func(t *testing.T, seed uint64) {
 		script, commits := history(rand.New(rand.NewPCG(seed, 0)), 25)
 		folder := t.TempDir()

@@ -8,9 +8,10 @@ import (
 	"aergo/repo/editions"
 )
 
-// TestEdition2 executes the stored blocks that need the EVM. A change that makes it fail, such as another
-// version of go-ethereum, would alter the outcome of existing blocks, and so needs a new edition.
-func TestEdition2(t *testing.T) {
+// TestEdition2StoredEVMBlocksKeepTheirOutcome executes the stored blocks that need the EVM. A change that
+// makes it fail, such as another version of go-ethereum, would alter the outcome of existing blocks, and so
+// needs a new edition.
+func TestEdition2StoredEVMBlocksKeepTheirOutcome(t *testing.T) {
 	all := stored.Open(t, "../../../testdata/editions/2-evm.tar.gz")
 	census := stored.Execute(t, all)
 
@@ -29,8 +30,9 @@ func TestEdition2(t *testing.T) {
 //go:linkname rulesByEdition aergo/repo/editions.table
 var rulesByEdition [editions.Latest + 1]editions.Rules
 
-// TestEdition3 is like TestEdition2, for a failed transaction that a merge does not run again.
-func TestEdition3(t *testing.T) {
+// TestEdition3StoredEVMFailuresKeepTheirOutcome is like TestEdition2StoredEVMBlocksKeepTheirOutcome, for a
+// failed transaction that a merge does not run again.
+func TestEdition3StoredEVMFailuresKeepTheirOutcome(t *testing.T) {
 	const archive = "../../../testdata/editions/3-evm.tar.gz"
 	all := stored.Open(t, archive)
 	stored.Execute(t, all).Require(t, "edition 3", "order merge")

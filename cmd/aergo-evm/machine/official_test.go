@@ -57,10 +57,10 @@ type expectation struct {
 // maxGasLimit is the highest gas limit that can be configured.
 const maxGasLimit = 3_000_000_000
 
-// TestOfficialStateTests sets up the accounts of each test as an administrator would, and sends its signed
-// transaction. Deliberate differences from Ethereum are counted by reason, and any other difference fails the
-// test.
-func TestOfficialStateTests(t *testing.T) {
+// TestOfficialStateTestsPassExceptForKnownDifferences sets up the accounts of each test as an administrator
+// would, and sends its signed transaction. Deliberate differences from Ethereum are counted by reason, and
+// any other difference fails the test.
+func TestOfficialStateTestsPassExceptForKnownDifferences(t *testing.T) {
 	counts, empty := map[string]int{}, &world{t: t, runtime: program.New(), rows: map[string][]byte{}}
 	must.Do(t, filepath.WalkDir(*official, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".json") {

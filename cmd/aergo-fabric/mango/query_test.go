@@ -38,7 +38,7 @@ func run(t *testing.T, text string, size int, bookmark string) (keys, values, ne
 	return keys, values, next
 }
 
-func TestSelectors(t *testing.T) {
+func TestSelectorsMatchExpectedDocuments(t *testing.T) {
 	for _, test := range [][2]string{
 		{`{}`, "Zabcde"},
 		{`{"owner":"ada"}`, "a"},
@@ -121,7 +121,7 @@ func TestPagesOfEverySizeHaveTheSameOrder(t *testing.T) {
 	}
 }
 
-func TestFields(t *testing.T) {
+func TestQueryReturnsOnlyRequestedFields(t *testing.T) {
 	for fields, want := range map[string]string{
 		`[]`:                             documents["a"],
 		`["id","home.city","_id","age"]`: `{"home":{"city":"Oslo"},"id":9007199254740993}`,
@@ -133,7 +133,7 @@ func TestFields(t *testing.T) {
 	}
 }
 
-func TestBadQueries(t *testing.T) {
+func TestParseRejectsBadQueriesAndBookmarks(t *testing.T) {
 	for query, want := range map[string]string{
 		`owner = 'ada'`:                                 "must be a JSON object",
 		`{"selector":[]}`:                               "must be a JSON object",

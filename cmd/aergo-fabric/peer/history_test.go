@@ -168,7 +168,7 @@ func TestPushAndPull(t *testing.T) {
 	repotest.Sound(t, clone.Repo)
 }
 
-func TestProtectedBranch(t *testing.T) {
+func TestProtectedBranchRefusesSubmitButAcceptsApprovedMerge(t *testing.T) {
 	l := newGoLedger(t)
 	l.world.Change(l.Repo, repotest.Granted("bob", "*", directory.Write))
 	c, drafts := l.start(), l.startOnBranch("drafts")

@@ -71,8 +71,9 @@ func (n network) config(l *ledger, who string) peer.Config {
 	return config
 }
 
-// TestLongNetwork has two delegates, each with a daemon, a peer and chaincode. Both must endorse.
-func TestLongNetwork(t *testing.T) {
+// TestLongNetworkCommitsOnlyOneOfTwoConflictingUpdates has two delegates, each with a daemon, a peer and
+// chaincode. Both must endorse.
+func TestLongNetworkCommitsOnlyOneOfTwoConflictingUpdates(t *testing.T) {
 	n := network{t: t, folder: t.TempDir(), program: filepath.Join(t.TempDir(), "aergo")}
 	if out, err := exec.Command("go", "build", "-o", n.program, "aergo/cmd/aergo").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

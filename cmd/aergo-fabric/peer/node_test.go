@@ -19,7 +19,7 @@ import (
 
 var nodeProgram = program{"node", "--no-deprecation", "testdata/node/chaincode.js"}
 
-func TestNodeChaincode(t *testing.T) {
+func TestNodeChaincodePassesChaincodeSuite(t *testing.T) {
 	runSuite(t, nodeProgram)
 }
 
@@ -31,8 +31,8 @@ func TestNodeWithoutNetwork(t *testing.T) {
 	testWithoutNetwork(t, nodeProgram)
 }
 
-// TestNodeApplication runs Fabric's client library against two peers with TLS.
-func TestNodeApplication(t *testing.T) {
+// TestNodeApplicationCommitsThroughTwoPeersWithTLS runs Fabric's client library against two peers with TLS.
+func TestNodeApplicationCommitsThroughTwoPeersWithTLS(t *testing.T) {
 	l := newLedger(t, nodeProgram.start(t, "first", newSocket(t)))
 	l.configure("2", "ada", "bob")
 	server, user := newIdentity(t, "peer", nil), newIdentity(t, "eve", &l.authority)

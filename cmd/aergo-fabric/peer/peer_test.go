@@ -55,7 +55,7 @@ func TestClientsAreAuthenticated(t *testing.T) {
 	l.wantValue("a", "")
 }
 
-func TestBadProposals(t *testing.T) {
+func TestEvaluateRejectsBadProposals(t *testing.T) {
 	c := newGoLedger(t).start()
 	as := func(msp string, certificate []byte) func(*wire.Proposal) {
 		return func(p *wire.Proposal) { setCreator(p, wire.Marshal(wire.Identity{MSP: msp, Certificate: certificate})) }
@@ -281,9 +281,9 @@ type publicListener struct{ net.Listener }
 
 func (publicListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4zero, Port: 7051} }
 
-// TestBadConfigurations checks that Serve refuses invalid configurations. The test makes no connections: a
-// peer dials only for a proposal, and none of these peers becomes ready.
-func TestBadConfigurations(t *testing.T) {
+// TestServeRefusesBadConfigurations checks that Serve refuses invalid configurations. The test makes no
+// connections: a peer dials only for a proposal, and none of these peers becomes ready.
+func TestServeRefusesBadConfigurations(t *testing.T) {
 	l := newGoLedger(t)
 	l.set("other", "CREATE FUNCTION policy() AS RETURN 1; END;")
 	l.install("fresh", "chaincode")

@@ -16,7 +16,7 @@ func fromHex(t *testing.T, digits string) []byte {
 	return data
 }
 
-func TestEncoding(t *testing.T) {
+func TestMessagesEncodeToExpectedBytesAndDecodeBack(t *testing.T) {
 	for digits, message := range map[string]any{
 		"":                         &Message{},
 		"0a0161" + "0a00" + "1801": &Input{Args: [][]byte{[]byte("a"), nil}, IsInit: true},
@@ -37,7 +37,7 @@ func TestEncoding(t *testing.T) {
 	}
 }
 
-func TestMalformedMessages(t *testing.T) {
+func TestUnmarshalRejectsMalformedMessages(t *testing.T) {
 	for name, digits := range map[string]string{
 		"cut short":          "1a0561",
 		"wrong type":         "0a0161",

@@ -11,9 +11,9 @@ import (
 	"aergo/repo/local"
 )
 
-// TestIdentity checks where the name of the signing identity comes from. An environment variable overrides
-// the identity file, which overrides the operating system's user name.
-func TestIdentity(t *testing.T) {
+// TestIdentityPrefersVariableThenFileThenUserName checks where the name of the signing identity comes from.
+// An environment variable overrides the identity file, which overrides the operating system's user name.
+func TestIdentityPrefersVariableThenFileThenUserName(t *testing.T) {
 	home := t.TempDir()
 	variables := map[string]string{}
 	user := "grace"

@@ -44,7 +44,7 @@ func TestJSONErrorNamesFaultOfInvalidBlock(t *testing.T) {
 	}
 }
 
-func TestExitCodes(t *testing.T) {
+func TestClassifyGivesWrappedErrorsTheirExitCodes(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, c := range []struct {

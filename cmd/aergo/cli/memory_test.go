@@ -29,9 +29,9 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestSteadyPercent checks that garbage is collected when the heap reaches about steadyBytes, for any live
-// heap of up to half that size.
-func TestSteadyPercent(t *testing.T) {
+// TestSteadyPercentKeepsHeapGoalNearSteadyBytes checks that garbage is collected when the heap reaches about
+// steadyBytes, for any live heap of up to half that size.
+func TestSteadyPercentKeepsHeapGoalNearSteadyBytes(t *testing.T) {
 	const roots = 1 << 20
 	for live := uint64(5 << 20); live <= steadyBytes/2; live += 1 << 20 {
 		if goal := live + (live+roots)*uint64(steadyPercent(live, roots))/100; goal < steadyBytes*9/10 || goal > steadyBytes*11/10 {
@@ -45,9 +45,9 @@ func TestSteadyPercent(t *testing.T) {
 	}
 }
 
-// TestAfterCollection checks that the callback runs after later garbage collections too, not only after the
-// first.
-func TestAfterCollection(t *testing.T) {
+// TestAfterCollectionCallsBackRepeatedly checks that the callback runs after later garbage collections too,
+// not only after the first.
+func TestAfterCollectionCallsBackRepeatedly(t *testing.T) {
 	var calls atomic.Int32
 	afterCollection(func() { calls.Add(1) })
 	must.Become(t, "called after several collections", func() bool {

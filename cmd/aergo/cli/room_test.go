@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestMemoryFree(t *testing.T) {
+func TestMemoryFreeRespectsMachineAndCgroupLimits(t *testing.T) {
 	root := t.TempDir() + "/"
 	write := func(name, text string) {
 		t.Helper()

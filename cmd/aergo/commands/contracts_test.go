@@ -60,7 +60,7 @@ func TestUsageErrorsOfContractsNeedNoRepository(t *testing.T) {
 	})
 }
 
-func TestCall(t *testing.T) {
+func TestCallPassesArgumentsAndPrintsResultAndEvents(t *testing.T) {
 	d := &contractsAPI{result: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
 	d.result.Branch, d.result.Pending = "master", 2
 	m := contractsTerminal(t, d)

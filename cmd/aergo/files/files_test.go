@@ -57,7 +57,7 @@ func wantContent(t *testing.T, m *terminal.Terminal, name, want string) {
 	}
 }
 
-func TestUsageErrors(t *testing.T) {
+func TestFileCommandsRefuseBadUsage(t *testing.T) {
 	m := newTerminal(t, "a", "b")
 	m.Write("one", "1")
 	m.Refuses(map[string]string{
@@ -69,7 +69,7 @@ func TestUsageErrors(t *testing.T) {
 	})
 }
 
-func TestLs(t *testing.T) {
+func TestLsListsFilesOrSaysThereAreNone(t *testing.T) {
 	newTerminal(t, "p/a").Prints("BYTES  TYPE        PATH\n    3  text/plain  p/a\n", "file ls")
 	newTerminal(t, "p/a").Ends(problem.ExitDone, `"here":true}`, "file ls --json")
 	newTerminal(t).Ends(problem.ExitDone, "no files yet", "file ls")

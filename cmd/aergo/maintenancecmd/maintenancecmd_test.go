@@ -92,7 +92,7 @@ func TestUpgradeSaysWhatHappened(t *testing.T) {
 	m.Ends(problem.ExitDone, "too: ben, cyd\n", "upgrade")
 }
 
-func TestVolumes(t *testing.T) {
+func TestStoreVolumesReportsMissingAndIncompleteVolumes(t *testing.T) {
 	all := []blobstore.Volume{{Place: "own", There: true, Objects: 3}, {Place: "/b", There: true, Objects: 1, Lacking: 2}, {Place: "/c"}}
 	newTerminal(t, fakeAPI{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
 own          3   0 B  complete

@@ -37,7 +37,7 @@ func newTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Command(a)} })
 }
 
-func TestUsageErrors(t *testing.T) {
+func TestSQLCommandRefusesBadUsage(t *testing.T) {
 	newTerminal(t, &fakeAPI{}).Refuses(map[string]string{
 		"sql --serve --at v1":     "cannot be combined with other options",
 		"sql --param id SELECT":   "--param id=5",

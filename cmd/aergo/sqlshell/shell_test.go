@@ -64,7 +64,7 @@ func statements(ran []Statement) []string {
 	return all
 }
 
-func TestStatementsRun(t *testing.T) {
+func TestShellRunsTypedStatementsWhenComplete(t *testing.T) {
 	for _, c := range []struct {
 		typed []string
 		want  []string
@@ -90,9 +90,9 @@ func TestStatementsRun(t *testing.T) {
 	}
 }
 
-// TestTransactions checks that each statement of a transaction runs after the transaction's earlier changes,
-// and that only COMMIT makes the changes permanent.
-func TestTransactions(t *testing.T) {
+// TestTransactionCarriesEarlierChangesUntilCommitOrRollback checks that each statement of a transaction runs
+// after the transaction's earlier changes, and that only COMMIT makes the changes permanent.
+func TestTransactionCarriesEarlierChangesUntilCommitOrRollback(t *testing.T) {
 	_, ran := session{run: func(_ context.Context, s Statement) error {
 		if strings.HasPrefix(s.SQL, "BAD") {
 			return errors.New("no")
@@ -111,9 +111,9 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// TestInterrupt checks that Ctrl-C cancels a statement that would never end. Input typed ahead of Ctrl-C is
-// discarded, and input typed after it is run.
-func TestInterrupt(t *testing.T) {
+// TestInterruptCancelsStatementAndDiscardsTypedAheadInput checks that Ctrl-C cancels a statement that would
+// never end. Input typed ahead of Ctrl-C is discarded, and input typed after it is run.
+func TestInterruptCancelsStatementAndDiscardsTypedAheadInput(t *testing.T) {
 	shown, ran := session{run: func(ctx context.Context, s Statement) error {
 		if s.SQL == "SELECT 1;" {
 			return nil
@@ -129,7 +129,7 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-func TestCompletion(t *testing.T) {
+func TestTabCompletesKeywordsTablesAndColumns(t *testing.T) {
 	for typed, want := range map[string]string{
 		"sel\t1;\r":                         "select 1;",
 		"SEL\t1;\r":                         "SELECT 1;",
@@ -150,7 +150,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-func TestCommands(t *testing.T) {
+func TestDotCommandsPrintAnswersWithoutRunningSQL(t *testing.T) {
 	shown, ran := session{}.play(t, ".tables\r", ".help\r", ".nothing\r")
 	for _, want := range []string{"orders (id, customer, amount)\r\n", "Ctrl-C cancels a statement.\r\n", "Unknown command .nothing"} {
 		if !strings.Contains(shown, want) {

@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/lipgloss"
 )
 
-func TestProgress(t *testing.T) {
+func TestProgressDrawsAfterDelayLimitsRedrawsAndErasesLine(t *testing.T) {
 	s, _, err := terminal(80)
 	now := time.Unix(0, 0)
 	s.Now = func() time.Time { return now }
@@ -88,7 +88,7 @@ func TestProgressCountsTogether(t *testing.T) {
 	}
 }
 
-func TestPager(t *testing.T) {
+func TestPagerIsUsedOnlyForTextOnTerminal(t *testing.T) {
 	page := func(s *Streams, lines int) error {
 		stop := s.Page()
 		var writeErr error

@@ -52,7 +52,7 @@ func TestEnvironmentChoosesColorAndPager(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestErrorPrintsEscapedMessageAndHintToStandardError(t *testing.T) {
 	problem := Problem{Code: "not_found", Message: "branch \x1b[2Jx\nerror: <b> is \"gone\"", Hint: "run aergo branch"}
 	s, out, err := capture()
 	s.Quiet = true
@@ -79,7 +79,7 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-func TestNotes(t *testing.T) {
+func TestNoteAndDetailObeyQuietAndVerbose(t *testing.T) {
 	for _, tt := range []struct {
 		quiet, verbose bool
 		want           string
@@ -94,7 +94,7 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-func TestPrintJSON(t *testing.T) {
+func TestPrintJSONWritesOneLinePerValueWithoutEscapingHTML(t *testing.T) {
 	s, out, _ := capture()
 	for _, v := range []any{map[string]any{"a": "<&>\u2028", "b": nil}, []int{1}} {
 		must.Do(t, s.PrintJSON(v))
@@ -107,7 +107,7 @@ func TestPrintJSON(t *testing.T) {
 	}
 }
 
-func TestFormats(t *testing.T) {
+func TestBytesFormatsSizesInDecimalUnits(t *testing.T) {
 	for got, want := range map[string]string{
 		Bytes(0): "0 B", Bytes(999): "999 B", Bytes(1000): "1.0 kB", Bytes(61_700_000): "61.7 MB", Bytes(999_949): "999.9 kB",
 		Bytes(999_950): "1.0 MB", Bytes(-1500): "-1.5 kB", Bytes(9223372036854775807): "9.2 EB", Bytes(-9223372036854775808): "-9.2 EB",
@@ -131,7 +131,7 @@ func TestSuggest(t *testing.T) {
 	}
 }
 
-func TestTables(t *testing.T) {
+func TestTableAlignsColumnsAndFitsTerminalWidth(t *testing.T) {
 	fill := func(table *Table) {
 		table.Row("a", "1", "x")
 		table.Row("日本", "1,000", "evil\x1b[31m\nrow")
@@ -180,7 +180,7 @@ func TestTables(t *testing.T) {
 }
 
 // A long table is streamed: the number of buffered rows does not grow with its length.
-func TestLongTable(t *testing.T) {
+func TestTableIsStreamedWithBoundedBuffer(t *testing.T) {
 	s, out, _ := capture()
 	table := s.Table(Column{Title: "N", Right: true}, Column{Title: "WORD"})
 	const n = 3 * tableSampleRows
@@ -247,7 +247,7 @@ func TestResultsAreTextOrJSON(t *testing.T) {
 	}
 }
 
-func TestRowDiff(t *testing.T) {
+func TestPrintRowDiffMarksAddedRemovedAndChangedRows(t *testing.T) {
 	text := func(s string) *string { return &s }
 	diffs := []RowDiff{
 		{"people", "42", "", Changed, []FieldDiff{{"city", text("Bern"), text("Basel")}, {"note", nil, text("")}, {"x\n", text("1"), nil}}},
@@ -285,9 +285,9 @@ func BenchmarkTable(b *testing.B) {
 	table.Close()
 }
 
-// TestLive checks that each new text replaces the previous one on a terminal, and is printed after it
-// elsewhere.
-func TestLive(t *testing.T) {
+// TestLiveReplacesTextOnTerminalAndAppendsElsewhere checks that each new text replaces the previous one on a
+// terminal, and is printed after it elsewhere.
+func TestLiveReplacesTextOnTerminalAndAppendsElsewhere(t *testing.T) {
 	for _, c := range []struct {
 		streams Streams
 		want    string

@@ -46,7 +46,7 @@ var examples = []struct{ signature, values, selector, words string }{
 	{"(int8,(address,string))", `[-128,["0x00000000000000000000000000000000000000AB",""]]`, "", strings.Repeat("f", 62) + "80 40 ab 40 0"},
 }
 
-func TestExamples(t *testing.T) {
+func TestExampleCallsEncodeToExpectedBytesAndDecodeBack(t *testing.T) {
 	for _, e := range examples {
 		s, err := Parse(e.signature)
 		must.Do(t, err)

@@ -67,7 +67,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestQuantities(t *testing.T) {
+func TestUintReadsHexOrDecimalAndWritesHex(t *testing.T) {
 	for text, want := range map[string]string{
 		`"0x0"`: "0x0", `"0x00ff"`: "0xff", `255`: "0xff", `"255"`: "0xff", `"0xffffffffffffffff"`: "0xffffffffffffffff",
 		`"0x10000000000000000"`: "", `"0x"`: "", `""`: "", `-1`: "", `1.5`: "", `"0xg"`: "", `true`: "", `[1]`: "",

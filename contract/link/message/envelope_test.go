@@ -72,7 +72,7 @@ func TestFlippedBitChangesIDOrIsRejected(t *testing.T) {
 	}
 }
 
-func TestDeadlines(t *testing.T) {
+func TestEnvelopeIsLateAfterItsLastHeightOrTime(t *testing.T) {
 	e := &Envelope{LastHeight: 10, LastTime: 1000}
 	for _, c := range []struct {
 		height, time   int64

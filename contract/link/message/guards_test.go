@@ -176,7 +176,7 @@ func TestAFailureToExecuteIsNoOutcome(t *testing.T) {
 	}
 }
 
-func TestExpireRefuses(t *testing.T) {
+func TestExpireRefusesTimelyForeignOrMalformedMessages(t *testing.T) {
 	setUp := func(t *testing.T) *fixture {
 		f := newFixture(t)
 		f.Millis++
@@ -270,7 +270,7 @@ func (f *fixture) showState(state string) {
 
 func (f *fixture) settle() error { return f.Run(Settle, "acme", 1, f.id) }
 
-func TestSettleRefuses(t *testing.T) {
+func TestSettleRefusesMessageWithoutProvenOutcome(t *testing.T) {
 	check := contracttest.Refusals(t, newSent, (*fixture).settle)
 	check("frozen link", link.IsFrozen, (*fixture).freeze)
 	check("another message", "the proof is not about", func(f *fixture) { f.kind.Show(Inbox, nil, "other") })

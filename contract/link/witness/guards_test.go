@@ -144,7 +144,7 @@ func TestAppointRefusesRegistries(t *testing.T) {
 	})
 }
 
-func TestProposeRefuses(t *testing.T) {
+func TestProposeRefusesInvalidSignersAndStatements(t *testing.T) {
 	const tooFar, notNext = "too far from that of its block", "has come first"
 	check := contracttest.Refusals(t, newFixture, (*fixture).propose)
 	check("frozen link", link.IsFrozen, func(f *fixture) { f.Do("freeze", "erp", "why") })
@@ -170,7 +170,7 @@ func TestProposeRefuses(t *testing.T) {
 	contracttest.Expect(t, err, "not a witness statement")
 }
 
-func TestVoteRefuses(t *testing.T) {
+func TestVoteRefusesInvalidSignersAndBadOrEarlyVotes(t *testing.T) {
 	check := contracttest.Refusals(t, newProposed, func(f *fixture) error { return f.vote(f.signer, f.voteKind) })
 	check("unknown statement", "has no such statement", func(f *fixture) { f.statement.Number++ })
 	check("another word", "must be yes or no", func(f *fixture) { f.voteKind = witness.Proposed })

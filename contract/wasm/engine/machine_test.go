@@ -87,7 +87,7 @@ func moduleWithCode(code string, others ...modules.Function) string {
 }
 
 // The expected fuel costs were computed by hand from the specification.
-func TestFuel(t *testing.T) {
+func TestInstructionsUseExactlyTheSpecifiedFuel(t *testing.T) {
 	const entry, run = 32 + 1, 4
 	c := modules.Const
 	for name, want := range map[string]struct {

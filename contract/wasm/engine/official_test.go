@@ -61,8 +61,9 @@ type script struct {
 	trace   *[]string
 }
 
-// TestOfficial runs the tests of WebAssembly 2.0 from the folder AERGO_WASM_TESTS.
-func TestOfficial(t *testing.T) {
+// TestOfficialWebAssemblySuitePassesWithKnownDigest runs the tests of WebAssembly 2.0 from the folder
+// AERGO_WASM_TESTS.
+func TestOfficialWebAssemblySuitePassesWithKnownDigest(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(os.Getenv("AERGO_WASM_TESTS"), "*.json"))
 	files = slices.DeleteFunc(files, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "simd_") })
 	if len(files) == 0 {

@@ -130,7 +130,7 @@ func TestEachLimitHolds(t *testing.T) {
 }
 
 // Rewrite may accept or refuse a truncated or corrupted module, but must not panic.
-func TestDamagedModules(t *testing.T) {
+func TestRewriteDoesNotPanicOnDamagedModules(t *testing.T) {
 	r := random.New(t)
 	for n := range len(modules.Puppet) {
 		_, _ = Rewrite([]byte(modules.Puppet[:n]))

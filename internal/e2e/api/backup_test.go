@@ -128,9 +128,9 @@ func TestBackupsWhileInUse(t *testing.T) {
 	must.Do(t, errors.Join(other.Close(), r.Close()))
 }
 
-// TestStoppedBackups crashes a backup at each write in turn. The newest complete backup must be restorable,
-// and the next backup must succeed.
-func TestStoppedBackups(t *testing.T) {
+// TestCrashedBackupLeavesRestorableBackup crashes a backup at each write in turn. The newest complete backup
+// must be restorable, and the next backup must succeed.
+func TestCrashedBackupLeavesRestorableBackup(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
@@ -156,9 +156,9 @@ func TestStoppedBackups(t *testing.T) {
 	must.Do(t, r.Close())
 }
 
-// TestDamagedBackups flips a bit in every 37th byte of a backup in turn. A restore must either fail or
-// produce the original contents.
-func TestDamagedBackups(t *testing.T) {
+// TestDamagedBackupsNeverRestoreWrongContents flips a bit in every 37th byte of a backup in turn. A restore
+// must either fail or produce the original contents.
+func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
@@ -189,8 +189,9 @@ func TestDamagedBackups(t *testing.T) {
 
 func contents(t *testing.T, fs billy.Filesystem) string { return repotest.Snapshot(t, fs) }
 
-// TestBundles writes one branch and its tag to a bundle file, then clones and pulls from the bundle.
-func TestBundles(t *testing.T) {
+// TestBundlesCanBeClonedAndPulledFrom writes one branch and its tag to a bundle file, then clones and pulls
+// from the bundle.
+func TestBundlesCanBeClonedAndPulledFrom(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")

@@ -14,9 +14,9 @@ import (
 const closedBank = `CREATE TABLE a (id TEXT PRIMARY KEY, n INTEGER) CLOSED;
 CREATE FUNCTION open(who TEXT) AS INSERT INTO a (id, n) VALUES (who, 1); END;`
 
-// TestClosedContracts checks that each way of changing a closed table is refused, except for an
-// administrator's new version of its contract.
-func TestClosedContracts(t *testing.T) {
+// TestClosedTableRefusesChangesFromOutsideItsContract checks that each way of changing a closed table is
+// refused, except for an administrator's new version of its contract.
+func TestClosedTableRefusesChangesFromOutsideItsContract(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	ada := w.Init("town", "ada")

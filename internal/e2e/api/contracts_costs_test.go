@@ -103,8 +103,8 @@ func runWork(t *testing.T, r *repo.Repo, function string, sizes []int) (tree dtt
 	return tree, predicted, counted
 }
 
-// TestPredictedCosts bounds the error of the steps that are predicted for a call.
-func TestPredictedCosts(t *testing.T) {
+// TestPredictedCostsStayWithinErrorBounds bounds the error of the steps that are predicted for a call.
+func TestPredictedCostsStayWithinErrorBounds(t *testing.T) {
 	t.Parallel()
 	sizes := skewedSizes()
 	r := newWorkLedger(t, sizes)

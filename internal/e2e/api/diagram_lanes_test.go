@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-func TestGraph(t *testing.T) {
+func TestLanesDrawBranchesAndMergesAsGraph(t *testing.T) {
 	for _, c := range []struct {
 		blocks string // "name time parents..." for each block, head first
 		want   []string

@@ -83,8 +83,9 @@ func checkErased(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
 	}
 }
 
-// TestErase erases a secret, and checks that it stays erased through clones, pulls and a merge.
-func TestErase(t *testing.T) {
+// TestErasedValueStaysErasedAfterClonePullAndMerge erases a secret, and checks that it stays erased through
+// clones, pulls and a merge.
+func TestErasedValueStaysErasedAfterClonePullAndMerge(t *testing.T) {
 	t.Parallel()
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		a := newRepoWithLeak(t, w)
@@ -320,9 +321,9 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 	checkErased(t, w.Clone("a", "b", "bob"), w.Paths["b"])
 }
 
-// TestForgedErasures forges an erasure tag by which a mere writer replaces a chunk made in another
-// repository. A push must not bring the tag, and cloning the forged history must fail.
-func TestForgedErasures(t *testing.T) {
+// TestForgedErasuresAreRefusedByPushAndClone forges an erasure tag by which a mere writer replaces a chunk
+// made in another repository. A push must not bring the tag, and cloning the forged history must fail.
+func TestForgedErasuresAreRefusedByPushAndClone(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := newRepoWithLeak(t, w)

@@ -96,9 +96,9 @@ func TestPutFilesInPortionsGivesSameState(t *testing.T) {
 	}
 }
 
-// TestSlowFile stalls the input in the middle of a large file. Another handle must be able to change the
-// repository meanwhile.
-func TestSlowFile(t *testing.T) {
+// TestSlowFileInputDoesNotBlockOtherWriters stalls the input in the middle of a large file. Another handle
+// must be able to change the repository meanwhile.
+func TestSlowFileInputDoesNotBlockOtherWriters(t *testing.T) {
 	t.Parallel()
 	fs, opts := faultfs.New(), repotest.Options(t)
 	opts.Lock = lock.NewMemory("ada")
@@ -220,7 +220,7 @@ func TestPathsThatLeadOut(t *testing.T) {
 	}
 }
 
-func TestFilePatterns(t *testing.T) {
+func TestFilePatternsMatchNamesAndParentFolders(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		pattern, path string

@@ -98,7 +98,7 @@ func (s source) run(ctx context.Context, script string, dryRun bool) error {
 	return err
 }
 
-func TestRefusals(t *testing.T) {
+func TestSQLDefinitionsFailWithExpectedSQLState(t *testing.T) {
 	text, err := os.ReadFile("testdata/pgdefine_refusals.txt")
 	must.Do(t, err)
 	s := newSource(t, editions.Latest)

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 		TestPoolSchedulesTransactionsAfterNewContractOrRule,
 		TestRewritingNeverCountsASaleTwice,
 		TestScansOfAModuleAgreeWithAMap,
-		TestSlowFile,
+		TestSlowFileInputDoesNotBlockOtherWriters,
 		TestStoriesOfEdition1,
 	)
 	m.Run()

@@ -114,11 +114,11 @@ type submission struct {
 
 var errCrash = errors.New("the relay has died")
 
-// TestRelaySimulation runs random histories in which relays crash, duplicate, delay and falsify calls,
-// ledgers fork, targets and handlers refuse, and links freeze. After every step the number of tokens must be
-// unchanged. In the end every message must have exactly one outcome, which agrees with the calls that its
-// target ran.
-func TestRelaySimulation(t *testing.T) {
+// TestRelaySimulationKeepsTokensAndSettlesMessagesOnce runs random histories in which relays crash,
+// duplicate, delay and falsify calls, ledgers fork, targets and handlers refuse, and links freeze. After
+// every step the number of tokens must be unchanged. In the end every message must have exactly one outcome,
+// which agrees with the calls that its target ran.
+func TestRelaySimulationKeepsTokensAndSettlesMessagesOnce(t *testing.T) {
 	t.Parallel()
 	w, seen := newSimulatedWorld(t), map[string]int{}
 	var first []*mockBlock

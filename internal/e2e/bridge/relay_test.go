@@ -421,7 +421,7 @@ func TestRelaySkipsMessageOfUnconfirmedBlock(t *testing.T) {
 	want(t, carry(t, acme, shop)+log(acme), "shop:post 2")
 }
 
-func TestRelayBounds(t *testing.T) {
+func TestRelayedMessagesAreRefusedBeyondTheirLimits(t *testing.T) {
 	t.Parallel()
 	_, shop, acme := pair(t)
 	shop.Set("big", `CREATE PRIVATE FUNCTION text(doublings INTEGER) AS

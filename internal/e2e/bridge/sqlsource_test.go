@@ -12,7 +12,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestFile(t *testing.T) {
+func TestSQLSourceSelectsFromFileReadOnlyWithinSizeLimit(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "odd ?#% name.db")
 	db, err := sqlsource.Open(path, "")
 	must.Do(t, err)

@@ -14,8 +14,8 @@ func TestMain(m *testing.M) {
 		TestNoChangedProofIsTaken,
 		TestNoOrphanIsConfirmed,
 		TestRangesHaveTheRowsThatAModelGivesThem,
-		TestRelayBounds,
-		TestRelaySimulation,
+		TestRelayedMessagesAreRefusedBeyondTheirLimits,
+		TestRelaySimulationKeepsTokensAndSettlesMessagesOnce,
 		TestThroughTwoHubs,
 		TestFailedMessageRefundsCoinsAtEveryHop,
 	)

@@ -25,7 +25,7 @@ func decoded[T any](t *testing.T, answer string) (out T) {
 	return out
 }
 
-func TestAudit(t *testing.T) {
+func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t, &audit.Service{})
 	cyd := h.Hire("cyd", people.Admins)

@@ -123,7 +123,7 @@ func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
 	ben.Wants(401, "", shopStatus, nil)
 }
 
-func TestSCIM(t *testing.T) {
+func TestSCIMChangesToUsersAndGroupsControlAccess(t *testing.T) {
 	t.Parallel()
 	provider := accounts.NewProvider(t)
 	s := withProvider(t, provider)

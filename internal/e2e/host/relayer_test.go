@@ -150,7 +150,7 @@ func parametersOf(engine string, slotMillis uint64) directory.Network {
 	}
 }
 
-func TestDaemonsRelay(t *testing.T) {
+func TestDaemonsRelayMessageAndAnswerBetweenNetworks(t *testing.T) {
 	linkedNetworks(t, 1, parametersOf(directory.Instant, 300)).ask(t, 1)
 }
 

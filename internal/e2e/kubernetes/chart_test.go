@@ -20,7 +20,7 @@ import (
 	"aergo/internal/test/objectstore"
 )
 
-func TestChart(t *testing.T) {
+func TestChartRunsEveryModeAndRefusesBadValues(t *testing.T) {
 	if os.Getenv(folderVariable) == "" {
 		runInNamespaces(t)
 		return

@@ -28,9 +28,9 @@ import (
 
 var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
-// TestHistories checks a real repository against the reference model. People edit, merge and resolve
-// conflicts through the API, and at the end every block is executed again.
-func TestHistories(t *testing.T) {
+// TestRandomHistoriesMatchReferenceModel checks a real repository against the reference model. People edit,
+// merge and resolve conflicts through the API, and at the end every block is executed again.
+func TestRandomHistoriesMatchReferenceModel(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
 			eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
@@ -44,7 +44,8 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// TestHistoriesOfRivals is like TestHistories, for people who create different rows with the same key.
+// TestHistoriesOfRivals is like TestRandomHistoriesMatchReferenceModel, for people who create different rows
+// with the same key.
 func TestHistoriesOfRivals(t *testing.T) {
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
 		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {

@@ -19,8 +19,9 @@ import (
 
 var isWine = flag.Bool("wine", false, "aergo, cmd and hold in PATH start Windows programs")
 
-// TestStories runs the stories for all systems, and those in the folder of the program's system.
-func TestStories(t *testing.T) {
+// TestStoriesPassOnThisPlatform runs the stories for all systems, and those in the folder of the program's
+// system.
+func TestStoriesPassOnThisPlatform(t *testing.T) {
 	folders := []string{".", runtime.GOOS}
 	if *isWine {
 		folders = []string{".", "windows", "wine"}
@@ -38,9 +39,11 @@ func TestStories(t *testing.T) {
 	}})
 }
 
-func TestReadme(t *testing.T) { playPage(t, "README.md") }
+func TestReadmeCommandsPrintTheDocumentedOutput(t *testing.T) { playPage(t, "README.md") }
 
-func TestTutorial(t *testing.T) { playPage(t, "docs/start/tutorial.md") }
+func TestTutorialCommandsPrintTheDocumentedOutput(t *testing.T) {
+	playPage(t, "docs/start/tutorial.md")
+}
 
 // playPage runs the console blocks of a page, and compares their output but for hashes, times and paths.
 func playPage(t *testing.T, page string) {

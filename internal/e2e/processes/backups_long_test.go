@@ -18,14 +18,14 @@ import (
 	"aergo/internal/test/must"
 )
 
-var backups = flag.Duration("backups", 15*time.Second, "how long TestLongBackups takes a backup each second")
+var backups = flag.Duration("backups", 15*time.Second, "how long to take a backup each second")
 
-// TestLongBackups takes a backup each second while other processes put rows, increment counters, commit and
-// collect garbage as fast as they can. Every backup is then restored. It must pass fsck and verify, and
-// contain every change that was acknowledged before the backup began.
+// TestLongBackupsUnderLoadKeepAcknowledgedChanges takes a backup each second while other processes put rows,
+// increment counters, commit and collect garbage as fast as they can. Every backup is then restored. It must
+// pass fsck and verify, and contain every change that was acknowledged before the backup began.
 //
 //	go test -tags long -v -timeout 2h -run TestLongBackups ./internal/e2e/processes -backups 10m
-func TestLongBackups(t *testing.T) {
+func TestLongBackupsUnderLoadKeepAcknowledgedChanges(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	p := program{t, append(os.Environ(), "AERGO_HOME="+filepath.Join(folder, "home"), "AERGO_IDENTITY=ada")}

@@ -17,10 +17,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestDiskRemounts remounts a daemon's disk read-only and writable again while clients submit and put rows.
-// Reads and backups must keep working, refused writes must report an error, the daemon must log it, and no
-// acknowledged write may be lost. The test mounts a tmpfs, so it needs root.
-func TestDiskRemounts(t *testing.T) {
+// TestDiskRemountsLoseNoAcknowledgedWrite remounts a daemon's disk read-only and writable again while clients
+// submit and put rows. Reads and backups must keep working, refused writes must report an error, the daemon
+// must log it, and no acknowledged write may be lost. The test mounts a tmpfs, so it needs root.
+func TestDiskRemountsLoseNoAcknowledgedWrite(t *testing.T) {
 	folder := t.TempDir()
 	p := program{t, append(os.Environ(), "AERGO_HOME="+filepath.Join(folder, "home"), "AERGO_IDENTITY=ada")}
 	ledger := filepath.Join(folder, "root", "ledger")

@@ -17,14 +17,14 @@ import (
 
 const maxMiB = 512
 
-var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemory has")
+var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemoryOfCommandsOnLargeTableStaysInLimit has")
 
-// TestLongMemory runs commands on a large table, a hundredth of which changes on each of two branches. No
-// command may use more than maxMiB of memory. With ten million rows the test takes minutes, and 3 GB of
-// disk.
+// TestLongMemoryOfCommandsOnLargeTableStaysInLimit runs commands on a large table, a hundredth of which
+// changes on each of two branches. No command may use more than maxMiB of memory. With ten million rows the
+// test takes minutes, and 3 GB of disk.
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./internal/e2e/processes -memoryrows 10000000
-func TestLongMemory(t *testing.T) {
+func TestLongMemoryOfCommandsOnLargeTableStaysInLimit(t *testing.T) {
 	// The test is not parallel, because Linux counts the parent's peak memory towards a child's, and stories
 	// make this process large. Free the memory of finished stories and reset the peak.
 	debug.FreeOSMemory()

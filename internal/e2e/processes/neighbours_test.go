@@ -16,12 +16,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestNeighbours reads rows of one repository while another repository of the same daemon is under load. The
-// 99th percentile of the latency must stay within twice its idle value, or within a few milliseconds.
+// TestBusyRepositoryKeepsReadsOfAnotherFast reads rows of one repository while another repository of the same
+// daemon is under load. The 99th percentile of the latency must stay within twice its idle value, or within a
+// few milliseconds.
 //
 // In practice the client that creates the load has its own machine, so here it gets only idle processor time,
 // through chrt of util-linux. The latency when it has the daemon's priority is logged, but not checked.
-func TestNeighbours(t *testing.T) {
+func TestBusyRepositoryKeepsReadsOfAnotherFast(t *testing.T) {
 	l := newBusyDaemon(t)
 	quiet := filepath.Join(l.folder, "root", "quiet")
 	must.Do(t, os.MkdirAll(quiet, 0o755))

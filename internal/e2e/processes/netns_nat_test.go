@@ -100,10 +100,10 @@ func foundNetworkWith(first *delegate, own []string, others []*delegate, theirs 
 	}
 }
 
-// TestBehindNAT runs a network of four delegates. Ada has a public address and is the relay for the others,
-// who are behind NAT. Ben and Cyd connect directly by hole punching. Dan's router prevents that, so Dan stays
-// on the relay.
-func TestBehindNAT(t *testing.T) {
+// TestDelegatesConnectBehindNAT runs a network of four delegates. Ada has a public address and is the relay
+// for the others, who are behind NAT. Ben and Cyd connect directly by hole punching. Dan's router prevents
+// that, so Dan stays on the relay.
+func TestDelegatesConnectBehindNAT(t *testing.T) {
 	inNamespaces(t, func(w *virtualLAN) {
 		const relayed = "aergo_peers_relayed"
 		ada, adaID := newDelegate(w.site("ada"))
@@ -165,9 +165,10 @@ func TestBehindNAT(t *testing.T) {
 	})
 }
 
-// TestOnLAN runs a network whose Directory has no hosts or ports, and in which a machine changes its address.
-// It also checks that a daemon with the default settings sends no packets at all.
-func TestOnLAN(t *testing.T) {
+// TestDelegatesFindEachOtherOnLAN runs a network whose Directory has no hosts or ports, and in which a
+// machine changes its address. It also checks that a daemon with the default settings sends no packets at
+// all.
+func TestDelegatesFindEachOtherOnLAN(t *testing.T) {
 	inNamespaces(t, func(w *virtualLAN) {
 		quiet, quietID := newDelegate(w.site("quiet"))
 		quiet.nft("table ip count {\n chain out {\n type filter hook output priority 0\n oifname eth0 counter\n }\n}\n")

@@ -12,7 +12,7 @@ import (
 	"aergo/internal/bench"
 )
 
-// faultReport collects the results of TestNetworkFaults.
+// faultReport collects the results of TestNetworkFaultsLoseNoAcknowledgedTransaction.
 type faultReport struct {
 	phases []*faultPhase
 }

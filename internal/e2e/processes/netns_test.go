@@ -18,7 +18,7 @@ import (
 	"aergo/internal/bench"
 )
 
-var faultRounds = flag.Int("rounds", 1, "how often TestNetworkFaults has each fault")
+var faultRounds = flag.Int("rounds", 1, "how often TestNetworkFaultsLoseNoAcknowledgedTransaction has each fault")
 
 const (
 	// faultsFolder is the environment variable that names the test's working folder. It is set only in the
@@ -38,19 +38,19 @@ const (
 	cutDuration    = 5 * time.Second
 )
 
-// TestNetworkFaults runs a repository on four machines while clients on a fifth push and submit. Each machine
-// is a network namespace with its own address, user and folder. One delegate is killed and restarted, one is
-// cut off and reconnected, and one loses packets. In the end all delegates must have the same state, which
-// must contain every acknowledged transaction exactly once.
+// TestNetworkFaultsLoseNoAcknowledgedTransaction runs a repository on four machines while clients on a fifth
+// push and submit. Each machine is a network namespace with its own address, user and folder. One delegate is
+// killed and restarted, one is cut off and reconnected, and one loses packets. In the end all delegates must
+// have the same state, which must contain every acknowledged transaction exactly once.
 //
 // The test needs root, iproute2 and nftables. It runs each engine, or only the engine that -engine names.
-func TestNetworkFaults(t *testing.T) {
+func TestNetworkFaultsLoseNoAcknowledgedTransaction(t *testing.T) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
 		runFaults(&failureRecorder{T: t}, folder)
 		return
 	}
 	for _, engine := range bench.NetworkEngines() {
-		t.Run(engine, func(t *testing.T) { runInNamespaces(t, "TestNetworkFaults", engine) })
+		t.Run(engine, func(t *testing.T) { runInNamespaces(t, "TestNetworkFaultsLoseNoAcknowledgedTransaction", engine) })
 	}
 }
 
@@ -117,7 +117,7 @@ func (t *failureRecorder) Fatal(args ...any) {
 	t.T.Fatal(args...)
 }
 
-// runFaults is the body of TestNetworkFaults, which runs inside the namespaces.
+// runFaults is the body of TestNetworkFaultsLoseNoAcknowledgedTransaction, which runs inside the namespaces.
 func runFaults(t *failureRecorder, folder string) {
 	w := newVirtualLAN(t, folder)
 	delegates := w.foundNetwork("ada", "ben", "cyd", "dan")

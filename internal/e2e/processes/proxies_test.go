@@ -46,8 +46,9 @@ http {
 
 const tinyproxySettings = "Listen 127.0.0.1\nPort %s\nConnectPort %s\nBasicAuth ada secret\nLogFile \"%s\"\n"
 
-// TestProxies clones and pushes through Debian's nginx and tinyproxy-bin, which must be in PATH.
-func TestProxies(t *testing.T) {
+// TestCloneAndPushWorkThroughProxies clones and pushes through Debian's nginx and tinyproxy-bin, which must
+// be in PATH.
+func TestCloneAndPushWorkThroughProxies(t *testing.T) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
 	ada := program{t, []string{"PATH=" + os.Getenv("PATH"), "AERGO_HOME=" + in("home"), "AERGO_IDENTITY=ada"}}

@@ -21,14 +21,14 @@ import (
 	"aergo/internal/test/must"
 )
 
-var steady = flag.Duration("steady", 90*time.Second, "how long TestMoreSteadyMemory keeps a daemon busy")
+var steady = flag.Duration("steady", 90*time.Second, "how long TestMoreSteadyLoadKeepsMemoryFlat keeps a daemon busy")
 
-// TestMoreSteadyMemory keeps a daemon busy with a constant small load: submissions, reads, pages, and pushes
-// from a clone. Its memory in the end must be about the same as after five minutes, or after a third of the
-// run if that is shorter.
+// TestMoreSteadyLoadKeepsMemoryFlat keeps a daemon busy with a constant small load: submissions, reads,
+// pages, and pushes from a clone. Its memory in the end must be about the same as after five minutes, or
+// after a third of the run if that is shorter.
 //
-//	go test -tags long -v -timeout 2h -run TestMoreSteadyMemory ./internal/e2e/processes -steady 65m
-func TestMoreSteadyMemory(t *testing.T) {
+//	go test -tags long -v -timeout 2h -run TestMoreSteady ./internal/e2e/processes -steady 65m
+func TestMoreSteadyLoadKeepsMemoryFlat(t *testing.T) {
 	t.Parallel()
 	l := newBusyDaemon(t)
 	settled := min(5*time.Minute, *steady/3)

@@ -47,7 +47,7 @@ func loads(t testing.TB, n int) []workload.Load {
 }
 
 // On every workload, every engine must reach the same state as the serial engine.
-func TestEngines(t *testing.T) {
+func TestEveryEngineReachesTheSerialState(t *testing.T) {
 	for _, n := range []int{0, 1, 100} {
 		var results []Result
 		for _, load := range loads(t, n) {

@@ -97,7 +97,7 @@ func TestCrashClonesDiffer(t *testing.T) {
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestInjectedFaultsCauseShortWritesAndCrashes(t *testing.T) {
 	fs := New()
 	f, err := fs.Create("file")
 	check(t, err)
@@ -127,7 +127,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-func TestChrootShares(t *testing.T) {
+func TestChrootSharesFilesWithItsParent(t *testing.T) {
 	fs := New()
 	sub, err := fs.Chroot("a/b")
 	check(t, err)

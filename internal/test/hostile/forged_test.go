@@ -153,33 +153,33 @@ func withoutTags(forgeries []forgery) (all []tagForgery) {
 	return all
 }
 
-func TestForgedHeaders(t *testing.T) {
+func TestForgedHeadersAreRefusedByFetchAndPush(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, withoutTags(forgedHeaders()))
 	v.checkStillWorking(t)
 }
 
-func TestForgedBodies(t *testing.T) {
+func TestForgedBodiesAreRefusedByFetchAndPush(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
 		v.run(t, withoutTags(forgedBodies(v.f.Edition)))
 		v.checkStillWorking(t)
 	})
 }
 
-func TestForgedRights(t *testing.T) {
+func TestForgedRightsAreRefusedByFetchAndPush(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
 		v.run(t, withoutTags(forgedRights()))
 		v.checkStillWorking(t)
 	})
 }
 
-func TestForgedDirectories(t *testing.T) {
+func TestForgedDirectoriesAreRefusedByFetchAndPush(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, withoutTags(forgedDirectories()))
 	v.checkStillWorking(t)
 }
 
-func TestForgedObjects(t *testing.T) {
+func TestForgedObjectsAreRefusedByFetchAndPush(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, forgedObjects())
 	v.checkStillWorking(t)

@@ -79,9 +79,10 @@ func (g guest) effectivePermission() directory.Permission {
 	return directory.None
 }
 
-// TestRights tries every operation for every combination of permission, kind of grant and key state. A peer
-// that may not read must get the same response as for a repository that does not exist.
-func TestRights(t *testing.T) {
+// TestPeersCanDoOnlyWhatTheirRightsAllow tries every operation for every combination of permission, kind of
+// grant and key state. A peer that may not read must get the same response as for a repository that does not
+// exist.
+func TestPeersCanDoOnlyWhatTheirRightsAllow(t *testing.T) {
 	w := newWorld(t)
 	g := guests{w, map[string]key.Public{}}
 	var err error

@@ -8,9 +8,9 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestForgedBodies,
-		TestForgedHeaders,
-		TestForgedRights,
+		TestForgedBodiesAreRefusedByFetchAndPush,
+		TestForgedHeadersAreRefusedByFetchAndPush,
+		TestForgedRightsAreRefusedByFetchAndPush,
 		TestForgeriesInACopiedClone,
 		TestReplayedBatchesAreRefused,
 	)

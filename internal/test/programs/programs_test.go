@@ -137,7 +137,7 @@ func transcripts(t *testing.T, count int) (lines []string) {
 }
 
 // TestProgramsAreDeterministic checks that running programs is deterministic. It also logs the transcripts
-// that TestWasmAgrees compares.
+// that TestWasmAgreesWithNativeRunOnRandomPrograms compares.
 func TestProgramsAreDeterministic(t *testing.T) {
 	lines := transcripts(t, *many)
 	if again := transcripts(t, *many/10); !slices.Equal(again, lines[:len(again)]) {

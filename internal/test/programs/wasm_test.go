@@ -15,9 +15,9 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestWasmAgrees runs random programs natively and as WebAssembly under Node.js. The states, steps and
-// messages must be the same.
-func TestWasmAgrees(t *testing.T) {
+// TestWasmAgreesWithNativeRunOnRandomPrograms runs random programs natively and as WebAssembly under Node.js.
+// The states, steps and messages must be the same.
+func TestWasmAgreesWithNativeRunOnRandomPrograms(t *testing.T) {
 	const count = 400
 	binary := filepath.Join(t.TempDir(), "programs.wasm")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", binary, ".")

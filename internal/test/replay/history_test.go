@@ -26,7 +26,7 @@ func smallCase() *caseWriter {
 	return w
 }
 
-func TestSmallCase(t *testing.T) {
+func TestReplayOfSmallCaseCountsConflictsAndHandEdits(t *testing.T) {
 	got := replayHistory(t, faultfs.New(), smallCase().history(t), 1)
 	m := &got.Merges[0]
 	// The source's first transaction, on row a, conflicts in x and brings y. Its second, on row b, finds that
@@ -136,7 +136,7 @@ func TestLoadHistoryRefuses(t *testing.T) {
 	}
 }
 
-func TestDigest(t *testing.T) {
+func TestDigestSumsAddedRowsAndSubtractsRemovedOnes(t *testing.T) {
 	var d Digest
 	rows := [][]byte{[]byte("a"), []byte("b"), []byte("c"), []byte("d"), []byte("e")}
 	for _, r := range rows {

@@ -12,9 +12,9 @@ import (
 	"aergo/repo"
 )
 
-// TestLongSameEverywhere checks that a replay on disk with several workers matches one in memory with one
-// worker, and that the repository on disk verifies after it is reopened.
-func TestLongSameEverywhere(t *testing.T) {
+// TestLongReplayGivesSameResultOnDiskAndInMemory checks that a replay on disk with several workers matches
+// one in memory with one worker, and that the repository on disk verifies after it is reopened.
+func TestLongReplayGivesSameResultOnDiskAndInMemory(t *testing.T) {
 	h := load(t, shipped)
 	memory := faultfs.New()
 	want := replayHistory(t, memory, h, 1)

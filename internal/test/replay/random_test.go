@@ -219,10 +219,10 @@ func randomHistory(r *rand.Rand, commits int) *caseWriter {
 	return w
 }
 
-// TestRandomHistories replays generated histories, which have far more conflicts than real ones, and merges
-// whose result was discarded. Every state must match its record, every merge must find its bases, and every
-// block must be valid.
-func TestRandomHistories(t *testing.T) {
+// TestRandomHistoriesReplayAndVerify replays generated histories, which have far more conflicts than real
+// ones, and merges whose result was discarded. Every state must match its record, every merge must find its
+// bases, and every block must be valid.
+func TestRandomHistoriesReplayAndVerify(t *testing.T) {
 	r := random.New(t)
 	var excluded, edited int
 	for range rounds(3) {
@@ -248,11 +248,12 @@ func TestRandomHistories(t *testing.T) {
 	}
 }
 
-// TestTwoBranches merges two branches that have never been merged before. Wherever a three-way merge by cell
-// has a result, aergo must have the same one. Aergo may resolve more, because it sees the individual steps:
-// for example, both sides change a row alike and one then deletes it. The source never recreates a deleted
-// row, because its transactions know only the version of the old row, which would cause more exclusions.
-func TestTwoBranches(t *testing.T) {
+// TestMergeOfTwoBranchesAgreesWithThreeWayCellMerge merges two branches that have never been merged before.
+// Wherever a three-way merge by cell has a result, aergo must have the same one. Aergo may resolve more,
+// because it sees the individual steps: for example, both sides change a row alike and one then deletes it.
+// The source never recreates a deleted row, because its transactions know only the version of the old row,
+// which would cause more exclusions.
+func TestMergeOfTwoBranchesAgreesWithThreeWayCellMerge(t *testing.T) {
 	r := random.New(t)
 	clean, excluded := 0, 0
 	for range rounds(40) {

@@ -94,10 +94,10 @@ func histories() map[string]expectation {
 	return all
 }
 
-// TestHistories replays real git histories. The state must match the record after every commit. Every merge
-// must find the same bases as git, and agree row for row with a three-way merge by cell. Every block must be
-// valid when it is executed again.
-func TestHistories(t *testing.T) {
+// TestGitHistoriesReplayToRecordedStatesAndMerges replays real git histories. The state must match the record
+// after every commit. Every merge must find the same bases as git, and agree row for row with a three-way
+// merge by cell. Every block must be valid when it is executed again.
+func TestGitHistoriesReplayToRecordedStatesAndMerges(t *testing.T) {
 	for name, want := range histories() {
 		t.Run(name, func(t *testing.T) {
 			fs, h := faultfs.New(), load(t, want.folder)

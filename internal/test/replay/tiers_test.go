@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestHistories)
+	tier.NotShort(TestGitHistoriesReplayToRecordedStatesAndMerges)
 	m.Run()
 }

@@ -74,9 +74,10 @@ func loadTransfers(t testing.TB, folder fstest.MapFS) *Transfers {
 	return tr
 }
 
-// TestTransfers replays payments on one branch, and spread over several branches that are merged. The
-// balances must match the record after every block, and nothing may be excluded.
-func TestTransfers(t *testing.T) {
+// TestTransfersReplayAcrossBranchesWithoutExclusions replays payments on one branch, and spread over several
+// branches that are merged. The balances must match the record after every block, and nothing may be
+// excluded.
+func TestTransfersReplayAcrossBranchesWithoutExclusions(t *testing.T) {
 	all := map[string]*Transfers{"made": loadTransfers(t, randomTransfers(t, random.New(t)))}
 	if folder := os.Getenv(casesVariable); folder != "" {
 		real, err := LoadTransfers(os.DirFS(filepath.Join(folder, "eth-transfers")))

@@ -18,7 +18,7 @@ func TestLongScriptOfEveryOperation(t *testing.T) {
 	}
 }
 
-func TestLongHistoriesRepeat(t *testing.T) {
+func TestLongHistoriesRepeatForTheSameSeed(t *testing.T) {
 	first, err := Play(t.Context(), NewPlan(1), Options{})
 	must.Do(t, err)
 	second, err := Play(t.Context(), NewPlan(1), Options{})

@@ -10,11 +10,11 @@ import (
 	"aergo/internal/test/tier"
 )
 
-var economies = tier.Flag("economies", 10, "clusters that TestEconomies runs")
+var economies = tier.Flag("economies", 10, "clusters that TestEconomiesViolateNoRuleUnderFaults runs")
 
-// TestEconomies runs networks with stakes, fees and rewards through crashes, partitions, double signing and
-// broken governors. Even seeds use the engine dpos, and odd seeds use instant.
-func TestEconomies(t *testing.T) {
+// TestEconomiesViolateNoRuleUnderFaults runs networks with stakes, fees and rewards through crashes,
+// partitions, double signing and broken governors. Even seeds use the engine dpos, and odd seeds use instant.
+func TestEconomiesViolateNoRuleUnderFaults(t *testing.T) {
 	first, total, failed := random.Seed(t), simulator.Tally{}, 0
 	var governors simulator.Governors
 	for i := 0; i < economies.For(t) && failed < maxFailures; i++ {

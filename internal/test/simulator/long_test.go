@@ -9,8 +9,8 @@ import (
 	"aergo/internal/test/simulator"
 )
 
-// TestMoreSeeds runs more clusters than the ordinary test run has time for.
-func TestMoreSeeds(t *testing.T) {
+// TestMoreSeedsViolateNoRuleAndRepeatExactly runs more clusters than the ordinary test run has time for.
+func TestMoreSeedsViolateNoRuleAndRepeatExactly(t *testing.T) {
 	*replay = 10
 	eachEngine(t, func(t *testing.T, engine string) {
 		clusters := 40 // engines without slots send several times as many messages
@@ -21,11 +21,13 @@ func TestMoreSeeds(t *testing.T) {
 	})
 }
 
-func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20) }
+func TestLongClustersOfOtherSizesTolerateMaximumFaults(t *testing.T) {
+	runSizes(t, 5, 6, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20)
+}
 
-// TestHundredDelegates runs clusters of 100, of which 33 have stopped or misbehave. It takes minutes, so its
-// name keeps it out of make long.
-func TestHundredDelegates(t *testing.T) {
+// TestHundredDelegatesTolerate33FaultyOnes runs clusters of 100, of which 33 have stopped or misbehave. It
+// takes minutes, so its name keeps it out of make long.
+func TestHundredDelegatesTolerate33FaultyOnes(t *testing.T) {
 	for _, engine := range []string{"dpos", "instant"} {
 		for _, faults := range []string{"stopped", "mixed"} {
 			t.Run(engine+"/"+faults, func(t *testing.T) {

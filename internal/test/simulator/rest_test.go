@@ -29,9 +29,9 @@ func (w *world) engine(t *testing.T, host int) *dpos.Engine {
 	return engineOf(w, host).(*dpos.Engine)
 }
 
-// TestRest leaves clusters idle for a long time. No delegate may produce blocks or be charged with missed
-// slots, and the next work must become final as quickly as usual.
-func TestRest(t *testing.T) {
+// TestIdleClusterMakesNoBlocksUntilNewWork leaves clusters idle for a long time. No delegate may produce
+// blocks or be charged with missed slots, and the next work must become final as quickly as usual.
+func TestIdleClusterMakesNoBlocksUntilNewWork(t *testing.T) {
 	for _, n := range []int{1, 2, 4, 7} {
 		c, w := newFaultlessCluster(n, 1_000_000)
 		round := uint64(n + 1)
@@ -80,9 +80,10 @@ func (c *cluster) lastWork(w *world, head object.Hash) uint64 {
 	return 0
 }
 
-// TestWaiting stops so many delegates that the rest have no quorum. The remaining delegates produce blocks
-// for a while, and then only rarely. When all are back, the last work must become final without any new work.
-func TestWaiting(t *testing.T) {
+// TestClusterWaitsWithoutQuorumAndThenFinalizesWork stops so many delegates that the rest have no quorum. The
+// remaining delegates produce blocks for a while, and then only rarely. When all are back, the last work must
+// become final without any new work.
+func TestClusterWaitsWithoutQuorumAndThenFinalizesWork(t *testing.T) {
 	for _, n := range []int{4, 2, 7}[:tier.Rounds(t, 3)] {
 		round := uint64(n + 1)
 		c, w := newFaultlessCluster(n, 1000*round)

@@ -10,10 +10,11 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// For long runs: go test ./internal/test/simulator -run TestSeeds -v -seeds 10000 -timeout 2h.
+// For long runs: go test ./internal/test/simulator -run TestSeedsViolateNoRuleAndRepeatExactly -v -seeds
+// 10000 -timeout 2h.
 var (
-	seeds     = tier.Flag("seeds", 20, "clusters that TestSeeds runs")
-	engine    = flag.String("engine", "", "the one engine that TestSeeds runs; empty for all")
+	seeds     = tier.Flag("seeds", 20, "clusters that TestSeedsViolateNoRuleAndRepeatExactly runs")
+	engine    = flag.String("engine", "", "the one engine that TestSeedsViolateNoRuleAndRepeatExactly runs; empty for all")
 	delegates = flag.Int("delegates", 0, "delegates of each cluster; 0 draws them from the seed")
 	oracle    = flag.Bool("oracle", true, "compute every chain again")
 	replay    = flag.Int("replay", 3, "every how many seeds one is run twice and compared")
@@ -32,7 +33,7 @@ func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
 	}
 }
 
-func TestSeeds(t *testing.T) {
+func TestSeedsViolateNoRuleAndRepeatExactly(t *testing.T) {
 	eachEngine(t, func(t *testing.T, engine string) { runSeeds(t, engine, seeds.For(t)) })
 }
 
@@ -83,8 +84,9 @@ func runSeeds(t *testing.T, engine string, clusters int) {
 		late, active, worst)
 }
 
-// TestRareSeeds runs the seeds that once exposed a violation which thousands of other seeds missed.
-func TestRareSeeds(t *testing.T) {
+// TestRareSeedsThatOnceFailedViolateNoRule runs the seeds that once exposed a violation which thousands of
+// other seeds missed.
+func TestRareSeedsThatOnceFailedViolateNoRule(t *testing.T) {
 	for seed, rule := range map[uint64]string{
 		4000: "equal heads, one of them late to some, are chosen between without another block",
 	} {
@@ -94,9 +96,10 @@ func TestRareSeeds(t *testing.T) {
 	}
 }
 
-// TestSizes runs clusters of 4, 7, 10 and 21 delegates, each with as many faulty delegates as it tolerates.
-// TestLongSizes runs the sizes in between.
-func TestSizes(t *testing.T) { runSizes(t, 4, 7, 10, 21) }
+// TestClustersOfSeveralSizesTolerateMaximumFaults runs clusters of 4, 7, 10 and 21 delegates, each with as
+// many faulty delegates as it tolerates. TestLongClustersOfOtherSizesTolerateMaximumFaults runs the sizes in
+// between.
+func TestClustersOfSeveralSizesTolerateMaximumFaults(t *testing.T) { runSizes(t, 4, 7, 10, 21) }
 
 func runSizes(t *testing.T, sizes ...int) {
 	t.Helper()
@@ -109,9 +112,9 @@ func runSizes(t *testing.T, sizes ...int) {
 	}
 }
 
-// TestWithoutFaults runs clusters in which all delegates are honest, and only the network, the clocks and the
-// disks misbehave.
-func TestWithoutFaults(t *testing.T) {
+// TestHonestClustersViolateNoRule runs clusters in which all delegates are honest, and only the network, the
+// clocks and the disks misbehave.
+func TestHonestClustersViolateNoRule(t *testing.T) {
 	eachEngine(t, func(t *testing.T, engine string) {
 		clusters := 3
 		if engine == "dpos" {

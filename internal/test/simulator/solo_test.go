@@ -38,9 +38,9 @@ func (p soloRules) observe(*world, int, consensus.Output)                   {}
 func (p soloRules) condense(*world, int) []consensus.Record                 { return nil }
 func (p soloRules) join(*world, int, []consensus.Record) []consensus.Record { return nil }
 
-// TestSolo runs the solo engine in the same simulated world as the other engines, with network faults,
-// crashes and the same safety checks.
-func TestSolo(t *testing.T) {
+// TestSoloEngineStaysSafeAndResumesAfterFaults runs the solo engine in the same simulated world as the other
+// engines, with network faults, crashes and the same safety checks.
+func TestSoloEngineStaysSafeAndResumesAfterFaults(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, soloRules{owner: newSigner(0)})
 		w.now, w.slotMillis, w.genesisAt, w.genesis = genesisAt-slotMillis, slotMillis, genesisAt, object.Sum([]byte("genesis"))

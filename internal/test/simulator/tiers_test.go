@@ -8,8 +8,8 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestSizes,
-		TestWithoutFaults,
+		TestClustersOfSeveralSizesTolerateMaximumFaults,
+		TestHonestClustersViolateNoRule,
 	)
 	m.Run()
 }

@@ -15,7 +15,7 @@ func setShort(t *testing.T, short bool) {
 	must.Do(t, flag.Set("test.short", strconv.FormatBool(short)))
 }
 
-func TestSizes(t *testing.T) {
+func TestRoundsAndStrideDependOnTheTier(t *testing.T) {
 	for _, c := range []struct {
 		tier           string
 		short          bool
@@ -55,9 +55,9 @@ func TestFlagOverridesTheTier(t *testing.T) {
 	}
 }
 
-func TestPattern(t *testing.T) {
-	const want = "^(TestSizes|TestFlagOverridesTheTier)$"
-	if got := pattern([]func(*testing.T){TestSizes, TestFlagOverridesTheTier}); got != want {
+func TestPatternListsExactlyTheGivenTestNames(t *testing.T) {
+	const want = "^(TestRoundsAndStrideDependOnTheTier|TestFlagOverridesTheTier)$"
+	if got := pattern([]func(*testing.T){TestRoundsAndStrideDependOnTheTier, TestFlagOverridesTheTier}); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

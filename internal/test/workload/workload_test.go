@@ -21,7 +21,7 @@ func standard(t testing.TB, n int) []Load {
 	return loads
 }
 
-func TestStandard(t *testing.T) {
+func TestStandardLoadsAreRepeatableAndOfRequestedSize(t *testing.T) {
 	const n = 3000
 	again := standard(t, n)
 	for i, l := range standard(t, n) {
@@ -97,7 +97,7 @@ func (o mapState) Read(u dtt.Unit) (uint64, error) {
 func (o mapState) Write(u dtt.Unit, value uint64) { o[u] = value }
 func (o mapState) Delta(u dtt.Unit, delta uint64) { o[u] += delta }
 
-func TestRunOn(t *testing.T) {
+func TestRunOnReachesTheSameStateAsRun(t *testing.T) {
 	for _, l := range standard(t, 500) {
 		m, o := NewMachine(l.Blocks[0], 2), mapState{}
 		for u := range m.slots {
@@ -129,7 +129,7 @@ func TestRunOn(t *testing.T) {
 
 // The tree has two independent chains, each with a cut in the middle. It must reach the state of the serial
 // run, both when its claims are recorded and when it is run from the claims.
-func TestSpaces(t *testing.T) {
+func TestSpacesReachTheStateOfTheSerialRun(t *testing.T) {
 	const n = 40
 	var b dtt.ListBuilder
 	for i := range 2 * n {
@@ -168,7 +168,7 @@ func TestSpaces(t *testing.T) {
 	}
 }
 
-func TestSpacesRefuse(t *testing.T) {
+func TestSpacesRefuseShortClaimsAndUnknownUnits(t *testing.T) {
 	m := NewMachine(standard(t, 2)[5].Blocks[0], 0)
 	tree := dtt.Halves(dtt.Serial(1), dtt.Serial(1), []dtt.Claim{{Unit: 500, Value: make([]byte, 8)}})
 	s := NewSpaces(m, []uint32{0, 1}, tree)
@@ -182,7 +182,7 @@ func TestSpacesRefuse(t *testing.T) {
 	}
 }
 
-func TestSpin(t *testing.T) {
+func TestSpinInTwoStepsEqualsSpinInOne(t *testing.T) {
 	if Spin(5, 0) != 5 || Spin(Spin(5, 3), 4) != Spin(5, 7) || Spin(5, 1) == 5 {
 		t.Error("rounds do not add up")
 	}
@@ -203,7 +203,7 @@ func folder(t *testing.T, lines ...string) fs.FS {
 	return fstest.MapFS{EthereumFile: {Data: b.Bytes()}}
 }
 
-func TestEthereum(t *testing.T) {
+func TestEthereumLoadsBlocksSeparatelyAndJoined(t *testing.T) {
 	loads, err := Ethereum(folder(t,
 		`{"block":1,"keys":["a","b","c"]}`,
 		`{"block":1,"i":0,"gas":21000,"r":[0,1],"w":[1]}`,
@@ -230,7 +230,7 @@ func TestEthereum(t *testing.T) {
 	}
 }
 
-func TestEthereumRefuses(t *testing.T) {
+func TestEthereumRefusesMalformedOrMissingFile(t *testing.T) {
 	keys := `{"keys":["a"]}`
 	for _, lines := range [][]string{
 		{`{`},

@@ -86,7 +86,7 @@ func TestOrderIsThatOfTheTuples(t *testing.T) {
 	}
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestDecodeReturnsTheEncodedComponents(t *testing.T) {
 	r := random.New(t)
 	for range 20000 {
 		comps := randomTuple(r)
@@ -124,7 +124,7 @@ func TestEncodingIsAsDocumented(t *testing.T) {
 	}
 }
 
-func TestDecodeRefuses(t *testing.T) {
+func TestDecodeRefusesMalformedAndOverlongKeys(t *testing.T) {
 	for name, in := range map[string]string{
 		"unknown tag": "00", "tag above all": "1e", "string without end": "0261", "escape at the end": "0200ff",
 		"text not UTF-8": "02ff00", "integer cut": "1601", "leading zero": "160001", "negative leading zero": "12fffe",
@@ -141,7 +141,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-func TestEncodeRefuses(t *testing.T) {
+func TestEncodeRefusesInvalidAndOversizedComponents(t *testing.T) {
 	for name, c := range map[string]Component{
 		"zero component": {}, "text not UTF-8": Text("\xff"), "long text": Text(strings.Repeat("a", MaxTupleBytes-1)),
 		"huge integer": BigInt(new(big.Int).Lsh(big.NewInt(1), 8*MaxIntBytes)),
@@ -156,7 +156,7 @@ func TestEncodeRefuses(t *testing.T) {
 	}
 }
 
-func TestAccessors(t *testing.T) {
+func TestComponentAccessorsReturnValueOnlyIfTypeFits(t *testing.T) {
 	if n, ok := Int(math.MinInt64).Int(); !ok || n != math.MinInt64 {
 		t.Error(n, ok)
 	}
@@ -182,7 +182,7 @@ func TestAccessors(t *testing.T) {
 	}
 }
 
-func TestTableNames(t *testing.T) {
+func TestOnlyValidTableNamesAreAccepted(t *testing.T) {
 	for _, name := range []string{"a", "accounts", "two words", "日本", "a.b", "a-b", strings.Repeat("x", MaxTableBytes)} {
 		if err := CheckTable(name); err != nil {
 			t.Error(err)
@@ -204,7 +204,7 @@ func TestTableNames(t *testing.T) {
 	}
 }
 
-func TestStateKeys(t *testing.T) {
+func TestSplitParsesRowAndSchemaKeysAndRejectsMalformedOnes(t *testing.T) {
 	comps := []Component{Text("k"), Int(7)}
 	row, err := Row("acc", comps...)
 	must.Do(t, err)

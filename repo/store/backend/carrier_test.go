@@ -18,7 +18,7 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-func TestCarrierAddresses(t *testing.T) {
+func TestCarrierAddressesAreParsedAndUnsafeOnesRefused(t *testing.T) {
 	for typed, want := range map[string]string{
 		"git+https://host/a/b.git/": "b", "git+git@host:b.git": "b", "git+host:/a/b": "b", "git+ssh://git@[::1]:22/b": "b",
 		"git+../a b#c": "c", "git+--upload-pack=x": "--upload-pack=x", "git+git://host/b#refs/heads/gh-pages": "b", "site://a/b": "b",

@@ -352,7 +352,7 @@ func startServer(t *testing.T) *objectstore.Server {
 	return objectstore.New(t)
 }
 
-func TestCheck(t *testing.T) {
+func TestCheckPassesOnlyServersWithConditionalWrites(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		done, err := bucket.Check(t.Context(), client(t, url, "check"), 5)
 		must.Do(t, err)
@@ -386,9 +386,9 @@ func TestTagsOfOtherVersions(t *testing.T) {
 	}
 }
 
-// TestCache checks that a large file is read correctly through a small cache, which stays near its limit, and
-// after the cached blocks are damaged.
-func TestCache(t *testing.T) {
+// TestCacheStaysNearItsLimitAndSurvivesDamage checks that a large file is read correctly through a small
+// cache, which stays near its limit, and after the cached blocks are damaged.
+func TestCacheStaysNearItsLimitAndSurvivesDamage(t *testing.T) {
 	s := startServer(t)
 	text := strings.Repeat("0123456789abcdef", 200000)
 	here := newMachine(t, s.URL, "cache")
@@ -422,9 +422,9 @@ func TestCache(t *testing.T) {
 	}
 }
 
-// TestLongFile reads a file that is marked as Passing from start to end, and checks that each part is fetched
-// by a single request.
-func TestLongFile(t *testing.T) {
+// TestLongFileIsReadWithOneRequestPerPart reads a file that is marked as Passing from start to end, and
+// checks that each part is fetched by a single request.
+func TestLongFileIsReadWithOneRequestPerPart(t *testing.T) {
 	store := objectstore.New(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
@@ -457,8 +457,9 @@ func TestLongFile(t *testing.T) {
 // partBytes is about the size of a part.
 const partBytes = 16 << 20
 
-// TestSweep checks that Sweep deletes unreferenced parts, but only after the grace period.
-func TestSweep(t *testing.T) {
+// TestSweepDeletesUnreferencedPartsAfterGracePeriod checks that Sweep deletes unreferenced parts, but only
+// after the grace period.
+func TestSweepDeletesUnreferencedPartsAfterGracePeriod(t *testing.T) {
 	s := startServer(t)
 	cache, now := t.TempDir(), time.Now()
 	here := bucket.New(t.Context(), client(t, s.URL, "sweep"), bucket.Options{Cache: cache})

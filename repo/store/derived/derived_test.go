@@ -65,7 +65,7 @@ func checkSquares(n uint64) func(context.Context, *Index) error {
 	}
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestIndexKeepsEntriesAcrossReopenUntilDeletedOrReset(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "index")
 	x := open(t, path)
 	if mark, err := x.Watermark(); mark != nil || err != nil {
@@ -97,7 +97,7 @@ func TestRoundTrip(t *testing.T) {
 	must.Do(t, x.Close())
 }
 
-func TestRange(t *testing.T) {
+func TestRangeVisitsKeysWithPrefixInOrderFromStartKey(t *testing.T) {
 	x := open(t, filepath.Join(t.TempDir(), "index"))
 	var b Batch
 	for _, key := range []string{"a", "ab", "abc", "b", "ba", "\xff", "\xff\xff"} {
@@ -140,7 +140,7 @@ func TestRange(t *testing.T) {
 	must.Do(t, x.Close())
 }
 
-func TestInUse(t *testing.T) {
+func TestOpenRefusesIndexThatIsInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "index")
 	x := open(t, path)
 	if _, err := Open(path); !errors.Is(err, ErrInUse) {

@@ -37,7 +37,7 @@ func messages() map[string]string {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestAnswerGivesResultsOrErrorCodesForCallsAndBatches(t *testing.T) {
 	for message, want := range messages() {
 		if got := string(Answer([]byte(message), repeat)); !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%.80s is answered with %s, want %s", message, got, want)

@@ -49,7 +49,7 @@ func digestOf(t *testing.T, text string) (wire.Hash, error) {
 	return d.Digest()
 }
 
-func TestTypedData(t *testing.T) {
+func TestTypedDataHasKnownDigestAndInvalidDataIsRefused(t *testing.T) {
 	if got, err := digestOf(t, order); got.String() != "0xaaef662b73e040c0998d395833943dee6ec3e4df54fcf4fc2bbc5bdd5d4b9188" {
 		t.Errorf("the digest is %s: %v", got, err)
 	}

@@ -32,7 +32,7 @@ func FuzzSubjectStaysText(f *testing.F) {
 	})
 }
 
-func TestCheckAddress(t *testing.T) {
+func TestCheckAddressRefusesAnythingButOnePlainAddress(t *testing.T) {
 	for _, bad := range []string{"", "ben", "Ben <ben@example.org>", "a@example.org, b@example.org", "a@example.org\r\nBcc: b@example.org"} {
 		if CheckAddress(bad) == nil {
 			t.Errorf("%q is taken", bad)

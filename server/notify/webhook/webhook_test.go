@@ -14,7 +14,7 @@ import (
 )
 
 // The expected signature is the example with which the Standard Webhooks libraries are tested.
-func TestSign(t *testing.T) {
+func TestSignMatchesStandardWebhooksExample(t *testing.T) {
 	got, err := Sign("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
 		"msg_p5jXN8AQM9LWM0D4loKWxJek", time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`))
 	if err != nil || got != "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=" {
@@ -23,7 +23,7 @@ func TestSign(t *testing.T) {
 }
 
 // This test only classifies addresses, and opens no connection.
-func TestMayReach(t *testing.T) {
+func TestMayReachAllowsOnlyPublicOrListedAddresses(t *testing.T) {
 	allowed, err := ParseRanges([]string{"10.1.0.0/16", "fd00::7"})
 	must.Do(t, err)
 

@@ -56,7 +56,7 @@ func split(script string) (all []string) {
 	return all
 }
 
-func TestCut(t *testing.T) {
+func TestSplitIgnoresSemicolonsInQuotesAndComments(t *testing.T) {
 	got := split("; a ';' \";\" -- ;\n b; /* ; */ ; $1; $t$;$$;$t$ E'\\';'; 'open ;")
 	if want := []string{"a ';' \";\" -- ;\n b", "$1", "$t$;$$;$t$ E'\\';'", "'open ;"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)

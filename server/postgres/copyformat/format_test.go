@@ -33,7 +33,7 @@ func readAll(f Format, data string) (string, error) {
 	}
 }
 
-func TestRead(t *testing.T) {
+func TestReadDecodesEscapesAndQuotesAndRefusesBadRows(t *testing.T) {
 	for _, c := range []struct {
 		format     int
 		data, want string
@@ -58,7 +58,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestBadOptions(t *testing.T) {
+func TestFormatOfRefusesBadOptions(t *testing.T) {
 	for _, options := range []map[string]string{
 		{"format": "binary", "null": ""}, {"quote": "'"}, {"delimiter": "n"}, {"delimiter": "ab"}, {"where": "x"},
 	} {

@@ -56,7 +56,7 @@ func TestWaitersAreServedInOrder(t *testing.T) {
 	}
 }
 
-func TestDeadlock(t *testing.T) {
+func TestAcquireReportsDeadlockAmongThreeOwners(t *testing.T) {
 	var m Manager
 	names := []Request{{Name: "a"}, {Name: "b"}, {Name: "c"}}
 	for i, req := range names {

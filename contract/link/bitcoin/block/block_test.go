@@ -31,7 +31,7 @@ func setTimeAndBits(h block.Header, time, bits uint32) block.Header {
 	return h
 }
 
-func TestWork(t *testing.T) {
+func TestCheckWorkRejectsMissingWorkAndInvalidTargets(t *testing.T) {
 	h, rules := genesis(t)
 	if err := rules.CheckWork(h); err != nil || h.Work().Int64() != 0x100010001 {
 		t.Errorf("the first block has the work %x: %v", h.Work(), err)
@@ -46,9 +46,9 @@ func TestWork(t *testing.T) {
 	}
 }
 
-// TestTargets checks the difficulty adjustment against periods of Bitcoin's history: the first that raised
-// the difficulty, and one at each limit of the adjustment.
-func TestTargets(t *testing.T) {
+// TestNextBitsMatchesHistoricalBitcoinTargets checks the difficulty adjustment against periods of Bitcoin's
+// history: the first that raised the difficulty, and one at each limit of the adjustment.
+func TestNextBitsMatchesHistoricalBitcoinTargets(t *testing.T) {
 	h, rules := genesis(t)
 	for _, c := range []struct {
 		height, began    int64

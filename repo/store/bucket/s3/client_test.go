@@ -79,9 +79,9 @@ func TestWaitingForABusyServerCanBeInterrupted(t *testing.T) {
 	}
 }
 
-// TestAllRequests sends every kind of request, with small and large objects and names that need escaping. A
-// real server checks their signatures and checksums.
-func TestAllRequests(t *testing.T) {
+// TestClientCreatesListsReadsAndDeletesObjects sends every kind of request, with small and large objects and
+// names that need escaping. A real server checks their signatures and checksums.
+func TestClientCreatesListsReadsAndDeletesObjects(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		c := Open(bucket.Address{Bucket: objectstore.Bucket, Path: "a b+c/ü~&=", Endpoint: url})
 		defer c.Close()
