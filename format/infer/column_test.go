@@ -67,6 +67,7 @@ func FuzzValuesComeBack(f *testing.F) {
 	f.Add("7,5 %|+15 %|3,00- %")
 	f.Add("13.01.24 8:30|n/a|2024-01-13")
 	f.Add("13.01.30|2024-1-1")
+	f.Add("01.01.10|2024-1-3")
 	f.Fuzz(func(t *testing.T, cells string) {
 		s, _ := survey(cells)
 		d, q := s.Decide(Evidence{})

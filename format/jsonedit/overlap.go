@@ -12,8 +12,8 @@ import (
 
 // Editing a row member by member assumes that every column has a member of its own, at the path that its name
 // spells. That fails if names overlap: address and address.city need the same member, as do No. and No\., and
-// a member named $value is escaped. In a file with such columns, each edited row is therefore read back. If it
-// lacks the intended values, it is written afresh by package value, which can spell every row.
+// a member named $value is escaped. In a file with such columns, each edited row is therefore read back. If
+// it lacks the intended values, it is written afresh by package value, which can spell every row.
 
 // nameSet collects the names of columns, and notices whether they may overlap.
 type nameSet struct {

@@ -1,6 +1,7 @@
 package locale
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -136,9 +137,11 @@ func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 	return true
 }
 
-// Parser returns a parser for the column's cells as dates of type t in the given order.
+// Parser returns a parser for the column's cells as dates of type t in the given order. Without an order,
+// it takes that of its layout, so that it reads every date that the layout writes.
 func (d *Dates) Parser(t value.Type, order Order) DateParser {
-	return DateParser{Type: t, Order: order, Layout: d.Layout(order)}
+	layout := d.Layout(order)
+	return DateParser{Type: t, Order: cmp.Or(order, layout.Order()), Layout: layout}
 }
 
 // Len returns the number of cells that Observe has accepted as dates or times.
