@@ -83,6 +83,7 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 func FuzzChecks(f *testing.F) {
 	for _, s := range []string{
 		"balance >= 0", "length(\"a b\") < 5 AND a IN (1, 2, NULL)", "CASE WHEN a THEN b END", "x LIKE 'a%' OR NOT y", "a BETWEEN -1 AND 1.50",
+		`0 OR"A"`, `NOT"a"."b"IS NULL`,
 	} {
 		f.Add(s)
 	}
@@ -90,6 +91,10 @@ func FuzzChecks(f *testing.F) {
 		c, err := CompileCheck(text)
 		if err != nil {
 			return
+		}
+		c, err = CompileCheck(c.Spaced())
+		if err != nil {
+			t.Fatalf("%q with spaces: %v", text, err)
 		}
 		again, err := CompileCheck(c.Renamed(func(name string) string { return name + "_" }))
 		if err != nil || len(again.Columns()) != len(c.Columns()) {

@@ -33,7 +33,7 @@ type Handover struct {
 
 // NewHandover returns the handover of the rows that meet a condition. It fails as New does.
 func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) {
-	r, err := New(t, lang.Rule{Kind: lang.RuleCheck, Check: condition})
+	r, err := newAsWritten(t, lang.Rule{Kind: lang.RuleCheck, Check: condition})
 	if err != nil {
 		return Handover{}, err
 	}

@@ -67,6 +67,14 @@ const maxID = value.MaxNameBytes - 8
 
 // New builds a rule of t from its definition d. The error is a *lang.Error or wraps table.ErrNoColumn.
 func New(t *relation.Table, d lang.Rule) (*Rule, error) {
+	if c, err := aergosql.CompileCheck(d.Check); err == nil {
+		d.Check = c.Spaced()
+	}
+	return newAsWritten(t, d)
+}
+
+// newAsWritten is like New, but leaves the spaces of a check as they are, as the execution of blocks must.
+func newAsWritten(t *relation.Table, d lang.Rule) (*Rule, error) {
 	r := &Rule{ID: d.Name, Kind: d.Kind, Table: d.Table}
 	id := func(name string) (string, error) {
 		id, ok := t.ID(name)

@@ -208,3 +208,12 @@ func TestNewRejectsInvalidChecks(t *testing.T) {
 		}
 	}
 }
+
+func TestNewKeepsQuotedColumnApartFromKeywords(t *testing.T) {
+	for check, want := range map[string]string{`NOT"n"=0`: "NOT n=0", `"n"IN(1)OR"team"IS NULL`: "n IN(1)OR team IS NULL"} {
+		r, err := rule.New(relation.Of("t", schema().Copy()), lang.Rule{Kind: lang.RuleCheck, Check: check})
+		if err != nil || r.Text != want {
+			t.Errorf("%s becomes %+v, want %s: %v", check, r, want, err)
+		}
+	}
+}

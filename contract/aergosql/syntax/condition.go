@@ -100,7 +100,27 @@ func (c *Condition) Columns() []string {
 	return names
 }
 
-// Renamed returns the text of the condition with each column name replaced by to(name).
+// Spaced returns the text of the condition with a space between each column name and a word that touches it,
+// as in NOT"a".
+func (c *Condition) Spaced() string {
+	isWord := func(at int) bool { return at >= 0 && at < len(c.text) && (isLetter(c.text[at]) || isDigit(c.text[at])) }
+	out, from := "", 0
+	for _, x := range c.columns {
+		out += c.text[from:x.At]
+		if isWord(x.At - 1) {
+			out += " "
+		}
+		out += c.text[x.At:x.End]
+		if isWord(x.End) {
+			out += " "
+		}
+		from = x.End
+	}
+	return out + c.text[from:]
+}
+
+// Renamed returns the text of the condition with each column name replaced by to(name). Blocks depend on this
+// text, so it adds no space where a name loses its quotes: compile the result of Spaced first.
 func (c *Condition) Renamed(to func(name string) string) string {
 	out, from := "", 0
 	for _, x := range c.columns {
