@@ -26,7 +26,7 @@ func TestLongStoriesOfNetworksAndDaemonsPass(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// TestLongStoriesServedPassAndCallEveryReachableAPIMethod is like TestStoriesServedPassAsWithoutServer, but
+// TestLongStoriesServedPassAndCallEveryReachableAPIMethod is like TestStoriesServed, but
 // runs all stories. Together they must call every method of the API.
 func TestLongStoriesServedPassAndCallEveryReachableAPIMethod(t *testing.T) {
 	t.Parallel()

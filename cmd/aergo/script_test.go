@@ -29,7 +29,7 @@ var update = flag.Bool("update", false, "rewrite what the stories compare with t
 
 const storyFolder = "../../testdata/script" // slow stories are in its subfolder long
 
-func TestStoriesOfCommandLineUsePass(t *testing.T) {
+func TestStories(t *testing.T) {
 	t.Parallel()
 	params := storyParams(t, false)
 	params.Setup = withInventoryCheck(params.Setup)

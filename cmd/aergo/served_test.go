@@ -22,10 +22,10 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServedPassAsWithoutServer runs a few stories again with a server for every repository, which
+// TestStoriesServed runs a few stories again with a server for every repository, which
 // must make no visible difference. Stories that make no sense with a server say "[served] skip".
 // TestLongStoriesServedPassAndCallEveryReachableAPIMethod runs all stories.
-func TestStoriesServedPassAsWithoutServer(t *testing.T) {
+func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge_s*.txtar"))
 	must.Do(t, err)

@@ -21,7 +21,7 @@ var slowTests = []func(*testing.T){
 	TestMergeNamesCellsOnATerminal,
 	TestMergingExamplesMatchProgramOutput,
 	TestSameResultsAsGit,
-	TestStoriesServedPassAsWithoutServer,
+	TestStoriesServed,
 	TestTextsNameCommands,
 	TestThreeLedgersTrade,
 	TestValuesInStore,
