@@ -356,7 +356,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 			return false, err
 		}
 	}
-	specs, err = w.largeValues.shortenAll(w.overlay, specs)
+	specs, err = w.largeValues.shortenAll(w.overlay, DeclareForcedRows(w.overlay, specs))
 	if err != nil {
 		return false, &ApplyError{Index: i, Err: err}
 	}

@@ -53,6 +53,13 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 	}
 }
 
+// In these histories a row with a value in a dropped column returns to a table with a unique key column.
+func TestResolveRestoresRowUnderRuleOnItsKey(t *testing.T) {
+	for _, seed := range []uint64{5988504438914501124, 5988504438914501217} {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
+	}
+}
+
 func playSchemaHistory(t *testing.T, seed uint64, seen map[string]bool) {
 	h := newSchemaHistory(t, seed, seen)
 	defer func() {

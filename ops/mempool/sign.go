@@ -295,7 +295,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 // being built. It skips a transaction that changes nothing.
 func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
-	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
+	payload, err := w.author.AppendPayload(nil, w.overlay, edit.DeclareForcedRows(w.overlay, specs))
 	if errors.Is(err, table.ErrRowTooLarge) {
 		return false, hint.With(fmt.Errorf("%w for a submission", edit.WithRowName(specs, err)),
 			"aergo submit cannot send a row of this size; use aergo apply FILE, aergo commit and aergo push instead")

@@ -153,7 +153,7 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 			author = table.NewAuthor(p.Open).Follow(l.Edition)
 		}
 		var tx object.Transaction
-		if tx.Payload, err = author.AppendUntried(nil, overlay, specs[i:i+1]); err != nil {
+		if tx.Payload, err = author.AppendUntried(nil, overlay, edit.DeclareForcedRows(overlay, specs[i:i+1])); err != nil {
 			return nil, edit.WrapRefusal(err)
 		}
 		_, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
