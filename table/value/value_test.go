@@ -133,7 +133,8 @@ func TestJSONObjectSpellsAliases(t *testing.T) {
 		for i, name := range strings.Fields(c.names) {
 			fields = append(fields, Field{Name: name, Enc: AppendInt(nil, int64(i))})
 		}
-		if usual, exact := string(AppendJSONObject(nil, fields)), string(AppendExactJSONObject(nil, fields)); usual != c.usual || exact != c.exact {
+		usual, exact := string(AppendJSONObject(nil, fields)), string(AppendExactJSONObject(nil, fields))
+		if usual != c.usual || exact != c.exact {
 			t.Errorf("%s: %s and %s, want %s and %s", c.names, usual, exact, c.usual, c.exact)
 		}
 	}
