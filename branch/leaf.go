@@ -60,6 +60,9 @@ func (s *stage) wrapError(spans []Span, i int, err error) error {
 	if s.txs[i].list != nil && errors.Is(err, execution.ErrUndeclared) {
 		err = FaultAccessOutside.Of(err)
 	}
+	if spans[s.txs[i].span].Batch.ID.IsZero() { // a pending transaction has no name
+		return err
+	}
 	return fmt.Errorf("transaction %s: %w", s.txName(spans, i), err)
 }
 

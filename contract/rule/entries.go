@@ -114,10 +114,10 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 	for _, k := range h.order {
 		if n := h.refCounts[k]; n != nil {
 			if err := h.checkReference(n, out); err != nil || h.violation != nil {
-				return err
+				return h.explainUndeclared(err, n.set, n.at)
 			}
 			if err := h.flushRefCount(k, n, put); err != nil || h.violation != nil {
-				return err
+				return h.explainUndeclared(err, n.set, n.at)
 			}
 			continue
 		}
@@ -128,7 +128,7 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 		}
 		had, exists, err := h.view.Row([]byte(k))
 		if err != nil {
-			return err
+			return h.explainUndeclared(err, c.set, c.at)
 		}
 		entry := object.AppendBytes(nil, c.tuple)
 		switch {
