@@ -72,6 +72,9 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := m.runReconciled(ctx, found); err != nil {
 		return err
 	}
+	if err := m.completeDrops(ctx, p); err != nil {
+		return err
+	}
 	if err := m.checkRevertsKept(ctx, p.Source); err != nil {
 		return err
 	}

@@ -77,10 +77,9 @@ func (m *orderBuilder) reconcileEdition1(
 
 	// Choosing a side decides all conflicts with the source, so such a merge has an effect even if it brings
 	// no transactions.
-	chooses := m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs
 	isKnown := p.hasBase(p.Source)
-	isEmpty := len(spans) == 0 && len(found.Carried) == 0 && (!found.Decides || isKnown && !chooses)
-	if isEmpty && (isKnown || p.hasBase(p.Target) && !chooses) {
+	isEmpty := len(spans) == 0 && len(found.Carried) == 0 && (!found.Decides || isKnown && !m.choosesSide())
+	if isEmpty && (isKnown || p.hasBase(p.Target) && !m.choosesSide()) {
 		return nil, nil, errDecided
 	}
 	return spans, found, nil

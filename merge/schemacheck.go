@@ -11,7 +11,6 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/repo/editions"
-	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -93,38 +92,6 @@ func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 		conflicts = append(conflicts, hidden...)
 	}
 	return newConflictError(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
-}
-
-// checkTablesRestored fails if --ours or --theirs should restore a dropped table, but a rule has refused the
-// transaction that restores its schema. Earlier transactions have already restored the table's rows, which
-// would be left without their schema.
-func (m *orderBuilder) checkTablesRestored(ctx context.Context, result state.Tree) error {
-	if m.Mode != object.ModeOurs && m.Mode != object.ModeTheirs {
-		return nil
-	}
-	for _, x := range m.result.Excluded {
-		kind, name, _, err := key.Split(x.Key)
-		if err != nil || kind != key.KindSchema || x.Reason.Conflict() {
-			continue
-		}
-		schema, _, err := result.Get(ctx, x.Key)
-		if err != nil {
-			return err
-		}
-		prefix := key.TablePrefix(name)
-		rows, err := result.CountRange(ctx, prefix, key.PrefixEnd(prefix))
-		if err != nil {
-			return err
-		}
-		if rows > 0 && table.ReadStoredSchema(schema).IsDropped() {
-			return newConflictError([]SchemaConflict{{
-				SchemaField: SchemaField{name, table.DroppedField},
-				Problem:     "it cannot be restored: " + string(x.Found),
-				Advice:      "merge without --keep-local and --take-other, then run aergo resolve",
-			}})
-		}
-	}
-	return nil
 }
 
 // blameSource returns a more helpful error than cause if the merge failed because a table is already
