@@ -48,11 +48,27 @@ type dropChecker struct {
 	mayDiscard         bool // the user has chosen a side
 }
 
-// A mergedTable is the schema of a table, with its open cells, on that side and after the merge.
+// A mergedTable is the schema of a table on that side, on the other side, and after the merge.
 type mergedTable struct {
-	id            string
-	old, now      table.StoredSchema
-	wasOpen, open map[string]cellmerge.Cell
+	id              string
+	old, other, now openSchema
+}
+
+// An openSchema is a schema with its open cells.
+type openSchema struct {
+	table.StoredSchema
+	open map[string]cellmerge.Cell
+}
+
+func readOpenSchema(ctx context.Context, tree state.Tree, k []byte) (openSchema, error) {
+	row, err := conflicts.Row(ctx, tree, string(k))
+	return openSchema{table.ReadStoredSchema(row.Fields), row.Open}, err
+}
+
+// hasLost reports whether a column is dropped, and no conflict can bring it back.
+func (s openSchema) hasLost(field string) bool {
+	c, _ := s.Column(field)
+	return c.Dropped && s.open[table.DroppedPart.Field(field)] == nil
 }
 
 func (t mergedTable) refuse(reason string) error {
@@ -63,13 +79,14 @@ func (t mergedTable) refuse(reason string) error {
 func (d dropChecker) check(ctx context.Context) error {
 	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
 	return state.DiffWithin(ctx, d.own, d.other, schemas, func(k, _, _ []byte) error {
-		old, errOld := conflicts.Row(ctx, d.own, string(k))
-		now, errNow := conflicts.Row(ctx, d.merged, string(k))
-		if err := cmp.Or(errOld, errNow); err != nil {
+		old, errOld := readOpenSchema(ctx, d.own, k)
+		other, errOther := readOpenSchema(ctx, d.other, k)
+		now, errNow := readOpenSchema(ctx, d.merged, k)
+		if err := cmp.Or(errOld, errOther, errNow); err != nil {
 			return err
 		}
 		_, id, _, _ := rowkey.Split(k)
-		t := mergedTable{id, table.ReadStoredSchema(old.Fields), table.ReadStoredSchema(now.Fields), old.Open, now.Open}
+		t := mergedTable{id, old, other, now}
 		return cmp.Or(d.checkRows(ctx, t), d.checkColumns(ctx, t), d.checkReferences(ctx, t))
 	})
 }
@@ -89,11 +106,12 @@ func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
 
 func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 	for _, field := range t.old.ColumnIDs() {
-		was, _ := t.old.Column(field)
-		is, _ := t.now.Column(field)
-		mark := table.DroppedPart.Field(field)
-		if d.mayDiscard || was.Dropped && t.wasOpen[mark] == nil || !is.Dropped || t.open[mark] != nil {
+		if d.mayDiscard || t.old.hasLost(field) || !t.now.hasLost(field) {
 			continue
+		}
+		was, _ := t.old.Column(field)
+		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
+			return t.refuse("would lose column " + was.Name + ", which neither side has given up")
 		}
 		hasValue, err := d.hasUnseenValue(ctx, t.id, field, was.Dropped)
 		if err != nil {
@@ -109,8 +127,8 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 // checkReferences finds a rule that is in conflict with the drop of the table that it refers to. Such a rule
 // and the dropped rows are decided together, unless the table has been created again.
 func (d dropChecker) checkReferences(ctx context.Context, t mergedTable) error {
-	for _, field := range slices.Sorted(maps.Keys(t.open)) {
-		parent := table.ReferencedTable(field, t.open[field].Shown())
+	for _, field := range slices.Sorted(maps.Keys(t.now.open)) {
+		parent := table.ReferencedTable(field, t.now.open[field].Shown())
 		k, err := rowkey.Schema(parent)
 		if parent == "" || err != nil {
 			continue
@@ -118,7 +136,7 @@ func (d dropChecker) checkReferences(ctx context.Context, t mergedTable) error {
 		isDisputed, hasDroppedRows := false, false
 		isOfDrop := func(a cellmerge.Alternative) bool {
 			isSameBatch := func(b cellmerge.Alternative) bool { return b.By.Batch == a.By.Batch }
-			return a.Value == nil && slices.ContainsFunc(t.open[field].Listed(), isSameBatch)
+			return a.Value == nil && slices.ContainsFunc(t.now.open[field].Listed(), isSameBatch)
 		}
 		err = conflicts.EachCell(ctx, d.merged, func(row, name string, cell cellmerge.Cell) {
 			isDisputed = isDisputed || row == string(k) && name == table.DroppedField
