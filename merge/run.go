@@ -108,6 +108,9 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	}
 	err := merge(ctx, p)
 	if err == nil {
+		err = m.keepReferences(ctx)
+	}
+	if err == nil {
 		err = m.checkResult(ctx, p)
 	}
 	if err != nil {

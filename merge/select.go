@@ -50,6 +50,9 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 	if err := m.runReconciled(ctx, found); err != nil {
 		return nil, err
 	}
+	if err := m.keepReferences(ctx); err != nil {
+		return nil, err
+	}
 	if err := m.checkResult(ctx, nil); err != nil {
 		return nil, hint.With(err, "change the table with aergo schema first, so that the transaction fits it")
 	}

@@ -3,6 +3,8 @@ package table
 import (
 	"slices"
 
+	"aergo/repo/object"
+	"aergo/repo/state/key"
 	"aergo/table/value"
 )
 
@@ -50,6 +52,13 @@ func ruleArguments(kind, field string, enc []byte) (columns, last []byte) {
 		return nil, nil
 	}
 	return elements[1], elements[2]
+}
+
+// ReferenceCountKey returns the key of the entry that counts the references to the row with the given state
+// key. The entry exists only while there are any.
+func ReferenceCountKey(row []byte) []byte {
+	id := object.Sum(row)
+	return append([]byte(string(byte(key.KindSystem))+"refs"), id[:]...)
 }
 
 // ReferencedTable returns the target table of the "references" rule in a field of a schema row, or "" if the

@@ -9,6 +9,8 @@ const (
 	ClosedRule = "closed"
 	// HandedOverRule is the ID of the rule that rejects rows which have been moved to another ledger.
 	HandedOverRule = "handed over"
+	// ReferencedRule is the ID of the rule that marks a table which references may lead to.
+	ReferencedRule = "referenced"
 )
 
 // ChangesRules reports whether op changes the rules of its table.

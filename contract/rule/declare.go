@@ -114,7 +114,7 @@ func (s *Set) AffectsEntries(columns []string) bool {
 // DeclareDelete calls add for the accesses that deleting the row with the given state key needs.
 func (s *Set) DeclareDelete(row []byte, add func(execution.Access)) {
 	if s.Referenced {
-		add(execution.Access{Key: refCountKey(row), Part: execution.PartExistence, Mode: execution.Read})
-		add(execution.Access{Key: refCountKey(row), Part: execution.PartRow, Mode: execution.Read})
+		add(execution.Access{Key: table.ReferenceCountKey(row), Part: execution.PartExistence, Mode: execution.Read})
+		add(execution.Access{Key: table.ReferenceCountKey(row), Part: execution.PartRow, Mode: execution.Read})
 	}
 }

@@ -305,7 +305,7 @@ func (h *checker) checkRow(c *rowChange) error {
 	h.recordEntries(before, old, c, true)
 	h.recordEntries(after, now, c, false)
 	if after != nil && after.Referenced && c.before != nil && c.after == nil {
-		h.adjustRefCount(refCountKey(c.key), 0, &refCountDelta{to: c.key, set: after, at: c})
+		h.adjustRefCount(table.ReferenceCountKey(c.key), 0, &refCountDelta{to: c.key, set: after, at: c})
 	}
 	return nil
 }

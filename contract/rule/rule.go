@@ -43,7 +43,7 @@ import (
 
 // Kinds of rule in addition to the kinds in package lang.
 const (
-	Referenced lang.RuleKind = "referenced"
+	Referenced lang.RuleKind = table.ReferencedRule
 	Closed     lang.RuleKind = table.ClosedRule
 )
 
@@ -330,10 +330,7 @@ type ruleEntry struct {
 	row  []byte // for a reference, the state key of the referenced row
 }
 
-const (
-	uniquePrefix = string(byte(key.KindSystem)) + "uniq"
-	refersPrefix = string(byte(key.KindSystem)) + "refs"
-)
+const uniquePrefix = string(byte(key.KindSystem)) + "uniq"
 
 // entriesOf returns the extra state entries that are stored for row to enforce the table's unique keys and
 // references. If the function only is not nil, it selects the rules to consider.
@@ -361,7 +358,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntri
 			tuple = nil // no row can have this key
 		}
 		to := key.RowFromEncoded(r.Table, tuple)
-		out.refers = append(out.refers, ruleEntry{key: refCountKey(to), rule: r, row: to})
+		out.refers = append(out.refers, ruleEntry{key: table.ReferenceCountKey(to), rule: r, row: to})
 	}
 	return out, nil
 }
@@ -375,11 +372,6 @@ func (s *Set) uniqueKey(r *Rule, values []lang.Value) []byte {
 	}
 	id := object.Sum(b)
 	return append([]byte(uniquePrefix), id[:]...)
-}
-
-func refCountKey(row []byte) []byte {
-	id := object.Sum(row)
-	return append([]byte(refersPrefix), id[:]...)
 }
 
 // referredKey encodes values, which are texts and integers, as the key of a referenced row.

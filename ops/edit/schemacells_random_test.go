@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
+	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/query"
 	"aergo/repo"
@@ -30,7 +31,8 @@ var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRando
 
 // Three branches randomly change the schemas and rows of two tables, merge each other and resolve conflicts.
 // Every table must stay readable, no value may be lost unless a user removed it, and the branches must
-// converge. A merge may be refused only if a drop meets an earlier conflict, and its hint must help.
+// converge. A merge may be refused only if a drop meets an earlier conflict or would break a reference, and
+// its hint must help.
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
@@ -48,6 +50,7 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 	for _, seed := range []uint64{
 		1261760610569560457, 1261760610569560559, 13601281415440342720, 13601281415440342772, 13601281415440342896, 13601281415440342960,
 		13601281415440343027, 13601281415440343145, 13601281415440343167, 13601281415440343199, 13601281415440343202, 13452832504198955114,
+		1226111452809481199, 8801261, 8801492, 8801994, 8802295,
 	} {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
 	}
@@ -213,7 +216,15 @@ func (h *schemaHistory) makeChange(s *table.Schema, fresh string) (description s
 func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
 	isMerged := func() bool {
 		h.log("merge %s %v", source, mode)
-		_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+		req := repo.MergeRequest{Source: string(source), Mode: mode}
+		_, err := h.r.Merge(h.t.Context(), req)
+		if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), "although other rows refer to it") {
+			h.log("%v", err)
+			_, err = h.r.ChangeSchema(h.t.Context(), repo.SchemaChange{Table: "u", DropRules: []string{"references t_id t"}})
+			must.Do(h.t, err)
+			repotest.Commit(h.t, h.r, "follow the hint")
+			_, err = h.r.Merge(h.t.Context(), req)
+		}
 		if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), "a drop meets an earlier conflict") {
 			h.log("%v", err)
 			return false

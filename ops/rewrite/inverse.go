@@ -11,11 +11,13 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
@@ -34,13 +36,16 @@ import (
 type reverter struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
-	overlay *branch.Overlay
+	head    state.Tree
+	overlay *branch.Overlay // head with the inverses
 	records *derived.Records
 	pending *branch.PendingBatch
 	log     revertLog   // nil if the edition does not mark reverts
 	oldest  object.Hash // the first block with a reverted transaction
 	kept    keptTables
 	drops   map[string]*drop // by table
+	// references are those that remain after the inverses.
+	references merge.References
 	// savedCount is how many of the pending transactions only bring back saved versions of files.
 	savedCount uint64
 
@@ -82,7 +87,8 @@ func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items
 // begin starts an empty batch of inverses on head.
 func (u *reverter) begin(head branch.Block, applied []branch.TxTrace, kept keptTables, drops map[string]*drop) (err error) {
 	l := u.ledger
-	u.overlay, u.pending = branch.NewOverlay(u.ctx, l.Runtime, l.State(head)), branch.NewPendingBatch(head)
+	u.head = l.State(head)
+	u.overlay, u.pending = branch.NewOverlay(u.ctx, l.Runtime, u.head), branch.NewPendingBatch(head)
 	u.kept, u.drops, u.savedCount = kept, drops, 0
 	u.log, err = readLogFor(u.ctx, l, head, applied)
 	return err
@@ -125,6 +131,9 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 	}
 
 	if err := u.markDrops(w, nil); err != nil {
+		return nil, err
+	}
+	if err := u.restoreMarks(); err != nil {
 		return nil, err
 	}
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/ops/edit"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -157,15 +156,11 @@ func (u *reverter) markDrops(w store.Writer, effects []execution.Effect) error {
 
 // addMarks adds a transaction that sets drop marks in a table's schema.
 func (u *reverter) addMarks(name string, marks []string) error {
-	spec := table.Spec{Code: table.Define, Table: name}
+	var fields []value.Field
 	for _, mark := range marks {
-		spec.Fields = append(spec.Fields, value.Field{Name: mark, Enc: value.AppendBool(nil, true)})
+		fields = append(fields, value.Field{Name: mark, Enc: value.AppendBool(nil, true)})
 	}
-	payload, err := table.NewAuthor(u.pending.Open).Follow(u.ledger.Edition).AppendUntried(nil, u.overlay, []table.Spec{spec})
-	if err != nil {
-		return edit.WrapRefusal(err)
-	}
-	return u.add(&object.Transaction{Payload: payload})
+	return u.define(name, fields...)
 }
 
 // deleteRows deletes the rows of a table. Deletions that follow its drop mark belong to the drop, and are
