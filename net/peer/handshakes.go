@@ -26,6 +26,7 @@ type handshakeQueue struct {
 // pendingConn is a connection in a handshakeQueue.
 type pendingConn struct {
 	manet.Conn
+	scope       network.ConnManagementScope
 	queue       *handshakeQueue
 	hasReceived atomic.Bool // the peer has sent at least one byte
 }
@@ -45,8 +46,8 @@ func (c *pendingConn) Close() error {
 	return c.Conn.Close()
 }
 
-func (a *handshakeQueue) add(conn manet.Conn) *pendingConn {
-	c := &pendingConn{Conn: conn, queue: a}
+func (a *handshakeQueue) add(conn manet.Conn, scope network.ConnManagementScope) *pendingConn {
+	c := &pendingConn{Conn: conn, scope: scope, queue: a}
 	var evicted *pendingConn
 	a.mu.Lock()
 	if len(a.conns) >= a.limit {
@@ -57,9 +58,18 @@ func (a *handshakeQueue) add(conn manet.Conn) *pendingConn {
 	a.conns = append(a.conns, c)
 	a.mu.Unlock()
 	if evicted != nil {
-		_ = evicted.Conn.Close()
+		evicted.evict()
 	}
 	return c
+}
+
+// evict closes the connection. libp2p frees its place only when its goroutine next runs, so a burst could use
+// up all places meanwhile. If nothing was read, the handshake cannot finish, and the place is freed at once.
+func (c *pendingConn) evict() {
+	_ = c.Conn.Close()
+	if !c.hasReceived.Load() {
+		c.scope.Done()
+	}
 }
 
 func (a *handshakeQueue) remove(match func(*pendingConn) bool) {
@@ -111,7 +121,7 @@ func (l trackingListener) Accept() (manet.Conn, network.ConnManagementScope, err
 		_ = c.SetKeepAlive(true)
 		_ = c.SetKeepAlivePeriod(keepAlive)
 	}
-	return l.queue.add(conn), scope, nil
+	return l.queue.add(conn, scope), scope, nil
 }
 
 // keepAlive is the interval between TCP keep-alive probes.

@@ -78,6 +78,29 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	}
 }
 
+// unreadConn is a connection whose goroutine has not run yet.
+type unreadConn struct{ manet.Conn }
+
+func (unreadConn) Close() error { return nil }
+
+func TestEvictionFreesThePlaceOfAnUnreadConnection(t *testing.T) {
+	resources, err := Limits{Conns: 8}.withDefaults().manager()
+	must.Do(t, err)
+	defer resources.Close()
+	queue := &handshakeQueue{limit: 3}
+	for range 20 {
+		scope, err := resources.OpenConnection(network.DirInbound, true, multiaddr.StringCast("/ip4/127.0.0.1/tcp/4001"))
+		must.Do(t, err)
+		queue.add(unreadConn{}, scope)
+	}
+	must.Do(t, resources.ViewTransient(func(s network.ResourceScope) error {
+		if n := s.Stat().NumConnsInbound; n != queue.limit {
+			t.Errorf("%d places are taken, want %d", n, queue.limit)
+		}
+		return nil
+	}))
+}
+
 // tcpAddress returns the multiaddress at which a host listens for TCP.
 func tcpAddress(t *testing.T, h *Host) string {
 	t.Helper()
