@@ -300,7 +300,7 @@ func (h *schemaHistory) decideOne() bool {
 			req.Side, req.Of = object.ModeTheirs, ""
 			_, err = h.r.Decide(h.t.Context(), req)
 		}
-		if errors.Is(err, edit.ErrRefused) && req.Of != "" { // the value breaks a rule
+		if errors.Is(err, edit.ErrRefused) && req.Side != object.ModeOurs { // the value breaks a rule
 			h.log("refused: %v", err)
 			req.Side, req.Of = object.ModeOurs, ""
 			h.trackRemovals(func() { _, err = h.r.Decide(h.t.Context(), req) })
