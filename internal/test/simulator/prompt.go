@@ -51,6 +51,22 @@ func (c *promptCluster) filter(w *world, host int, s consensus.Send) []consensus
 	return c.rules.filter(w, host, s)
 }
 
+// join lets no host skip a change of delegates that has no certificate yet. A real node cannot, since it
+// verifies a snapshot as a light client does, and that certificate may still need its attestation.
+func (c *promptCluster) join(w *world, host int, disk []consensus.Record) []consensus.Record {
+	if c.lacksCertificate(w.chainTo(w.finals[w.top])) {
+		return nil
+	}
+	return c.cluster.join(w, host, disk)
+}
+
+// lacksCertificate reports whether one of the blocks changes the delegates, and has no certificate.
+func (c *promptCluster) lacksCertificate(chain []*consensus.Block) bool {
+	return slices.ContainsFunc(chain, func(b *consensus.Block) bool {
+		return b.Delegates != b.NextDelegates && c.certificates[b.Height] == nil
+	})
+}
+
 // waiting returns the simulated work ([job]) that a running host could put into a block.
 func (c *promptCluster) waiting(h *host) (jobs []*job, own bool) {
 	height := h.engine.Status().FinalHeight
@@ -215,15 +231,8 @@ func (c *promptCluster) areJobsDone(w *world) bool {
 // awaitCertificates waits for the certificates that a light client needs: for every change of delegates, and
 // for the newest block with content.
 func (c *promptCluster) awaitCertificates(w *world) {
-	var needed []*consensus.Block
-	for _, b := range w.chainTo(w.finals[w.top]) {
-		if b.Delegates != b.NextDelegates {
-			needed = append(needed, b)
-		}
-	}
-	w.await("the certificates of all changes of delegates", 3*uint64(len(w.hosts)), func() bool {
-		return !slices.ContainsFunc(needed, func(b *consensus.Block) bool { return c.certificates[b.Height] == nil })
-	})
+	chain := w.chainTo(w.finals[w.top])
+	w.await("the certificates of all changes of delegates", 3*uint64(len(w.hosts)), func() bool { return !c.lacksCertificate(chain) })
 	w.await("the certificate of the newest work", 3*uint64(len(w.hosts)), func() bool {
 		b := w.blocks[w.finals[w.top]]
 		for b != nil && b.Content.IsZero() {

@@ -94,6 +94,9 @@ func TestRareSeedsThatOnceFailedViolateNoRule(t *testing.T) {
 			t.Errorf("%s:\n%s", rule, r)
 		}
 	}
+	if r := simulator.Run(12019435940381478002, simulator.Options{Engine: "raft"}); len(r.Violations) > 0 {
+		t.Errorf("a delegate attests the last block of its era before it can continue from a snapshot:\n%s", r)
+	}
 }
 
 // TestClustersOfSeveralSizesTolerateMaximumFaults runs clusters of 4, 7, 10 and 21 delegates, each with as
