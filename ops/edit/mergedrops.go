@@ -113,12 +113,12 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
 			return t.refuse("would lose column " + was.Name + ", which neither side has given up")
 		}
-		hasValue, err := d.hasUnseenValue(ctx, t.id, field, was.Dropped)
+		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		if err != nil {
 			return err
 		}
 		if hasValue {
-			return t.refuse("would lose column " + was.Name + ", with a new value that a conflict hides")
+			return t.refuse("would lose column " + was.Name + ", with a value that the other side has not seen")
 		}
 	}
 	return nil
@@ -154,14 +154,15 @@ func (d dropChecker) checkReferences(ctx context.Context, t mergedTable) error {
 	return nil
 }
 
-// hasUnseenValue reports whether a field has a hidden value that the other side does not know.
-func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, isColumnHidden bool) (bool, error) {
+// hasUnseenValue reports whether a field has a value that the other side does not know, in a hidden row or in
+// a column whose drop is disputed.
+func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, isDisputed bool) (bool, error) {
 	rows, err := conflicts.OpenRows(ctx, d.own)
 	if err != nil {
 		return false, err
 	}
 	prefix := rowkey.TablePrefix(tableID)
-	if isColumnHidden {
+	if isDisputed {
 		err := state.DiffWithin(ctx, d.other, d.own, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, _ []byte) error {
 			rows = append(rows, string(k))
 			return nil
@@ -185,8 +186,8 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 		}
 		own, merged, v := versions[0], versions[1], versions[0].Cell(field).Shown()
 		has := func(r cellmerge.Row) bool { return r.Cell(field).Has(v) }
-		isHidden := isColumnHidden || own.IsHidden()
-		if isHidden && v != nil && value.KindOf(v) != value.KindNull && has(merged) && !slices.ContainsFunc(versions[2:], has) {
+		isOverlooked := isDisputed || own.IsHidden()
+		if isOverlooked && v != nil && value.KindOf(v) != value.KindNull && has(merged) && !slices.ContainsFunc(versions[2:], has) {
 			return true, nil
 		}
 	}
