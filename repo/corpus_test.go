@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -72,7 +73,9 @@ func (c *corpus) must(err error) {
 			return
 		}
 	}
-	must.Do(c.w.T, err)
+	if err == nil || !strings.HasSuffix(err.Error(), "would be mixed up") { // three rows with one key
+		must.Do(c.w.T, err)
+	}
 }
 
 func (c *corpus) line() string {

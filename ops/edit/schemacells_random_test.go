@@ -51,6 +51,7 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 		1261760610569560457, 1261760610569560559, 13601281415440342720, 13601281415440342772, 13601281415440342896, 13601281415440342960,
 		13601281415440343027, 13601281415440343145, 13601281415440343167, 13601281415440343199, 13601281415440343202, 13452832504198955114,
 		1226111452809481199, 8801261, 8801492, 8801994, 8802295, 14433724150802898502,
+		14284162478056032147,
 	} {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
 	}
@@ -132,13 +133,14 @@ func (h *schemaHistory) execute(sql string) error {
 	return err
 }
 
-// trackRemovals runs step, a deliberate action of the user, and records the values that it removes.
+// trackRemovals runs step, a deliberate action of the user, and records the values that it removes. These
+// include the values whose column it drops, even if a conflict still lists them.
 func (h *schemaHistory) trackRemovals(step func()) {
-	before := h.reachableValues()
+	before, wasDropped := h.listValues()
 	step()
-	after := h.reachableValues()
+	after, isDropped := h.listValues()
 	for v := range before {
-		h.removed[h.on][v] = h.removed[h.on][v] || !after[v]
+		h.removed[h.on][v] = h.removed[h.on][v] || !after[v] || isDropped[v] && !wasDropped[v]
 	}
 }
 
@@ -321,8 +323,16 @@ func waits(c repo.Claim) bool { return c.Waits }
 // reachableValues returns the values that are not lost on the current branch, because they are in its rows,
 // listed in its conflicts, or hidden by a drop that is still in conflict.
 func (h *schemaHistory) reachableValues() map[string]bool {
-	ctx, out := h.t.Context(), map[string]bool{}
-	add := func(enc []byte) { out[strings.TrimPrefix(string(value.AppendPlain(nil, enc)), "v")] = true }
+	reachable, _ := h.listValues()
+	return reachable
+}
+
+// listValues returns the reachable values, and those in conflicts of a column that is dropped for good.
+func (h *schemaHistory) listValues() (out, dropped map[string]bool) {
+	ctx := h.t.Context()
+	out, dropped = map[string]bool{}, map[string]bool{}
+	textOf := func(enc []byte) string { return strings.TrimPrefix(string(value.AppendPlain(nil, enc)), "v") }
+	add := func(enc []byte) { out[textOf(enc)] = true }
 	s, err := query.StateAt(ctx, h.r.Inside(), "")
 	must.Do(h.t, err)
 	k, _ := rowkey.Schema("t")
@@ -342,10 +352,16 @@ func (h *schemaHistory) reachableValues() map[string]bool {
 				}
 			}
 		}
-		for _, cell := range row.Open {
+		for field, cell := range row.Open {
 			for _, a := range cell.Listed() {
 				if a.Value != nil {
 					add(a.Value)
+				}
+			}
+			c, _ := stored.Column(field)
+			for _, a := range cell {
+				if a.Value != nil && c.Dropped && schema.Open[table.DroppedPart.Field(field)] == nil {
+					dropped[textOf(a.Value)] = true
 				}
 			}
 		}
@@ -360,7 +376,7 @@ func (h *schemaHistory) reachableValues() map[string]bool {
 			}
 		}
 	}
-	return out
+	return out, dropped
 }
 
 // check checks the current branch against the model.
