@@ -95,7 +95,7 @@ func (f *Format) AppendDate(dst, iso []byte) []byte {
 func (f *Format) AppendExactDate(dst, iso []byte) []byte {
 	shown := f.AppendDate(nil, iso)
 	want, _, _ := value.ParseDate(iso)
-	read, isRead := f.ReadDate(string(shown))
+	read, isRead := f.ReadDate(strings.TrimSpace(string(shown))) // as typed text is trimmed
 	if got, _, ok := value.ParseDate([]byte(read)); isRead && ok && got.Equal(want) {
 		return append(dst, shown...)
 	}

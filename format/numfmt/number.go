@@ -20,8 +20,10 @@ type section struct {
 	shift                    int  // moves the point: 2 for a percentage, -3 for an amount in thousands
 }
 
-// allDecimals is the value of maxDecimals that disables rounding.
-const allDecimals = math.MaxInt32
+const (
+	allDecimals         = math.MaxInt32 // the value of maxDecimals that disables rounding
+	maxRequiredDecimals = 30            // with many more zeros, an exact text could not be stored as a number
+)
 
 func generalSection() section { return section{hasDigits: true, minWhole: 1, maxDecimals: allDecimals} }
 
@@ -31,7 +33,7 @@ func parseSection(tokens []token) (s section, ok bool) {
 		n := len(t.text)
 		switch symbol := t.symbol(); symbol {
 		case '0', '#', '?':
-			if s.after != "" {
+			if s.after != "" || s.maxDecimals == allDecimals {
 				return s, false
 			}
 			s.hasDigits, s.groups, commas = true, s.groups || commas > 0, 0
@@ -59,7 +61,7 @@ func parseSection(tokens []token) (s section, ok bool) {
 
 	s.shift -= 3 * commas // each comma after the last digit divides by 1000
 	s.before, s.after = strings.TrimLeft(s.before, " "), strings.TrimRight(s.after, " ")
-	return s, true
+	return s, s.minDecimals <= maxRequiredDecimals
 }
 
 func (s *section) addDigits(n int, areRequired, areDecimals bool) {
@@ -120,8 +122,10 @@ func (f *Format) AppendExactNumber(dst, plain []byte) []byte {
 // as "M" for millions, or could be taken for a part of the number.
 func (s *section) isReadable() bool {
 	isPercent := s.shift == 2 && strings.Contains(s.after, "%")
-	return (s.shift == 0 || isPercent) && !strings.ContainsAny(s.before+s.after, "0123456789") && !s.hasSign()
+	return (s.shift == 0 || isPercent) && !s.hasLiteralDigit() && !s.hasSign()
 }
+
+func (s *section) hasLiteralDigit() bool { return strings.ContainsAny(s.before+s.after, "0123456789") }
 
 func isZero(digits []byte) bool { return len(bytes.Trim(digits, "0.")) == 0 }
 
@@ -204,25 +208,43 @@ func (f *Format) StripNumber(text string) (string, locale.Style) {
 		style.After = "%"
 	}
 
-	if len(f.sections) > 2 && text != "" && text == string(f.AppendNumber(nil, []byte("0"))) {
-		return "0", style
-	}
-	if len(f.sections) > 1 && f.sections[1].hasSign() && f.sections[1].shift == first.shift {
-		if digits, ok := f.sections[1].strip(text); ok {
-			return "-" + digits, style
+	// The exact form is tried first, since the literals of the other sections may look like a part of it.
+	unsigned := strings.TrimPrefix(text, "-")
+	digits, isFirst := first.strip(unsigned)
+	if !isFirst || !isDigits(digits) {
+		if number, ok := f.stripZeroOrNegative(text); ok {
+			return number, style
 		}
 	}
-	unsigned := strings.TrimPrefix(text, "-")
-	if digits, ok := first.strip(unsigned); ok {
+	if isFirst {
 		return text[:len(text)-len(unsigned)] + digits, style
 	}
 	return text, style
 }
 
+// isDigits reports whether text has digits, and nothing else but separators.
+func isDigits(text string) bool {
+	return strings.Trim(text, "0123456789.,") == "" && strings.Trim(text, ".,") != ""
+}
+
+// stripZeroOrNegative reads a text by the sections for zero and for negative numbers. It fails if their
+// literals could be digits of the number.
+func (f *Format) stripZeroOrNegative(text string) (number string, ok bool) {
+	if len(f.sections) > 2 && text != "" && text == string(f.AppendNumber(nil, []byte("0"))) {
+		return "0", !strings.ContainsAny(text, "123456789")
+	}
+	if len(f.sections) < 2 {
+		return "", false
+	}
+	s := &f.sections[1]
+	digits, ok := s.strip(text)
+	return "-" + digits, ok && isDigits(digits) && s.hasSign() && !s.hasLiteralDigit() && s.shift == f.sections[0].shift
+}
+
 // strip removes from text the literal prefix and suffix that this section of a number format adds, and
 // returns the remaining digits.
 func (s *section) strip(text string) (digits string, ok bool) {
-	digits, hasBefore := strings.CutPrefix(text, strings.TrimSpace(s.before))
+	digits, hasBefore := strings.CutPrefix(strings.TrimSpace(text), strings.TrimSpace(s.before))
 	digits, hasAfter := strings.CutSuffix(digits, strings.TrimSpace(s.after))
 	digits = strings.TrimSpace(digits)
 	for s.minWhole > 1 && len(digits) > 1 && digits[0] == '0' && digits[1] != '.' {

@@ -33,6 +33,23 @@ func TestNumbersFormatInShownAndExactForms(t *testing.T) {
 	}
 }
 
+func TestStripNumberTakesNoDigitForALiteral(t *testing.T) {
+	for _, c := range []struct{ code, typed, want string }{
+		{`0"g";"-"`, "-1g", "-1"},
+		{`0" kg";-0`, "-1e3 kg", "-1e3"},
+		{`0" kg";(0)`, "(7)", "-7"},
+		{`0" kg";"-1"0`, "-15", "-15"},
+		{`0" kg";-0;"5"`, "5", "5"},
+		{`0;-0;"..."`, "...", "0"},
+		{`0".";-0`, "-5.", "-5"},
+		{`0;(0,)`, "(7)", "(7)"},
+	} {
+		if got, _ := Parse(c.code).StripNumber(c.typed); got != c.want {
+			t.Errorf("%q in %s is %q, want %q", c.typed, c.code, got, c.want)
+		}
+	}
+}
+
 func TestDatesFormatInShownAndExactForms(t *testing.T) {
 	for _, c := range []struct{ code, iso, shown, exact string }{
 		{"d mmm yyyy", "2024-01-03", "3 Jan 2024", "3 Jan 2024"},
@@ -57,7 +74,7 @@ func TestDatesFormatInShownAndExactForms(t *testing.T) {
 func TestUnsupportedFormatsAreNil(t *testing.T) {
 	for _, code := range []string{
 		"", "General", "@", "0.00E+00", "# ?/?", "[h]:mm", "[>100]0;0.0", "000-00-0000", `"open`, "[Red", `"none"`, ";;;",
-		strings.Repeat("0", maxCodeBytes+1),
+		strings.Repeat("0", maxCodeBytes+1), "General.0", "0." + strings.Repeat("0", maxRequiredDecimals+1),
 	} {
 		if f := Parse(code); f != nil {
 			t.Errorf("%.20q is %+v", code, *f)

@@ -11,7 +11,9 @@ import (
 	"aergo/format/locale"
 	"aergo/format/numfmt"
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/table"
@@ -132,6 +134,27 @@ func TestEditingNeverRounds(t *testing.T) {
 	wantCells(t, append(got, h.Title), "Bo|By Bo|31.0497237569061%|31.0%|ada|Add prices||31.0%|Glue")
 }
 
+// The fuzzer seldom builds a format of several sections, so these are put together from whole tokens.
+func TestExactTextsReadBackInRandomFormats(t *testing.T) {
+	tokens := [][]string{
+		strings.Fields(`0 0 0.00 #,##0 00 #.# General ; ; ; - ( ) % "%" "g" "5" "-1" "." "," , $ € + "e" [Red] _) "Rs."`),
+		strings.Fields(`d dd ddd m mm mmm mmmm yy yyyy yyyy h mm ss AM/PM .0 / - - . : "T" "n/a" ;`),
+	}
+	texts := []string{
+		"0", "5", "(1)", "-15", "-0.5", "1,234", "-1234567.125", "15%", "1e-62", "1e76", "1e78%", "1e152", "1e155%",
+		"2025-02-03", "1950-11-12", "2001-01-11", "0001-12-31", "n/a",
+	}
+	rng := random.New(t)
+	for range tier.Rounds(t, 20_000) {
+		var code strings.Builder
+		from := append([]string{" ", "\t"}, tokens[rng.IntN(2)]...)
+		for range 1 + rng.IntN(7) {
+			code.WriteString(from[rng.IntN(len(from))])
+		}
+		checkTyping(t, texts[rng.IntN(len(texts))], code.String())
+	}
+}
+
 // FuzzTyping checks that the exact text of every accepted value parses back to the same value.
 func FuzzTyping(f *testing.F) {
 	for _, text := range []string{"9,35", "1.234,5", "15%", "(3)", "2.3.2025", "WAHR", "1e400", "€ 5", "0.00049", "1950-02-03"} {
@@ -140,27 +163,32 @@ func FuzzTyping(f *testing.F) {
 			f.Add(text, code)
 		}
 	}
-	f.Fuzz(func(t *testing.T, text, code string) {
-		formats := []display.Format{
-			{Number: numfmt.Parse(code)}, {Notation: locale.Style{After: "%"}},
-			{Notation: locale.Style{Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}},
-		}
-		for _, kind := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
-			c := &Column{declared: table.Column{Type: kind, Found: true}}
-			for _, format := range formats {
-				if kind.IsDate() && format.Notation.Decimal != "" {
-					format.Notation.Date = "%d.%m.%Y"
-				}
-				enc, err := c.parse(format, text, nil)
-				if err != nil || kind == value.TypeText && format.Number != nil { // number formats do not apply to texts
-					continue
-				}
-				format.Shown(enc)
-				again, err := c.parse(format, format.Exact(enc), nil)
-				if err != nil || !sameValue(again, enc) {
-					t.Errorf("%s: %q is edited as %q, which means %q: %v", kind, text, format.Exact(enc), cmp.Or(c.text(again), "nothing"), err)
-				}
+	f.Add("(1)", `0"g";"-"`)
+	f.Add("2025-02-03", "yyyy-dd-mm")
+	f.Fuzz(checkTyping)
+}
+
+func checkTyping(t *testing.T, text, code string) {
+	formats := []display.Format{
+		{Number: numfmt.Parse(code)}, {Notation: locale.Style{After: "%"}},
+		{Notation: locale.Style{Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}},
+	}
+	for _, kind := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
+		c := &Column{declared: table.Column{Type: kind, Found: true}}
+		for _, format := range formats {
+			if kind.IsDate() && format.Notation.Decimal != "" {
+				format.Notation.Date = "%d.%m.%Y"
+			}
+			enc, err := c.parse(format, text, nil)
+			if err != nil || kind == value.TypeText && format.Number != nil { // number formats do not apply to texts
+				continue
+			}
+			format.Shown(enc)
+			again, err := c.parse(format, format.Exact(enc), nil)
+			if err != nil || !sameValue(again, enc) {
+				t.Errorf("%s in %q: %q is edited as %q, which means %q: %v",
+					kind, code, text, format.Exact(enc), cmp.Or(c.text(again), "nothing"), err)
 			}
 		}
-	})
+	}
 }
