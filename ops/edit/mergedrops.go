@@ -12,6 +12,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -30,7 +31,7 @@ func (m *mergeJob) checkDrops(ctx context.Context, merged branch.Block) error {
 	}
 	l, sides := WithWriter(m.ledger, m.writer), [...]branch.Block{m.plan.Target, m.plan.Source}
 	for i, side := range sides {
-		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(merged), mayDiscard: m.choosesSide()}
+		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(merged), mode: m.Mode}
 		for _, b := range m.plan.Bases {
 			d.bases = append(d.bases, l.State(b))
 		}
@@ -45,7 +46,7 @@ func (m *mergeJob) checkDrops(ctx context.Context, merged branch.Block) error {
 type dropChecker struct {
 	own, other, merged state.Tree
 	bases              []state.Tree
-	mayDiscard         bool // the user has chosen a side
+	mode               object.Mode
 }
 
 // A mergedTable is the schema of a table on that side, on the other side, and after the merge.
@@ -71,9 +72,19 @@ func (s openSchema) hasLost(field string) bool {
 	return c.Dropped && s.open[table.DroppedPart.Field(field)] == nil
 }
 
+// isSettled reports whether a column and its table exist, and no conflict can drop them.
+func (s openSchema) isSettled(field string) bool {
+	c, exists := s.Column(field)
+	return exists && !c.Dropped && !s.IsDropped() && s.open[table.DroppedPart.Field(field)] == nil && s.open[table.DroppedField] == nil
+}
+
 func (t mergedTable) refuse(reason string) error {
+	return t.refuseWith(reason, "choose the side that drops, with --keep-local or --take-other")
+}
+
+func (t mergedTable) refuseWith(reason, choice string) error {
 	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
-		"run aergo resolve on the side that has conflicts, and merge again; or choose the side that drops, with --keep-local or --take-other")
+		"run aergo resolve on the side that has conflicts, and merge again; or "+choice)
 }
 
 func (d dropChecker) check(ctx context.Context) error {
@@ -106,12 +117,12 @@ func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
 
 func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 	for _, field := range t.old.ColumnIDs() {
-		if d.mayDiscard || t.old.hasLost(field) || !t.now.hasLost(field) {
+		if t.old.hasLost(field) || !t.now.hasLost(field) || d.mayDiscard(t, field) {
 			continue
 		}
 		was, _ := t.old.Column(field)
 		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
-			return t.refuse("would lose column " + was.Name + ", which neither side has given up")
+			return t.refuseWith("would lose column "+was.Name+", which neither side has given up", "merge with --take-other")
 		}
 		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		if err != nil {
@@ -122,6 +133,13 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 		}
 	}
 	return nil
+}
+
+// mayDiscard reports whether the user's choice of a side accounts for the loss of a column. Taking the other
+// side also applies drops that wait, but keeping the local side cannot cost a column that both sides have.
+func (d dropChecker) mayDiscard(t mergedTable, field string) bool {
+	isKeptByBoth := t.old.isSettled(field) && t.other.isSettled(field)
+	return d.mode == object.ModeTheirs || d.mode == object.ModeOurs && !isKeptByBoth
 }
 
 // checkReferences finds a rule that is in conflict with the drop of the table that it refers to. Such a rule
