@@ -22,6 +22,9 @@ func pruneTestLog() {
 		return
 	}
 	text, err := os.ReadFile(file.Value.String())
+	if errors.Is(err, fs.ErrNotExist) { // -list writes no log
+		return
+	}
 	if err == nil {
 		err = os.WriteFile(file.Value.String(), []byte(withoutRemoved(string(text), os.TempDir())), 0o666)
 	}
