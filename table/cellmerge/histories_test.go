@@ -93,8 +93,7 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 }
 
 func TestMergesThatMixRivalsAreRefused(t *testing.T) {
-	for _, seed := range historycheck.MixingSeeds() {
-		opts := historycheck.Options{Groups: true}
+	for seed, opts := range historycheck.MixingSeeds() {
 		result, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts)
 		if err != nil || result.Refusals == 0 {
 			t.Errorf("history %d has %d refusals: %v", seed, result.Refusals, err)

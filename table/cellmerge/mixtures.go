@@ -11,8 +11,10 @@ import (
 // The edition searches for origins only among the operations that the merged ones had not seen. With three
 // rivals, some deleted or waiting, an origin can lie further back. The operations on its row then count for
 // every rival. The search may also miss a choice between two rows that waits on both sides. The two then
-// count as one, and one may be listed under the other's origin. That search is frozen with the edition, so a
-// block's producer takes it further, and refuses the merge if the row comes out differently.
+// count as one, and one may be listed under the other's origin. And an edit of their predecessor can seem to
+// keep two deleted rivals alive, so that a block which shows one is taken to show the other. The search is
+// frozen with the edition, so a block's producer takes it further, and refuses the merge if the row comes out
+// differently.
 func (m *Merge) MixesRivals(row string) bool {
 	merged := m.Row(row)
 	first := merged.merge.search
@@ -23,16 +25,18 @@ func (m *Merge) MixesRivals(row string) bool {
 		return false
 	}
 	ops, hasMore := first.searchFurther()
-	if !hasMore {
+	isMistaken := slices.ContainsFunc(first.guessed, first.showsAnotherRow)
+	if !hasMore && !isMistaken {
 		return false
 	}
 
 	plain := &Merge{History: m.History, Ours: m.Ours, Theirs: m.Theirs, Done: m.Done, Left: m.Left, Forced: m.Forced}
 	v := plain.newRowMerge(row).newRivalry()
+	v.checksGuesses = true
 	v.classify(ops)
 	hasJoined := len(first.sameAs) > 0 && v.isRecorded
 	isOverlooked := func(origin Tx) bool { return !first.isOrigin(origin) && v.isConcurrentOrigin(origin) }
-	if !hasJoined && !slices.ContainsFunc(v.origins, isOverlooked) {
+	if !isMistaken && !hasJoined && !slices.ContainsFunc(v.origins, isOverlooked) {
 		return false
 	}
 
@@ -45,6 +49,12 @@ func (m *Merge) MixesRivals(row string) bool {
 		}
 	}
 	return !got.sameValues(want.Row)
+}
+
+// showsAnotherRow reports whether the values in block b fit another row better than the inferred one.
+func (v *rivalry) showsAnotherRow(b Block) bool {
+	origin := v.originAt(b)
+	return v.findDisputed(b, v.originsOf(b), origin) != origin
 }
 
 // isConcurrentOrigin reports whether the authors of origin and of another origin did not know of each other.

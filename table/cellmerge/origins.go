@@ -72,6 +72,11 @@ type rivalry struct {
 	// isDisputed is set if a block that the merge may read has an unresolved conflict about whether the row
 	// exists. isRecorded is set if such a block lists several rows that compete for the key.
 	isDisputed, isRecorded bool
+
+	// guessed lists the blocks whose row is inferred only from an edit that has outlived a deletion. With
+	// checksGuesses, the values of such a block decide instead. Both are for [Merge.MixesRivals].
+	guessed       []Block
+	checksGuesses bool
 }
 
 // findRivalry looks for rivals: rows that were created independently of each other under the key that is
@@ -468,7 +473,11 @@ func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 			}
 		}
 	}
-	return cmp.Or(claimed, edited, last), cmp.Or(claimed, edited) != Tx{}
+	if claimed == (Tx{}) && edited != (Tx{}) {
+		v.guessed = append(v.guessed, b)
+		return edited, !v.checksGuesses
+	}
+	return cmp.Or(claimed, last), claimed != Tx{}
 }
 
 // areListedApart reports whether a side of the merge records the rows created by the transactions a and b as

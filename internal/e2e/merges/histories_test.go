@@ -57,9 +57,9 @@ func TestHistoriesOfRivals(t *testing.T) {
 func TestMergesThatMixRivalsAreRefused(t *testing.T) {
 	t.Parallel()
 	refusals := 0
-	for _, seed := range historycheck.MixingSeeds() {
+	for seed, opts := range historycheck.MixingSeeds() {
 		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
-			result, err := historycheck.PlayRivals(subject, seed, historycheck.Options{Groups: true})
+			result, err := historycheck.PlayRivals(subject, seed, opts)
 			refusals += result.Refusals
 			return result, err
 		})

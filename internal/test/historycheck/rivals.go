@@ -367,7 +367,11 @@ func (h *rivalHistory) isDisputed(in entrySet, n, field int) bool {
 	})
 }
 
-// MixingSeeds returns histories of PlayRivals, with Options.Groups, in which edition 3 overlooks a rival.
-func MixingSeeds() []uint64 {
-	return []uint64{701170, 6839805948818227727, 5493399234843452476, 5493399234843452954, 5493399234843453125, 1094547664332865149}
+// MixingSeeds returns histories of PlayRivals in which edition 3 overlooks a rival, or takes it for another.
+func MixingSeeds() map[uint64]Options {
+	groups, back := Options{Groups: true}, Options{Back: true}
+	return map[uint64]Options{
+		701170: groups, 6839805948818227727: groups, 5493399234843452476: groups, 5493399234843452954: groups,
+		5493399234843453125: groups, 1094547664332865149: groups, 7884413997224155876: back,
+	}
 }
