@@ -244,6 +244,11 @@ func (a Commands) StageAll(ctx context.Context, r repo.API, only ...string) erro
 func (a Commands) RenewSaved(ctx context.Context, r repo.API, amends bool) (err error) {
 	parent := "HEAD"
 	if amends {
+		// Without changes no value is replaced, and a refused amend must not leave one behind.
+		status, err := r.Status(ctx)
+		if err != nil || status.Pending == 0 {
+			return err
+		}
 		parent = "HEAD~1"
 	}
 	_ = a.withFiles(r, func(t *worktree.Tree) error { // a commit needs no list of working files
