@@ -66,6 +66,8 @@ func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
 		}
 		if style.Kind != KindOf(c.Type) {
 			style.Notation = d.t.Notations(c)[0]
+			// One longer number hides the file's usual decimals, but a new clone still writes them.
+			style.Decimals = cmp.Or(style.Decimals, d.names.Decimals[d.fields[i]])
 		}
 		w.styles = append(w.styles, style)
 	}

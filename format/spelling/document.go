@@ -26,6 +26,8 @@ type Names struct {
 	Row func(i int) roworder.Mark
 	// Fields maps each column's name in the file to the name of its field, which survives a rename.
 	Fields map[string]string
+	// Decimals maps a field to the number of decimals to which its table pads numbers.
+	Decimals map[string]int
 }
 
 // RowSet selects rows by their numbers. The nil set has all rows.

@@ -14,6 +14,7 @@ import (
 	"aergo/format/roworder"
 	"aergo/format/spelling"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // LayoutEdit is a version of a file that the user has saved, and whose row order and formatting are to be
@@ -193,6 +194,12 @@ func (f File) fields(schema *table.Schema) map[string]string {
 // file's rows. It may be nil if the caller neither reads nor writes recorded spellings.
 func (f File) document(schema *table.Schema, marks func() []roworder.Mark) (spelling.Document, error) {
 	names := spelling.Names{Row: func(i int) roworder.Mark { return marks()[i] }, Fields: f.fields(schema)}
+	names.Decimals = map[string]int{}
+	for _, c := range schema.Columns {
+		if c.Type == value.TypeDecimal {
+			names.Decimals[c.Field()] = int(c.Digits)
+		}
+	}
 	return formats.NewDocument(cmp.Or(f.Format, csvName), f.Data, f.Rows, f.Options, names)
 }
 
