@@ -79,12 +79,13 @@ func (s openSchema) isSettled(field string) bool {
 }
 
 func (t mergedTable) refuse(reason string) error {
-	return t.refuseWith(reason, "choose the side that drops, with --keep-local or --take-other")
+	return t.refuseWith(reason,
+		"run aergo resolve on the side that has conflicts, and merge again; or choose the side that drops, with --keep-local or --take-other")
 }
 
-func (t mergedTable) refuseWith(reason, choice string) error {
+func (t mergedTable) refuseWith(reason, advice string) error {
 	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
-		"run aergo resolve on the side that has conflicts, and merge again; or "+choice)
+		advice)
 }
 
 func (d dropChecker) check(ctx context.Context) error {
@@ -122,7 +123,8 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 		}
 		was, _ := t.old.Column(field)
 		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
-			return t.refuseWith("would lose column "+was.Name+", which neither side has given up", "merge with --take-other")
+			return t.refuseWith("would lose column "+was.Name+", which neither side has given up",
+				"merge with --take-other, which also decides the other conflicts; or, if a side has conflicts, run aergo resolve there first")
 		}
 		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		if err != nil {
