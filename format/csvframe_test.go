@@ -24,7 +24,7 @@ func TestNotesCannotChangeATitle(t *testing.T) {
 	} {
 		s, f := spelling.New(), frame.Frame{}
 		f.SetLines(frame.Title, []string{c.title})
-		w := d.(*csvDocument).newSpeller(s)
+		w := d.(*csvDocument).newSpeller(s, spelling.Target{})
 		s.Set(w.blankOf(frame.Title), []byte(c.blank))
 		s.Set(w.lineOf(frame.Title, c.title, map[string]int{}), []byte(c.note))
 		if got, err := d.Render(s, spelling.Target{Frame: f}); err != nil || string(got.Data) != c.want+"id,n\n" {

@@ -54,8 +54,8 @@ type csvSpeller struct {
 	quoteBuf  []byte           // the current cell with its quotes
 }
 
-func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
-	w := &csvSpeller{csvDocument: d}
+func (d *csvDocument) newSpeller(s *spelling.Spelling, to spelling.Target) *csvSpeller {
+	w := &csvSpeller{csvDocument: d, keepsText: to.KeepsText}
 	s.Load(styleNote, &w.csvStyle)
 	w.comma, w.end = cmp.Or(w.Delimiter, ",")[0], []byte(cmp.Or(w.End, "\n"))
 	for i, c := range d.columns {
@@ -65,9 +65,7 @@ func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
 			style = noted
 		}
 		if style.Kind != KindOf(c.Type) {
-			style.Notation = d.t.Notations(c)[0]
-			// One longer number hides the file's usual decimals, but a new clone still writes them.
-			style.Decimals = cmp.Or(style.Decimals, d.names.Decimals[d.fields[i]])
+			style.Notation = d.t.DefaultNotation(c, d.names, to)
 		}
 		w.styles = append(w.styles, style)
 	}
@@ -180,7 +178,7 @@ func HasOtherDialect(doc spelling.Document, s *spelling.Spelling) bool {
 
 func (d *csvDocument) LearnStyle(s *spelling.Spelling) {
 	s.Store(styleNote, d.ownStyle())
-	w := d.newSpeller(s)
+	w := d.newSpeller(s, spelling.Target{})
 	for _, field := range []string{frame.Title, frame.Footer} {
 		blank, _ := d.linesIn(field)
 		s.Set(w.blankOf(field), blank)
@@ -287,9 +285,8 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 }
 
 func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling.Text, error) {
-	w := d.newSpeller(s)
+	w := d.newSpeller(s, to)
 	places, reordered := d.wantedPlaces(to.Columns)
-	w.keepsText = to.KeepsText
 	if reordered {
 		to.Rows = nil
 	} else if to.KeepsText {

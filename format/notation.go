@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 
 	"aergo/format/locale"
@@ -17,6 +18,8 @@ type Notation struct {
 	Kind string `json:"kind"`
 	locale.Style
 	Decimals int `json:"decimals,omitempty"` // minimum number of decimals to write
+
+	keepsDecimals bool // write as many as each number has
 }
 
 // maxDecimals bounds the decimals to which numbers are padded.
@@ -36,7 +39,7 @@ func KindOf(t value.Type) string {
 
 // Append appends a value of a column of type t.
 func (n *Notation) Append(dst []byte, t value.Type, enc []byte) []byte {
-	if !value.IsNumber(enc) {
+	if !value.IsNumber(enc) || n.keepsDecimals {
 		return appendFormatted(dst, &n.Style, t, enc)
 	}
 	from := len(dst)
@@ -65,6 +68,13 @@ func (t *Table) Notations(c Column) []Notation {
 		all = append(all, first)
 	}
 	return all
+}
+
+// DefaultNotation returns the notation of a column for which none is stored.
+func (t *Table) DefaultNotation(c Column, names spelling.Names, to spelling.Target) Notation {
+	n := t.Notations(c)[0]
+	n.Decimals, n.keepsDecimals = cmp.Or(names.Decimals[names.Fields[c.Name]], n.Decimals), to.KeepsDecimals
+	return n
 }
 
 // NeverFits exceeds any real number of cells. When the cells that do not match a style of writing values are

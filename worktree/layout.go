@@ -177,6 +177,7 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	l := layouts.Of(w.Table, t.firstName(out.Path, w))
 	req := importer.ArrangeRequest{IsNewForm: formats.IsSeparated(formatOf(out.Path)) && t.hasNewerForm(out.Path, w)}
 	req.KeepsSpelling = keepsSpelling
+	req.HadOtherLayout = w.Layout.Spelling && (w.Layout.Copy == "" || w.Layout.Shared != l.Digest())
 	isSharedChange := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
 	if w.hasLayout(l) && !isSharedChange {
 		return nil
@@ -298,7 +299,8 @@ func (t *Tree) arrange(
 
 	a, err := l.Arrange(ctx, e.Copy, req)
 	w.Layout.Adoption = a.Adoption
-	if err == nil && req.IsNewForm && !req.KeepsSpelling && a.Adoption == (importer.Adoption{Order: true, Spelling: true, Frame: true}) {
+	isAllShared := !req.KeepsSpelling && a.Adoption == importer.Adoption{Order: true, Spelling: true, Frame: true}
+	if err == nil && isAllShared && (req.IsNewForm || req.HadOtherLayout && t.needsTableDecimals(name, w, e)) {
 		a.Data = t.rebuiltOr(ctx, name, *w, l, e, a)
 	}
 	if err != nil || bytes.Equal(a.Data, e.Copy.Data) {
@@ -327,6 +329,14 @@ func (t *Tree) arrange(
 		}
 	}
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
+}
+
+// needsTableDecimals reports whether a file that had another layout must get its numbers from the table again,
+// which alone knows their trailing zeros. A large file does without, so that the cost follows the change.
+func (t *Tree) needsTableDecimals(name string, w *fileState, e *edits) bool {
+	return formats.HasStyle(formatOf(name)) && w.Form.Shared == t.sharedForm(name) &&
+		!e.Copy.IsExcerpt() && !t.isLarge(e.Copy.Format, len(e.Copy.Data)) &&
+		slices.ContainsFunc(e.Table.Schema.Columns, func(c table.Column) bool { return c.Type == value.TypeDecimal })
 }
 
 // rebuiltOr returns the file as a new clone writes it, or a.Data if that has other columns or values than the

@@ -178,14 +178,14 @@ type speller struct {
 	templates map[string]*template
 }
 
-func (d *document) newSpeller(s *spelling.Spelling) *speller {
+func (d *document) newSpeller(s *spelling.Spelling, to spelling.Target) *speller {
 	w := &speller{document: d, templates: map[string]*template{}}
 	s.Load(styleNote, &w.rowStyle)
 	for _, c := range d.columns {
 		var style columnStyle
 		w.isNew = append(w.isNew, !s.Load(columnNote+d.names.Fields[c.Name], &style))
 		if style.Kind != format.KindOf(c.Type) {
-			style.Notation = d.rows.Notations(c)[0]
+			style.Notation = d.rows.DefaultNotation(c, d.names, to)
 		}
 		w.styles = append(w.styles, style)
 	}
@@ -300,7 +300,7 @@ func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Te
 	if to.KeepsText {
 		to.Rows = make(spelling.RowSet, len(to.Order))
 	}
-	w, texts := d.newSpeller(s), make([][]byte, len(to.Order))
+	w, texts := d.newSpeller(s, to), make([][]byte, len(to.Order))
 	for row := range texts {
 		texts[row] = d.texts[d.objectOf[row]]
 	}

@@ -47,6 +47,9 @@ type Target struct {
 	// some rows, each by the result of Row for another version.
 	KeepsText bool
 	Texts     map[int][]byte
+	// KeepsDecimals says that the numbers in columns without a stored notation have the decimals that they have
+	// in the table. A new clone writes them so, whatever the other rows have.
+	KeepsDecimals bool
 }
 
 // Text is the content of a file as [Document.Render] has written it.
