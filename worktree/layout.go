@@ -331,7 +331,7 @@ func (t *Tree) arrange(
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
 }
 
-// needsTableDecimals reports whether a file that had another layout must get its numbers from the table again,
+// needsTableDecimals reports whether a file that had another layout must get its numbers from the table,
 // which alone knows their trailing zeros. A large file does without, so that the cost follows the change.
 func (t *Tree) needsTableDecimals(name string, w *fileState, e *edits) bool {
 	return formats.HasStyle(formatOf(name)) && w.Form.Shared == t.sharedForm(name) &&

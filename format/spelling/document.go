@@ -47,8 +47,8 @@ type Target struct {
 	// some rows, each by the result of Row for another version.
 	KeepsText bool
 	Texts     map[int][]byte
-	// KeepsDecimals says that the numbers in columns without a stored notation have the decimals that they have
-	// in the table. A new clone writes them so, whatever the other rows have.
+	// KeepsDecimals says that the numbers in columns without a stored notation have the decimals that they
+	// have in the table. A new clone writes them so, whatever the other rows have.
 	KeepsDecimals bool
 }
 
