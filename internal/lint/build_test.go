@@ -12,6 +12,7 @@ import (
 // listPackages returns the lines that go list prints.
 func listPackages(t *testing.T, args ...string) []string {
 	t.Helper()
+	enterRoot(t)
 	list := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
 	list.Stderr = t.Output()
 	out, err := list.Output()

@@ -10,6 +10,7 @@ import (
 
 // readOpsTiers returns the tier of each package in the first table of ops/README.md, counted from the top.
 func readOpsTiers(t *testing.T) map[string]int {
+	enterRoot(t)
 	page, err := os.ReadFile("ops/README.md")
 	if err != nil {
 		t.Fatal(err)

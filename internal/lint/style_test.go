@@ -24,12 +24,13 @@ var bannedPackageNames = []string{
 	"util", "utils", "common", "helper", "helpers", "misc", "shared", "global", "globals", "lib", "tools", "types", "base", "data",
 }
 
-// TestMain runs the tests in the root of the module.
-func TestMain(m *testing.M) {
-	if err := os.Chdir("../.."); err != nil {
-		panic(err)
+// enterRoot runs the rest of a test in the root of the module. TestMain cannot do this: go test would miss
+// the move, watch the wrong files, and report a cached pass after any change.
+func enterRoot(t *testing.T) {
+	t.Helper()
+	if _, err := os.Stat("go.mod"); err != nil {
+		t.Chdir("../..")
 	}
-	m.Run()
 }
 
 // source is one parsed Go file.
@@ -58,6 +59,7 @@ func (s *source) textBefore(p token.Pos) string {
 // walkModule calls fn for every file of the module.
 func walkModule(t *testing.T, fn func(path string)) {
 	t.Helper()
+	enterRoot(t)
 	if err := eachFile(func(path string) error { fn(path); return nil }); err != nil {
 		t.Fatal(err)
 	}
@@ -103,6 +105,7 @@ var parsed = sync.OnceValues(func() ([]*source, error) {
 
 func sources(t *testing.T) []*source {
 	t.Helper()
+	enterRoot(t)
 	all, err := parsed()
 	if err != nil {
 		t.Fatal(err)
