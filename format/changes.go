@@ -29,7 +29,16 @@ type FieldChange struct {
 // the columns that both have, so leaving a column out of a file changes nothing. An empty cell, null and an
 // empty text are equal, and so are equal numbers. It stops at the first error and returns it.
 func Changes(a, b *Table, fn func(Change) error) error {
-	c := newComparison(a, b)
+	return newComparison(a, b, value.Equal).each(fn)
+}
+
+// ExactChanges is like Changes, but numbers with other decimals, such as 1.5 and 1.50, differ.
+func ExactChanges(a, b *Table, fn func(Change) error) error {
+	return newComparison(a, b, bytes.Equal).each(fn)
+}
+
+func (c *comparison) each(fn func(Change) error) error {
+	a, b := c.a.t, c.b.t
 	for i, j := 0, 0; i < a.Len() || j < b.Len(); {
 		if i < a.Len() && j < b.Len() && c.sameEncoding && sameCells(a, i, b, j) {
 			i, j = i+1, j+1
@@ -53,10 +62,11 @@ type comparison struct {
 	a, b         rowEncoder
 	common       []string // names of the fields that both tables have, sorted
 	sameEncoding bool     // rows with equal cells are equal, so they need no decoding
+	equal        func(a, b []byte) bool
 }
 
-func newComparison(a, b *Table) *comparison {
-	c := &comparison{a: rowEncoder{t: a}, b: rowEncoder{t: b}, common: []string{}}
+func newComparison(a, b *Table, equal func(a, b []byte) bool) *comparison {
+	c := &comparison{a: rowEncoder{t: a}, b: rowEncoder{t: b}, common: []string{}, equal: equal}
 	inB, names := columnNames(b.columns[b.keys:]), columnNames(a.columns[a.keys:])
 	for _, name := range names {
 		if _, ok := slices.BinarySearch(inB, name); ok {
@@ -110,13 +120,13 @@ func (c *comparison) next(i, j *int) (Change, error) {
 	switch {
 	case order < 0:
 		*i++
-		return Change{Tuple: bytes.Clone(c.a.tuple), Removed: true, Fields: diffFields(left, nil, nil)}, nil
+		return Change{Tuple: bytes.Clone(c.a.tuple), Removed: true, Fields: diffFields(left, nil, nil, c.equal)}, nil
 	case order > 0:
 		*j++
-		return Change{Tuple: bytes.Clone(c.b.tuple), Added: true, Fields: diffFields(nil, right, nil)}, nil
+		return Change{Tuple: bytes.Clone(c.b.tuple), Added: true, Fields: diffFields(nil, right, nil, c.equal)}, nil
 	}
 	*i, *j = *i+1, *j+1
-	return Change{Tuple: bytes.Clone(c.a.tuple), Fields: diffFields(left, right, c.common)}, nil
+	return Change{Tuple: bytes.Clone(c.a.tuple), Fields: diffFields(left, right, c.common, c.equal)}, nil
 }
 
 // fields returns the fields of row i that are not empty.
@@ -133,7 +143,7 @@ func (e *rowEncoder) fields(i int) ([]value.Field, error) {
 
 // diffFields returns the fields in which two rows differ. Unless names is nil, it compares only the named
 // fields.
-func diffFields(a, b []value.Field, names []string) []FieldChange {
+func diffFields(a, b []value.Field, names []string, equal func(a, b []byte) bool) []FieldChange {
 	var out []FieldChange
 	for len(a) > 0 || len(b) > 0 {
 		var order int
@@ -152,7 +162,7 @@ func diffFields(a, b []value.Field, names []string) []FieldChange {
 		if order >= 0 {
 			c.Name, c.After, b = b[0].Name, b[0].Enc, b[1:]
 		}
-		if _, known := slices.BinarySearch(names, c.Name); (known || names == nil) && !value.Equal(c.Before, c.After) {
+		if _, known := slices.BinarySearch(names, c.Name); (known || names == nil) && !equal(c.Before, c.After) {
 			c.Before, c.After = bytes.Clone(c.Before), bytes.Clone(c.After)
 			out = append(out, c)
 		}

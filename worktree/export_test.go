@@ -7,3 +7,6 @@ func (t *Tree) HasExcerpts(name string) bool {
 
 // PassTick pretends that a file's stamp was first seen long ago.
 func (t *Tree) PassTick(name string) { t.record.Files[name].FirstSeen = 1 }
+
+// ReplacedList returns the name of the content that lists a file's replaced cells.
+func (t *Tree) ReplacedList(name string) string { return t.record.Files[name].Saved.Replaced }

@@ -34,6 +34,8 @@ type layoutState struct {
 	Shared      string `json:"shared,omitempty"`
 	SharedFrame string `json:"shared_frame,omitempty"`
 	Copy        string `json:"copy,omitempty"`
+	// SharedSpelling is the digest of the same layout without its row order, or empty if it is unknown.
+	SharedSpelling string `json:"shared_spelling,omitempty"`
 	// Earlier holds, by field, hashes of the values that aergo has replaced in the file's frame since the
 	// user last saved the file. The frame is the text around the rows (see package frame).
 	Earlier map[string][]string `json:"earlier,omitempty"`
@@ -164,6 +166,7 @@ func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 // text around its rows (the frame).
 func (t *Tree) recordLayout(name string, w *fileState, l *importer.Layout) {
 	w.Layout.Shared, w.Layout.SharedFrame, w.Layout.Copy = l.Digest(), t.frameDigest(name), w.Copy
+	w.Layout.SharedSpelling = l.SpellingDigest()
 }
 
 // applyLayout updates a file, which already has its table's rows, to the layout and the frame (the content
@@ -177,7 +180,7 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	l := layouts.Of(w.Table, t.firstName(out.Path, w))
 	req := importer.ArrangeRequest{IsNewForm: formats.IsSeparated(formatOf(out.Path)) && t.hasNewerForm(out.Path, w)}
 	req.KeepsSpelling = keepsSpelling
-	req.HadOtherLayout = w.Layout.Spelling && (w.Layout.Copy == "" || w.Layout.Shared != l.Digest())
+	req.HasOtherDecimals = w.Layout.hasOtherDecimals(l)
 	isSharedChange := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
 	if w.hasLayout(l) && !isSharedChange {
 		return nil
@@ -300,7 +303,7 @@ func (t *Tree) arrange(
 	a, err := l.Arrange(ctx, e.Copy, req)
 	w.Layout.Adoption = a.Adoption
 	isAllShared := !req.KeepsSpelling && a.Adoption == importer.Adoption{Order: true, Spelling: true, Frame: true}
-	if err == nil && isAllShared && (req.IsNewForm || req.HadOtherLayout && t.needsTableDecimals(name, w, e)) {
+	if err == nil && isAllShared && (req.IsNewForm || req.HasOtherDecimals && t.needsTableDecimals(name, w, e)) {
 		a.Data = t.rebuiltOr(ctx, name, *w, l, e, a)
 	}
 	if err != nil || bytes.Equal(a.Data, e.Copy.Data) {
@@ -329,14 +332,6 @@ func (t *Tree) arrange(
 		}
 	}
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
-}
-
-// needsTableDecimals reports whether a file that had another layout must get its numbers from the table,
-// which alone knows their trailing zeros. A large file does without, so that the cost follows the change.
-func (t *Tree) needsTableDecimals(name string, w *fileState, e *edits) bool {
-	return formats.HasStyle(formatOf(name)) && w.Form.Shared == t.sharedForm(name) &&
-		!e.Copy.IsExcerpt() && !t.isLarge(e.Copy.Format, len(e.Copy.Data)) &&
-		slices.ContainsFunc(e.Table.Schema.Columns, func(c table.Column) bool { return c.Type == value.TypeDecimal })
 }
 
 // rebuiltOr returns the file as a new clone writes it, or a.Data if that has other columns or values than the

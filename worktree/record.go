@@ -212,7 +212,7 @@ func isOwnName(name string) bool {
 
 // markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
-	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows}, w.Since...) {
+	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows, w.Saved.Replaced}, w.Since...) {
 		used[name] = true
 	}
 	for _, p := range w.Past {

@@ -148,6 +148,9 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 		// A stored copy of a past version of the file is dispensable. It only serves to restore the file's
 		// formatting when that version's block is checked out again.
 		w.Past = slices.DeleteFunc(w.Past, func(p pastCopy) bool { return slices.Contains(damaged, p.Copy) })
+		if slices.Contains(damaged, w.Saved.Replaced) { // the next write starts from the saved version
+			w.Saved.Replaced, w.Saved.Copy = "", ""
+		}
 		needed := map[string]bool{}
 		w.markUsed(needed)
 		out.IsLost = out.IsLost || slices.ContainsFunc(damaged, func(content string) bool { return needed[content] })

@@ -56,6 +56,8 @@ type savedState struct {
 	Copy   string `json:"copy,omitempty"`
 	From   string `json:"from,omitempty"`  // the id of the version from which the copy was made
 	Clock  uint64 `json:"clock,omitempty"` // the highest of these versions
+	// Replaced names the list of what patches have replaced in a large text file; see replaced.go.
+	Replaced string `json:"replaced,omitempty"`
 	// IsDue is set if no version has the copy's bytes, as after a crash or an erasure. The file then counts
 	// as changed.
 	IsDue bool `json:"due,omitempty"`

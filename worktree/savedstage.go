@@ -140,7 +140,12 @@ func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions 
 	if err != nil || !l.HasStyleOf(ctx, e.Copy, e.Table.Schema, !isCurrent) {
 		return false
 	}
-	if !isCurrent || e.Copy.IsExcerpt() || t.isLarge(e.Copy.Format, len(e.Copy.Data)) {
+	switch {
+	case !isCurrent:
+		return true
+	case e.Copy.IsExcerpt():
+		return p.keepsTableDecimals(e.Table.Schema, hasVersions)
+	case t.isLarge(e.Copy.Format, len(e.Copy.Data)) && p.keepsTableDecimals(e.Table.Schema, hasVersions):
 		return true
 	}
 	data, err := t.rebuild(ctx, name, w.Table, l)

@@ -82,6 +82,10 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 	if w == nil || w.Saved.IsDue || !s.hasContent() || out.Left == nil && s.wasCurrent && w.Saved.Copy == w.Copy {
 		return nil
 	}
+	if out.Left == nil && s.keepsPatches(w, out.changes) {
+		w.Saved.Copy = w.Copy
+		return nil
+	}
 	if out.Left == nil && s.keepsCopy(ctx, w) {
 		w.Saved = stateOf(s.versions, w.Copy, w.Saved.From)
 		return nil
@@ -115,12 +119,17 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 	return nil
 }
 
-// keepsCopy reports whether the copy stays as patching has left it.
+// keepsPatches reports whether a large file stays as its latest changes have left it, so that the cost
+// follows the change. If so, it has recorded them.
+func (s *savedWrite) keepsPatches(w *fileState, changes change.List) bool {
+	return s.wasCurrent && w.Saved.Copy != "" && len(s.versions) == 1 && maps.Equal(s.columns, w.Columns) &&
+		s.isLarge(formatOf(s.name), int(w.Bytes)) && (isWorkbook(s.name) || s.recordReplaced(&w.Saved, changes))
+}
+
+// keepsCopy reports whether the copy is its version already, or must not be replaced by one.
 func (s *savedWrite) keepsCopy(ctx context.Context, w *fileState) bool {
 	isOwn := slices.ContainsFunc(s.versions, func(v savedVersion) bool { return v.id() == w.Saved.From })
 	switch {
-	case s.wasCurrent && len(s.versions) == 1 && maps.Equal(s.columns, w.Columns) && s.isLarge(formatOf(s.name), int(w.Bytes)):
-		return true // so that the cost follows the change
 	case isWorkbook(s.name) && (w.Form.Shared == "" || isOwn && len(s.versions) > 1): // it may have what no other file has
 		return true
 	case len(s.versions) > 1:
@@ -151,7 +160,11 @@ func (s *savedWrite) describe(d *bookDraft, from string) {
 		part.state.Copy, part.state.Marked = id, ""
 		s.recordLayout(part.name, part.state, s.layoutOf(part))
 	}
-	d.tables[0].state.Saved = stateOf(s.versions, id, from)
+	now := stateOf(s.versions, id, from)
+	if !isWorkbook(s.name) && s.isLarge(formatOf(s.name), len(d.data())) && !s.recordReplaced(&now, d.patched) {
+		now.Copy, now.Replaced = "", "" // the next write tries again
+	}
+	d.tables[0].state.Saved = now
 	s.storeIndex(id, d.tables[0].file)
 }
 

@@ -32,7 +32,8 @@ type WriteResult struct {
 	IsUrgent    bool          // the notes tell of a conflict or of values that are put back, so --quiet must show them
 	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
-	patch rowPatch // lets applyLayout skip the unchanged rows
+	patch   rowPatch    // lets applyLayout skip the unchanged rows
+	changes change.List // what was written into the file's copy
 }
 
 // Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
@@ -244,6 +245,9 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 	if err == nil {
 		w.setShows(at)
 	}
+	if formats.HasStyle(formatOf(name)) && slices.ContainsFunc(since.Changes, changesZeros) {
+		w.Layout.Copy, w.Saved.Copy = "", "" // catchUp skips equal numbers, so the file must be built again
+	}
 	return out, err
 }
 
@@ -344,7 +348,7 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if next.Rows != nil && bytes.Equal(copied, patched) {
 		t.storeIndex(now.Copy, next)
 	}
-	out.Dropped = e.droppedColumns(out.Path, w.Table)
+	out.changes, out.Dropped = tableChanges, e.droppedColumns(out.Path, w.Table)
 	if added, _, removed := tableChanges.Count(); out.Created {
 		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
 	}

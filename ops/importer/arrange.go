@@ -53,8 +53,8 @@ type ArrangeRequest struct {
 	Changes change.List
 	// KeepsSpelling and KeepsOrder are set if the file has these from a saved version.
 	KeepsSpelling, KeepsOrder bool
-	// HadOtherLayout is set if the file was written in another layout, or from a saved version that is gone.
-	HadOtherLayout bool
+	// HasOtherDecimals is set if the file's numbers may have other trailing zeros than those in the table.
+	HasOtherDecimals bool
 }
 
 // Arrangement is a file that has been rewritten in the layout that all clones share.
@@ -97,7 +97,7 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 		return out, err
 	}
 	if d != nil {
-		to := spelling.Target{Order: out.Order, Columns: req.Columns, KeepsDecimals: !req.HadOtherLayout}
+		to := spelling.Target{Order: out.Order, Columns: req.Columns, KeepsDecimals: !req.HasOtherDecimals}
 		// The file's text between two rows is stored with the earlier row, so it may end up in the wrong
 		// place once rows are added or removed.
 		if hasSameRows || req.Changes != nil && !s.HasRowNotes() {

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"aergo/format/formats"
@@ -91,11 +92,18 @@ func (l *Layout) add(comps []key.Component, row []byte) {
 }
 
 // Digest returns a text that changes whenever the layout does.
-func (l *Layout) Digest() string {
+func (l *Layout) Digest() string { return l.digest(orderField, spellingField) }
+
+// SpellingDigest is like Digest, but ignores the order of the rows.
+func (l *Layout) SpellingDigest() string { return l.digest(spellingField) }
+
+func (l *Layout) digest(fields ...string) string {
 	h := sha256.New()
 	for _, e := range l.entries {
-		h.Write(key.Append(nil, e.key...))
-		h.Write(e.enc)
+		if slices.Contains(fields, e.field) {
+			h.Write(key.Append(nil, e.key...))
+			h.Write(e.enc)
+		}
 	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
