@@ -120,6 +120,7 @@ func TestBrowserEditsAndResolves(t *testing.T) {
 		t.Errorf("the address that signs in stays: %s", at)
 	}
 	w.navigateBy(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`)))
+	(&sheetDriver{browser: w}).waitForText("#sheet", "apple") // links may move when the rows arrive
 	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/query?"]`))), "apple")
 	wantContains(t, w.navigateBy(chromedp.Navigate("http://"+s.host()+"/r/shop/-/row?table=stock&key=apple")), "count", "8", hostileText)
 	w.navigateBy(chromedp.Navigate("http://" + s.host() + "/r/shop/-/row?table=stock&key=pear"))

@@ -90,6 +90,7 @@ func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	h.fill(".new [required]", "notes")
 	h.activate(".bar .new button")
 	h.activate(".tables a")
+	h.waitFor(`$("#cell-0-2") !== null`, "true") // the menu moves when the rows arrive
 	h.do(chromedp.Click(chromedp.CSS(".table-menu summary")))
 	h.activate(`.table-menu a[href*="/columns"]:first-child`)
 	h.fill("#add-column input", "note")
