@@ -38,6 +38,8 @@ type Sides struct {
 	// OnMixedRivals is called for each row that edition 3 merges wrongly; see cellmerge.Merge.MixesRivals.
 	// Validators leave it nil.
 	OnMixedRivals func(row string)
+	// OnFlippedRow is like OnMixedRivals, for cellmerge.Merge.FlipsExistence.
+	OnFlippedRow func(row string)
 	// StaysDeleted lets the block's producer resolve a conflict about a row's existence in favour of the
 	// deletion. The choice only adds to Reconciliation.Carried, the extra changes to rows that the merge's
 	// author signs. Validators leave StaysDeleted nil.

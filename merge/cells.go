@@ -3,6 +3,7 @@ package merge
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"aergo/branch"
@@ -96,7 +97,8 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
-	var mixed []string
+	var mixed, flipped []string
+	sides.OnFlippedRow = func(row string) { flipped = append(flipped, row) }
 	sides.OnMixedRivals = func(row string) { mixed = append(mixed, row) }
 	reconciliation, err := reader.Reconcile(ctx, reader.Edition, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
@@ -105,19 +107,28 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	if len(mixed) > 0 {
 		return nil, refuseMixedRivals(ctx, sides, mixed)
 	}
+	if len(flipped) > 0 {
+		return nil, refuseRows(ctx, sides, flipped, "the conflict about the deletion of row %s would change sides",
+			"on the branch that you merge into, resolve that conflict with aergo resolve; then merge again")
+	}
 	if err == nil {
 		m.draft.Extensions = append(m.draft.Extensions, reconciliation.Extensions()...)
 	}
 	return reconciliation, err
 }
 
-// refuseMixedRivals returns the error for a merge or replay that would mix different rows with one key. It is
-// a *SchemaConflictError, which is how every caller and peer knows a merge that its edition gets wrong.
+// refuseMixedRivals returns the error for a merge or replay that would mix different rows with one key.
 func refuseMixedRivals(ctx context.Context, sides branch.Sides, rows []string) error {
 	advice := "on both sides, resolve the row's conflicts, and remove it with aergo del if it is still there; then merge, and enter it again"
 	if sides.Source.ID == sides.Target.ID {
 		advice = "discard the change with aergo resolve CHANGE --keep-local, and make it again"
 	}
+	return refuseRows(ctx, sides, rows, "different rows that were added with the key %s would be mixed up", advice)
+}
+
+// refuseRows returns a *SchemaConflictError, which is how every caller and peer knows a merge that its
+// edition gets wrong. problem is a format for a row's key.
+func refuseRows(ctx context.Context, sides branch.Sides, rows []string, problem, advice string) error {
 	var found []SchemaConflict
 	slices.Sort(rows)
 	for _, row := range rows {
@@ -127,7 +138,7 @@ func refuseMixedRivals(ctx context.Context, sides branch.Sides, rows []string) e
 		}
 		found = append(found, SchemaConflict{
 			SchemaField: SchemaField{Table: name}, Advice: advice,
-			Problem: "different rows that were added with the key " + keyText + " would be mixed up",
+			Problem: fmt.Sprintf(problem, keyText),
 		})
 	}
 	return newConflictError(found)

@@ -134,7 +134,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		return nil, p.err
 	}
 	p.found.HorizonMillis = p.horizonMillis
-	p.reportMixedRivals() // last, since validators do not read what it reads
+	p.reportWrongRows() // last, since validators do not read what it reads
 	return p.found, p.err
 }
 

@@ -90,12 +90,13 @@ func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
 	}
 }
 
-func (p *planner) reportMixedRivals() {
-	if p.OnMixedRivals == nil {
-		return
-	}
+// reportWrongRows tells a block's producer of the rows that the edition merges wrongly.
+func (p *planner) reportWrongRows() {
 	for row := range p.contested {
-		if p.merge.MixesRivals(row) && p.err == nil {
+		if p.OnFlippedRow != nil && p.merge.FlipsExistence(row) && p.err == nil {
+			p.OnFlippedRow(row)
+		}
+		if p.OnMixedRivals != nil && p.merge.MixesRivals(row) && p.err == nil {
 			p.OnMixedRivals(row)
 		}
 	}

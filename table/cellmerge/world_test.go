@@ -39,6 +39,7 @@ type block struct {
 	unapplied uint64
 	decisions map[int]cellmerge.Decision
 	rows      map[string]cellmerge.Row
+	isFlipped bool
 	isRefused bool // it would mix rivals
 }
 
@@ -304,6 +305,7 @@ func (w *world) merge(ours, theirs *block) *block {
 	for row := range b.rows {
 		b.rows[row] = m.Row(row).Row
 		b.isRefused = b.isRefused || m.MixesRivals(row)
+		b.isFlipped = b.isFlipped || m.FlipsExistence(row)
 	}
 	return b
 }
@@ -397,7 +399,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 }
 
 func (w *world) view(b *block) *historycheck.View {
-	v := &historycheck.View{Head: b, IsRefused: b.isRefused}
+	v := &historycheck.View{Head: b, IsRefused: b.isRefused, IsFlipped: b.isFlipped}
 	for _, n := range txNumbers(b.unapplied) {
 		if b.decisions[n].Said == cellmerge.GivenUp {
 			v.GivenUp = append(v.GivenUp, n)

@@ -69,6 +69,20 @@ func TestMergesThatMixRivalsAreRefused(t *testing.T) {
 	}
 }
 
+func TestMergeThatFlipsADeletionIsRefused(t *testing.T) {
+	t.Parallel()
+	var result historycheck.Result
+	for try := 0; result.Refusals == 0; try++ { // the order of two hashes decides whether the fault occurs
+		if try == 100 {
+			t.Fatal("no merge was refused")
+		}
+		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (_ historycheck.Result, err error) {
+			result, err = historycheck.Play(subject, historycheck.FlippingSeed, historycheck.Options{NoRivals: true})
+			return result, err
+		})
+	}
+}
+
 func mixesRivals(err error) bool {
 	return err != nil && strings.HasSuffix(err.Error(), "would be mixed up")
 }
@@ -187,8 +201,8 @@ func (p *repoSubject) Do(on *historycheck.View, tx int, acts []historycheck.Act)
 func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	p.branchFrom(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
-	if mixesRivals(err) {
-		return &historycheck.View{IsRefused: true}
+	if isFlipped := err != nil && strings.HasSuffix(err.Error(), "would change sides"); isFlipped || mixesRivals(err) {
+		return &historycheck.View{IsRefused: true, IsFlipped: isFlipped}
 	}
 	p.must(err)
 	v := p.view(merged.Block)

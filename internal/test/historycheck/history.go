@@ -40,6 +40,8 @@ type View struct {
 	Fault error
 	// IsRefused is set if the subject has refused a merge or decision that would mix rivals.
 	IsRefused bool
+	// IsFlipped is set if it has refused a merge until the target resolves a conflict about a deletion.
+	IsFlipped bool
 }
 
 // Cell returns the values of a cell.
@@ -93,12 +95,15 @@ type Result struct {
 	Merges int // the number of merges that were checked
 	// AsksTooMuch is set if an open cell had a superfluous value. Such a value loses no data.
 	AsksTooMuch bool
-	Refusals    int // how often View.IsRefused was set
+	Refusals    int // how often View.IsRefused or View.IsFlipped was set
 }
 
 // step is a planned action of one person. Its meaning depends on the state of that person's branch, so any
 // list of steps is a valid history, and a failing history can be minimized by removing steps.
 type step struct{ person, action, row, field, value int }
+
+// FlippingSeed gives a history of Play in which a merge would hide a row that is in conflict.
+const FlippingSeed = 3440931811514711787
 
 // steps is the length of a history.
 const steps = 30
@@ -286,7 +291,15 @@ func (h *history) merge(person, from int) *fault {
 	if ours == theirs || theirs.knows == 0 {
 		return nil
 	}
-	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
+	view := h.subject.Merge(ours.View, theirs.View)
+	if view.IsFlipped {
+		h.Refusals++
+		ours = h.resolveDeletions(person)
+		if view = h.subject.Merge(ours.View, theirs.View); view.IsFlipped {
+			return &fault{"refused", "the hint of a refusal does not help"}
+		}
+	}
+	merged := h.move(person, view, ours.knows|theirs.knows, "merges %d", from)
 	h.Merges++
 	for _, f := range []*fault{
 		h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkAtomicity(merged),
@@ -300,6 +313,16 @@ func (h *history) merge(person, from int) *fault {
 	}
 	mirror := h.branchOf(h.subject.Merge(theirs.View, ours.View), merged.knows)
 	return cmp.Or(h.checkValues(mirror), h.checkSame("direction", merged, mirror))
+}
+
+// resolveDeletions follows the hint of a refused merge: it keeps each row whose existence is in conflict.
+func (h *history) resolveDeletions(person int) *branch {
+	for row := range Rows {
+		if len(h.heads[person].Cell(row, Existence)) > 1 {
+			h.commit(person, false, Act{Keep, row, Existence, 0})
+		}
+	}
+	return h.heads[person]
 }
 
 // decide applies or drops the waiting transaction tx on the branch of person. Applying it counts as choosing
@@ -339,8 +362,12 @@ func (h *history) converge() *fault {
 		}
 	}
 	for person := 1; person < len(h.heads); person++ {
+		refusals := h.Refusals
 		if f := h.merge(person, 0); f != nil {
 			return f
+		}
+		if h.Refusals > refusals { // the others lack this person's new choice
+			return h.converge()
 		}
 		if f := h.checkSame("apart", h.heads[0], h.heads[person]); f != nil {
 			return f
