@@ -295,7 +295,8 @@ func (h *history) merge(person, from int) *fault {
 	if view.IsFlipped {
 		h.Refusals++
 		ours = h.resolveDeletions(person)
-		if view = h.subject.Merge(ours.View, theirs.View); view.IsFlipped {
+		view = h.subject.Merge(ours.View, theirs.View)
+		if view.IsFlipped {
 			return &fault{"refused", "the hint of a refusal does not help"}
 		}
 	}
