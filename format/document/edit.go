@@ -124,6 +124,11 @@ func (f *file) rowOf(fields []value.Field) (*node, error) {
 
 func (f *file) mappingOf(fields []value.Field) (*node, error) {
 	slices.SortFunc(fields, compareFields)
+	for i := 1; i < len(fields); i++ {
+		if fields[i].Name == fields[i-1].Name {
+			return nil, format.NewError(format.ErrLayout, "a row would have two members named %q", fields[i].Name)
+		}
+	}
 	row, err := JSON.parse(jsonscan.UnfoldDeep(value.AppendExactJSONObject(nil, fields)), 0)
 	if err != nil {
 		return nil, err
