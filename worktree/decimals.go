@@ -51,7 +51,7 @@ func (s *layoutState) hasOtherDecimals(l *importer.Layout) bool {
 	return s.Spelling && (s.Copy == "" || s.Shared != l.Digest() && s.SharedSpelling != l.SpellingDigest())
 }
 
-// needsTableDecimals reports whether a file shows trailing zeros, and has the form that a rebuild would give.
+// needsTableDecimals reports whether a text file has a decimal column, and the form that a rebuild gives.
 func (t *Tree) needsTableDecimals(name string, w *fileState, e *edits) bool {
 	return formats.HasStyle(formatOf(name)) && w.Form.Shared == t.sharedForm(name) && hasDecimals(e.Table.Schema)
 }

@@ -16,8 +16,8 @@ import (
 // author's text for it, such as "4.50" in quotes. So a clone lists what it has replaced, and starts from the
 // version again when any of that returns.
 //
-// An entry of the list is a hash of a cell's row and column, followed by a hash of its first value. The
-// second is too short to identify a value. If two values share it, that costs only time.
+// An entry of the list is a hash of a cell's row and column, followed by a hash of its first value. If
+// two values share a hash, that costs only time.
 const (
 	cellHashSize  = 8
 	valueHashSize = 2
