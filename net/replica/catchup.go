@@ -45,6 +45,44 @@ func (n *Node) catchUpIfStuck(b *consensus.Block) {
 	}
 }
 
+// isFinalElsewhere reports whether so many delegates name b as final that an honest delegate is among them.
+//
+// Their final heights alone do not show it, because b may be on a fork that has lost. A node that accepted
+// such a block would store its batches without their files, and would not miss the files when a later block
+// names these batches again.
+func (n *Node) isFinalElsewhere(ctx context.Context, b *consensus.Block) bool {
+	var ahead []peer.ID
+	var need int
+	err := n.awaitInLoop(ctx, func() {
+		v := n.engine.View()
+		need = len(v.Seats) - v.Quorum + 1
+		for _, seat := range v.Seats {
+			if id, known := n.opts.Where(seat.Key); known && n.peerFinals[id] >= b.Height {
+				ahead = append(ahead, id)
+			}
+		}
+	})
+	if err != nil || len(ahead) < need {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, fetchWait)
+	defer cancel()
+	agrees := make(chan bool, len(ahead))
+	for _, id := range ahead {
+		n.fetchers.Go(func() {
+			ids, err := n.askBlockIDs(ctx, id, b.Height)
+			agrees <- err == nil && ids[0] == b.ID
+		})
+	}
+	for left := len(ahead); 0 < need && need <= left; left-- {
+		if <-agrees {
+			need--
+		}
+	}
+	return need == 0
+}
+
 // catchUp fetches and verifies the snapshot of a peer that is ahead, and restarts the engine from it if it
 // proves at least the given height. Attempts are at least a slot apart.
 func (n *Node) catchUp(from peer.ID, least uint64) {

@@ -137,11 +137,7 @@ func (n *Node) checkWithFiles(
 		return err
 	}
 
-	final := false
-	if err := n.awaitInLoop(ctx, func() { final = n.isFinalElsewhere(b.Height) }); err != nil {
-		return err
-	}
-	if final {
+	if n.isFinalElsewhere(ctx, b) {
 		return check((*statemachine.Sandbox).ProcessFinal)
 	}
 	if absent == nil {
@@ -152,18 +148,6 @@ func (n *Node) checkWithFiles(
 		return err
 	}
 	return check((*statemachine.Sandbox).ProcessProposal)
-}
-
-// isFinalElsewhere reports whether so many delegates report a height as final that an honest delegate is
-// among them.
-func (n *Node) isFinalElsewhere(height uint64) bool {
-	v, reported := n.engine.View(), 0
-	for _, seat := range v.Seats {
-		if id, known := n.opts.Where(seat.Key); known && n.peerFinals[id] >= height {
-			reported++
-		}
-	}
-	return reported > len(v.Seats)-v.Quorum
 }
 
 const (

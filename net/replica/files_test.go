@@ -11,6 +11,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/branch"
+	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -256,6 +257,35 @@ func TestFilesNobodyElseHas(t *testing.T) {
 		liar.stop()
 		for _, name := range w.names[:3] {
 			w.member(name).wantFile("a.png", picture(1))
+		}
+	})
+}
+
+// TestOnlyTheFinalBlockOfAHeightPassesWithoutItsFiles checks two blocks that name a file which no node has.
+// Their height is final everywhere, but one of them is on a fork that has lost.
+func TestOnlyTheFinalBlockOfAHeightPassesWithoutItsFiles(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorld(t, 4)
+		w.startAll()
+		w.member("d0").submit("a")
+		w.awaitAgreement(2)
+
+		n, source := w.member("d0").node, w.member("d1").id
+		check := func(id object.Hash) error {
+			file := object.FileRef{SizeBytes: 5, Hash: object.Sum([]byte("nobody has it"))}
+			results := []error{&statemachine.AbsentFilesError{Files: []object.FileRef{file}}, nil}
+			b := &consensus.Block{ID: id, Header: consensus.Header{Height: 1}}
+			return n.checkWithFiles(t.Context(), b, source, fetchWait, func(processor) (err error) {
+				err, results = results[0], results[1:]
+				return err
+			})
+		}
+		must.Become(t, "the final block passes", func() bool {
+			ids, err := n.askBlockIDs(t.Context(), source, 1)
+			return err == nil && check(ids[0]) == nil
+		})
+		if err := check(object.Sum([]byte("another fork"))); !errors.Is(err, stored.ErrNotHere) {
+			t.Errorf("the check of the block that has lost ends with %v", err)
 		}
 	})
 }

@@ -163,14 +163,7 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 	var ids []object.Hash
 	var got directorytree.History
 	for got.Size() < want.Size() {
-		data, err := n.opts.Peers.Ask(ctx, id, (&request{kind: reqBlocks, height: got.Size() + 1}).encode())
-		if err != nil {
-			return nil, err
-		}
-		more, err := readBlocksAnswer(data)
-		if err == nil && len(more) == 0 {
-			err = errNoContent
-		}
+		more, err := n.askBlockIDs(ctx, id, got.Size()+1)
 		if err != nil {
 			return nil, fmt.Errorf("blocks above height %d: %w", got.Size(), err)
 		}
@@ -182,6 +175,19 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 		return nil, fmt.Errorf("blocks up to height %d: %w: they do not match the history", got.Size(), directorytree.ErrInvalid)
 	}
 	return ids, nil
+}
+
+// askBlockIDs asks a peer for the IDs of its final blocks from a height on. It fails if there are none.
+func (n *Node) askBlockIDs(ctx context.Context, id peer.ID, height uint64) ([]object.Hash, error) {
+	data, err := n.opts.Peers.Ask(ctx, id, (&request{kind: reqBlocks, height: height}).encode())
+	if err != nil {
+		return nil, err
+	}
+	ids, err := readBlocksAnswer(data)
+	if err == nil && len(ids) == 0 {
+		err = errNoContent
+	}
+	return ids, err
 }
 
 // fetchMode says what to do about blocks that a peer has pruned.
