@@ -39,8 +39,8 @@ func playYears(t *testing.T, seeds int, networks ...string) {
 			t.Parallel()
 			random.Each(t, seeds, func(t *testing.T, seed uint64) {
 				engine, isStaked := strings.CutSuffix(name, "-staked")
-				y := &year{t: t, rand: rand.New(rand.NewPCG(seed, uint64(len(name)))), isStaked: isStaked}
-				y.found(engine)
+				y := &year{t: t, rand: rand.New(rand.NewPCG(seed, uint64(len(name)))), engine: engine, isStaked: isStaked}
+				y.found()
 				y.play()
 			})
 		})
@@ -53,6 +53,7 @@ type year struct {
 	rand     *rand.Rand
 	writes   *rand.Rand // the number of writes depends on timing, so they must not move the choices of events
 	isStaked bool       // stakes elect the delegates, changes cost fees, and the administrator is under the vote
+	engine   string
 	members  []*operator
 	joined   int // members so far
 	rows     int
@@ -75,7 +76,7 @@ func (y *year) add() *operator {
 	return o
 }
 
-func (y *year) found(engine string) {
+func (y *year) found() {
 	admin, founding := y.add(), ""
 	if y.isStaked { // terms are short, so that a newcomer need not wait for hours
 		founding = regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(admin.run("init", "--settings", "consortium", "--print"), "term_rounds = 2")
@@ -87,7 +88,7 @@ func (y *year) found(engine string) {
 	admin.run("init", "--settings", "founding.toml", nodeFolder)
 	y.coins = map[string]int{admin.name: coinSupply}
 
-	args := []string{"network", "init", "--engine", engine, "--slot", "100ms", "--address", admin.address}
+	args := []string{"network", "init", "--engine", y.engine, "--slot", "100ms", "--address", admin.address}
 	for range 3 {
 		args = append(args, "--delegate", y.add().ticket())
 	}
@@ -270,7 +271,12 @@ func (y *year) rotate() {
 	o := y.anyone()
 	next := *o
 	next.identity += "-new"
-	y.govern(y.admin(), "directory", "rotate", o.name, "--key", next.key())
+	if y.engine == "dpos" && !y.canLoseOne() {
+		// The others cannot go on while the new key lacks a hash chain, so its ticket must bring one.
+		y.govern(y.admin(), "network", "replace", o.name, "--by", next.ticket())
+	} else {
+		y.govern(y.admin(), "directory", "rotate", o.name, "--key", next.key())
+	}
 	o.identity = next.identity
 	y.admin().run("-C", "desk", "pull")
 	y.awaitSeats()
