@@ -22,6 +22,8 @@ import (
 // ErrNeedsSignature is returned if a clone can take an erasure only by signing another, which no fetch does.
 var ErrNeedsSignature = errors.New("the erasure must be extended to another erasure, or to commits from clones of this repository")
 
+const hintExtend = "an administrator can sign that, and pull, with aergo erase --extend"
+
 // An Arrival takes in the erasures that a push or a fetch brings. The caller calls Recompute before it
 // receives blocks, Apply afterwards, and [Finish] once the change is made.
 type Arrival struct {
@@ -250,8 +252,7 @@ func (a *Arrival) extend(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 		}
 
 		if !a.maySign {
-			return hint.With(fmt.Errorf("tag %s: %w%.0w", s.Name, ErrNeedsSignature, ErrErased),
-				"an administrator can sign that, and pull, with aergo erase --extend")
+			return hint.With(fmt.Errorf("tag %s: %w%.0w", s.Name, ErrNeedsSignature, ErrErased), hintExtend)
 		}
 		signer, err := a.repo.Sealer(ctx, l)
 		if err != nil {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -27,12 +29,32 @@ func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return err
 	}
+	return checkBlocks(ctx, r, l, blocks, notAmong(known, tags))
+}
+
+// CheckUnexecuted returns ErrNeedsSignature if blocks from the origin need [ExtendUnsent]: an erasure excuses
+// them from execution, and they hold a value of an administrator's erasure that the origin has yet to get.
+func (a *Arrival) CheckUnexecuted(ctx context.Context, l *branch.Ledger, blocks []object.Hash) error {
+	blocks = slices.DeleteFunc(slices.Clone(blocks), func(id object.Hash) bool { return a.Set.Of(id) == nil })
+	if len(blocks) == 0 || hasNetwork(l.Directory) {
+		return nil
+	}
+	unsent := slices.DeleteFunc(slices.Clone(a.unsent), func(e erasure.SignedRecord) bool { return isByWriter(ctx, a.repo, l, e) })
+	err := checkBlocks(ctx, a.repo, l, blocks, unsent)
+	if errors.Is(err, ErrErased) {
+		return hint.With(fmt.Errorf("%w%.0w", ErrNeedsSignature, ErrErased), hintExtend)
+	}
+	return err
+}
+
+// checkBlocks returns ErrErased if one of the blocks holds a value of one of the erasures.
+func checkBlocks(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, blocks []object.Hash, all []erasure.SignedRecord) error {
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return err
 	}
 
-	for _, e := range erasure.Join(notAmong(known, tags)) {
+	for _, e := range erasure.Join(all) {
 		d := newRedaction(l, scratch, r.Erasures(), targetOf(e))
 		for _, id := range blocks {
 			if err := d.checkBlock(ctx, id); err != nil {

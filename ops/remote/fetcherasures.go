@@ -76,6 +76,11 @@ func (f *fetchJob) admitErasures(ctx context.Context, c *plumbing.Change, rc *Re
 			return err
 		}
 	}
+	if from.IsOrigin && !f.repo.IsFiltered() && !f.mayExtend {
+		if err := f.erased.CheckUnexecuted(ctx, rc.Ledger, rc.blocks); err != nil {
+			return err
+		}
+	}
 	return f.erased.admit(ctx, c, rc, from)
 }
 
