@@ -87,36 +87,26 @@ func (h *history) step(i int) {
 	h.heads = append(h.heads, st.Head)
 }
 
-// merge merges from into into until that is up to date. A repeated merge may only retry transactions that
-// wait, so it can succeed at most once for each.
+// merge merges from into into, and checks that the transactions reported as applied, excluded or dropped add
+// up to the number that the source had and the target lacked.
 func (h *history) merge(into, from ref.Name) {
-	m, isMerged := h.mergeOnce(into, from, object.Mode(h.rng.IntN(3)))
-	for open := m.Open; isMerged; open-- {
-		m, isMerged = h.mergeOnce(into, from, object.ModeExclude)
-		if isMerged && (m.Again == 0 || open == 0) {
-			h.t.Fatalf("merging again: %+v", m)
-		}
-	}
-}
-
-// mergeOnce merges from into into, and checks that the transactions reported as applied, excluded or dropped
-// add up to the number that the source had and the target lacked. It reports whether the target has moved.
-func (h *history) mergeOnce(into, from ref.Name, mode object.Mode) (repo.MergeResult, bool) {
+	ctx := h.t.Context()
 	source, target := h.block(string(from)), h.block(string(into))
 	had := h.missing(target, source)
-	m, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(from), Mode: mode})
+	mode := object.Mode(h.rng.IntN(3))
+	m, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from), Mode: mode})
 	if err != nil {
 		isRefused := strings.HasSuffix(err.Error(), "would be mixed up") || strings.HasSuffix(err.Error(), "would change sides")
 		if !isRefused || h.block(string(into)).ID != target.ID {
 			h.t.Fatal(err)
 		}
-		return m, false
+		return
 	}
 	if m.UpToDate {
 		if had != 0 {
 			h.t.Fatalf("up to date, but %d transactions are missing", had)
 		}
-		return m, false
+		return
 	}
 	got := m.Applied + uint64(len(m.Excluded)) + m.Inherited + m.Dropped - m.Again
 	for _, x := range m.Excluded {
@@ -130,7 +120,10 @@ func (h *history) mergeOnce(into, from ref.Name, mode object.Mode) (repo.MergeRe
 	if left := h.missing(h.block(string(into)), source); left != 0 {
 		h.t.Fatalf("%d transactions are missing after the merge", left)
 	}
-	return m, true
+	again, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from)})
+	if err != nil || !again.UpToDate {
+		h.t.Fatalf("merging again: %+v, %v", again, err)
+	}
 }
 
 func (h *history) block(rev string) branch.Block {
