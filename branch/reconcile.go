@@ -35,11 +35,9 @@ type Sides struct {
 	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
 	// element. It only informs the block's producer; validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
-	// OnMixedRivals is called for each row that edition 3 merges wrongly; see cellmerge.Merge.MixesRivals.
-	// Validators leave it nil.
-	OnMixedRivals func(row string)
-	// OnFlippedRow is like OnMixedRivals, for cellmerge.Merge.FlipsExistence.
-	OnFlippedRow func(row string)
+	// RefusesFlaws makes the Merger fail if its edition merges a row wrongly; see cellmerge.Flaw. Only a
+	// block's producer sets it.
+	RefusesFlaws bool
 	// StaysDeleted lets the block's producer resolve a conflict about a row's existence in favour of the
 	// deletion. The choice only adds to Reconciliation.Carried, the extra changes to rows that the merge's
 	// author signs. Validators leave StaysDeleted nil.

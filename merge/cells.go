@@ -3,15 +3,13 @@ package merge
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
+	"errors"
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/state"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
@@ -97,51 +95,19 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
-	var mixed, flipped []string
-	sides.OnFlippedRow = func(row string) { flipped = append(flipped, row) }
-	sides.OnMixedRivals = func(row string) { mixed = append(mixed, row) }
+	sides.RefusesFlaws = true
 	reconciliation, err := reader.Reconcile(ctx, reader.Edition, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
 		return nil, newConflictError(joins.conflicts)
 	}
-	if len(mixed) > 0 {
-		return nil, refuseMixedRivals(ctx, sides, mixed)
-	}
-	if len(flipped) > 0 {
-		return nil, refuseRows(ctx, sides, flipped, "the conflict about the deletion of row %s would change sides",
-			"on the branch that you merge into, resolve that conflict with aergo resolve; then merge again")
+	var flawed *cellwise.FlawError
+	if errors.As(err, &flawed) {
+		return nil, refuseFlaws(ctx, sides, flawed.Flaws)
 	}
 	if err == nil {
 		m.draft.Extensions = append(m.draft.Extensions, reconciliation.Extensions()...)
 	}
 	return reconciliation, err
-}
-
-// refuseMixedRivals returns the error for a merge or replay that would mix different rows with one key.
-func refuseMixedRivals(ctx context.Context, sides branch.Sides, rows []string) error {
-	advice := "on both sides, resolve the row's conflicts, and remove it with aergo del if it is still there; then merge, and enter it again"
-	if sides.Source.ID == sides.Target.ID {
-		advice = "discard the change with aergo resolve CHANGE --keep-local, and make it again"
-	}
-	return refuseRows(ctx, sides, rows, "different rows that were added with the key %s would be mixed up", advice)
-}
-
-// refuseRows returns a *SchemaConflictError, which is how every caller and peer knows a merge that its
-// edition gets wrong. problem is a format for a row's key.
-func refuseRows(ctx context.Context, sides branch.Sides, rows []string, problem, advice string) error {
-	var found []SchemaConflict
-	slices.Sort(rows)
-	for _, row := range rows {
-		name, keyText, err := nameRow(ctx, state.New(sides.Nodes, sides.Target.State), []byte(row))
-		if err != nil {
-			return err
-		}
-		found = append(found, SchemaConflict{
-			SchemaField: SchemaField{Table: name}, Advice: advice,
-			Problem: fmt.Sprintf(problem, keyText),
-		})
-	}
-	return newConflictError(found)
 }
 
 // runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,

@@ -42,6 +42,8 @@ type SchemaConflict struct {
 	Merged []value.Field
 	// Ours and Theirs are the fields to set if the user chooses that side; nil if a choice does not help.
 	Ours, Theirs []value.Field
+
+	isFlaw bool // the conflict is about a row: see refuseFlaws
 }
 
 // SchemaConflictError lists the conflicts for which a merge is refused. It wraps ErrSchemaConflict.

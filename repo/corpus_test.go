@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -73,7 +72,7 @@ func (c *corpus) must(err error) {
 			return
 		}
 	}
-	if err == nil || !strings.HasSuffix(err.Error(), "would be mixed up") { // three rows with one key
+	if !isFlawedMerge(err) {
 		must.Do(c.w.T, err)
 	}
 }

@@ -26,6 +26,10 @@ type history struct {
 	heads    []object.Hash // every block that was ever a head
 }
 
+// countTwice increments two counters, which stay equal as long as transactions are atomic.
+const countTwice = `{"op":"incr","table":"t","key":"sum","fields":{"count":1}},` +
+	`{"op":"incr","table":"t","key":"twin","fields":{"count":1},"create":true}`
+
 // randomLine returns a random operation on one of a few rows.
 func (h *history) randomLine() string {
 	key := fmt.Sprintf("k%d", h.rng.IntN(12))
@@ -38,7 +42,7 @@ func (h *history) randomLine() string {
 	case 2:
 		return fmt.Sprintf(`{"op":"replace","table":"t","key":%q,"fields":{"a":%d}}`, key, n)
 	case 3:
-		return fmt.Sprintf(`{"tx":[{"op":"put","table":"t","key":%q,"fields":{"a":%d}},{"op":"incr","table":"t","key":"sum","fields":{"count":1}}]}`, key, n)
+		return fmt.Sprintf(`{"tx":[{"op":"put","table":"t","key":%q,"fields":{"a":%d}},%s]}`, key, n, countTwice)
 	case 4:
 		return fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"b":%d},"unset":["a"]}`, key, n)
 	case 5:
@@ -77,14 +81,38 @@ func (h *history) step(i int) {
 		h.branches = append(h.branches, name)
 	case h.rng.IntN(3) == 0 && other != at:
 		h.merge(at, other)
+	case h.rng.IntN(6) == 0:
+		h.decide()
 	default:
 		h.work()
 	}
+	repotest.WantField(h.t, h.r, "twin", "count", repotest.Field(h.t, h.r, "t", "sum", "count"))
 	st, err := h.r.Status(ctx)
 	if err != nil {
 		h.t.Fatal(err)
 	}
 	h.heads = append(h.heads, st.Head)
+}
+
+// decide applies or discards a transaction that waits, if there is one.
+func (h *history) decide() {
+	ctx, waiting := h.t.Context(), ""
+	err := h.r.Conflicts(ctx, "", func(c repo.Conflict) error {
+		if !c.IsListed && !c.Exclusion.Decided && len(c.Operations) > 1 {
+			waiting = c.Transaction.String()
+		}
+		return nil
+	})
+	if err == nil && waiting != "" {
+		decide := h.r.ReplayExcluded
+		if h.rng.IntN(2) == 0 {
+			decide = h.r.DropExcluded
+		}
+		_, err = decide(ctx, waiting, "")
+	}
+	if err != nil && !isFlawedMerge(err) {
+		h.t.Fatal(err)
+	}
 }
 
 // merge merges from into into, and checks that the transactions reported as applied, excluded or dropped add
@@ -96,8 +124,7 @@ func (h *history) merge(into, from ref.Name) {
 	mode := object.Mode(h.rng.IntN(3))
 	m, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from), Mode: mode})
 	if err != nil {
-		isRefused := strings.HasSuffix(err.Error(), "would be mixed up") || strings.HasSuffix(err.Error(), "would change sides")
-		if !isRefused || h.block(string(into)).ID != target.ID {
+		if !isFlawedMerge(err) || h.block(string(into)).ID != target.ID {
 			h.t.Fatal(err)
 		}
 		return
@@ -124,6 +151,12 @@ func (h *history) merge(into, from ref.Name) {
 	if err != nil || !again.UpToDate {
 		h.t.Fatalf("merging again: %+v, %v", again, err)
 	}
+}
+
+// isFlawedMerge reports whether err refuses a merge because its edition would get a row wrong.
+func isFlawedMerge(err error) bool {
+	endings := []string{"would be mixed up", "would change sides", "would not be fully undone", "would be lost"}
+	return err != nil && slices.ContainsFunc(endings, func(ending string) bool { return strings.HasSuffix(err.Error(), ending) })
 }
 
 func (h *history) block(rev string) branch.Block {
@@ -164,8 +197,8 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 	return h
 }
 
-// In random histories, every merge accounts for every transaction, every block verifies when executed again,
-// and the blocks do not depend on the number of workers that made them.
+// In random histories, every merge accounts for every transaction and applies none in part, every block
+// verifies when executed again, and the blocks do not depend on the number of workers that made them.
 func TestRandomHistoriesVerifyAndIgnoreWorkerCount(t *testing.T) {
 	random.Each(t, tier.Rounds(t, 3), func(t *testing.T, seed uint64) {
 		h := runHistory(t, seed, 60, 1)

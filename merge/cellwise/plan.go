@@ -134,7 +134,9 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		return nil, p.err
 	}
 	p.found.HorizonMillis = p.horizonMillis
-	p.reportWrongRows() // last, since validators do not read what it reads
+	if m.RefusesFlaws { // last, since validators do not read what it reads
+		p.fail(p.checkFlaws())
+	}
 	return p.found, p.err
 }
 

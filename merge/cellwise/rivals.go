@@ -90,18 +90,6 @@ func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
 	}
 }
 
-// reportWrongRows tells a block's producer of the rows that the edition merges wrongly.
-func (p *planner) reportWrongRows() {
-	for row := range p.contested {
-		if p.OnFlippedRow != nil && p.merge.FlipsExistence(row) && p.err == nil {
-			p.OnFlippedRow(row)
-		}
-		if p.OnMixedRivals != nil && p.merge.MixesRivals(row) && p.err == nil {
-			p.OnMixedRivals(row)
-		}
-	}
-}
-
 // chosenSide returns the side that the merge of block id preferred, or zero if it preferred none.
 func (h *history) chosenSide(id cellmerge.Block) cellmerge.Block {
 	switch b := h.header(id); b.MergeMode {

@@ -233,11 +233,26 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 		m.out.Bases = append(m.out.Bases, b.ID)
 	}
 	m.out.Overruled, err = explain.Overruled(ctx, l, head, m.plan.Overruled)
+	m.plan.UpToDate = m.plan.UpToDate || m.repeatsLastMerge()
 	if err != nil || m.KeepsEmpty {
 		return err
 	}
 	m.KeepsEmpty, err = m.pusherMustFollow(ctx)
 	return err
+}
+
+// repeatsLastMerge reports whether the target's head has merged this very source, and nothing has changed
+// that could let a waiting transaction apply. A conflict lasts until a branch changes, whereas a contract may
+// answer differently at a later time. The editions would retry anyway, and could regroup the conflicts.
+func (m *mergeJob) repeatsLastMerge() bool {
+	head := m.plan.Target
+	if m.choosesSide() || head.Absorbed != m.plan.Source.ID || head.Branch != m.target.ID {
+		return false
+	}
+	lasting := []object.Reason{object.ReasonOurs, object.ReasonSuperseded, object.ReasonInherited}
+	mayPass := func(x exchange.Exclusion) bool { return !x.Reason.Conflict() && !slices.Contains(lasting, x.Reason) }
+	edition, err := branch.EditionOf(head)
+	return err == nil && edition == m.ledger.Edition && !slices.ContainsFunc(m.out.Overruled, mayPass)
 }
 
 // run fast-forwards or makes the merge block, and records the new head in the report.

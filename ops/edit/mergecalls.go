@@ -22,12 +22,12 @@ func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) erro
 	return err
 }
 
-// followIfRefused returns the result of a merge, unless that is a pull whose calls or reverts cannot run here
-// although the remote has already merged the target. The target then takes the remote's head, which runs
-// nothing.
+// followIfRefused returns the result of a merge, unless that is a pull whose calls, reverts or rows cannot be
+// merged here although the remote has already merged the target. The target then takes the remote's head,
+// which runs nothing.
 func (m *mergeJob) followIfRefused(ctx context.Context, result error) error {
 	isOfCalls := errors.Is(result, renumber.ErrOtherRow) || errors.Is(result, branch.ErrErased) || errors.Is(result, branch.ErrSteps)
-	if !isOfCalls && !errors.Is(result, ErrStrayRevert) || !m.IsSameBranch || m.IsPushed {
+	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !merge.IsFlawed(result) || !m.IsSameBranch || m.IsPushed {
 		return result
 	}
 	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {

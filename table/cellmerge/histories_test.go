@@ -111,6 +111,16 @@ func TestMergeThatFlipsADeletionIsRefused(t *testing.T) {
 	}
 }
 
+func TestMergeThatUndoesHalfATransferIsRefused(t *testing.T) {
+	for _, isEdition3 := range []bool{false, true} {
+		subject := func() historycheck.Subject { return newWorld(false, isEdition3) }
+		result, err := historycheck.Play(subject, historycheck.KeepingSeed, historycheck.Options{Groups: true, NoRivals: isEdition3})
+		if err != nil || result.Refusals == 0 {
+			t.Errorf("edition 3 is %t: %d refusals: %v", isEdition3, result.Refusals, err)
+		}
+	}
+}
+
 // TestRareHistoriesOfEdition3 replays histories that fail in edition 2: with calls, a deleted row is created
 // again while an older edit of it waits.
 func TestRareHistoriesOfEdition3(t *testing.T) {

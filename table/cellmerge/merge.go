@@ -123,6 +123,8 @@ type Merge struct {
 
 	rows  map[string]*RowResult
 	pasts map[string]rowPast
+
+	checksAbsence bool // see findsNoRow
 }
 
 // RowResult is the result of merging one row.
@@ -193,6 +195,11 @@ func (m *Merge) Row(row string) *RowResult {
 	return m.rows[row]
 }
 
+// isIncluded reports whether the merge's result has tx.
+func (m *Merge) isIncluded(tx Tx) bool {
+	return !m.Left[tx] && (m.Forced[tx] || m.Has(m.Ours, tx) || m.Has(m.Theirs, tx))
+}
+
 // sawOp reports whether the author of op by had seen op. Within one transaction, an op sees the ops before
 // it.
 func (m *Merge) sawOp(by, op *CellOp) bool {
@@ -252,7 +259,8 @@ type rowMerge struct {
 	owned [2]*opList
 	void  map[Tx]bool // transactions that cancel out on this row: see findVoid
 
-	cannotUndo bool // see RowResult.CannotUndo
+	cannotUndo        bool // see RowResult.CannotUndo
+	hasGuessedAbsence bool // see findsNoRow
 
 	rowPast
 	rows []*indexedRow // a cache of the History's answers

@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// MixesRivals reports whether the merged row is wrong because the merge has overlooked a rival. Call it after
-// FindBlocked. It may read more history than the merge has.
+// mixesRivals reports whether the merged row is wrong because the merge has overlooked a rival.
 //
 // The edition searches for origins only among the operations that the merged ones had not seen. With three
 // rivals, some deleted or waiting, an origin can lie further back. The operations on its row then count for
@@ -15,7 +14,7 @@ import (
 // keep two deleted rivals alive, so that a block which shows one is taken to show the other. The search is
 // frozen with the edition, so a block's producer takes it further, and refuses the merge if the row comes out
 // differently.
-func (m *Merge) MixesRivals(row string) bool {
+func (m *Merge) mixesRivals(row string) bool {
 	merged := m.Row(row)
 	first := merged.merge.search
 	if merged.rivals != nil {
@@ -30,7 +29,7 @@ func (m *Merge) MixesRivals(row string) bool {
 		return false
 	}
 
-	plain := &Merge{History: m.History, Ours: m.Ours, Theirs: m.Theirs, Done: m.Done, Left: m.Left, Forced: m.Forced}
+	plain := m.withoutHooks()
 	v := plain.newRowMerge(row).newRivalry()
 	v.checksGuesses = true
 	v.classify(ops)

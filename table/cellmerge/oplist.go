@@ -47,6 +47,6 @@ type rowPast struct {
 	lists map[[2]Block]*opList // the results of opsOnlyIn
 	// hasOneOrigin is set once a search of the row's hidden history has found no rivals.
 	hasOneOrigin bool
-	// search is the last search for rivals that has met a creation or a deletion; see Merge.MixesRivals.
+	// search is the last search for rivals that has met a creation or a deletion; see Merge.mixesRivals.
 	search *rivalry
 }

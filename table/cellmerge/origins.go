@@ -74,7 +74,7 @@ type rivalry struct {
 	isDisputed, isRecorded bool
 
 	// guessed lists the blocks whose row is inferred only from an edit that has outlived a deletion. With
-	// checksGuesses, the values of such a block decide instead. Both are for [Merge.MixesRivals].
+	// checksGuesses, the values of such a block decide instead. Both are for Merge.mixesRivals.
 	guessed       []Block
 	checksGuesses bool
 }
@@ -139,11 +139,6 @@ func (v *rivalry) originBefore(i int) Tx {
 		}
 	}
 	return v.originAt(v.Before(o.Tx))
-}
-
-// isIncluded reports whether the merge's result has tx.
-func (v *rivalry) isIncluded(tx Tx) bool {
-	return !v.Left[tx] && (v.Forced[tx] || v.Has(v.Ours, tx) || v.Has(v.Theirs, tx))
 }
 
 func (v *rivalry) addOrigin(origin Tx) {

@@ -262,7 +262,7 @@ func (c *cellMerge) cellOpsWithClears(l *opList) []*CellOp {
 		}
 		isOwnWrite := func(w *CellOp) bool { return w.Tx == a.Tx && w.Kind == Write }
 		isNamed := slices.ContainsFunc(slices.Concat(named, l.forField(c.field)), isOwnWrite)
-		if !isNamed && (a.Replaces || last != nil && last.deletesRow() || last == nil && c.rowAt(c.Before(a.Tx)).Shown() == nil) {
+		if !isNamed && (a.Replaces || last != nil && last.deletesRow() || last == nil && c.findsNoRow(a)) {
 			cleared = append(cleared, &CellOp{Tx: a.Tx, Field: c.field, Kind: clearCell, Place: a.Place})
 		}
 	}
@@ -270,6 +270,24 @@ func (c *cellMerge) cellOpsWithClears(l *opList) []*CellOp {
 		return named
 	}
 	return sortedOps(named, cleared)
+}
+
+// findsNoRow reports whether the row was absent before a. The editions only look at the preceding block,
+// which is a guess: see Merge.losesCreation.
+func (r *rowMerge) findsNoRow(a *CellOp) bool {
+	before := r.Before(a.Tx)
+	if r.rowAt(before).Shown() != nil {
+		return false
+	}
+	r.hasGuessedAbsence = true
+	if !r.checksAbsence {
+		return true
+	}
+	isEarlier := func(x *CellOp) bool {
+		return x.Place.Block == a.Place.Block && compareOps(x, a) < 0 && r.isIncluded(x.Tx)
+	}
+	earlier := filterOps(r.opsOnlyIn(a.Place.Block, before).forField(Existence), isEarlier)
+	return earlier == nil || earlier[len(earlier)-1].deletesRow()
 }
 
 // findStart returns the block from which the cell's operations are replayed to recompute its value. It

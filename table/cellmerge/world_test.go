@@ -39,8 +39,7 @@ type block struct {
 	unapplied uint64
 	decisions map[int]cellmerge.Decision
 	rows      map[string]cellmerge.Row
-	isFlipped bool
-	isRefused bool // it would mix rivals
+	refusal   historycheck.Refusal
 }
 
 type transaction struct {
@@ -304,10 +303,19 @@ func (w *world) merge(ours, theirs *block) *block {
 	maps.Copy(b.rows, theirs.rows)
 	for row := range b.rows {
 		b.rows[row] = m.Row(row).Row
-		b.isRefused = b.isRefused || m.MixesRivals(row)
-		b.isFlipped = b.isFlipped || m.FlipsExistence(row)
+		b.refusal = max(b.refusal, refusalOf(m.FindFlaw(row)))
 	}
 	return b
+}
+
+func refusalOf(flaw *cellmerge.Flaw) historycheck.Refusal {
+	if flaw == nil {
+		return historycheck.Accepted
+	}
+	return map[cellmerge.FlawKind]historycheck.Refusal{
+		cellmerge.MixedRivals: historycheck.MixedRivals, cellmerge.FlippedExistence: historycheck.FlippedExistence,
+		cellmerge.KeptAddition: historycheck.KeptAddition,
+	}[flaw.Kind]
 }
 
 // trial checks a merge against the world's rule. It refuses the last transaction on a row that breaks the
@@ -375,7 +383,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 	for _, name := range w.incoming(tx).Rows {
 		row := m.Row(name)
 		b.rows[name] = row.Row
-		b.isRefused = b.isRefused || m.MixesRivals(name)
+		b.refusal = max(b.refusal, refusalOf(m.FindFlaw(name)))
 		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
 		for _, field := range row.Forced {
 			if field != cellmerge.Existence && choice.keeps {
@@ -388,7 +396,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 			choices = append(choices, choice)
 		}
 	}
-	if b.isRefused {
+	if b.refusal != historycheck.Accepted {
 		return b
 	}
 	for _, choice := range choices {
@@ -399,7 +407,7 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 }
 
 func (w *world) view(b *block) *historycheck.View {
-	v := &historycheck.View{Head: b, IsRefused: b.isRefused, IsFlipped: b.isFlipped}
+	v := &historycheck.View{Head: b, Refusal: b.refusal}
 	for _, n := range txNumbers(b.unapplied) {
 		if b.decisions[n].Said == cellmerge.GivenUp {
 			v.GivenUp = append(v.GivenUp, n)

@@ -83,8 +83,27 @@ func TestMergeThatFlipsADeletionIsRefused(t *testing.T) {
 	}
 }
 
-func mixesRivals(err error) bool {
-	return err != nil && strings.HasSuffix(err.Error(), "would be mixed up")
+func TestMergeThatUndoesHalfATransferIsRefused(t *testing.T) {
+	t.Parallel()
+	checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+		result, err := historycheck.Play(subject, historycheck.KeepingSeed, historycheck.Options{Groups: true, NoRivals: true})
+		if result.Refusals == 0 {
+			t.Error("no merge was refused")
+		}
+		return result, err
+	})
+}
+
+func refusalOf(err error) historycheck.Refusal {
+	for suffix, refusal := range map[string]historycheck.Refusal{
+		"would be mixed up": historycheck.MixedRivals, "would change sides": historycheck.FlippedExistence,
+		"would not be fully undone": historycheck.KeptAddition,
+	} {
+		if err != nil && strings.HasSuffix(err.Error(), suffix) {
+			return refusal
+		}
+	}
+	return historycheck.Accepted
 }
 
 func eachSeed(t *testing.T, count int, test func(t *testing.T, seed uint64)) {
@@ -201,8 +220,8 @@ func (p *repoSubject) Do(on *historycheck.View, tx int, acts []historycheck.Act)
 func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	p.branchFrom(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
-	if isFlipped := err != nil && strings.HasSuffix(err.Error(), "would change sides"); isFlipped || mixesRivals(err) {
-		return &historycheck.View{IsRefused: true, IsFlipped: isFlipped}
+	if refusal := refusalOf(err); refusal != historycheck.Accepted {
+		return &historycheck.View{Refusal: refusal}
 	}
 	p.must(err)
 	v := p.view(merged.Block)
@@ -257,8 +276,8 @@ func (p *repoSubject) Decide(on *historycheck.View, tx int, do bool) *historyche
 		if n == tx {
 			var err error
 			decided, err = decide(p.t.Context(), fmt.Sprintf("%s.%d", id.Batch, id.Index), "")
-			if mixesRivals(err) {
-				return &historycheck.View{IsRefused: true}
+			if refusalOf(err) == historycheck.MixedRivals {
+				return &historycheck.View{Refusal: historycheck.MixedRivals}
 			}
 			p.must(err)
 		}

@@ -127,6 +127,17 @@ func (b actLog) effectiveValue(write, row, field int, in entrySet) int {
 	return v
 }
 
+// additionsIn returns the additions that are part of the number which the entry choice has chosen.
+func (b actLog) additionsIn(choice int) []int {
+	e := &b[choice]
+	chosen := slices.DeleteFunc(b.findOnCell(e.seen, e.Row, e.Field, Put), func(w int) bool {
+		return b.effectiveValue(w, e.Row, e.Field, e.seen) != e.Value
+	})
+	return slices.DeleteFunc(b.findOnCell(e.seen, e.Row, e.Field, Add), func(n int) bool {
+		return slices.ContainsFunc(chosen, func(w int) bool { return b.saw(w, n) })
+	})
+}
+
 // expectation lists the values that a cell must have, and the values that it may have, on a branch that has
 // received a given set of the history's edits.
 type expectation struct {

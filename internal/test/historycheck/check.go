@@ -69,7 +69,7 @@ func (h *history) checkValues(b *branch) *fault {
 	if b.Fault != nil {
 		return &fault{"own", b.Fault.Error()}
 	}
-	if b.IsRefused {
+	if b.Refusal == MixedRivals {
 		return &fault{"refused", "there are no rivals"}
 	}
 	return eachCell(b, func(row, field int) *fault {
@@ -169,6 +169,20 @@ func (h *history) checkAtomicity(b *branch) *fault {
 		}
 		if shown[e.tx] && hidden[e.tx] {
 			return &fault{"half", fmt.Sprintf("transaction %d is half done", e.tx)}
+		}
+	}
+	return nil
+}
+
+// checkUndone returns a fault if a number that the target has chosen keeps an addition which the merge takes
+// from the target.
+func (h *history) checkUndone(merged, ours, theirs *branch) *fault {
+	for row := range Rows {
+		for _, choice := range h.log.findOnCell(merged.has&^theirs.has, row, Number, Choose) {
+			v := h.log.effectiveValue(choice, row, Number, merged.has)
+			if slices.Contains(merged.Cell(row, Number), v) && slices.ContainsFunc(h.log.additionsIn(choice), (ours.has&^merged.has).has) {
+				return faultAt("kept", row, Number, "%d includes an addition that is given up", v)
+			}
 		}
 	}
 	return nil

@@ -37,11 +37,8 @@ type View struct {
 	Chosen [][]Act
 	// Fault is an error that the [Subject], the merge implementation under test, has itself detected in a
 	// merge. The history is then minimized as for any other fault.
-	Fault error
-	// IsRefused is set if the subject has refused a merge or decision that would mix rivals.
-	IsRefused bool
-	// IsFlipped is set if it has refused a merge until the target resolves a conflict about a deletion.
-	IsFlipped bool
+	Fault   error
+	Refusal Refusal
 }
 
 // Cell returns the values of a cell.
@@ -95,15 +92,12 @@ type Result struct {
 	Merges int // the number of merges that were checked
 	// AsksTooMuch is set if an open cell had a superfluous value. Such a value loses no data.
 	AsksTooMuch bool
-	Refusals    int // how often View.IsRefused or View.IsFlipped was set
+	Refusals    int // how often View.Refusal was set
 }
 
 // step is a planned action of one person. Its meaning depends on the state of that person's branch, so any
 // list of steps is a valid history, and a failing history can be minimized by removing steps.
 type step struct{ person, action, row, field, value int }
-
-// FlippingSeed gives a history of Play in which a merge would hide a row that is in conflict.
-const FlippingSeed = 3440931811514711787
 
 // steps is the length of a history.
 const steps = 30
@@ -292,11 +286,11 @@ func (h *history) merge(person, from int) *fault {
 		return nil
 	}
 	view := h.subject.Merge(ours.View, theirs.View)
-	if view.IsFlipped {
+	if view.Refusal != Accepted {
 		h.Refusals++
-		ours = h.resolveDeletions(person)
+		ours = h.followHint(view.Refusal, person, theirs)
 		view = h.subject.Merge(ours.View, theirs.View)
-		if view.IsFlipped {
+		if view.Refusal != Accepted {
 			return &fault{"refused", "the hint of a refusal does not help"}
 		}
 	}
@@ -304,6 +298,7 @@ func (h *history) merge(person, from int) *fault {
 	h.Merges++
 	for _, f := range []*fault{
 		h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkAtomicity(merged),
+		h.checkUndone(merged, ours, theirs),
 	} {
 		if f != nil {
 			return f
@@ -313,17 +308,10 @@ func (h *history) merge(person, from int) *fault {
 		return nil
 	}
 	mirror := h.branchOf(h.subject.Merge(theirs.View, ours.View), merged.knows)
-	return cmp.Or(h.checkValues(mirror), h.checkSame("direction", merged, mirror))
-}
-
-// resolveDeletions follows the hint of a refused merge: it keeps each row whose existence is in conflict.
-func (h *history) resolveDeletions(person int) *branch {
-	for row := range Rows {
-		if len(h.heads[person].Cell(row, Existence)) > 1 {
-			h.commit(person, false, Act{Keep, row, Existence, 0})
-		}
+	if mirror.Refusal == KeptAddition {
+		return nil
 	}
-	return h.heads[person]
+	return cmp.Or(h.checkValues(mirror), h.checkSame("direction", merged, mirror))
 }
 
 // decide applies or drops the waiting transaction tx on the branch of person. Applying it counts as choosing

@@ -191,7 +191,7 @@ func (h *rivalHistory) move(person int, to *View, knows entrySet, what string) *
 func (h *rivalHistory) decide(person, tx int, do bool) *fault {
 	b := h.heads[person]
 	after, knows := h.subject.Decide(b.View, tx, do), b.knows
-	if after.IsRefused && do {
+	if after.Refusal != Accepted && do {
 		h.Refusals++
 		return h.decide(person, tx, false)
 	}
@@ -214,7 +214,7 @@ func (h *rivalHistory) merge(person, from int) *fault {
 		return nil
 	}
 	view := h.subject.Merge(ours.View, theirs.View)
-	if view.IsRefused {
+	if view.Refusal != Accepted {
 		h.Refusals++
 		ours, theirs = h.deleteRows(person), h.deleteRows(from)
 		view = h.subject.Merge(ours.View, theirs.View)
@@ -272,7 +272,7 @@ func (h *rivalHistory) check(b *branch) *fault {
 	if b.Fault != nil {
 		return &fault{"own", b.Fault.Error()}
 	}
-	if b.IsRefused {
+	if b.Refusal != Accepted {
 		return &fault{"refused", "the hint of a refusal does not help"}
 	}
 	got := map[int]*[Fields][]int{} // by row and field, the values that are shown or listed

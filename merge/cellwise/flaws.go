@@ -1,0 +1,48 @@
+package cellwise
+
+import (
+	"fmt"
+
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// FlawError lists what an edition would merge wrongly, in no order.
+type FlawError struct{ Flaws []cellmerge.Flaw }
+
+func (e *FlawError) Error() string { return fmt.Sprintf("the merge has %d flaws", len(e.Flaws)) }
+
+// checkFlaws returns a *FlawError if a contested row has a flaw.
+func (p *planner) checkFlaws() error {
+	var flaws []cellmerge.Flaw
+	for row := range p.contested {
+		if flaw := p.merge.FindFlaw(row); flaw != nil {
+			flaws = append(flaws, *flaw)
+		}
+	}
+	if !p.isReplay() && len(p.contested) > 0 {
+		flaws = append(flaws, p.findLostConflicts()...)
+	}
+	if len(flaws) == 0 {
+		return nil
+	}
+	return &FlawError{flaws}
+}
+
+// findLostConflicts returns a flaw for each transaction that waits on one side, and that the merge wrongly
+// applies.
+func (p *planner) findLostConflicts() (flaws []cellmerge.Flaw) {
+	sides := [...]*blockView{p.ours, p.theirs}
+	for side, overruling := range [...]object.Mode{object.ModeTheirs, object.ModeOurs} {
+		if p.Mode == overruling { // the user has asked for the transaction's values
+			continue
+		}
+		for _, tx := range p.lackedBy(sides[side], sides[1-side]) {
+			s := p.status(sides[side], tx)
+			if s.Waits() && p.contested[s.Row] && p.merge.LosesConflict(side, tx, s.Row, s.Field) {
+				flaws = append(flaws, cellmerge.Flaw{Kind: cellmerge.LostConflict, Row: s.Row})
+			}
+		}
+	}
+	return flaws
+}

@@ -1,0 +1,64 @@
+package merge
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/repo/state"
+	"aergo/table/cellmerge"
+)
+
+const discardAndRedo = "discard the change with aergo resolve CHANGE --keep-local, and make it again"
+
+// IsFlawed reports whether err refuses a merge because of a [cellmerge.Flaw].
+func IsFlawed(err error) bool {
+	var refused *SchemaConflictError
+	return errors.As(err, &refused) && refused.Conflicts[0].isFlaw
+}
+
+// refuseFlaws returns a *SchemaConflictError, which is how every caller and peer knows a merge or replay that
+// its edition gets wrong.
+func refuseFlaws(ctx context.Context, sides branch.Sides, flaws []cellmerge.Flaw) error {
+	slices.SortFunc(flaws, func(a, b cellmerge.Flaw) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Row, b.Row)) })
+	var found []SchemaConflict
+	for _, flaw := range slices.Compact(flaws) {
+		name, keyText, err := nameRow(ctx, state.New(sides.Nodes, sides.Target.State), []byte(flaw.Row))
+		if err != nil {
+			return err
+		}
+		c := SchemaConflict{SchemaField: SchemaField{Table: name}, isFlaw: true}
+		c.Problem, c.Advice = describeFlaw(flaw, keyText)
+		if sides.Source.ID == sides.Target.ID {
+			c.Advice = discardAndRedo
+		}
+		found = append(found, c)
+	}
+	return newConflictError(found)
+}
+
+func describeFlaw(flaw cellmerge.Flaw, keyText string) (problem, advice string) {
+	switch flaw.Kind {
+	case cellmerge.MixedRivals:
+		problem = fmt.Sprintf("different rows that were added with the key %s would be mixed up", keyText)
+		advice = "on both sides, resolve the row's conflicts, and remove it with aergo del if it is still there; then merge, and enter it again"
+	case cellmerge.LostCreation:
+		problem = fmt.Sprintf("the change that added row %s has waited, and some of its values would be lost", keyText)
+		advice = "on the branch where aergo conflicts lists it, " + discardAndRedo + " after the merge"
+	case cellmerge.FlippedExistence:
+		problem = fmt.Sprintf("the conflict about the deletion of row %s would change sides", keyText)
+		advice = "on the branch that you merge into, resolve that conflict with aergo resolve; then merge again"
+	case cellmerge.KeptAddition:
+		problem = fmt.Sprintf("a value that was chosen in row %s includes a discarded change, which would not be fully undone", keyText)
+		advice = "aergo show " + flaw.Block.Short() + " shows the change: on the branch that you merge into, take it out of the row " +
+			"with aergo put, commit, and merge again; to push, run aergo pull and aergo resolve instead"
+	case cellmerge.LostConflict:
+		problem = fmt.Sprintf("a change waits because row %s was deleted and added again, and that conflict would be lost", keyText)
+		advice = "run aergo resolve on the branch where aergo conflicts lists the row, or merge with the side of that change, " +
+			"--keep-local or --take-other"
+	}
+	return problem, advice
+}
