@@ -166,7 +166,7 @@ func (a *acceptJob) checkSourceUnused(ctx context.Context, from ref.Name) error 
 	if err != nil || number == 0 {
 		return err
 	}
-	return refusedf(number, "it already proposes branch %s", from)
+	return refusedf(number, "it already proposes branch %s, including its new commits", from)
 }
 
 // addToProposal validates a user's action (an [Act]) on an existing proposal, carries it out, and queues the
