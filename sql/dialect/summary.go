@@ -93,6 +93,10 @@ func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Co
 	if !m.findAggregates(q) || !m.noteClauseColumns(replaced) {
 		return false
 	}
+	// Beside min or max, SQLite takes a bare column from the last row if all values are NULL.
+	if m.isBare && slices.ContainsFunc(m.aggregates, (*expr).isExtreme) {
+		return false
+	}
 
 	instead := map[*expr]func(*writer){}
 	for _, e := range m.aggregates {
@@ -187,6 +191,8 @@ func (e *expr) isAggregate() bool {
 	return len(e.args) == 1 && slices.Contains([]string{"count", "sum", "total", "avg", "min", "max"}, e.word)
 }
 
+func (e *expr) isExtreme() bool { return e.word == "min" || e.word == "max" }
+
 // noteColumns records the table's columns that e uses, and reports whether they are all free of exceptions
 // (values that do not fit their column's type).
 func (m *summarizer) noteColumns(e *expr) bool {
@@ -228,8 +234,7 @@ func (m *summarizer) isWorthwhile(q *query) bool {
 	}
 	// Do not summarize a query that asks only for the minimum or maximum key, since SQLite finds that without
 	// a scan.
-	isExtreme := func(e *expr) bool { return e.word == "min" || e.word == "max" }
-	return len(m.part.group) > 0 || len(m.aggregates) > 1 || !isExtreme(m.aggregates[0]) || len(m.measures) > 1
+	return len(m.part.group) > 0 || len(m.aggregates) > 1 || !m.aggregates[0].isExtreme() || len(m.measures) > 1
 }
 
 // rewrite returns a function that writes the SQL for the aggregate e in terms of pre-aggregated groups of
@@ -252,7 +257,7 @@ func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 	if e.call.distinct {
 		return nil, m.noteColumns(of)
 	}
-	if e.word == "min" || e.word == "max" {
+	if e.isExtreme() {
 		return m.rewriteMinMax(e)
 	}
 
@@ -280,7 +285,7 @@ func (m *summarizer) rewriteMinMax(e *expr) (write func(*writer), ok bool) {
 	of := e.args[0]
 	isOrdered := of.kind == Integer || of.kind == Number || of.kind == Text || of.kind.isDate()
 	f := m.formula(of, true)
-	if m.isBare || f == nil || of.op != opColumn || !isOrdered || slices.Contains(m.table.table.Key, of.as) {
+	if f == nil || of.op != opColumn || !isOrdered || slices.Contains(m.table.table.Key, of.as) {
 		return nil, m.noteColumns(of)
 	}
 	column := m.measure(Measure{Function: e.word, Of: f, Kind: of.kind})

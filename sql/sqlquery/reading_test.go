@@ -241,3 +241,11 @@ func compareAccessPaths(t *testing.T, indexed, plain *repo.Repo, at, sql string,
 		}
 	}
 }
+
+func TestBareColumnBesideNullExtremeComesFromLastRow(t *testing.T) {
+	r := repotest.New(t)
+	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, name TEXT, n INT); INSERT INTO t (id, name) VALUES (1, 'a'), (2, 'b'), (3, 'a')")
+	for _, extreme := range []string{"min(n)", "max(n)", "max(DISTINCT n)"} {
+		compareAccessPaths(t, r, r, "", "SELECT name, "+extreme+" FROM $t GROUP BY n", true)
+	}
+}
