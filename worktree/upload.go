@@ -39,8 +39,8 @@ type Upload struct {
 	// Base is the commit at which the file was downloaded. Only the edits since then count, so the changes
 	// that others have made meanwhile are kept. If it is empty, the table gets the file's rows.
 	Base string
-	// Force accepts a file even if most rows are missing from it, or if its keys have lost their leading
-	// zeros. It also makes the file's values win in cells that both the file and the table have changed.
+	// Force accepts a file even if most rows are missing from it, or a spreadsheet seems to have changed
+	// its keys or values. It also makes the file's values win in cells that the table has changed too.
 	Force bool
 }
 
@@ -275,14 +275,7 @@ func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool
 		req.Key, req.Types = p.Key, p.Types
 	}
 
-	var done repo.ImportResult
-	var err error
-	if p.IsNew || p.Base == "" {
-		done, err = api.Import(ctx, bytes.NewReader(p.Data), req)
-	} else {
-		done, err = importer.RunSince(ctx, api, importer.Export{Name: p.Name, Data: p.Data, Revision: p.Base, AddsToCounters: true}, req)
-	}
-
+	done, err := p.runImport(ctx, api, req)
 	out := UploadResult{Tables: []StageResult{{
 		Path: p.Name, Table: p.Table, Made: p.IsNew, Added: done.Added, Changed: done.Changed, Removed: done.Removed,
 		Transactions: done.Transactions, Notes: done.Notes,
@@ -294,4 +287,36 @@ func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool
 		out.Tables[0].Key = []string{done.FoundKey}
 	}
 	return out, err
+}
+
+// runImport imports the upload. Unless p.Force is set, it refuses the same edits as aergo add.
+func (p *UploadPlan) runImport(ctx context.Context, api repo.API, req repo.ImportRequest) (repo.ImportResult, error) {
+	schema, err := api.Schema(ctx, p.Table, "")
+	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+		return repo.ImportResult{}, err
+	}
+	if !p.IsNew && importer.HasKey(schema) && len(schema.Columns) > 0 {
+		return importer.RunSince(ctx, api, importer.Export{
+			Name: p.Name, Data: p.Data, Revision: cmp.Or(p.Base, "HEAD"), AddsToCounters: p.Base != "", IsChecked: !p.Force, AsIs: p.Force,
+		}, req)
+	}
+	if p.IsNew {
+		return api.Import(ctx, bytes.NewReader(p.Data), req)
+	}
+
+	// A table without a schema cannot be written as a file to compare the upload with. So it has no base, and
+	// a dry run counts the missing rows.
+	if p.Base != "" {
+		return repo.ImportResult{}, fmt.Errorf("table %s: %w", p.Table, ErrKey)
+	}
+	trial := req
+	trial.DryRun = true
+	done, err := api.Import(ctx, bytes.NewReader(p.Data), trial)
+	if err != nil {
+		return done, err
+	}
+	if err := importer.CheckMostRows(p.Data, int(done.Removed), int(done.Removed+done.Rows-done.Added)); err != nil && !p.Force {
+		return repo.ImportResult{}, fmt.Errorf("%s: %w", p.Name, err)
+	}
+	return api.Import(ctx, bytes.NewReader(p.Data), req)
 }

@@ -21,6 +21,11 @@ type Export struct {
 	// file, as is done for a working file. Otherwise counters are set to the file's numbers, so that
 	// importing the file twice is harmless.
 	AddsToCounters bool
+	// IsChecked refuses the edits that need confirmation in a working file; see
+	// [Edits.CheckNeedsConfirmation].
+	IsChecked bool
+	// AsIs takes the file's values literally, and lets them win in cells that others have changed too.
+	AsIs bool
 }
 
 // RunSince is like Run, for a file that was exported at an earlier revision and then edited. It keeps the
@@ -31,8 +36,15 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	if err != nil {
 		return out, err
 	}
-	if err := e.Find(v, ReadSettings{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, file.Data, false); err != nil {
+	reading := ReadSettings{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}
+	isFromSpreadsheet := reading.IsText() || e.Copy.IsWorkbook()
+	if err := e.Find(v, reading, file.Data, file.AsIs || file.IsChecked && !isFromSpreadsheet); err != nil {
 		return out, fmt.Errorf("%s: %w", file.Name, err)
+	}
+	if file.IsChecked {
+		if err := e.CheckNeedsConfirmation(false); err != nil {
+			return out, fmt.Errorf("%s: %w", file.Name, err)
+		}
 	}
 	if len(e.Fresh) > 0 && !req.AddColumns {
 		return out, &UnknownColumnsError{Table: req.Table, Columns: e.Fresh}
@@ -52,7 +64,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	if err != nil {
 		return out, err
 	}
-	if len(m.Disputed) > 0 {
+	if len(m.Disputed) > 0 && !file.AsIs {
 		return out, m.Disputed.ConflictError(file.Name)
 	}
 	transactions, _, err := e.Transactions(m.ForTable, counters)

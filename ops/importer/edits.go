@@ -208,10 +208,16 @@ func (e *Edits) CheckNeedsConfirmation(repairs bool) error {
 	if lost := normalize.FindLostZeros(1, slices.Values(removed), e.Copy.hasRow, isNew); lost != nil {
 		return zerosError(lost)
 	}
-	if e.File.Reading.once == nil && e.isRewritten(removed) {
+	if e.isRewritten(removed) {
 		return nil
 	}
-	if gone, had := len(removed), e.Copy.Rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.File.Data) {
+	return CheckMostRows(e.File.Data, len(removed), e.Copy.Rows.Len())
+}
+
+// CheckMostRows fails with ErrMostRows if a file with the content data lacks too many of the rows that its
+// table had.
+func CheckMostRows(data []byte, gone, had int) error {
+	if gone > max(had-gone, 1) || gone > 0 && isBlank(data) {
 		return fmt.Errorf("%w: %d of %d are missing", ErrMostRows, gone, had)
 	}
 	return nil

@@ -42,15 +42,17 @@ func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 	for _, kind := range tally.Kinds() {
 		layout, is := detectReformatting(a, b, kind, tally[kind])
 		// Programs differ in how many digits of a floating-point number they save in a workbook.
-		isNoise := b.IsWorkbook() && b.Reading.once == nil &&
-			(kind.Conversion == autoconvert.LongDecimal || kind.Conversion == autoconvert.Decimal)
+		isNoise := b.IsWorkbook() && (kind.Conversion == autoconvert.LongDecimal || kind.Conversion == autoconvert.Decimal)
 		switch {
-		case !is || isNoise || a.Reading.Dates[kind.Column] != "" && kind.Conversion >= autoconvert.Code:
+		case !is || isNoise && b.Reading.once == nil || a.Reading.Dates[kind.Column] != "" && kind.Conversion >= autoconvert.Code:
 			continue
 		case layout != "":
 			b.Reading.Dates[kind.Column] = layout
 		default:
 			reformatted[kind.Column] = append(reformatted[kind.Column], kind.Conversion)
+		}
+		if isNoise {
+			continue
 		}
 		e.damage = append(e.damage, fmt.Sprintf("%s: %s became %s", kind.Column, words.Clean(tally[kind].Before), words.Clean(tally[kind].After)))
 	}

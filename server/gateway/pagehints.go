@@ -38,6 +38,10 @@ func hintByID(id string) string {
 		return "if you meant to delete them, upload the file and accept it as it is"
 	case "files.zeros":
 		return "format the column as text in your spreadsheet and type the zeros again, or upload the file and accept it as it is"
+	case "files.damage":
+		return "download the table again and repeat your edits, or upload the file and accept it as it is"
+	case "files.unseen-column":
+		return "download the table again and repeat your edits; to drop the column, upload the file and accept it as it is"
 	case "files.form":
 		return "download the table again, and repeat your changes to its layout"
 	case "files.open":

@@ -95,3 +95,72 @@ func TestUploadsHaveASizeLimit(t *testing.T) {
 	}
 	ann.page("download?table=big", "", http.StatusNotFound)
 }
+
+func TestUploadsInAnyFormatHaveTheGuardsOfAdd(t *testing.T) {
+	t.Parallel()
+	const whole = "id,ean\n001,9783161484100\n002,9783161484101\n003,9783161484102\n004,9783161484103\n"
+	tabs := strings.ReplaceAll(whole, ",", "\t")
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL()).mustUpload("name=books.csv", whole)
+	ann.mustUpload("name=few.csv", "id,ean\n001,5\n")
+
+	for _, c := range []struct{ format, file, code string }{
+		{"csv", "id,ean\n001,5\n", "most-rows"},
+		{"tsv", "id\tean\n001\t5\n", "most-rows"},
+		{"tsv", "id\tean\n", "most-rows"},
+		{"json", `[{"id":"001","ean":5}]`, "most-rows"},
+		{"jsonl", `{"id":"001","ean":5}`, "most-rows"},
+		{"yaml", "- id: \"001\"\n  ean: 5\n", "most-rows"},
+		{"toml", "[[books]]\nid = \"001\"\nean = 5\n", "most-rows"},
+		{"xlsx", ann.download("table=few&format=xlsx"), "most-rows"},
+		{"ods", ann.download("table=few&format=ods"), "most-rows"},
+		{"tsv", strings.Replace(tabs, "\n001", "\n1", 1), "lost-zeros"},
+		{"tsv", "id\tean\n001\t9.78316E+12\n002\t9.78316E+12\n003\t9.78316E+12\n004\t9.78316E+12\n", "converted"},
+	} {
+		for _, base := range []string{"none", "master"} {
+			query := "table=books&base=" + base + "&name=news." + c.format
+			if _, text := ann.upload(query, c.file); !strings.Contains(text, `"code":"`+c.code+`"`) || strings.Contains(text, "aergo add") {
+				t.Fatalf("%s is not refused as %s: %s", query, c.code, text)
+			}
+			ann.mustUpload(query+"&force=true", c.file)
+			if ann.download("table=books") == whole {
+				t.Fatalf("%s with force has changed nothing", query)
+			}
+			ann.useRepo(func(r repo.API) error { _, err := r.Undo(t.Context()); return err })
+		}
+	}
+}
+
+func TestForcedUploadInAnotherFormatWinsDisputedCells(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL()).mustUpload("name=prices.csv", "id,price\nA1,1\nA2,2\n")
+	ann.download("table=prices")
+	ann.commitFields("A1", `{"price":3}`)
+	ann.commitFields("A2", `{"price":4}`)
+
+	const file = "id\tprice\nA1\t5\nA2\t2\n"
+	if _, text := ann.upload("name=prices.tsv", file); !strings.Contains(text, `"code":"disputed"`) {
+		t.Fatalf("an upload that changes the same cell: %s", text)
+	}
+	ann.mustUpload("name=prices.tsv&force=true", file)
+	ann.wantFile("prices.csv", "id,price\nA1,5\nA2,4\n")
+}
+
+func TestUploadKeepsMostRowsOfATableWithoutASchema(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL())
+	for _, key := range []string{"A1", "A2", "A3", "A4", "A5"} {
+		ann.commitFields(key, `{"price":1}`)
+	}
+
+	const file = "id,price\nA1,2\nA2,2\n"
+	if _, text := ann.upload("name=prices.csv", file); !strings.Contains(text, `"code":"most-rows"`) {
+		t.Fatalf("an upload of two rows: %s", text)
+	}
+	if _, text := ann.upload("name=prices.csv&force=true&base=master~1", file); !strings.Contains(text, `"code":"usage"`) {
+		t.Fatalf("an upload with a base: %s", text)
+	}
+	ann.mustUpload("name=prices.csv&force=true", file)
+}

@@ -62,7 +62,7 @@ function showProblem(problem) {
   byId("problem").hidden = !problem;
   message.textContent = problem?.message;
   hint.textContent = problem?.hint && problem.hint + ".";
-  if (["most-rows", "lost-zeros", "disputed"].includes(problem?.code)) byId("forcing").hidden = false;
+  if (["most-rows", "lost-zeros", "converted", "disputed"].includes(problem?.code)) byId("forcing").hidden = false;
 }
 
 function showSettings({ table, message, sheets = [], versions = [], base, new: isNew }) {
