@@ -14,6 +14,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 )
@@ -25,7 +26,8 @@ type PutRequest struct {
 	// that are not among the files being put are removed.
 	Mirror *string
 	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is
-	// "anyone". If it is empty, each file gets the readers of the file that it replaces.
+	// "anyone". If it is empty, each file gets the readers of the file that it replaces, or of the private
+	// file that it was renamed or copied from.
 	Readers string
 }
 
@@ -77,6 +79,11 @@ func PutFetching(
 	}
 	defer w.Close()
 	w.fetchRoot = fetchRoot
+	inherited := &inheritance{writer: w, table: name, mirror: req.Mirror}
+	if editions.Of(w.state.Ledger.Edition).PrivateFiles {
+		w.inheritance = inherited
+	}
+
 	edits := rowEdits{table: name, schema: newSchema(), check: func() error { return w.finish(ctx, name) }}
 	received := map[string]bool{}
 	err = unpack(in, func(h Header, from io.Reader) error {
@@ -106,9 +113,10 @@ func PutFetching(
 		return out, err
 	}
 	if req.Mirror != nil {
+		var removed []File
 		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
 			if !received[f.Path] {
-				out.Removed++
+				removed = append(removed, f)
 				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
 			}
 			return nil
@@ -116,6 +124,10 @@ func PutFetching(
 		if err := plumbing.Ignore(err, ErrNoFile); err != nil { // the folder may be new
 			return out, err
 		}
+		if err := inherited.checkRemoved(ctx, removed); err != nil {
+			return out, err
+		}
+		out.Removed = uint64(len(removed))
 	}
 	out.Prepared, err = editRows(ctx, v.in, "file put", edits)
 	return out, err

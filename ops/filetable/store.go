@@ -38,6 +38,8 @@ type contentWriter struct {
 
 	keepsReaders bool   // a file gets the readers of the file that it replaces
 	readers      string // readers of all files unless keepsReaders is set; empty for everybody
+
+	inheritance *inheritance // if nil, keepsReaders makes a file at a new path public
 }
 
 // newContentWriter returns a writer that stores the contents of files for a table as of the revision at.
@@ -90,7 +92,13 @@ func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err
 	}
 	f.Readers = w.readers
 	if w.keepsReaders {
-		if f.Readers, err = w.inheritReaders(ctx, old); err != nil {
+		f.Readers = old.Readers
+		if w.inheritance != nil {
+			if f.Readers, from, err = w.inheritance.chooseReaders(ctx, f, from, oldRef, old.Readers); err != nil {
+				return err
+			}
+		}
+		if err := w.checkMayInherit(ctx, f.Readers); err != nil {
 			return err
 		}
 	}
@@ -139,12 +147,17 @@ func (w *contentWriter) findReplaced(ctx context.Context, path string) (object.F
 		return object.FileRef{}, blobstore.Privacy{}, err
 	}
 
-	if w.keepsReaders && !w.wasStored(ref.Hash) {
-		privacy, err := w.fetchPrivacy(ref)
-		return ref, privacy, err
-	}
-	privacy, err := w.stored.Describe(ctx, ref)
+	privacy, err := w.findPrivacy(ctx, ref)
 	return ref, privacy, err
+}
+
+// findPrivacy returns the privacy of a file of the table. It asks the origin if readers are to be kept, and
+// the file is not stored here.
+func (w *contentWriter) findPrivacy(ctx context.Context, ref object.FileRef) (blobstore.Privacy, error) {
+	if w.keepsReaders && !w.wasStored(ref.Hash) {
+		return w.fetchPrivacy(ref)
+	}
+	return w.stored.Describe(ctx, ref)
 }
 
 // fetchPrivacy returns the readers of a file that is not stored here.
@@ -193,19 +206,19 @@ func recordUnsent(ctx context.Context, r *plumbing.Repository, tableName, column
 	return blobstore.WriteUnsent(r, slices.CompactFunc(all, func(a, b blobstore.Unsent) bool { return order(a, b) == 0 }))
 }
 
-// inheritReaders returns the readers of a file that replaces another one.
-func (w *contentWriter) inheritReaders(ctx context.Context, old blobstore.Privacy) (string, error) {
-	if old.Readers == "" {
-		return "", nil
+// checkMayInherit fails unless the caller and this node are among the readers that a file inherits.
+func (w *contentWriter) checkMayInherit(ctx context.Context, readers string) error {
+	if readers == "" {
+		return nil
 	}
 
-	f := blobstore.PrivateFile{Readers: old.Readers}
+	f := blobstore.PrivateFile{Readers: readers}
 	for _, gate := range []blobstore.Gate{governance.CallerGate(ctx, w.repo), governance.NodeGate(ctx, w.repo)} {
 		if err := gate(ctx, f); err != nil {
-			return "", hint.With(fmt.Errorf("cannot keep its readers: %w", err), "name the readers of the new version with --readers")
+			return hint.With(fmt.Errorf("cannot keep its readers: %w", err), "name the readers of the new version with --readers")
 		}
 	}
-	return old.Readers, nil
+	return nil
 }
 
 // storeSalted stores a private file with a new salt.

@@ -34,7 +34,9 @@ needs --to.
 
 With --readers the files are private: commits hold only their hashes, and only
 the nodes of those people and teams receive the contents. You are a reader, too.
-Without --readers, a file keeps the readers of the one that it replaces.`,
+Without --readers, a file keeps the readers of the file that it replaces. With
+--mirror, so does a renamed or copied file, and a new file in a folder of
+private files gets their readers. If they are unclear, the command is refused.`,
 		Example: `  aergo file put pictures
   aergo file put /mnt/scans --to scans --mirror
   aergo file put report.pdf --to reports/2026.pdf
