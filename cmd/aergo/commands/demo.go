@@ -288,7 +288,7 @@ func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
 		lines = lines[:min(len(lines), c.Lines)]
 	}
 	for _, line := range lines {
-		p.UI.Printf("%s\n", strings.TrimRight(demoIndent+line, " \n"))
+		p.UI.Printf("%s\n", ui.Styled(strings.TrimRight(demoIndent+line, " \n")))
 	}
 	return p.UI.Flush()
 }

@@ -34,7 +34,7 @@ HTTP. A client gets an error if the function has changed since it was generated.
 			if !ok {
 				return cli.Usagef("write --lang "+strings.Join(codegen.Languages(), " or --lang "), "cannot generate a client in %q", language)
 			}
-			a.UI.Printf("%s", text)
+			a.UI.PrintRaw(text)
 			return nil
 		}),
 	}

@@ -98,7 +98,7 @@ func (a Commands) showContract(ctx context.Context, name, at string, raw bool) e
 			return a.UI.PrintJSON(shape.OfSource(c))
 		}
 		if raw {
-			a.UI.Printf("%s", c.Source)
+			a.UI.PrintRaw(string(c.Source))
 			return nil
 		}
 		for line := range strings.Lines(c.Text()) {

@@ -156,7 +156,7 @@ func (a *commands) print(f sheet.Draft) error {
 		return a.UI.PrintJSON(f)
 	}
 
-	a.UI.Printf("%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), countRows(len(f.Changes)))
+	a.UI.Printf("%s, %s\n", a.UI.Strong(f.Name), countRows(len(f.Changes)))
 	for _, c := range f.Changes {
 		sign := map[sheet.Kind]string{sheet.Added: "+", sheet.Changed: "~", sheet.Deleted: "-"}[c.Kind]
 		a.UI.Printf("  %s %s", sign, ui.Clean(c.Table+"/"+c.Name))

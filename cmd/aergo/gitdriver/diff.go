@@ -35,7 +35,7 @@ func (d driver) diff(ctx context.Context, args []string) error {
 		return err
 	}
 	if _, hunks, ok := bytes.Cut(patch, []byte("\n@@")); ok { // the header names temporary files
-		d.UI.Printf("@@%s", hunks)
+		d.UI.PrintRaw("@@" + string(hunks))
 	} else if bytes.Contains(patch, []byte("\nBinary files ")) {
 		d.UI.Printf("Binary files differ\n")
 	}

@@ -70,7 +70,7 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 			case printOnly && file == nil:
 				return cli.Usagef("name a preset: aergo init --settings public --print", "init: --print needs --settings")
 			case printOnly:
-				return a.UI.Result(cli.FoundingFileJSON{Hash: file.Hash(), Text: file.Text}, "%s", file.Text)
+				return a.UI.RawResult(cli.FoundingFileJSON{Hash: file.Hash(), Text: file.Text}, file.Text)
 			}
 			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), o, file)
 		},
@@ -89,7 +89,7 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 // the founding file, or nil.
 func (a Commands) init(ctx context.Context, dir string, o initOptions, file *admin.FoundingFile) error {
 	store, bare := o.store, o.bare
-	if err := ref.Name(cmp.Or(o.branch, "master")).Check(); err != nil {
+	if err := cmp.Or(ref.Name(o.branch), repo.DefaultBranch).Check(); err != nil {
 		return err
 	}
 	user, done, err := a.User()

@@ -89,7 +89,7 @@ func printCells(s *ui.Streams, names cli.ChangeNames, cells []repo.Cell) {
 		if c.Field != "" {
 			title += " " + c.Field
 		}
-		s.Printf("\n  %s  %s\n", s.Strong(ui.Clean(title)), shape.Rule(c.Reason))
+		s.Printf("\n  %s  %s\n", s.Strong(title), shape.Rule(c.Reason))
 		t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 		for _, side := range []struct {
 			name string

@@ -27,7 +27,7 @@ func newDirectoryFounding(a Commands) *cobra.Command {
 					return cli.WithHint("to found a new ledger from a file, run aergo init --settings FILE DIR",
 						fmt.Errorf("%w: this ledger was not founded from a file", repo.ErrNothing))
 				}
-				return a.UI.Result(cli.FoundingFileJSON{Hash: d.Settings.File, Text: d.FoundingFile}, "%s", d.FoundingFile)
+				return a.UI.RawResult(cli.FoundingFileJSON{Hash: d.Settings.File, Text: d.FoundingFile}, d.FoundingFile)
 			})
 		},
 	}

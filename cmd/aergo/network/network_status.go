@@ -137,7 +137,7 @@ func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 
 // printNetworkStatus prints a network's health, branches, nodes and trust hash as text.
 func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
-	s.Printf("%s\n", heading(s, n))
+	s.Printf("%s\n%s\n", s.Strong(admin.HealthOf(n).Summary), heading(n))
 	printNetworkBranches(s, n)
 
 	if n.Running {
@@ -146,15 +146,15 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
 }
 
-// heading returns the first lines of the status: the network's health and, if a daemon runs, this node's role
+// heading returns the lines below the summary: the network's warnings and, if a daemon runs, this node's role
 // and the current slot.
-func heading(s *ui.Streams, n repo.NetworkInfo) string {
+func heading(n repo.NetworkInfo) string {
 	v := admin.HealthOf(n)
-	lines := []string{s.Strong(v.Summary)}
+	var lines []string
 	for _, w := range v.Warnings {
-		lines = append(lines, "Warning: "+w.Text)
+		lines = append(lines, "Warning: "+w.Text+"\n")
 	}
-	text := strings.Join(lines, "\n") + "\n"
+	text := strings.Join(lines, "")
 	if v.Hint != "" {
 		text += "What to do: " + v.Hint + "\n"
 	}

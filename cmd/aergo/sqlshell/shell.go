@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/term"
 
+	"aergo/cmd/aergo/ui"
 	"aergo/sql/lexer"
 )
 
@@ -100,7 +101,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 }
 
-func (s *shell) printf(format string, args ...any) { _, _ = fmt.Fprintf(s.term, format, args...) }
+func (s *shell) printf(format string, args ...any) {
+	_, _ = fmt.Fprint(s.term, ui.Sprintf(format, args...))
+}
 
 // readLine reads a line. Ctrl-C discards it, along with the earlier lines of the unfinished statement.
 func (s *shell) readLine() (string, error) {

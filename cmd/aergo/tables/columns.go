@@ -8,7 +8,7 @@ import (
 
 // printColumns describes how the columns of a table have changed.
 func (a Commands) printColumns(d repo.Difference) {
-	a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns"))
+	a.UI.Printf("%s\n", a.UI.Strong("~ "+d.Table+": columns"))
 	for _, f := range d.Fields {
 		a.UI.Printf("    %s\n", ui.Clean(display.DescribeSchemaField(f)))
 	}

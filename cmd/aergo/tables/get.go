@@ -58,7 +58,7 @@ func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at
 		if err != nil {
 			return err
 		}
-		a.UI.Printf("%s\n", line)
+		a.UI.PrintRaw(string(line) + "\n")
 		return nil
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
@@ -80,14 +80,14 @@ func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name
 			return err
 		}
 		if a.UI.JSON {
-			a.UI.Printf("%s\n", shape.Value(f.Enc))
+			a.UI.PrintRaw(string(shape.Value(f.Enc)) + "\n")
 			return nil
 		}
 		text := cli.Plain(f.Enc)
 		if a.UI.IsTerminal {
 			text = ui.Clean(text)
 		}
-		a.UI.Printf("%s\n", text)
+		a.UI.PrintRaw(text + "\n")
 		return nil
 	}
 	return cli.WithHint("aergo get "+row.Table+" "+keytext.Format(row.Key)+" shows its fields", noFieldError{row, name})

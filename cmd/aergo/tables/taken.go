@@ -23,7 +23,7 @@ func (a Commands) printStageResult(done *worktree.StageResult) error {
 	a.noteColumns(done)
 	what := rowsChanged(done.Added, done.Changed, done.Removed) + describeFileChanges(done.RenamedFrom, done.Order, done.Form)
 	if done.Made {
-		what = "new table " + done.Table + " with " + cli.Count(done.Added, "row", "")
+		what = "new table " + ui.Clean(done.Table) + " with " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {
 		what += detectedKeyLine(done.Key[0], "aergo undo, then aergo add FILE")
@@ -32,7 +32,7 @@ func (a Commands) printStageResult(done *worktree.StageResult) error {
 		what += "\n  to sum concurrent edits of \"" + ui.Clean(name) + "\", run " +
 			ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
 	}
-	a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
+	a.UI.Printf("%s: %s\n%s", ui.Clean(done.Path), what, cli.CounterLines(done.Counters))
 	return nil
 }
 

@@ -37,7 +37,7 @@ func (a Commands) untrack(ctx context.Context, files []string, everywhere bool) 
 				return err
 			}
 			for _, name := range names {
-				if err := a.UI.Result(UntrackedJSON{name, true}, "%s: no longer a working file of this clone\n", name); err != nil {
+				if err := a.UI.Result(UntrackedJSON{name, true}, "%s: no longer a working file of this clone\n", ui.Clean(name)); err != nil {
 					return err
 				}
 			}

@@ -31,6 +31,6 @@ func (l *Live) Show(text string) error {
 		before = "\n"
 	}
 	l.shown = text
-	l.streams.Printf("%s%s", before, text)
+	l.streams.PrintRaw(before + text)
 	return l.streams.Flush()
 }

@@ -112,17 +112,14 @@ func (s *Streams) recordError(err error) {
 	}
 }
 
-// Printf writes a part of the result as it is. The caller adds line feeds, and calls Clean on untrusted text.
-func (s *Streams) Printf(format string, args ...any) {
-	if s.muted {
-		return
-	}
-	s.bar.hide()
-	_, err := fmt.Fprintf(s.Out, format, args...)
-	s.recordError(err)
-}
+// Printf writes a part of the result, with control characters escaped as by [Sprintf]. The caller adds line
+// feeds, and calls Clean on untrusted text that must stay on one line.
+func (s *Streams) Printf(format string, args ...any) { s.write([]byte(Sprintf(format, args...))) }
 
-// write is like Printf for text that is already formatted.
+// PrintRaw writes data that a program needs byte for byte, such as a field's value or a contract's source.
+func (s *Streams) PrintRaw(data string) { s.write([]byte(data)) }
+
+// write writes a part of the result as it is.
 func (s *Streams) write(text []byte) {
 	if s.muted {
 		return
@@ -152,6 +149,15 @@ func (s *Streams) Result(v any, format string, args ...any) error {
 		return s.PrintJSON(v)
 	}
 	s.Printf(format, args...)
+	return s.failed
+}
+
+// RawResult is like Result, but writes the text as PrintRaw does.
+func (s *Streams) RawResult(v any, text string) error {
+	if s.JSON {
+		return s.PrintJSON(v)
+	}
+	s.PrintRaw(text)
 	return s.failed
 }
 

@@ -32,8 +32,8 @@ func (s *Streams) Paint(style Style, text string) Styled {
 	return Styled(paint(s.Color, style, Clean(text)))
 }
 
-// Strong returns clean text in bold, if Out may have colours.
-func (s *Streams) Strong(text string) string { return paint(s.Color, Bold, text) }
+// Strong cleans text, and makes it bold if Out may have colours.
+func (s *Streams) Strong(text string) Styled { return s.Paint(Bold, text) }
 
 func paint(hasColor bool, style Style, text string) string {
 	if !hasColor || style == Plain || text == "" {
@@ -84,7 +84,7 @@ func (s *Streams) Advise(style Style, fact, advice string) {
 func (s *Streams) PrintWrapped(prefix Styled, style Style, text string) {
 	indent := lipgloss.Width(string(prefix))
 	for _, line := range wrap(Clean(text), s.Columns()-indent) {
-		s.Printf("%s%s\n", prefix, paint(s.Color, style, line))
+		s.Printf("%s%s\n", prefix, Styled(paint(s.Color, style, line)))
 		prefix = Styled(Pad("", indent))
 	}
 }
