@@ -155,7 +155,7 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 
 // replaceFile writes a file atomically. The caller holds the lock.
 func replaceFile(in *os.Root, name string, data []byte) error {
-	return atomicfile.Replace(in, name, atomicfile.Options{Temp: "." + path.Base(name) + ".new"}, func(f *os.File) error {
+	return atomicfile.Replace(in, name, atomicfile.Options{Temp: path.Base(siblingName(name, ".", ".new"))}, func(f *os.File) error {
 		_, err := f.Write(data)
 		return err
 	})

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"syscall"
 
@@ -66,10 +65,7 @@ func (c claim) matches(m *marker) bool {
 
 // markerName returns the path of the hidden file that says which clone owns the named working file (see
 // [marker]).
-func markerName(name string) string {
-	folder, base := path.Split(name)
-	return folder + "." + base + markerSuffix
-}
+func markerName(name string) string { return siblingName(name, ".", markerSuffix) }
 
 // readMarker returns a file's marker, which names the clone that owns the file, or nil if the file has no
 // marker. For a damaged marker it returns an empty marker, which matches no clone's claim of ownership.

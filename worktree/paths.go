@@ -2,13 +2,16 @@ package worktree
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
@@ -66,11 +69,40 @@ func (t *Tree) checkPath(name string) error {
 		if err == nil && part == name && !durable.IsFile(info) {
 			return refuse("it is not a regular file")
 		}
+		if err != nil && t.isTooLong(part) {
+			return hint.With(refuse("the name is too long for this disk"),
+				"rename the file in a clone that has it, or keep only its table: aergo add --untrack --everywhere "+hint.Quote(name))
+		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	return nil
+}
+
+// isTooLong reports whether the disk refuses an element of a path for its length. It looks each element up at
+// the top of the folder, because the path's folders may not exist yet.
+func (t *Tree) isTooLong(name string) bool {
+	return slices.ContainsFunc(strings.Split(name, "/"), func(element string) bool {
+		_, err := t.root.Lstat(element)
+		return errors.Is(err, syscall.ENAMETOOLONG)
+	})
+}
+
+// maxNameBytes is the length of the longest file name that all common disks allow.
+const maxNameBytes = 255
+
+// siblingName returns the path of a file that aergo keeps beside the named file, such as a/.stock.csv.new for
+// a/stock.csv. If the prefix and suffix would make the name too long, a hash replaces the name's end.
+func siblingName(name, prefix, suffix string) string {
+	folder, base := path.Split(name)
+	room := maxNameBytes - len(prefix) - len(suffix)
+	if len(base) > room {
+		hash := sha256.Sum256([]byte(base))
+		end := fmt.Sprintf("-%x", hash[:8])
+		base = strings.ToValidUTF8(base[:room-len(end)], "") + end
+	}
+	return folder + prefix + base + suffix
 }
 
 // formatOf returns the format of a working file from its name, or "" if the format is not supported.
@@ -99,6 +131,9 @@ func (t *Tree) Path(absolute string) (string, error) {
 	name = t.respell(name)
 	if isOtherTable(name) && t.record.Files[name] == nil {
 		return "", fmt.Errorf("%s: %w", name, ErrUntracked)
+	}
+	if t.isTooLong(name) { // no such file can exist here, but the user may want to untrack it
+		return name, nil
 	}
 	return name, t.checkPath(name)
 }

@@ -201,13 +201,13 @@ func (t *Tree) moveAside(name string) (string, error) {
 	if err := t.checkClosed(name); err != nil {
 		return "", err
 	}
-	aside := name + ".damaged"
+	aside := siblingName(name, "", ".damaged")
 	for n := 2; ; n++ {
 		if _, err := t.root.Lstat(aside); errors.Is(err, fs.ErrNotExist) {
 			return aside, atomicfile.Rename(t.root, name, aside)
 		} else if err != nil {
 			return "", err
 		}
-		aside = fmt.Sprintf("%s.%d.damaged", name, n)
+		aside = siblingName(name, "", fmt.Sprintf(".%d.damaged", n))
 	}
 }
