@@ -14,6 +14,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -188,7 +189,7 @@ func (j *job) plan(ctx context.Context) error {
 }
 
 // checkBranches adds notes on how other branches should catch up. Unless forced, it refuses to split on a
-// branch other than the default if the default branch has the table: the rows would be in both ledgers until
+// branch other than the main branch if that branch has the table: the rows would be in both ledgers until
 // a merge, and permanently if they changed before the merge.
 func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	branches, _, err := j.old.API.Branches(ctx)
@@ -197,20 +198,21 @@ func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	}
 	j.Notes = append(j.Notes, "if other branches have edited these rows, merge them here, and run aergo split "+j.Table+" --follow")
 
-	if current == repo.DefaultBranch || !slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == repo.DefaultBranch }) {
+	main := plumbing.MainBranch(branches)
+	if current == main {
 		return nil
 	}
-	schema, err := j.old.API.Schema(ctx, j.Table, string(repo.DefaultBranch))
+	schema, err := j.old.API.Schema(ctx, j.Table, string(main))
 	if err != nil || schema == nil {
 		return err
 	}
 	if !j.Force {
-		return refuse("run aergo checkout master first; if master is protected, add --force and merge this branch at once",
-			"this is branch %s, so %s would keep a second copy of the rows", current, repo.DefaultBranch)
+		return refuse(fmt.Sprintf("run aergo checkout %s first; if %[1]s is protected, add --force and merge this branch at once", main),
+			"this is branch %s, so %s would keep a second copy of the rows", current, main)
 	}
 	j.Notes = append(j.Notes, fmt.Sprintf(
 		"warning: %s keeps its copy of the rows until you run aergo merge %s there; do that before any of them changes",
-		repo.DefaultBranch, current))
+		main, current))
 	return nil
 }
 

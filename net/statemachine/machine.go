@@ -35,7 +35,7 @@ func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	defaultBranch := plumbing.DefaultBranch
+	defaultBranch := plumbing.MainBranch(branches)
 	if h, err := r.Refs.Head(ctx); err == nil && h.Branch != "" {
 		defaultBranch = h.Branch
 	}

@@ -33,7 +33,7 @@ func refsFor(version uint64, all repo.RemoteRefs) repo.RemoteRefs {
 		}
 	}
 	if hasSlash(all.Head.Branch) || hasSlash(all.Head.Tag) {
-		all.Head = ref.Head{Branch: "master"}
+		all.Head = ref.Head{Branch: repo.DefaultBranch}
 		if len(all.Branches) > 0 {
 			all.Head.Branch = all.Branches[0].Name
 		}

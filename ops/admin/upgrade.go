@@ -199,13 +199,18 @@ func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale) // a stale pool needs a new head, which voids its results
 }
 
-// isContainedElsewhere reports whether the head of b is in the history of the default branch (if b is not
+// isContainedElsewhere reports whether the head of b is in the history of the main branch (if b is not
 // that branch) or, in a clone, of a remote's branch with the same name.
 func (u *upgradeJob) isContainedElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return false, err
+	}
+
 	var heads []object.Hash
-	if b.Name != plumbing.DefaultBranch {
-		first, err := r.Refs.Branch(ctx, plumbing.DefaultBranch)
+	if main := plumbing.MainBranch(branches); b.Name != main {
+		first, err := r.Refs.Branch(ctx, main)
 		if err = plumbing.Ignore(err, ref.ErrNotFound); err != nil {
 			return false, err
 		}

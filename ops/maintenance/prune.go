@@ -224,10 +224,7 @@ func (p *pruneJob) listMerges(ctx context.Context) (heads []object.Hash, merges 
 		}
 	}
 
-	main := plumbing.DefaultBranch
-	if h, err := r.Refs.Head(ctx); err == nil && byName[main].Name == "" {
-		main = h.Branch
-	}
+	main := plumbing.MainBranch(branches)
 	for _, b := range branches {
 		if b.Name != plumbing.ProposalsBranch {
 			expect(b, main, false)

@@ -267,11 +267,16 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 		}
 	}
 	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
-		if err := r.Refs.SetHead(ctx, ref.Head{}, ref.Head{Branch: plumbing.DefaultBranch}); err != nil {
+		branches, err := r.Refs.Branches(ctx)
+		if err != nil {
+			return err
+		}
+		main := plumbing.MainBranch(branches)
+		if err := r.Refs.SetHead(ctx, ref.Head{}, ref.Head{Branch: main}); err != nil {
 			return err
 		}
 		seen[plumbing.RefFile("HEAD")] = true
-		rj.reportf("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
+		rj.reportf("%s: set to %s", plumbing.RefFile("HEAD"), main)
 	}
 	if err := rj.restoreClonedBranch(ctx, seen); err != nil {
 		return err

@@ -25,7 +25,7 @@ func InitWith(ctx context.Context, fs billy.Filesystem, opts Options, settings *
 	return Create(ctx, fs, opts, emptyInitializer{settings})
 }
 
-// DefaultBranch is the first branch of a new repository.
+// DefaultBranch is the first branch of a new repository. For an existing repository, use [MainBranch].
 const DefaultBranch ref.Name = "master"
 
 // An Initializer writes the initial contents of a repository: an empty ledger, a clone or a replica.

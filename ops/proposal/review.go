@@ -39,7 +39,7 @@ type Request struct {
 	// The remaining fields are for opening a proposal.
 
 	From  ref.Name // empty for the checked-out branch, which a clone pushes to the signer's own branch
-	Into  ref.Name // empty for the remote's protected branch with the source's name, or else master
+	Into  ref.Name // empty for the remote's protected branch with the source's name, or else the main branch
 	Title string   // empty for the message of the first commit
 	// IsJob names the pushed branch after its first commit, since other jobs of the same identity may be
 	// choosing a name at the same moment.
@@ -204,10 +204,9 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 // completeOpenAct fills in an [Act] that opens a proposal, and pushes the branch if necessary. isOpen reports
 // whether the branch already has an open proposal.
 func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
-	if req.Remote != "" {
-		if _, err := remote.Fetch(ctx, v.in, req.Remote, ""); err != nil {
-			return false, err
-		}
+	main, err := v.fetchMainBranch(ctx, req.Remote)
+	if err != nil {
+		return false, err
 	}
 	at, err := originOf(ctx, v.in, req.Remote)
 	if err == nil {
@@ -221,7 +220,7 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 	if err != nil {
 		return false, err
 	}
-	target, err := at.findTarget(ctx, req.Into, source.Name)
+	target, err := at.findTarget(ctx, req.Into, source.Name, main)
 	if err != nil {
 		return false, err
 	}
@@ -245,6 +244,17 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 	return at.push(ctx, source, target, suffix, act)
 }
 
+// fetchMainBranch fetches all branches of a remote, and returns the name of its main branch. If from is
+// empty, it returns the main branch of this repository.
+func (v Service) fetchMainBranch(ctx context.Context, from string) (ref.Name, error) {
+	if from == "" {
+		branches, err := v.in.Refs.Branches(ctx)
+		return plumbing.MainBranch(branches), err
+	}
+	fetched, err := remote.Fetch(ctx, v.in, from, "")
+	return fetched.MainBranch, err
+}
+
 // findSource returns the named branch of the repository that holds the proposals. If name is empty, it
 // returns the local checked-out branch.
 func (o *origin) findSource(ctx context.Context, name ref.Name) (ref.Branch, error) {
@@ -255,7 +265,7 @@ func (o *origin) findSource(ctx context.Context, name ref.Name) (ref.Branch, err
 }
 
 // findTarget returns the target branch of a new proposal. See Request.Into for the default.
-func (o *origin) findTarget(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
+func (o *origin) findTarget(ctx context.Context, name, from, main ref.Name) (ref.Branch, error) {
 	if name != "" {
 		return o.requireBranch(ctx, name)
 	}
@@ -265,7 +275,7 @@ func (o *origin) findTarget(ctx context.Context, name, from ref.Name) (ref.Branc
 			return b, err
 		}
 	}
-	return o.requireBranch(ctx, plumbing.DefaultBranch)
+	return o.requireBranch(ctx, main)
 }
 
 // titleOf returns a title for a proposal: the first line of the first batch message among the changes that

@@ -525,13 +525,8 @@ func (cl *cloneJob) chooseBranch() (ref.Branch, error) {
 	if cl.req.Branch != "" {
 		return branchNamed(cl.refs, cl.req.Branch)
 	}
-	for _, name := range [...]ref.Name{cl.refs.Head.Branch, plumbing.DefaultBranch} {
-		if b, err := branchNamed(cl.refs, name); err == nil {
-			return b, nil
-		}
+	if b, err := branchNamed(cl.refs, cl.refs.Head.Branch); err == nil {
+		return b, nil
 	}
-	if len(cl.refs.Branches) == 0 {
-		return ref.Branch{}, fmt.Errorf("remote: branch %s: %w", plumbing.DefaultBranch, ref.ErrNotFound)
-	}
-	return cl.refs.Branches[0], nil
+	return branchNamed(cl.refs, plumbing.MainBranch(cl.refs.Branches))
 }

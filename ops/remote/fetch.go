@@ -40,6 +40,8 @@ type FetchResult struct {
 	// Removed are the local tags that gave way to the origin, which has deleted them or has their names for
 	// other commits. See PullRequest.IsSync.
 	Removed []ref.Tag `json:",omitempty"`
+	// MainBranch is the remote's main branch. A daemon of release 0.5 or earlier leaves it empty.
+	MainBranch ref.Name `json:",omitempty"`
 }
 
 // PullRequest holds the options of a pull.
@@ -180,6 +182,7 @@ func (f *fetchJob) listRefs(ctx context.Context, other exchange.Remote) (err err
 	if err != nil {
 		return err
 	}
+	f.out.MainBranch = plumbing.MainBranch(f.refs.Branches)
 
 	if f.only == "" {
 		f.branches = f.refs.Branches

@@ -8,6 +8,7 @@ import (
 	"aergo/ops/contracts"
 	"aergo/ops/plumbing"
 	"aergo/ops/refedit"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -60,7 +61,8 @@ func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) 
 		if err != nil {
 			return err
 		}
-		out.Parent = was.Parent
+		out.Parent, out.Nonce = was.Parent, was.Nonce // a renamed main branch stays the main branch
+		out.ID = object.BranchID(r.Config().Directory, out.Root, string(name), out.Nonce)
 		if err := movePool(ctx, c, was, replaced, name); err != nil {
 			return err
 		}

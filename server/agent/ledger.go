@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"aergo/branch"
 	"aergo/contract/lang"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -43,6 +45,12 @@ func (a *Agent) open(ctx context.Context) (*ledger, error) {
 // refreshHead updates l.head, fetching first if there is a remote. In a network the head is final, both at a
 // node and in a clone.
 func (l *ledger) refreshHead(ctx context.Context) (err error) {
+	if l.request.Branch == "" {
+		if l.request.Branch, err = l.findMainBranch(ctx); err != nil {
+			return err
+		}
+	}
+
 	rev := string(l.request.Branch)
 	if remote := l.request.Remote; remote != "" {
 		if _, err := l.Fetch(ctx, remote, l.request.Branch); err != nil {
@@ -53,6 +61,23 @@ func (l *ledger) refreshHead(ctx context.Context) (err error) {
 
 	l.head, err = l.Resolve(ctx, rev)
 	return err
+}
+
+// findMainBranch returns the main branch of the repository to which the agent submits.
+func (l *ledger) findMainBranch(ctx context.Context) (ref.Name, error) {
+	if l.request.Remote != "" {
+		fetched, err := l.Fetch(ctx, l.request.Remote, "")
+		if err != nil {
+			return "", err
+		}
+		return cmp.Or(fetched.MainBranch, repo.DefaultBranch), nil
+	}
+
+	branches, _, err := l.Branches(ctx)
+	if err != nil {
+		return "", err
+	}
+	return plumbing.MainBranch(branches), nil
 }
 
 // interfaceAt returns the interface that a contract has in a block.

@@ -31,7 +31,7 @@ const (
 type Settings struct {
 	Identity      string
 	Remote        *string
-	Branch        string
+	Branch        string // empty for the main branch
 	Confirmations uint64
 	Delay         time.Duration
 	State         string // made absolute by Read
@@ -83,7 +83,7 @@ func Read(file string, getenv func(name string) string) (*Settings, error) {
 		return nil, err
 	}
 
-	s := &Settings{file: file, getenv: getenv, Branch: "master", State: strings.TrimSuffix(file, ".toml") + ".state"}
+	s := &Settings{file: file, getenv: getenv, State: strings.TrimSuffix(file, ".toml") + ".state"}
 	if err := s.configure(string(text)); err != nil {
 		return nil, s.invalidf(err)
 	}
@@ -107,7 +107,7 @@ func (s *Settings) configure(text string) error {
 	}
 
 	s.State = s.path(s.State)
-	if _, err := ref.ParseName(s.Branch); err != nil {
+	if _, err := ref.ParseName(s.Branch); err != nil && known.IsDefined("branch") {
 		return fmt.Errorf("branch: %w", err)
 	}
 	if s.Delay != 0 && s.Delay < time.Second {

@@ -95,7 +95,7 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 	if errors.Is(err, contracts.ErrPosition) {
 		hint := fmt.Sprintf(`restore that commit, or let the job continue after a commit from aergo log: after = "%s"`, j.ledger.head.ID.Short())
 		return nil, false, problem.WithHint(hint,
-			fmt.Errorf("the job has acted on a commit that is no longer on %s: %w", j.agent.Settings.Branch, err))
+			fmt.Errorf("the job has acted on a commit that is no longer on %s: %w", j.ledger.request.Branch, err))
 	}
 	if err != nil {
 		return nil, false, err

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/ops/access"
+	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -50,13 +51,14 @@ type listView struct {
 	Before    uint64
 	Rules     []string
 	Home      ref.Name
+	Main      ref.Name
 	Branches  []ref.Name
 	May       rights
 }
 
 func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 	home, _ := v.Branch("")
-	m := listView{All: v.Param("all") == "true", Home: home.Name}
+	m := listView{All: v.Param("all") == "true", Home: home.Name, Main: plumbing.MainBranch(v.Branches())}
 	if m.Proposals, m.Before, err = listProposals(v); err != nil {
 		return gateway.Answer{}, err
 	}

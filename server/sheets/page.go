@@ -64,7 +64,7 @@ const searchedProposals = 20
 // findProposal returns the open proposal of a branch, or nil. Proposals reveal all branches, so the caller
 // must be allowed to read all of them.
 func findProposal(v gateway.Visit, from ref.Name) *proposal.Proposal {
-	if from == "" || from == plumbing.DefaultBranch || v.Allow(gateway.Read, "") != nil {
+	if from == "" || from == plumbing.MainBranch(v.Branches()) || v.Allow(gateway.Read, "") != nil {
 		return nil
 	}
 	open, _ := v.Repository().Proposals(v.Context(), proposal.Query{Limit: searchedProposals}) // the Proposals page reports the error

@@ -128,7 +128,7 @@ func readRemote(v gateway.Visit) (*remoteStatus, error) {
 	theirs, ok := m.head(current.Name)
 	m.IsNew = !ok
 	if m.IsNew {
-		theirs, _ = m.head(plumbing.DefaultBranch)
+		theirs, _ = m.head(plumbing.MainBranch(v.Branches()))
 	}
 	if theirs == current.Head {
 		return m, nil

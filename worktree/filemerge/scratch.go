@@ -43,7 +43,7 @@ func FormatOf(name string) string {
 }
 
 // base is the branch of the version from which the others descend.
-const base ref.Name = "master"
+const base = repo.DefaultBranch
 
 // scratch is a repository with a branch for each version. Each branch has a folder of its own, so that no
 // version looks like an outdated copy of another.

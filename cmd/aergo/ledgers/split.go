@@ -65,7 +65,7 @@ merged here. --follow then applies them in the ledgers that have the rows.`,
 	f.StringArrayVar(&into, "into", nil, "move rows to a repository: `FOLDER=ROWS` (repeatable)")
 	f.StringVar(&req.Index, "index", "", "list the new repositories in the index `CONTRACT`, creating it if needed")
 	f.BoolVar(&req.DryRun, "dry-run", false, "show what would move, and change nothing")
-	f.BoolVar(&req.Force, "force", false, "split on this branch, although master keeps the rows until it merges the branch")
+	f.BoolVar(&req.Force, "force", false, "split on this branch, although the main branch keeps the rows until the merge")
 	f.BoolVar(&follow, "follow", false, "pass merged edits of moved rows on to the ledgers that have them")
 	for _, other := range []string{"into", "by", "index", "force"} {
 		c.MarkFlagsMutuallyExclusive("follow", other)

@@ -21,10 +21,10 @@ func (a Commands) Propose() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "propose [BRANCH]",
 		Short: "Ask for your commits to be reviewed and merged",
-		Long: `Ask for your commits to be reviewed and merged into master. In a clone, this
-pushes to your own branch on origin, such as ben+master, and opens a proposal
-there. On a host, the propose permission is enough. Run it again to add new
-commits to the proposal. Unrelated commits from another clone open another one.
+		Long: `Ask for your commits to be reviewed and merged into the main branch. In a clone,
+this pushes to your own branch on origin, such as ben+master, and opens a
+proposal there. On a host, the propose permission is enough. Run it again to add
+new commits. Unrelated commits from another clone open another proposal.
 
 In the repository itself, it proposes the current branch, or an existing BRANCH.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",

@@ -26,7 +26,7 @@ func (w *world) converge() {
 	}
 	if w.isProtected && !owner.toggleProtection() { // the hub may have pruned proposals that the owner lacks
 		w.actor(w.hub, 0).unprune()
-		owner.must("proposals rule master --approvals 0", func() { w.isProtected = false })
+		owner.must("proposals rule "+w.main()+" --approvals 0", func() { w.isProtected = false })
 	}
 
 	decider := pick(owner.random, team...)
@@ -61,8 +61,8 @@ func (w *world) converge() {
 
 // returnToMaster commits the actor's pending work, and checks out master.
 func (a *actor) returnToMaster() {
-	if a.repo.current != master {
-		a.must("checkout "+master, func() { a.repo.current = master })
+	if a.repo.current != a.main() {
+		a.must("checkout "+a.main(), func() { a.repo.current = a.main() })
 	}
 	if !a.commit() && a.view.pending > 0 {
 		a.must("restore", a.dropPending) // the pending work no longer applies
@@ -103,7 +103,8 @@ func (a *actor) checkSameAsHub() *violation {
 	}
 	own, hub := a.view.content(), a.hub.view.content()
 	if own != hub {
-		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s", a.name, own, hub)
+		return violationf("divergence", a.name+" diff origin/"+a.main()+" "+a.main()+" --exit-code",
+			"%s has\n%sand the hub has\n%s", a.name, own, hub)
 	}
 	return a.checkWorkingFile()
 }

@@ -42,7 +42,7 @@ func (a *actor) pushAsAdvised() bool {
 }
 
 func (a *actor) insistOnMaster(command func() bool) bool {
-	if a.repo.current != master {
+	if a.repo.current != a.main() {
 		return command()
 	}
 	return a.insist(command)
@@ -91,7 +91,7 @@ func (a *actor) runAdvised(line, hint string) bool {
 		return a.run(line, func() { a.repo.branches[last] = &branch{committed: a.branch().committed} })
 	case "reset":
 		if last == "REV" { // the revision that a refused reset has named
-			last = "origin/" + master
+			last = "origin/" + a.main()
 		}
 		return a.resetTo(a.portableName(last), args[1:len(args)-1]...)
 	case "erase": // with --extend, which pulls

@@ -129,7 +129,7 @@ func (a *actor) checkRefusedCalls(before *view, edits set) *violation {
 			}
 			return err
 		}))
-		hasRun := slices.ContainsFunc(story.Fates, func(f explain.Fate) bool { return f.Branch == master && f.Ran != nil })
+		hasRun := slices.ContainsFunc(story.Fates, func(f explain.Fate) bool { return string(f.Branch) == a.main() && f.Ran != nil })
 		if hasRun && !isDecided {
 			return violationf("unasked call", "", "the hub has refused %s, and has now run it unasked", story.Operations[0].CallText())
 		}

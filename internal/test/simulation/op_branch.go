@@ -94,7 +94,7 @@ func (a *actor) mergeInto() bool {
 
 func (a *actor) renameBranch() bool {
 	old, name := a.pickOtherBranch(), a.newWord("b")
-	return old != "" && old != master && a.run(fmt.Sprintf("branch -m %s %s", old, name), func() {
+	return old != "" && old != a.main() && a.run(fmt.Sprintf("branch -m %s %s", old, name), func() {
 		a.repo.branches[name] = a.repo.branches[old]
 		delete(a.repo.branches, old)
 	})
@@ -103,7 +103,7 @@ func (a *actor) renameBranch() bool {
 func (a *actor) deleteBranch() bool {
 	name := a.pickOtherBranch()
 	line := a.oneOf(a.orCall("branch -d "+name, "delete_branch", name), a.orCall("branch -D "+name, "delete_branch", name, "true"))
-	return name != "" && name != master && a.run(line, func() { delete(a.repo.branches, name) })
+	return name != "" && name != a.main() && a.run(line, func() { delete(a.repo.branches, name) })
 }
 
 // editHubBranch creates a branch without commits in the hub, and then renames and deletes it by pushing.

@@ -53,7 +53,7 @@ func (a *actor) erase() bool {
 // asEraser has an administrator call erase: in the hub, or in a clone between two syncs.
 func (a *actor) asEraser(erase func(*actor) bool) bool {
 	admin := a.administrator()
-	if a.chance(2) || admin.repo.current != master {
+	if a.chance(2) || admin.repo.current != a.main() {
 		return erase(a.actor(a.hub, a.random.Uint64()))
 	}
 	isErased := admin.catchUp() && erase(admin)
@@ -113,7 +113,7 @@ func (a *actor) eraseAddress() bool {
 		line = fmt.Sprintf("call club.enrol %s %s", key, secret)
 	}
 	row := cell{table: members, row: key}
-	if a.avoids(clashes) || a.repo.current != master || !a.run(line, a.stage(edit{kind: remark, cell: row})) {
+	if a.avoids(clashes) || a.repo.current != a.main() || !a.run(line, a.stage(edit{kind: remark, cell: row})) {
 		return false
 	}
 	other := a.meetColleague()
@@ -214,7 +214,7 @@ func (a *actor) workOnMember(key string) bool {
 // eraseAsWriter has a writer try to erase a value that the hub has.
 func (a *actor) eraseAsWriter() bool {
 	c, found := a.pickTextCell()
-	if a.isAdministrator() || !found || a.repo.current != master || !a.stageWrite(c) || !a.sync() || !a.stageWrite(c) || !a.sync() {
+	if a.isAdministrator() || !found || a.repo.current != a.main() || !a.stageWrite(c) || !a.sync() || !a.stageWrite(c) || !a.sync() {
 		return false
 	}
 	t := a.view.table(stock)

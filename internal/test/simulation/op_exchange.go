@@ -20,11 +20,11 @@ func exchangeFamily() family {
 	}}
 }
 
-func (a *actor) upstream() string { return a.remote + ":" + master }
+func (a *actor) upstream() string { return a.remote + ":" + a.main() }
 
 func (a *actor) sync() bool {
 	if !a.run("sync "+a.upstream(), a.syncEffects()...) {
-		if strings.Contains(a.last.problem.Hint, "reset --hard origin/") && a.plan.Edition == editions.Latest && a.repo.current == master {
+		if strings.Contains(a.last.problem.Hint, "reset --hard origin/") && a.plan.Edition == editions.Latest && a.repo.current == a.main() {
 			a.reportFailure("divergence", "sync "+a.upstream()) // nobody should have to discard work to follow the hub
 		}
 		return false
@@ -37,7 +37,7 @@ func (a *actor) sync() bool {
 // checkUpToDate checks that a clone which has synced master has the hub's tags and conflicts, and the hub's
 // values in all rows without a conflict, and that it does not ask for another push or pull.
 func (a *actor) checkUpToDate() *violation {
-	if a.repo.current != master || !editions.Of(a.plan.Edition).CellMerge {
+	if a.repo.current != a.main() || !editions.Of(a.plan.Edition).CellMerge {
 		return nil
 	}
 	summarize := func(v *view) (lines []string) {
@@ -65,7 +65,7 @@ func (a *actor) checkUpToDate() *violation {
 		return err
 	}))
 	for _, d := range distances {
-		if d.Name == a.remote+"/"+master && d.Ahead+d.Behind > 0 {
+		if d.Name == a.remote+"/"+a.main() && d.Ahead+d.Behind > 0 {
 			return violationf("one answer", "", "after a sync, %s is %d commits ahead and %d behind", a.name, d.Ahead, d.Behind)
 		}
 	}
@@ -74,12 +74,12 @@ func (a *actor) checkUpToDate() *violation {
 	if slices.Equal(own, hub) {
 		return nil
 	}
-	return violationf("divergence", a.name+" diff origin/master master --exit-code",
+	return violationf("divergence", a.name+" diff origin/"+a.main()+" "+a.main()+" --exit-code",
 		"after a sync, %s has\n%q\nand the hub has\n%q", a.name, own, hub)
 }
 
 func (a *actor) syncEffects() []effect {
-	return []effect{a.commitPending, a.mergeFrom(a.hubMaster, false), a.pushTo(master, false)}
+	return []effect{a.commitPending, a.mergeFrom(a.hubMaster, false), a.pushTo(a.main(), false)}
 }
 
 func (a *actor) pull() bool { return a.pullWith(a.pickMergeOption()) }
@@ -92,10 +92,10 @@ func (a *actor) push() bool { return a.pushWith(a.pickMergeOption()) }
 
 // pushWith pushes, and checks that the clone then lists the conflicts that the push has reported.
 func (a *actor) pushWith(option string, decides bool) bool {
-	if !a.run("push "+a.upstream()+option, a.pushTo(master, decides)) {
+	if !a.run("push "+a.upstream()+option, a.pushTo(a.main(), decides)) {
 		return false
 	}
-	isComparable := a.repo.current == master && a.view.pending == 0 && a.plan.Edition == editions.Latest
+	isComparable := a.repo.current == a.main() && a.view.pending == 0 && a.plan.Edition == editions.Latest
 	if isComparable && a.last.field("open") != "<nil>" && len(a.view.conflicts) == 0 {
 		a.report(violationf("one answer", "", "%s has pushed with %s conflicts, and lists none", a.name, a.last.field("open")))
 	}
@@ -104,11 +104,11 @@ func (a *actor) pushWith(option string, decides bool) bool {
 
 // giveWay discards the actor's unpushed work for the hub's master.
 func (a *actor) giveWay() bool {
-	if a.repo.current != master || a.isRestored || !a.fetch() {
+	if a.repo.current != a.main() || a.isRestored || !a.fetch() {
 		return false
 	}
-	if !a.resetTo(a.remote+"/"+master, "--hard") && !a.last.hasCrashed && a.last.problem.Code != "published" {
-		a.reportFailure("refusal", "reset --hard "+a.remote+"/"+master)
+	if !a.resetTo(a.remote+"/"+a.main(), "--hard") && !a.last.hasCrashed && a.last.problem.Code != "published" {
+		a.reportFailure("refusal", "reset --hard "+a.remote+"/"+a.main())
 	}
 	return a.violation == nil
 }
@@ -127,7 +127,7 @@ func (a *actor) pickMergeOption() (option string, decides bool) {
 	return "", false
 }
 
-func (w *world) hubMaster() set { return w.hub.repo.branches[master].committed }
+func (w *world) hubMaster() set { return w.hub.repo.branches[w.main()].committed }
 
 // mergeFrom returns a function that updates the simulation's model for a merge into the checked-out branch.
 // The function calls source, and adds the edits that source returns to the branch's committed edits.

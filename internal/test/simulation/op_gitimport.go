@@ -44,10 +44,10 @@ func (a *actor) importFromGit() {
 		parents []string
 		rows    [2]string
 	}{
-		{master, nil, first},
+		{a.main(), nil, first},
 		{"side", []string{"from :1"}, [2]string{second[0], first[1]}},
-		{master, []string{"from :1"}, [2]string{first[0], second[1]}},
-		{master, []string{"from :3", "merge :2"}, second},
+		{a.main(), []string{"from :1"}, [2]string{first[0], second[1]}},
+		{a.main(), []string{"from :3", "merge :2"}, second},
 	} {
 		stream = append(stream, "commit refs/heads/"+c.branch, fmt.Sprint("mark :", i+1),
 			fmt.Sprintf("committer Gus <gus@example.com> %d +0000", 1_700_000_000+i), "data <<END", "Change", "END")
@@ -55,7 +55,7 @@ func (a *actor) importFromGit() {
 		stream = append(stream, "M 644 inline codes.csv", "data <<END", "id,name", c.rows[0], c.rows[1], "END")
 	}
 
-	a.runGit("init -q --bare -b master source", nil)
+	a.runGit("init -q --bare -b "+a.main()+" source", nil)
 	a.runGit("-C source fast-import --quiet", stream)
 	a.prepare("import-git ../source --key codes.csv=id")
 }

@@ -54,7 +54,7 @@ func (a *actor) restoreSource() bool {
 func (a *actor) replaceBranch() bool {
 	old, name := a.newWord("b"), a.pickOtherBranch()
 	create := func() { a.repo.branches[old] = &branch{committed: a.branch().committed} }
-	if name == "" || name == master || a.branch().logic != "" || !a.run("branch "+old, create) {
+	if name == "" || name == a.main() || a.branch().logic != "" || !a.run("branch "+old, create) {
 		return false
 	}
 	return a.run(fmt.Sprintf("branch -M %s %s", old, name), func() {
@@ -78,7 +78,7 @@ func (a *actor) fetchAndPrune() bool {
 // pushTags tags a commit that the hub has, and sends the tag alone.
 func (a *actor) pushTags() bool {
 	name := a.newWord("t")
-	return a.run(fmt.Sprintf("tag %s %s/%s", name, a.remote, master)) && a.run(fmt.Sprintf("push %s %s", a.remote, name))
+	return a.run(fmt.Sprintf("tag %s %s/%s", name, a.remote, a.main())) && a.run(fmt.Sprintf("push %s %s", a.remote, name))
 }
 
 // pushToEmpty pushes to an empty folder that is no remote. A clone must refuse that, and change nothing.

@@ -49,7 +49,7 @@ func (a *actor) respellRow() bool {
 
 // compareWithClone checks that the working file of a clone that is in sync equals that of a new clone.
 func (a *actor) compareWithClone() bool {
-	if !editions.Of(a.plan.Edition).LongValues || a.repo.current != master || !a.catchUp() {
+	if !editions.Of(a.plan.Edition).LongValues || a.repo.current != a.main() || !a.catchUp() {
 		return false
 	}
 	if len(a.view.conflicts) > 0 || a.hasErased || a.view.table(stock).name == "" { // an erasure may leave bytes to commit

@@ -24,13 +24,13 @@ func (a *actor) pickStepLimit(option string) (limit stepLimit, ok bool) {
 	if a.view.pending > 0 || a.avoids(undoneCall) {
 		return limit, false
 	}
-	return limit, !limit.isInHub || a.run("fetch origin:"+master)
+	return limit, !limit.isInHub || a.run("fetch origin:"+a.main())
 }
 
 func (l stepLimit) set(steps int) bool {
 	line := fmt.Sprintf("directory limit %s %d", l.option, steps)
 	if l.isInHub {
-		return l.must(line+" --of origin") && l.must("fetch origin:"+master)
+		return l.must(line+" --of origin") && l.must("fetch origin:"+l.main())
 	}
 	return l.must(line)
 }

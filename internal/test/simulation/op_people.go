@@ -175,6 +175,6 @@ func (a *actor) returnWithNewKey() {
 	a.backup = nil
 
 	if a.cloneAgain("") && !a.isProtected && a.commitWrite() {
-		a.must("push "+a.upstream(), a.pushTo(master, false))
+		a.must("push "+a.upstream(), a.pushTo(a.main(), false))
 	}
 }

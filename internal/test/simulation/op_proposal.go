@@ -29,7 +29,7 @@ func proposalFamily() family {
 }
 
 func (a *actor) propose() bool {
-	return a.proposeInto(master, a.orCall("propose -m Review", "propose", "Review"))
+	return a.proposeInto(a.main(), a.orCall("propose -m Review", "propose", "Review"))
 }
 
 // proposeWrite has a colleague propose a new value.
@@ -104,7 +104,7 @@ func (a *actor) toggleProtection() bool {
 	if a.isProtected {
 		approvals = "0"
 	}
-	return a.run("proposals rule") && a.must("proposals rule master --approvals "+approvals, func() { a.isProtected = !a.isProtected })
+	return a.run("proposals rule") && a.must("proposals rule "+a.main()+" --approvals "+approvals, func() { a.isProtected = !a.isProtected })
 }
 
 // grant changes a Directory by granting a permission, so that later blocks cite a different version of the

@@ -173,7 +173,7 @@ func (a *actor) cherryPick() bool {
 			_ = pick(a.random, other.put, other.increment)() && other.sync()
 		}
 		a.fetch()
-		source = a.remote + "/" + master
+		source = a.remote + "/" + a.main()
 	}
 	return a.pickCommit(source, a.random.IntN(2))
 }

@@ -133,6 +133,6 @@ func (a *actor) submitToHub() bool {
 	if !found || !a.hub.view.exists(e.cell) || a.hub.view.isOpen(e.cell) || !a.fetch() {
 		return false
 	}
-	line := fmt.Sprintf("%s --to %s --branch %s", a.submission(e, a.hub.view), a.remote, master)
+	line := fmt.Sprintf("%s --to %s --branch %s", a.submission(e, a.hub.view), a.remote, a.main())
 	return a.run(line, func() { a.actor(a.hub, 0).commitAlone(e) })
 }

@@ -34,7 +34,9 @@ type Plan struct {
 	Carrier string
 	// HasDeputy makes the second person an administrator of the hub. The other colleagues are writers.
 	HasDeputy bool
-	Steps     []Step
+	// MainBranch is the name of the main branch; empty for master.
+	MainBranch string
+	Steps      []Step
 }
 
 // Step is one operation by one person. The operation draws its rows and options from Seed and from the state
@@ -79,6 +81,7 @@ func NewPlan(seed uint64) Plan {
 
 	plan := drawPlan(seed, groups...)
 	plan.HasDeputy = random.IntN(3) == 0
+	plan.MainBranch = pick(random, master, "main", "trunk")
 	plan.HasWorkers = drawsWorkers(seed) && slices.ContainsFunc(chosen, func(i int) bool { return all[i].hasCalls })
 	plan.IsInStore = drawsStore(seed)
 	if plan.IsInStore {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	master    = "master"
+	master    = "master"   // the main branch, unless the plan names another
 	hubFolder = "host/hub" // a daemon serves the folder host
 )
 
@@ -212,7 +212,7 @@ func (w *world) setUp() {
 	w.hub = &site{name: "hub", identity: people[0], folder: hubFolder}
 
 	owner := w.actor(w.team[0], w.plan.Seed)
-	owner.prepare("init")
+	owner.prepare("init -b " + w.main())
 	for _, f := range families() {
 		if f.setup != nil && (f.isCommon || w.plan.uses(f)) {
 			f.setup(owner)
@@ -243,8 +243,11 @@ func (w *world) setUp() {
 }
 
 func (w *world) newRepository(edits set) *repository {
-	return &repository{clone: w.nextSerial(), current: master, branches: map[string]*branch{master: {committed: edits}}}
+	return &repository{clone: w.nextSerial(), current: w.main(), branches: map[string]*branch{w.main(): {committed: edits}}}
 }
+
+// main returns the name of the main branch, which the comments of this package call master.
+func (w *world) main() string { return cmp.Or(w.plan.MainBranch, master) }
 
 func (w *world) sites() []*site { return append([]*site{w.hub}, w.team...) }
 
