@@ -29,8 +29,7 @@ func AreApart(ctx context.Context, a, b state.Tree) (bool, error) {
 		return !areSame, err
 	}
 
-	tables := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindRow) + 1}}
-	err = state.DiffWithin(ctx, a, b, tables, func(k, x, y []byte) error {
+	err = state.DiffWithin(ctx, a, b, tablesSpan(), func(k, x, y []byte) error {
 		_, name, _, err := rowkey.Split(k)
 		if err != nil {
 			return err
@@ -45,6 +44,11 @@ func AreApart(ctx context.Context, a, b state.Tree) (bool, error) {
 		return true, nil
 	}
 	return false, err
+}
+
+// tablesSpan returns the state keys of all schemas and rows.
+func tablesSpan() state.Span {
+	return state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindRow) + 1}}
 }
 
 // StaysApart reports whether the heads ours and theirs are apart, although theirs has decided every

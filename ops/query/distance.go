@@ -9,15 +9,19 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/state"
 )
 
 // Distance counts the commits by which the checked out branch differs from a remote-tracking branch of the
 // same name.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
-	Ahead  uint64 `json:"ahead"`          // commits that the remote does not have; 0 if they bring it nothing
-	Behind uint64 `json:"behind"`         // commits that the local branch does not have, likewise
+	Ahead  uint64 `json:"ahead"`          // commits that the remote does not have
+	Behind uint64 `json:"behind"`         // commits that the local branch does not have
 	Left   bool   `json:"left,omitempty"` // pushed to this folder by a user who could not merge them
+	// OnlyConflicts is set if the commits are merges that show another side of unresolved conflicts. The rows
+	// then differ until someone resolves these, and neither a push nor a pull changes that.
+	OnlyConflicts bool `json:"only_conflicts,omitempty"`
 }
 
 // DistanceBlocks is the maximum number of commits that Distances counts in each direction.
@@ -71,8 +75,8 @@ func countCommitsBetween(ctx context.Context, r *plumbing.Repository, without, h
 
 // count sets the numbers of commits between two heads.
 //
-// While a conflict is open, each side has merges that only show its own value. Neither a push nor a pull
-// sends these, so they do not count, unless nothing else would tell that the two sides are apart.
+// Merges that bring the other side no transaction do not count, with two exceptions: the remote's merges
+// count if they change rows, and two heads with different rows are never level.
 func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, theirs object.Hash) (err error) {
 	if d.Ahead, err = countCommitsBetween(ctx, r, theirs, ours); err != nil {
 		return err
@@ -95,32 +99,67 @@ func (d *Distance) dropEmptyMerges(ctx context.Context, l *branch.Ledger, ourID,
 	if err != nil {
 		return err
 	}
-	ahead, err := countNews(ctx, l, ours, theirs, d.Ahead)
+	ahead, _, err := countNews(ctx, l, ours, theirs, d.Ahead)
 	if err != nil {
 		return err
 	}
-	behind, err := countNews(ctx, l, theirs, ours, d.Behind)
+	behind, bases, err := countNews(ctx, l, theirs, ours, d.Behind)
 	if err != nil {
 		return err
 	}
-	if ahead+behind == 0 {
+	if ahead == d.Ahead && behind == d.Behind {
+		return nil
+	}
+	hasNews := ahead+behind > 0
+	if !hasNews {
 		if apart, err := AreApart(ctx, l.State(ours), l.State(theirs)); err != nil || apart {
 			return err
 		}
+	}
+
+	differs, err := hasOtherRows(ctx, l, theirs, ours)
+	if err != nil {
+		return err
+	}
+	if differs && !d.Left {
+		changesRows, err := hasOtherRows(ctx, l, theirs, bases...)
+		if err != nil {
+			return err
+		}
+		if changesRows {
+			behind = d.Behind
+		} else if !hasNews {
+			ahead = d.Ahead
+		}
+		d.OnlyConflicts = !hasNews
 	}
 	d.Ahead, d.Behind = ahead, behind
 	return nil
 }
 
-// countNews returns n, the number of commits that head has and other lacks, or 0 if head is a merge and they
-// bring other no transaction.
-func countNews(ctx context.Context, l *branch.Ledger, head, other branch.Block, n uint64) (uint64, error) {
+// countNews returns n, the number of commits that head has and other lacks. If head is a merge and they bring
+// other no transaction, it returns 0 and the merge bases instead.
+func countNews(ctx context.Context, l *branch.Ledger, head, other branch.Block, n uint64) (uint64, []branch.Block, error) {
 	if n == 0 || n == DistanceBlocks || head.Absorbed.IsZero() {
-		return n, nil
+		return n, nil, nil
 	}
 	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, other, head)
 	if err != nil || len(plan.Spans) > 0 {
-		return n, err
+		return n, nil, err
 	}
-	return 0, nil
+	return 0, plan.Bases, nil
+}
+
+// hasOtherRows reports whether the rows or schemas of b differ from those of any of the other blocks.
+func hasOtherRows(ctx context.Context, l *branch.Ledger, b branch.Block, others ...branch.Block) (bool, error) {
+	for _, other := range others {
+		err := state.DiffWithin(ctx, l.State(b), l.State(other), tablesSpan(), func(_, _, _ []byte) error { return errStopWalk })
+		if errors.Is(err, errStopWalk) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return false, nil
 }

@@ -234,6 +234,10 @@ func (a Commands) printDistance(d repo.Distance) {
 	case d.Left:
 		who, _, _ := strings.Cut(d.Name, "/")
 		a.UI.Advise(ui.Yellow, who+" pushed "+commits(d.Behind)+" for you to merge", "run aergo merge "+d.Name)
+	case d.OnlyConflicts && d.Behind == 0:
+		a.UI.Advise(ui.Plain, d.Name+" shows other values for the conflicts", "run aergo conflicts")
+	case d.OnlyConflicts:
+		a.UI.Advise(ui.Plain, commits(d.Behind)+" behind "+d.Name+", which shows other values for the conflicts", "run aergo conflicts")
 	case d.Behind == 0:
 		a.UI.Advise(ui.Plain, commits(d.Ahead)+" ahead of "+d.Name, "run aergo push")
 	case d.Ahead == 0:

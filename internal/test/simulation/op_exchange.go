@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -64,10 +65,18 @@ func (a *actor) checkUpToDate() *violation {
 		distances, err = r.Distances(a.ctx)
 		return err
 	}))
+	isLevel := true
 	for _, d := range distances {
-		if d.Name == a.remote+"/"+a.main() && d.Ahead+d.Behind > 0 {
+		if d.Name != a.remote+"/"+a.main() {
+			continue
+		}
+		isLevel = false
+		if !d.OnlyConflicts || len(a.view.conflicts) == 0 {
 			return violationf("one answer", "", "after a sync, %s is %d commits ahead and %d behind", a.name, d.Ahead, d.Behind)
 		}
+	}
+	if isLevel && !maps.Equal(a.committedView(a.site).snapshot(), a.committedView(a.hub).snapshot()) {
+		return violationf("one answer", "", "after a sync, %s is level with the hub, which has other rows", a.name)
 	}
 
 	own, hub := summarize(a.view), summarize(a.committedView(a.hub))
