@@ -17,6 +17,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -100,7 +101,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 		if err := CheckIdentity(ctx, r); err != nil {
 			return err
 		}
-		source, err := r.Resolve(ctx, req.Source)
+		source, err := query.ResolveForChange(ctx, r, req.Source)
 		if err != nil {
 			return err
 		}

@@ -125,7 +125,7 @@ func batchOfCommit(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // selectBlock returns all transactions that the block of a revision has applied.
 func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
-	b, err := r.Resolve(ctx, name)
+	b, err := query.ResolveForChange(ctx, r, name)
 	if err != nil {
 		return nil, err
 	}
@@ -149,18 +149,26 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 // selectRange returns, oldest first, the transactions that were applied in the revision range from..to,
 // following only first parents. An empty revision is the checked-out head.
 func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to string) ([]object.Selection, error) {
-	base, err := r.Resolve(ctx, from)
+	base, err := query.ResolveForChange(ctx, r, from)
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.Resolve(ctx, to)
+	b, err := query.ResolveForChange(ctx, r, to)
 	if err != nil {
 		return nil, err
 	}
 
 	var blocks [][]object.Selection
 	for b.ID != base.ID {
-		if b.Height <= base.Height {
+		shown, err := findRangeStep(ctx, r, base, b)
+		if err != nil {
+			return nil, err
+		}
+		if shown.ID != b.ID {
+			b = shown
+			continue
+		}
+		if b.Parent.IsZero() || b.Height <= base.Height && b.TimeMillis < base.TimeMillis { // a pushed commit may be higher
 			return nil, hint.With(
 				fmt.Errorf("%s..%s: %w: the second commit does not descend from the first", from, to, plumbing.ErrNoRevision),
 				"write the older commit first, as in master~3..master")
@@ -181,6 +189,22 @@ func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			"name a range of commits that changed something; aergo log lists the commits")
 	}
 	return out, nil
+}
+
+// findRangeStep returns the block at which a range from base continues, once it has gone back to b. That is b
+// itself, unless b stands for a push and base is one of the pushed commits.
+func findRangeStep(ctx context.Context, r *plumbing.Repository, base, b branch.Block) (branch.Block, error) {
+	if b.Absorbed.IsZero() {
+		return b, nil
+	}
+	isEarlier, err := r.IsAncestor(ctx, base.ID, b.Parent)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	if isEarlier {
+		return b, nil
+	}
+	return query.FindCommit(ctx, r, b)
 }
 
 func selectApplied(ctx context.Context, l *branch.Ledger, b branch.Block) ([]object.Selection, error) {

@@ -9,6 +9,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -98,7 +99,7 @@ func checkNameFree(ctx context.Context, r *plumbing.Repository, name ref.Name) e
 // refs.
 func resolveStart(ctx context.Context, r *plumbing.Repository, at string) (start object.Hash, parent ref.Name, err error) {
 	if at != "" {
-		b, err := r.Resolve(ctx, at)
+		b, err := query.ResolveForChange(ctx, r, at)
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, b)
 		}
@@ -200,7 +201,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 		if err := edit.CheckMessage(message); err != nil {
 			return err
 		}
-		block, err := r.Resolve(ctx, at)
+		block, err := query.ResolveForChange(ctx, r, at)
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, block)
 		}

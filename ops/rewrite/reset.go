@@ -13,6 +13,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -53,7 +54,7 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 		if err != nil {
 			return err
 		}
-		to, err := r.Resolve(ctx, req.To)
+		to, err := query.ResolveForChange(ctx, r, req.To)
 		if err != nil {
 			return err
 		}

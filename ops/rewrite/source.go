@@ -23,6 +23,9 @@ import (
 func (v Service) RestoreFrom(ctx context.Context, source string, tables []string, key string) (out edit.PendingSummary, err error) {
 	r := v.repo
 	err = r.Update(ctx, "restore", func(c *plumbing.Change) error {
+		if err := query.CheckOneReading(ctx, r, source); err != nil {
+			return err
+		}
 		then, err := query.StateAt(ctx, r, plumbing.RevisionOrHead(source))
 		if err != nil {
 			return err

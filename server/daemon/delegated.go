@@ -12,6 +12,7 @@ import (
 	"aergo/net/statemachine"
 	"aergo/ops/admin"
 	"aergo/ops/mempool"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
@@ -99,7 +100,7 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 	}
-	source, err := d.Resolve(ctx, req.Source)
+	source, err := query.ResolveForChange(ctx, d.Inside(), req.Source)
 	if err != nil {
 		return repo.MergeResult{}, err
 	}

@@ -70,7 +70,7 @@ func (o operator) Remotes(ctx context.Context) ([]repo.RemoteInfo, error) {
 }
 
 func (o operator) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
-	start, err := o.t.revisions.resolve(ctx, at)
+	start, err := o.t.revisions.resolveForChange(ctx, at)
 	if err != nil {
 		return ref.Branch{}, err
 	}
@@ -90,7 +90,7 @@ func (o operator) DeleteBranch(ctx context.Context, name ref.Name, force bool) (
 }
 
 func (o operator) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
-	block, err := o.t.revisions.resolve(ctx, at)
+	block, err := o.t.revisions.resolveForChange(ctx, at)
 	if err != nil {
 		return ref.Tag{}, err
 	}
@@ -145,7 +145,7 @@ func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.Comm
 
 func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.MergeResult, err error) {
 	req.Message = cmp.Or(req.Message, "Merge "+req.Source)
-	req.Source, err = o.t.revisions.resolve(ctx, req.Source)
+	req.Source, err = o.t.revisions.resolveForChange(ctx, req.Source)
 	if err != nil {
 		return out, err
 	}

@@ -52,6 +52,26 @@ func (s *revisionResolver) resolve(ctx context.Context, rev string) (string, err
 	return s.blocks[rev], nil
 }
 
+// resolveForChange is like resolve, with the check of [query.ResolveForChange].
+func (s *revisionResolver) resolveForChange(ctx context.Context, rev string) (string, error) {
+	block, err := s.resolve(ctx, rev)
+	if err != nil {
+		return "", err
+	}
+	at := strings.IndexAny(rev, "~^")
+	if at < 0 {
+		return block, nil
+	}
+	base, err := s.resolve(ctx, rev[:at])
+	if err != nil {
+		return "", err
+	}
+	if at == 0 || !strings.HasPrefix(base, rev[:at]) {
+		base += "@{0}" // the same block, but not named by its hash
+	}
+	return block, query.CheckOneReading(ctx, s.repo.Inside(), base+rev[at:])
+}
+
 func beginsWithDate(text string) bool {
 	const month = "2006-01"
 	_, err := time.Parse(month, text[:min(len(text), len(month))])
