@@ -5,7 +5,7 @@
 // These come from transactions that the branch has already merged, so the cell is decided by a new
 // transaction that writes the chosen value (choose.go). A transaction that has left no trace in the rows is
 // decided by an order, a signed instruction to apply or drop it (orders.go). A contract call whose function
-// has changed is signed again (renew.go).
+// has changed is signed again (renew.go), and so is a waiting transaction that gets new values (amend.go).
 //
 // If a request could mean several values, it fails with an error that lists them.
 package resolve

@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,6 +29,8 @@ type RepairRequest struct {
 	Transaction string // a transaction that is excluded on the checked out branch
 	Set         []RowChange
 	Message     string // message of the new batch, without the reference to the original
+	// WithDependents also applies the transactions that wait only for the rows which this one adds.
+	WithDependents bool `json:",omitempty"`
 }
 
 // RowChange holds new values for fields of one row. For an incr, append or remove, the new value is the
@@ -46,6 +49,8 @@ type RepairResult struct {
 	// Partial is true if the original transaction had been applied except for the cells that were repaired.
 	// The repair then did not drop the original transaction.
 	Partial bool
+	// Dependents lists the transactions that later blocks have applied; see RepairRequest.WithDependents.
+	Dependents []exchange.TxID `json:",omitempty"`
 }
 
 // Repair commits a new transaction to the checked out branch that repeats the operations of an excluded
@@ -68,7 +73,7 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 			return err
 		}
 
-		drop := &from
+		before, drop := d.head, &from
 		if isPartial {
 			drop = nil
 		}
@@ -79,7 +84,12 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 		out = RepairResult{
 			Committed: edit.CommittedAs(d.branch.Name, d.head, batch), Original: from.id(), Author: signed.Author, Partial: isPartial,
 		}
-		return nil
+		if !req.WithDependents {
+			return nil
+		}
+		d.message = cmp.Or(d.message, "Apply waiting changes")
+		out.Dependents, err = d.applyDependents(ctx, before, from.id())
+		return err
 	})
 	return out, err
 }
@@ -136,6 +146,24 @@ func (d *decisionBuilder) repairMessage(ctx context.Context, message string, fro
 func (d *decisionBuilder) authorRepair(
 	ctx context.Context, from originalTx, cells []*explain.OpenRecord, set []RowChange,
 ) (*branch.PendingBatch, error) {
+	specs, err := d.repairSpecs(ctx, from, cells, set)
+	if err != nil {
+		return nil, err
+	}
+	p := branch.NewPendingBatch(d.head)
+	if err := d.addTransactions(ctx, p, [][]table.Spec{specs}); err != nil {
+		return nil, err
+	}
+	if p.Count() == 0 {
+		return nil, noChangeError()
+	}
+	return p, nil
+}
+
+// repairSpecs returns the operations of the transaction that authorRepair makes.
+func (d *decisionBuilder) repairSpecs(
+	ctx context.Context, from originalTx, cells []*explain.OpenRecord, set []RowChange,
+) ([]table.Spec, error) {
 	ops, described, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err
@@ -166,12 +194,7 @@ func (d *decisionBuilder) authorRepair(
 		return nil, hint.With(fmt.Errorf("change: %w: everything that it deletes is already deleted", plumbing.ErrNothing),
 			hintDiscard)
 	}
-
-	p := branch.NewPendingBatch(d.head)
-	if err = d.addTransactions(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
-		err = noChangeError()
-	}
-	return p, err
+	return specs, nil
 }
 
 const hintDiscard = "discard it with aergo resolve CHANGE --keep-local"

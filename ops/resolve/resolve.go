@@ -36,9 +36,9 @@ type Request struct {
 	// RowOnly limits a request without a Field to the conflict about the row as a whole.
 	RowOnly bool `json:",omitempty"`
 
-	Side    object.Mode // ModeOurs for the shown value, ModeTheirs for the other value
-	Of      string      // choose the value of this author or transaction
-	Set     []value.Field
+	Side    object.Mode   // ModeOurs for the shown value, ModeTheirs for the other value
+	Of      string        // choose the value of this author or transaction
+	Set     []value.Field // new values; they amend the transactions that wait because of these cells
 	Message string
 
 	// Both keeps all the new rows that compete for the key. The fields Side or Of may select the row that
@@ -94,11 +94,12 @@ type rowResolver struct {
 	choices         []choice
 	toApply, toDrop map[exchange.TxID]bool
 	moves           []RowMove
+	amended         []exchange.Claim // the transactions that were applied with the values in Set, and their dependents
 }
 
 // Decide resolves open cells of a row on the checked out branch, and decides the transactions that wait
-// because of them: a chosen transaction is applied as a whole, and the others are dropped. The decision is
-// committed immediately; pending transactions stay pending.
+// because of them: a chosen transaction is applied as a whole, and the others are dropped. New values amend
+// these transactions instead. The decision is committed immediately; pending transactions stay pending.
 func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 	var out Decision
 	if err := req.check(); err != nil {
@@ -111,6 +112,8 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 		steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks, s.keepApplied}
 		if req.Both {
 			steps = []func(context.Context) error{s.findRow, s.keepBoth}
+		} else if len(req.Set) > 0 {
+			steps = []func(context.Context) error{s.findRow, s.choose, s.setValues}
 		}
 		for _, step := range steps {
 			if err := step(ctx); err != nil {
@@ -213,7 +216,8 @@ func (s *rowResolver) isRequested(i int) bool {
 	case s.cells[i].HasRivals && (s.Field != "" || len(s.Set) > 0):
 		return s.namesRivals()
 	case len(s.Set) > 0:
-		return field == cellmerge.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
+		isNew := s.cells[i].Fields == nil // the row exists only in a waiting transaction
+		return isNew || field == cellmerge.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
 	case s.Field == "" && !s.RowOnly:
 		return !s.cells[i].IsHidden || field == cellmerge.Existence || s.Of != ""
 	}
@@ -247,6 +251,7 @@ func (s *rowResolver) choose(ctx context.Context) error {
 			"resolve the row first: run the same aergo resolve without the field",
 		)
 	}
+	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.rowLabel()+" "+s.Field))
 	var all []choice
 	requested := 0
 	for i, o := range s.cells {
@@ -263,7 +268,11 @@ func (s *rowResolver) choose(ctx context.Context) error {
 		}
 		all = append(all, chosen...)
 		for _, x := range o.Others {
-			s.toDrop[x.Tx] = x.Waits
+			if len(s.Set) == 0 {
+				s.toDrop[x.Tx] = x.Waits
+			} else if x.Waits || x.IsEarlier && o.Fields == nil {
+				s.toApply[x.Tx] = true
+			}
 		}
 		if o.HasRivals && slices.ContainsFunc(chosen, func(c choice) bool { return !o.Same(c.Option, o.Shown) && !c.Waits }) {
 			break // the remaining cells belong to the discarded row
@@ -374,7 +383,6 @@ func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 // makeBlocks makes the blocks that resolve the row's conflicts: they write the chosen values, and drop or
 // apply the waiting transactions.
 func (s *rowResolver) makeBlocks(ctx context.Context) error {
-	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.rowLabel()+" "+s.Field))
 	drop, err := s.inExclusionOrder(ctx, s.toDrop)
 	if err != nil {
 		return err
@@ -385,9 +393,6 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	}
 
 	p, err := s.writeChoices(ctx, s.choices)
-	if err == nil && len(s.Set) > 0 {
-		err = s.addTransactions(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.described[0].Key, Fields: s.Set}}})
-	}
 	if err == nil && p.Count() > 0 {
 		_, err = s.commit(ctx, p, s.message, nil)
 	}
@@ -451,6 +456,9 @@ func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) e
 
 // describeApplied returns a description of each waiting transaction that was applied.
 func (s *rowResolver) describeApplied() (out []exchange.Claim) {
+	if len(s.Set) > 0 {
+		return s.amended
+	}
 	seen := map[exchange.TxID]bool{}
 	for i, o := range s.cells {
 		for j, x := range o.Others {

@@ -157,7 +157,9 @@ func (v *visit) resolveExcluded() (answer, error) {
 			}
 			set, err := v.repairsFromForm(r, story, f["cell"], f["value"])
 			if err == nil {
-				_, err = r.Repair(v.ctx, repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Set: set, Message: message})
+				_, err = r.Repair(v.ctx, repo.RepairRequest{
+					Transaction: shape.TxID(story.Transaction), Set: set, Message: message, WithDependents: true,
+				})
 			}
 			return err
 		}

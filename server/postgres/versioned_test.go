@@ -220,3 +220,12 @@ func TestEdition2RepositoryRunsStatementsOfOlderRelease(t *testing.T) {
 	_, err := w.repo.Verify(t.Context(), repo.VerifyRequest{})
 	must.Do(t, err)
 }
+
+func TestValueAmendsAWaitingRowWithGeneratedColumns(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.do(`CREATE TABLE t (id serial PRIMARY KEY, n int UNIQUE, twice int GENERATED ALWAYS AS (n * 2) STORED);
+		CREATE TABLE child (t int REFERENCES t)`)
+	c.merge("INSERT INTO t VALUES (1, 7)", "BEGIN; INSERT INTO t VALUES (2, 7); INSERT INTO child VALUES (2); COMMIT")
+	c.do("SELECT aergo_resolve('t', '2', 'n', value => '8')")
+	c.check("SELECT n, twice FROM t JOIN child ON child.t = id", "8|16")
+}

@@ -30,7 +30,7 @@ records the other. A conflict stops no other work.
   aergo resolve                          go through the conflicts on a terminal
   aergo resolve TABLE KEY --keep-local   keep the value that the branch shows
   aergo resolve TABLE KEY --take-other   take the other; of several, --of NAME
-  aergo resolve TABLE KEY FIELD=VALUE    set a new value; any edit does the same
+  aergo resolve TABLE KEY FIELD=VALUE    set a new value, or amend a change
   aergo resolve CHANGE --keep-local      discard a change that waits as a whole
   aergo resolve CHANGE --take-other      apply it; FIELD=VALUE alters it
 

@@ -118,7 +118,8 @@ func resolveChoices(c repo.OpenCell) string {
 	if c.IsBetweenRows() {
 		return text + ", " + theirs + " or --both"
 	}
-	if c.Field == "" || len(c.Key) == 0 {
+	isCall := func(x repo.Claim) bool { return len(x.Operations) > 0 && x.Waits && x.Operations[0].Call != nil }
+	if c.Field == "" || len(c.Key) == 0 || slices.ContainsFunc(c.Others, isCall) {
 		return text + " or " + theirs
 	}
 	return text + ", " + theirs + " or " + ui.Clean(cli.ShellWord(c.Field)) + "=VALUE"

@@ -50,7 +50,7 @@ to add or remove.`,
 				if all || len(args) == 0 {
 					return cli.Usagef("usage: "+c.UseLine(), "%s: --set needs exactly one transaction", c.CommandPath())
 				}
-				return a.repair(c.Context(), args[0], slices.Concat(set, args[1:]), req.Message)
+				return a.repair(c.Context(), repo.RepairRequest{Transaction: args[0], Message: req.Message}, slices.Concat(set, args[1:]))
 			}
 
 			err := cli.ExpectArgs(0, 1)(c, args)
@@ -72,13 +72,14 @@ to add or remove.`,
 	return c
 }
 
-func (a Commands) repair(ctx context.Context, what string, set []string, message string) error {
+func (a Commands) repair(ctx context.Context, req repo.RepairRequest, set []string) error {
+	what := req.Transaction
 	return a.WithRepository(ctx, func(r repo.API) error {
 		story, err := r.Transaction(ctx, what)
 		if err != nil {
 			return hintTransaction("aergo conflicts prints the names of changes, such as 3f2a9c1e.17", err)
 		}
-		req := repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Message: message}
+		req.Transaction = shape.TxID(story.Transaction)
 		if req.Set, err = a.readChanges(ctx, r, story, what, set); err != nil {
 			return err
 		}
@@ -93,6 +94,9 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 		original := "the original is dropped"
 		if done.Partial {
 			original = "the rest of the original stays"
+		}
+		if n := len(done.Dependents); n > 0 {
+			original += "; also applied " + cli.Count(n, "change", "") + " that waited for it"
 		}
 		return a.UI.Result(out, "Replaced %s of %s on %s, in commit %s; %s\n",
 			cli.NewChangeNames(ctx, r).Of(done.Original), ui.Clean(done.Author.Name), done.Branch, done.Block.Short(), original)

@@ -54,8 +54,9 @@ resolve asks about each conflict in turn.
 
 The resolution is committed at once, and aergo undo reverses it. Discarded
 values are printed with their authors. A change that was waiting for the cell
-is applied whole if you choose it, and discarded otherwise. You can also name
-such a change instead of TABLE and KEY, as aergo conflicts prints it.
+is applied whole if you choose it or give it a new value, and discarded
+otherwise. You can also name such a change instead of TABLE and KEY, as aergo
+conflicts prints it.
 
 If two people added different rows with the same key, you choose between whole
 rows. --both keeps both: the newer row gets a free key or --new-key, and
@@ -126,7 +127,7 @@ func (a Commands) resolveChange(ctx context.Context, name string, set []string, 
 	case object.ModeTheirs:
 		return a.replay(ctx, repo.ReplayRequest{Name: name, Message: req.Message})
 	}
-	return a.repair(ctx, name, set, req.Message)
+	return a.repair(ctx, repo.RepairRequest{Transaction: name, Message: req.Message, WithDependents: true}, set)
 }
 
 // parseResolveArgs fills req from the arguments, and returns the FIELD=VALUE arguments.

@@ -22,6 +22,7 @@ func definitionFamily() family {
 		{"reply", 4, after((*actor).openTicket, (*actor).replyToTicket)},
 		{"reply-first", 2, (*actor).replyBeforeTicket},
 		{"close-ticket", 3, after((*actor).openTicket, (*actor).closeTicket)},
+		{"renumber-ticket", 2, (*actor).renumberTicket},
 		{"alter-tickets", 2, (*actor).alterTickets},
 		{"add-state", 2, (*actor).addState},
 		{"advance-ticket", 2, after((*actor).openTicket, (*actor).advanceTicket)},
@@ -81,6 +82,42 @@ func (a *actor) replyBeforeTicket() bool {
 	line := portLine("INSERT INTO replies (id, ticket) VALUES ('%[1]s', '%[2]s'); INSERT INTO tickets (id) VALUES ('%[2]s')",
 		reply.row, ticket.row)
 	return a.change(line, reply, ticket) && a.checkNumber(ticket.row)
+}
+
+// renumberTicket lets the actor and a colleague give one number to two tickets, and amends the ticket that
+// waits. It must arrive with its reply.
+func (a *actor) renumberTicket() bool {
+	other := a.colleague()
+	if other == nil || a.view.table(tickets).columns["number"] == "" {
+		return false
+	}
+	number := -2 - 2*a.random.IntN(1<<30) // sequences draw no negative numbers
+	replyTo := map[string]string{}
+	open := func(a *actor) bool {
+		ticket, reply := a.newRowIn(tickets), a.newRowIn(replies)
+		replyTo[ticket.row] = reply.row
+		const script = "INSERT INTO tickets (id, number) VALUES ('%[1]s', %[2]d); INSERT INTO replies (id, ticket) VALUES ('%[3]s', '%[1]s')"
+		return a.change(portLine(script, ticket.row, number, reply.row), ticket, reply) && a.sync()
+	}
+	if !open(other) || !open(a) {
+		return false
+	}
+
+	for _, c := range a.view.conflicts {
+		if c.field != "number" || len(c.rows) == 0 || replyTo[c.rows[0].row] == "" {
+			continue
+		}
+		ticket := c.rows[0].row
+		isAmended := func(e *edit) bool { return e.row == ticket || e.row == replyTo[ticket] }
+		if !a.run(fmt.Sprintf("resolve tickets %s number=%d", ticket, number+1), a.decide(isAmended)) {
+			return false
+		}
+		if a.violation == nil && !a.view.exists(cell{table: replies, row: replyTo[ticket]}) {
+			a.report(violationf("value lost", "", "%s has renumbered ticket %s, and lacks its reply", a.name, ticket))
+		}
+		return a.violation == nil
+	}
+	return false
 }
 
 // closeTicket deletes a ticket, and by the cascade its replies.
