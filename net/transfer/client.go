@@ -307,7 +307,7 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	var out repo.RemoteRefs
 	err := c.withStream(ctx, func(w *wire) error {
 		began := time.Now()
-		r, err := listRefs(w)
+		r, err := expectRefs(call[message](w, refsRequest(w.version)))
 		if err != nil {
 			return err
 		}

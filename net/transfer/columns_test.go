@@ -53,3 +53,13 @@ func TestColumnsTravelToWhoReadsThem(t *testing.T) {
 		}
 	}
 }
+
+func TestCloneByAnEarlierVersionChoosesNoIsolation(t *testing.T) {
+	w := newWorld(t)
+	w.init("up", "ada")
+	w.wrapStream = func(s Stream) Stream { return &downgradingStream{Stream: s, version: versionDescribe - 1} }
+	r, _ := w.CloneOf("down", "bob", repo.CloneRequest{From: "test://up"})
+	if c := r.Inside().Config(); c.Isolation != "" || c.DialectOfMixed() != "aergo" {
+		t.Errorf("the clone has the defaults %q and %q", c.Isolation, c.DialectOfMixed())
+	}
+}

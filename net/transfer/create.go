@@ -85,13 +85,15 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 	began := time.Now()
 	m, err := c.serveObjects(ctx, w, noObjects{}, noObjects{})
 	c.roundTrip = time.Since(began)
-	if _, lists := m.(*list); !lists || from == nil {
+	_, lists := m.(*list)
+	_, describes := m.(*describe)
+	if !lists && !describes || from == nil {
 		return m, err
 	}
 
 	all, err := from.Refs(ctx)
 	if err == nil {
-		err = w.send(&refs{all})
+		err = w.send(refsMessage(m, w.version, all))
 	}
 	if err != nil {
 		w.refuse(err)
@@ -151,15 +153,16 @@ func (o *offeredRepository) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	}
 
 	err := o.source.withRequester(ctx, func(a *objectRequester) error {
-		err := a.w.send(&list{})
+		err := a.w.send(refsRequest(a.w.version))
 		if err == nil {
-			o.listed, err = expect[*refs](a.receiveAnswer(a.w.limits.requestBytes))
+			o.listed, err = expectRefs(a.receiveAnswer(a.w.limits.requestBytes))
 		}
 		return err
 	})
 	if err != nil {
 		return repo.RemoteRefs{}, err
 	}
+	o.listed.Boundary = nil // a host takes only a whole history
 	return o.listed.RemoteRefs, nil
 }
 

@@ -13,7 +13,7 @@ import (
 
 // Version is the newest protocol version that this package supports. It also supports all earlier versions,
 // down to 1.
-const Version = 10
+const Version = 11
 
 const versionAttest = 2
 
@@ -83,6 +83,9 @@ const (
 	numberInvite  = 33
 	numberInvited = 34
 	numberJoin    = 35
+
+	numberDescribe    = 36
+	numberDescription = 37
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -146,42 +149,44 @@ func newMessage(number uint64) message {
 
 // kinds has a constructor for each type of message, indexed by the message's number.
 var kinds = [...]func() message{
-	numberHello:      func() message { return &hello{} },
-	numberWelcome:    func() message { return &welcome{} },
-	numberRefusal:    func() message { return &refusal{} },
-	numberList:       func() message { return &list{} },
-	numberRefs:       func() message { return &refs{} },
-	numberHistory:    func() message { return &history{} },
-	numberBlocks:     func() message { return &blocks{} },
-	numberWant:       func() message { return &want{} },
-	numberObjects:    func() message { return &objects{} },
-	numberMerge:      func() message { return &merge{} },
-	numberWorking:    func() message { return &keepAlive{} },
-	numberMerged:     func() message { return &mergeReply{} },
-	numberSubmit:     func() message { return &submit{} },
-	numberFollow:     func() message { return &follow{} },
-	numberSubmitted:  func() message { return &submitReply{} },
-	numberAttest:     func() message { return &attest{} },
-	numberAttested:   func() message { return &attestReply{} },
-	numberDownload:   func() message { return &download{} },
-	numberFrames:     func() message { return &frames{} },
-	numberBring:      func() message { return &bring{} },
-	numberBrought:    func() message { return &bringReply{} },
-	numberCreate:     func() message { return &create{} },
-	numberCreated:    func() message { return &createReply{} },
-	numberWatch:      func() message { return &watch{} },
-	numberAncestor:   func() message { return &ancestor{} },
-	numberPrunedRefs: func() message { return &prunedRefs{} },
-	numberManage:     func() message { return &manage{} },
-	numberManaged:    func() message { return &manageReply{} },
-	numberIdentify:   func() message { return &identify{} },
-	numberIdentity:   func() message { return &identity{} },
-	numberLink:       func() message { return &linkNote{} },
-	numberLinked:     func() message { return &linkReply{} },
-	numberWarrant:    func() message { return &Warrant{} },
-	numberInvite:     func() message { return &invite{} },
-	numberInvited:    func() message { return &inviteReply{} },
-	numberJoin:       func() message { return &join{} },
+	numberHello:       func() message { return &hello{} },
+	numberWelcome:     func() message { return &welcome{} },
+	numberRefusal:     func() message { return &refusal{} },
+	numberList:        func() message { return &list{} },
+	numberRefs:        func() message { return &refs{} },
+	numberHistory:     func() message { return &history{} },
+	numberBlocks:      func() message { return &blocks{} },
+	numberWant:        func() message { return &want{} },
+	numberObjects:     func() message { return &objects{} },
+	numberMerge:       func() message { return &merge{} },
+	numberWorking:     func() message { return &keepAlive{} },
+	numberMerged:      func() message { return &mergeReply{} },
+	numberSubmit:      func() message { return &submit{} },
+	numberFollow:      func() message { return &follow{} },
+	numberSubmitted:   func() message { return &submitReply{} },
+	numberAttest:      func() message { return &attest{} },
+	numberAttested:    func() message { return &attestReply{} },
+	numberDownload:    func() message { return &download{} },
+	numberFrames:      func() message { return &frames{} },
+	numberBring:       func() message { return &bring{} },
+	numberBrought:     func() message { return &bringReply{} },
+	numberCreate:      func() message { return &create{} },
+	numberCreated:     func() message { return &createReply{} },
+	numberWatch:       func() message { return &watch{} },
+	numberAncestor:    func() message { return &ancestor{} },
+	numberPrunedRefs:  func() message { return &prunedRefs{} },
+	numberManage:      func() message { return &manage{} },
+	numberManaged:     func() message { return &manageReply{} },
+	numberIdentify:    func() message { return &identify{} },
+	numberIdentity:    func() message { return &identity{} },
+	numberLink:        func() message { return &linkNote{} },
+	numberLinked:      func() message { return &linkReply{} },
+	numberWarrant:     func() message { return &Warrant{} },
+	numberInvite:      func() message { return &invite{} },
+	numberInvited:     func() message { return &inviteReply{} },
+	numberJoin:        func() message { return &join{} },
+	numberDescribe:    func() message { return &describe{} },
+	numberDescription: func() message { return &description{} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

@@ -111,6 +111,10 @@ func samples() []message {
 		&invite{Token: joinToken{1}},
 		&inviteReply{Streams: 3},
 		&join{Token: joinToken{2}},
+		&describe{},
+		&description{refs{repo.RemoteRefs{
+			Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}}, Isolation: "serializable", MixedDialect: "aergo",
+		}}},
 	}
 }
 
@@ -152,7 +156,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 // TestFormatIsFixed fails if the encoding of a message changes, which would break compatibility with released
 // versions.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, version9, version10 []byte
+	var earlier, creating, watching, version9, version10, version11 []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
@@ -163,12 +167,15 @@ func TestFormatIsFixed(t *testing.T) {
 			version9 = m.append(version9)
 		case *invite, *inviteReply, *join:
 			version10 = m.append(version10)
+		case *describe, *description:
+			version11 = m.append(version11)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
+		"4eaaf9da": version11,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)

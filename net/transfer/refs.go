@@ -67,19 +67,60 @@ func (m *prunedRefs) read(r *object.Reader) {
 
 // refsMessage returns the response to a request to list the refs, in the form that the given version of the
 // protocol uses.
-func refsMessage(version uint64, all repo.RemoteRefs) message {
+func refsMessage(request message, version uint64, all repo.RemoteRefs) message {
 	m := refs{refsFor(version, all)}
+	if _, ok := request.(*describe); ok {
+		return &description{m}
+	}
 	if version >= versionPruned && len(all.Boundary) > 0 {
 		return &prunedRefs{m}
 	}
 	return &m
 }
 
-// listRefs asks the other side for its branches and tags, and returns the answer.
-func listRefs(w *wire) (*refs, error) {
-	m, err := call[message](w, &list{})
-	if pruned, ok := m.(*prunedRefs); ok {
-		return &pruned.refs, nil
+// versionDescribe is the first protocol version in which a repository states the defaults that its clones
+// inherit.
+const versionDescribe = 11
+
+// describe is like [list], but is answered by a description. It is a request of its own, because a client
+// that creates a repository learns the server's version in no other way.
+type describe struct{}
+
+func (m *describe) size() int              { return 1 }
+func (m *describe) append(b []byte) []byte { return appendHead(b, m, numberDescribe) }
+func (m *describe) read(*object.Reader)    {}
+
+// description holds a repository's refs, its boundary if it has one, and its defaults for Postgres clients.
+type description struct{ refs }
+
+func (m *description) size() int { return 10 }
+
+func (m *description) append(b []byte) []byte {
+	b = appendHashes(m.appendTo(appendHead(b, m, numberDescription)), m.Boundary)
+	return object.AppendText(object.AppendText(b, m.Isolation), m.MixedDialect)
+}
+
+func (m *description) read(r *object.Reader) {
+	m.refs.read(r)
+	m.Boundary = readHashes(r, maxBoundary)
+	m.Isolation, m.MixedDialect = r.Text(maxCodeBytes), r.Text(maxCodeBytes)
+}
+
+// refsRequest returns the request for the other side's refs in the given version of the protocol.
+func refsRequest(version uint64) message {
+	if version >= versionDescribe {
+		return &describe{}
+	}
+	return &list{}
+}
+
+// expectRefs returns the refs in the answer to a refsRequest.
+func expectRefs(m message, err error) (*refs, error) {
+	switch m := m.(type) {
+	case *prunedRefs:
+		return &m.refs, nil
+	case *description:
+		return &m.refs, nil
 	}
 	return expect[*refs](m, err)
 }

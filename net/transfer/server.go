@@ -197,10 +197,10 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 			return err
 		}
 		switch m := m.(type) {
-		case *list:
+		case *list, *describe:
 			var all repo.RemoteRefs
 			if all, err = r.Refs(ctx); err == nil {
-				err = w.send(refsMessage(w.version, all))
+				err = w.send(refsMessage(m, w.version, all))
 			}
 		case *identify:
 			err = s.identify(ctx, w, r)

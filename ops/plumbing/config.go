@@ -70,15 +70,45 @@ type Config struct {
 	Values string `json:"values,omitempty"`
 
 	// Isolation is the default isolation level of Postgres clients, in lower case. It is empty in folders
-	// that 0.4 or an earlier release has made.
+	// that 0.4 or an earlier release has made, and in their clones.
 	Isolation string `json:"isolation,omitempty"`
+
+	// MixedDialect is the stored form of [Config.DialectOfMixed].
+	MixedDialect string `json:"mixed_dialect,omitempty"`
 
 	unknownFields map[string]json.RawMessage // fields written by a later version of aergo, preserved on rewrite
 	stamp         durable.Stamp              // detects whether the file has changed since it was read
 }
 
-// ReadCommitted is the value of Config.Isolation in a new folder.
+// ReadCommitted is the value of Config.Isolation in a new repository.
 const ReadCommitted = "read committed"
+
+// The values of Config.MixedDialect.
+const (
+	MixedAsAergo    = "aergo"
+	MixedAsPostgres = "postgres"
+)
+
+// IsIsolation reports whether level names an isolation level, in lower case.
+func IsIsolation(level string) bool {
+	return level == "serializable" || level == "repeatable read" || level == ReadCommitted || level == "read uncommitted"
+}
+
+// IsMixedDialect reports whether name is a value of Config.MixedDialect.
+func IsMixedDialect(name string) bool { return name == MixedAsAergo || name == MixedAsPostgres }
+
+// DialectOfMixed returns the dialect whose rules apply to a Postgres client's statement that has a word of
+// aergo's dialect. Unless one was chosen, the release that made the folder decides, and only a missing
+// Isolation tells 0.4 from 0.5. So a change of Isolation must store this result first.
+func (c Config) DialectOfMixed() string {
+	switch {
+	case c.MixedDialect != "":
+		return c.MixedDialect
+	case c.Isolation == "":
+		return MixedAsAergo
+	}
+	return MixedAsPostgres
+}
 
 // NoFiles is the value of Config.Files with which file contents are fetched only on request.
 const NoFiles = "none"

@@ -296,6 +296,7 @@ func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, 
 	if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 		return nil, err
 	}
+	cl.inheritDefaults(r)
 	if len(cl.req.Tables) > 0 {
 		next := r.Config()
 		next.Partial = &plumbing.Partial{Tables: cl.req.Tables}
@@ -310,6 +311,18 @@ func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, 
 	}
 	cl.out.Transfer = rc.Transfer
 	return d, nil
+}
+
+// inheritDefaults gives the new repository the remote's defaults for Postgres clients. Daemons of 0.4 and 0.5
+// state none, and cannot be told apart. Their clones get the defaults of 0.4, which lose no update.
+func (cl *cloneJob) inheritDefaults(r *plumbing.Repository) {
+	c := r.Config()
+	c.Isolation, c.MixedDialect = cl.refs.Isolation, cl.refs.MixedDialect
+	if !plumbing.IsMixedDialect(c.MixedDialect) || c.Isolation != "" && !plumbing.IsIsolation(c.Isolation) {
+		c.Isolation, c.MixedDialect = "", ""
+		r.Opts.Note("the remote's defaults for Postgres clients are unknown, so this copy has those of aergo 0.4; ALTER DATABASE changes them")
+	}
+	r.SetConfig(c)
 }
 
 // receiveDirectory receives the newest Directory of another repository, and validates all its blocks. They

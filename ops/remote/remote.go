@@ -250,5 +250,7 @@ func offer(ctx context.Context, r *plumbing.Repository, only []ref.Name) (out ex
 	if p := r.Partial(); p != nil && p.Pruned {
 		out.Boundary = p.Boundary
 	}
+	config := r.Config()
+	out.Isolation, out.MixedDialect = config.Isolation, config.DialectOfMixed()
 	return out, err
 }

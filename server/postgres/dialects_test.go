@@ -67,11 +67,11 @@ func TestViewHasItsAuthorsAnswerForEveryReader(t *testing.T) {
 
 func TestViewWithoutDialectFollowsItsReader(t *testing.T) {
 	w := newWorld(t)
-	for name, text := range map[string]string{"half": "SELECT 7 / 2", "theirs": "SELECT '1'::int", "ours": "SELECT max(1, 2)"} {
+	for name, text := range map[string]string{"half": "SELECT 7 / 2", "theirs": "SELECT '1'::int", "ours": "SELECT max(1, 5) / 2"} {
 		repotest.Apply(t, w.repo, fmt.Sprintf(`{"op":"put","table":"aergo.views","key":%q,"fields":{"definition":%q}}`, name, text))
 	}
-	w.connect("shop").check("SELECT * FROM half, theirs, ours", "3|1|2")
-	w.checkNative("SELECT * FROM half, theirs, ours", "3.5|1|2")
+	w.connect("shop").check("SELECT * FROM half, theirs, ours", "3|1|2.5")
+	w.checkNative("SELECT * FROM half, theirs, ours", "3.5|1|2.5")
 }
 
 func TestCycleOfViewsThroughBothDialectsFails(t *testing.T) {

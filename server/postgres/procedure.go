@@ -93,7 +93,7 @@ func (s *session) updateReadOnly() (refusal, err error) {
 	}
 	s.settings.isReadOnly = refusal != nil
 	if s.catalog == nil { // the connection is starting
-		s.settings.isolation = tx.DefaultIsolation()
+		s.settings.defaults = tx.Defaults()
 	}
 	return refusal, nil
 }

@@ -10,7 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"aergo/ops/plumbing"
 	"aergo/server/postgres/command"
+	"aergo/server/postgres/database"
 	"aergo/sql/pgtype"
 )
 
@@ -27,6 +29,10 @@ const messageSetting = "aergo.message"
 // exceptionsSetting names the setting that chooses between NULL and an error for a cell that does not fit its
 // column's type.
 const exceptionsSetting = "aergo.exceptions"
+
+// mixedDialectSetting names the setting that chooses the rules for a statement with a word of aergo's
+// dialect.
+const mixedDialectSetting = "aergo.mixed_dialect"
 
 // setting is a setting of Postgres that clients rely on.
 type setting struct {
@@ -67,6 +73,7 @@ var knownSettings = [...]setting{
 	{name: "transaction_isolation"},
 	{name: "transaction_read_only"},
 	{name: messageSetting},
+	{name: mixedDialectSetting},
 	{name: exceptionsSetting, value: "null"},
 
 	// Tools routinely set the following settings, so changes to them are accepted without a warning.
@@ -125,8 +132,8 @@ type settings struct {
 	initial    map[string]string // the session values at the start of the connection
 	reported   map[string]string
 	user       string
-	isolation  string // the repository's default level; empty if it has chosen none
-	isReadOnly bool   // the database is read-only, whatever the client sets
+	defaults   database.Defaults
+	isReadOnly bool // the database is read-only, whatever the client sets
 
 	zoneName string // the name that zone was loaded for
 	zone     *time.Location
@@ -184,7 +191,9 @@ func (s *settings) clientValue(name string) (string, bool) {
 	case strings.HasPrefix(name, "transaction_"):
 		return s.clientValue("default_" + name)
 	case name == "default_"+isolationSetting:
-		return cmp.Or(s.isolation, k.value), true
+		return cmp.Or(s.defaults.Isolation, k.value), true
+	case name == mixedDialectSetting:
+		return s.defaults.MixedDialect, true
 	case name == "session_authorization":
 		return s.user, true
 	default:
@@ -294,7 +303,9 @@ func (s *settings) normalize(name, value string) (string, error) {
 		value = map[string]string{"on": "on", "true": "on", "1": "on", "off": "off", "false": "off", "0": "off"}[lower]
 		ok = value != ""
 	case "transaction_isolation":
-		value, ok = lower, slices.Contains([]string{"serializable", "repeatable read", "read committed", "read uncommitted"}, lower)
+		value, ok = lower, plumbing.IsIsolation(lower)
+	case mixedDialectSetting:
+		value, ok = lower, plumbing.IsMixedDialect(lower)
 	case exceptionsSetting:
 		value, ok = lower, lower == "null" || lower == "error"
 	case "statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout":
@@ -411,7 +422,8 @@ const (
 // chosenIsolation returns the isolation level that the client or the repository has chosen. Without one, a
 // transaction sees later commits only after it has taken a lock.
 func (s *settings) chosenIsolation() string {
-	return cmp.Or(s.local[isolationSetting], s.local["default_"+isolationSetting], s.session["default_"+isolationSetting], s.isolation)
+	return cmp.Or(s.local[isolationSetting], s.local["default_"+isolationSetting], s.session["default_"+isolationSetting],
+		s.defaults.Isolation)
 }
 
 // wantsSnapshot reports whether a transaction never sees later commits.

@@ -229,3 +229,23 @@ func TestValueAmendsAWaitingRowWithGeneratedColumns(t *testing.T) {
 	c.do("SELECT aergo_resolve('t', '2', 'n', value => '8')")
 	c.check("SELECT n, twice FROM t JOIN child ON child.t = id", "8|16")
 }
+
+func TestFunctionsRefuseARevisionWithTwoReadings(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	for _, sql := range []string{
+		"SELECT aergo_branch('ben/master')", "SELECT aergo_switch('ben/master')",
+		"UPDATE accounts SET balance = 1", "SELECT aergo_commit('One')", "UPDATE accounts SET balance = 2", "SELECT aergo_commit('Two')",
+	} {
+		c.do(sql)
+	}
+	_, err := w.repo.Merge(t.Context(), repo.MergeRequest{Source: "ben/master", Forward: repo.})
+	must.Do(t, err)
+
+	c = w.connect("shop")
+	for _, call := range []string{"aergo_branch('old', 'HEAD~1')", "aergo_tag('v1', at => 'master^')", "aergo_merge('HEAD~1')"} {
+		if _, err := c.Exec(t.Context(), "SELECT "+call); err == nil || !strings.Contains(err.Error(), "is ambiguous") {
+			t.Errorf("%s: %v", call, err)
+		}
+	}
+}

@@ -115,6 +115,30 @@ func (s *Statement) Parameters() []string {
 	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
+// SetParameters sets the values of the statement's parameters. It ignores unknown names, and clears the
+// parameters that are not given. A statement with missing values can be written, to learn its columns, but
+// must not run.
+func (s *Statement) SetParameters(params []param.Param) {
+	for _, p := range s.parameters {
+		p.given, p.literals = nil, nil
+	}
+	for i, given := range params {
+		if p := s.parameters[given.Name]; p != nil {
+			p.given = &params[i]
+		}
+	}
+}
+
+// ParameterKind returns the kind of value that the statement expects for the named parameter, or Null if no
+// use of the parameter implies a kind. The result is valid once the statement has been translated into SQL
+// for SQLite.
+func (s *Statement) ParameterKind(name string) Kind {
+	if p := s.parameters[name]; p != nil {
+		return p.kind
+	}
+	return Null
+}
+
 // SetTargetKinds sets the kinds of the columns that an INSERT fills, so that the parameters among its values
 // get these kinds.
 func (s *Statement) SetTargetKinds(kinds []Kind) {

@@ -1,5 +1,15 @@
 package pgparse
 
+// IsAergoFunction reports whether aergo's dialect has a function of this name, and Postgres has none.
+func IsAergoFunction(name string) bool {
+	switch name {
+	case "datetime", "glob", "group_concat", "hex", "ifnull", "iif", "instr", "json_extract", "json_group_array", "json_group_object",
+		"json_tree", "julianday", "median", "printf", "strftime", "total", "typeof", "unixepoch":
+		return true
+	}
+	return false
+}
+
 // call reads the argument list after the name of a function, and the clauses after it.
 func (p *parser) call(name string) *Expr {
 	e := &Expr{Op: Call, Text: name, Call: &Clauses{}}
@@ -22,6 +32,9 @@ func (p *parser) call(name string) *Expr {
 		p.arguments(e)
 	}
 	p.expect(")")
+	if IsAergoFunction(name) || len(e.Args) > 1 && (name == "date" || name == "max" || name == "min") {
+		p.result.IsMixed = true
+	}
 
 	if p.Accept("within", "group", "(") {
 		e.Call.Within = p.ordering()

@@ -19,6 +19,7 @@ func (p *parser) change(common []*CommonTable) *Change {
 	p.result.Writes = true
 	switch c.Verb {
 	case "insert", "replace":
+		p.result.IsMixed = p.result.IsMixed || c.Verb == "replace" || p.Is("or")
 		if c.Verb == "replace" || p.Accept("or", "replace") {
 			c.Verb, c.OnKey = "insert", "replace"
 		} else if p.Accept("or", "ignore") {

@@ -204,8 +204,10 @@ func (p *parser) infix(left *Expr) *Expr {
 		}
 		return operation(canonicalOperator("~", not), left, pattern)
 	case "match":
+		p.result.IsMixed = true
 		return negateIf(not, callOf("matches", left, p.expression(level)))
 	case "glob":
+		p.result.IsMixed = true
 		return negateIf(not, callOf("glob", p.expression(level), left))
 	case "overlaps":
 		right := p.expression(level)

@@ -22,6 +22,7 @@ type Statement struct {
 	Writes   bool  // the statement changes rows, perhaps inside WITH
 	Lock     *Lock // its last FOR UPDATE or FOR SHARE, if it has any
 	Params   int   // the highest n of $n
+	IsMixed  bool  // the statement has a function, an operator or a clause that only aergo's dialect has
 
 	Tables  []*Source // the tables and views that it reads or changes, without the queries of WITH
 	Targets []*Source // the tables that it changes

@@ -19,10 +19,10 @@ import (
 	"aergo/table/value"
 )
 
-// nativeQueryBytes is the memory reserved for a query in aergo's own SQL, whose engine does not reserve
+// NativeQueryBytes is the memory reserved for a query in aergo's own SQL, whose engine does not reserve
 // memory as it grows. The reservation limits how many such queries run concurrently; each has its own memory
 // limit.
-const nativeQueryBytes = 32 << 20
+const NativeQueryBytes = 32 << 20
 
 // errStop ends an iteration when the caller wants no more rows.
 var errStop = errors.New("enough rows")
@@ -46,6 +46,11 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 	view := &pgquery.View{Name: stored.Name, Query: stored.Query, Revision: revision}
 	if stored.Dialect == "" && !db.isFallback {
 		view.Fallback = func() (*pgquery.Relation, error) { return db.nativeView(stored.Name, revision) }
+		// The releases that recorded no dialect knew aergo's words only in aergo's dialect.
+		st, err := pgparse.Parse(stored.Query)
+		if err == nil && st.IsMixed {
+			return view.Fallback()
+		}
 	}
 	return &pgquery.Relation{View: view}, nil
 }
@@ -166,10 +171,10 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 	})
 
 	r.Each = func(yield func([]pgtype.Value) bool) error {
-		if err := db.reserve(nativeQueryBytes); err != nil {
+		if err := db.reserve(NativeQueryBytes); err != nil {
 			return err
 		}
-		defer func() { _ = db.reserve(-nativeQueryBytes) }() // releasing memory cannot fail
+		defer func() { _ = db.reserve(-NativeQueryBytes) }() // releasing memory cannot fail
 		var shown []table.Exceptions                         // exceptions that the view returns, and that become NULL here
 		defer func() { db.inViews.AddWarnings(sqlquery.Row{LeftOut: shown}) }()
 		number := int64(0)

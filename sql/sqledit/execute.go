@@ -35,7 +35,7 @@ type Effect struct {
 	Lost      []string `json:",omitempty"` // descriptions of the values lost with a column
 
 	Notices   []string `json:",omitempty"` // of a definition in Postgres' dialect, such as that IF EXISTS found nothing
-	Rewritten uint64   `json:",omitempty"` // always 0; programs may name it
+	Rewritten uint64   `json:",omitempty"` // how many of Unchanged an upsert in a Transaction rewrote
 }
 
 // Affected returns the row count that other databases report: an INSERT does not count rows that it has
@@ -158,8 +158,9 @@ type executor struct {
 
 	ctx            context.Context
 	script         *edit.Script
+	draft          *edit.Draft // set in a Transaction; otherwise nil, because the script holds the lock
 	source         sqlquery.Source
-	queries        *sqlquery.Session
+	queries        querySession
 	fn             func(sqlquery.Row) error
 	leftOut        bool // report skipped exceptions to fn
 	effects        []Effect
@@ -172,6 +173,17 @@ type executor struct {
 
 	writtenBytes, maxBytes int64        // the size of the changes, and its limit in a Transaction
 	share                  *memoryShare // nil outside a Transaction
+	lock                   RowLocker    // nil unless the statement locks its rows
+}
+
+// querySession is the part of sqlquery.Session that an executor uses.
+type querySession interface {
+	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
+	ReportLeftOut(fn func(sqlquery.Row) error) error
+	RefuseUnproven() error
+	Describe(st *dialect.Statement) ([]sqlquery.Column, error)
+	ViewName(name string) (string, error)
+	Refresh()
 }
 
 // newExecutor returns an executor whose ctx and queries the caller must still set.
@@ -287,6 +299,8 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
 	case errors.Is(err, table.ErrTooManyOps):
 		help = "without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing"
+	case x.writtenBytes > x.maxBytes:
+		help = "commit fewer rows at a time; aergo import reads a file of any size"
 	case errors.Is(err, query.ErrUnreliableQuote):
 		help = problem.HintOf(err)
 	case errors.Is(err, query.ErrNoTable):

@@ -53,6 +53,7 @@ type Transaction struct {
 	deferred    Check // nil if no check is deferred until the commit
 	checksReads bool  // see Workspace.DependOnReads
 	checksRules bool  // see Workspace.DependOnRules
+	checksAll   bool  // any constraint may depend on other writers' rows; see Workspace.checkSince
 	hasFollowed bool  // Follow has moved the changes to another state
 }
 
@@ -98,6 +99,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	}
 	draft.Savepoint()
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
+	t.x.draft = draft
 	t.x.maxBytes = t.opts.WriteBytes
 	t.x.share = t.share
 	return nil
