@@ -239,7 +239,7 @@ func TestFunctionsRefuseARevisionWithTwoReadings(t *testing.T) {
 	} {
 		c.do(sql)
 	}
-	_, err := w.repo.Merge(t.Context(), repo.MergeRequest{Source: "ben/master", Forward: repo.})
+	_, err := w.repo.Merge(t.Context(), repo.MergeRequest{Source: "ben/master", Forward: repo.Forwarding{Never: true}})
 	must.Do(t, err)
 
 	c = w.connect("shop")

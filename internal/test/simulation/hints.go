@@ -1,10 +1,14 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+
+	"aergo/ops/query"
+	"aergo/repo"
 )
 
 // People get out of a refusal by typing what its hint says, and know nothing else. A hint whose command
@@ -135,6 +139,18 @@ func (a *actor) portableName(revision string) string {
 			return name
 		}
 	}
+}
+
+// unambiguousName returns a revision such as HEAD~2, or names its block by height if commands would refuse
+// it for having two readings.
+func (a *actor) unambiguousName(revision string) string {
+	err := a.inspect(a.site, func(r *repo.Repo) error { return query.CheckOneReading(a.ctx, r.Inside(), revision) })
+	block, exists := a.blockAt(revision)
+	if !exists || !errors.Is(err, repo.ErrAmbiguous) {
+		return revision
+	}
+	base, _, _ := strings.Cut(revision, "~")
+	return fmt.Sprint(base, "@", block.Height)
 }
 
 // revertAsAdvised follows the hint of a refused revert, if that offers to keep what has changed.

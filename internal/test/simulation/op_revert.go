@@ -84,9 +84,9 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 	}
 
 	newest, base := fmt.Sprint("HEAD~", skip), fmt.Sprint("HEAD~", skip+count)
-	revision := newest
+	revision := a.unambiguousName(newest)
 	if count > 1 {
-		revision = base + ".." + newest
+		revision = a.unambiguousName(base) + ".." + revision
 	}
 	line := a.orCall("revert "+revision, "revert", revision)
 	if keepChanged {
@@ -189,7 +189,7 @@ func (a *actor) pickCommit(source string, skip int) bool {
 	revision := fmt.Sprintf("%s~%d", source, skip)
 	m, before := a.moveBetween(fmt.Sprintf("%s~%d", source, skip+1), revision), a.committedView(a.site).snapshot()
 	hasSome := edits.any(a.branch().committed.has)
-	isPicked := a.run("cherry-pick "+revision, func() {
+	isPicked := a.run("cherry-pick "+a.unambiguousName(revision), func() {
 		b := a.branch()
 		b.committed = b.committed.union(setOf(edits...))
 		// Like any write, a cherry-picked edit resolves a conflict in the cell that it writes.

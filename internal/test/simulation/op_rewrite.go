@@ -56,7 +56,7 @@ func (a *actor) resetTo(revision string, options ...string) bool {
 	if !known {
 		target = a.recommittedVersion(revision)
 	}
-	line := strings.Join(slices.Concat([]string{"reset"}, options, []string{revision}), " ")
+	line := strings.Join(slices.Concat([]string{"reset"}, options, []string{a.unambiguousName(revision)}), " ")
 	if slices.Contains(options, "--hard") {
 		return a.run(line, func() { *a.branch() = branch{committed: target, logic: a.branch().logic} })
 	}
