@@ -23,6 +23,9 @@ const Edition = editions.Latest
 // ErrUpgrade means that a block is of a later edition than the repository that receives it.
 var ErrUpgrade = problem.New("branch.upgrade", "an upgrade is required")
 
+// ErrUnknownExtension is wrapped, beside ErrInvalid, if a record has a critical extension of a later version.
+var ErrUnknownExtension = problem.NewSubkind("branch.unknown-extension", "is unknown to this version")
+
 // EditionOf returns the edition of b. The error wraps object.ErrLater if this program does not know the
 // edition.
 func EditionOf(b Block) (uint64, error) {

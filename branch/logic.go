@@ -170,7 +170,7 @@ func CheckExtensions(b Block) error {
 		known = append(known, object.ExtensionFields)
 	}
 	if id, found := object.UnknownCritical(b.Extensions, known...); found {
-		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultExtension, id)
+		return fmt.Errorf("%w: critical extension %d %w", FaultExtension, id, ErrUnknownExtension)
 	}
 	for _, e := range b.Extensions {
 		switch {

@@ -57,7 +57,7 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	ext, critical := object.UnknownCritical(o.Extensions)
 	switch {
 	case critical:
-		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultOrderExtension, ext)
+		return fmt.Errorf("%w: critical extension %d %w", FaultOrderExtension, ext, ErrUnknownExtension)
 	case o.Lineage != l.Directory.Lineage:
 		return fmt.Errorf("%w: %w: lineage %s", FaultOrderLineage, ErrForeign, o.Lineage.Short())
 	case o.Branch != b.Branch:
@@ -143,7 +143,7 @@ func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint
 	}
 
 	if id, found := object.UnknownCritical(batch.Extensions, known...); found {
-		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultBatchExtension, id)
+		return fmt.Errorf("%w: critical extension %d %w", FaultBatchExtension, id, ErrUnknownExtension)
 	}
 	mark, seen := marks[batch.Mark.Block]
 	if !seen {

@@ -3,7 +3,6 @@ package merge
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -14,30 +13,27 @@ import (
 
 const discardAndRedo = "discard the change with aergo resolve CHANGE --keep-local, and make it again"
 
-// IsFlawed reports whether err refuses a merge because of a [cellmerge.Flaw].
-func IsFlawed(err error) bool {
-	var refused *SchemaConflictError
-	return errors.As(err, &refused) && refused.Conflicts[0].isFlaw
-}
-
-// refuseFlaws returns a *SchemaConflictError, which is how every caller and peer knows a merge or replay that
-// its edition gets wrong.
+// refuseFlaws returns a *RowConflictError, or nil if there are no flaws.
 func refuseFlaws(ctx context.Context, sides branch.Sides, flaws []cellmerge.Flaw) error {
+	if len(flaws) == 0 {
+		return nil
+	}
+
 	slices.SortFunc(flaws, func(a, b cellmerge.Flaw) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Row, b.Row)) })
-	var found []SchemaConflict
+	var found []RowConflict
 	for _, flaw := range slices.Compact(flaws) {
 		name, keyText, err := nameRow(ctx, state.New(sides.Nodes, sides.Target.State), []byte(flaw.Row))
 		if err != nil {
 			return err
 		}
-		c := SchemaConflict{SchemaField: SchemaField{Table: name}, isFlaw: true}
+		c := RowConflict{Table: name}
 		c.Problem, c.Advice = describeFlaw(flaw, keyText)
 		if sides.Source.ID == sides.Target.ID {
 			c.Advice = discardAndRedo
 		}
 		found = append(found, c)
 	}
-	return newConflictError(found)
+	return &RowConflictError{Kind: ErrFlaw, Conflicts: found}
 }
 
 func describeFlaw(flaw cellmerge.Flaw, keyText string) (problem, advice string) {

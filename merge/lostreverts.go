@@ -22,9 +22,6 @@ import (
 // Only one of the two changes would count, and nothing would wait. Edition 3 accepts such a block, so the
 // producer refuses to make it, unless the user chooses the target's side.
 
-// LostRevertText occurs in the error for a revert that a merge would lose. Peers send only an error's text.
-const LostRevertText = "would have no effect, because other changes happen to leave the same values"
-
 // checkRevertsKept fails if the merge has lost the revert of a call. It looks only at the reverts that had an
 // effect on the source, so that a choice is made once.
 func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block) error {
@@ -104,10 +101,10 @@ func (m *orderBuilder) refuseLostRevert(ctx context.Context, tx *object.Transact
 	if err != nil {
 		return err
 	}
-	return newConflictError([]SchemaConflict{{
-		SchemaField: SchemaField{Table: name},
-		Problem:     "the revert of a call on row " + row + " " + LostRevertText,
+	return &RowConflictError{Kind: ErrLostRevert, Conflicts: []RowConflict{{
+		Table:   name,
+		Problem: "the revert of a call on row " + row + " would have no effect, because other changes happen to leave the same values",
 		Advice: "to keep your values here and in every conflict, run aergo pull --keep-local, or merge with that option; " +
 			"if the call then still counts, reverse it with another call",
-	}})
+	}}}
 }

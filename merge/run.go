@@ -94,7 +94,7 @@ func newOrderBuilder(l *branch.Ledger, w store.Writer, target branch.Block, abso
 }
 
 // Merge runs the transactions of p on the target's state and seals the block, writing through w. The block
-// passes branch.Ledger.Validate. Merge fails with a *SchemaConflictError rather than damage a schema.
+// passes branch.Ledger.Validate. Merge fails with ErrWrongResult rather than damage a schema or a row.
 func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req Request) (*Result, error) {
 	if p.UpToDate {
 		return nil, fmt.Errorf("merge: %w: the target already has all commits of the source", ErrNothing)

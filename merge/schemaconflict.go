@@ -18,6 +18,10 @@ import (
 // edits in a dropped column.
 var ErrSchemaConflict = problem.New("merge.schema-conflict", "schemas conflict")
 
+// ErrWrongResult is wrapped by [SchemaConflictError] and [RowConflictError]. A remote's refusal matches
+// ErrSchemaConflict for every merge that it cannot make, but this error only for those two.
+var ErrWrongResult = problem.NewSubkind("merge.wrong-result", "the merge would give a wrong result")
+
 // SchemaField names a field of a table's schema row: a column, the key, an index or a rule.
 type SchemaField struct{ Table, Field string }
 
@@ -42,8 +46,6 @@ type SchemaConflict struct {
 	Merged []value.Field
 	// Ours and Theirs are the fields to set if the user chooses that side; nil if a choice does not help.
 	Ours, Theirs []value.Field
-
-	isFlaw bool // the conflict is about a row: see refuseFlaws
 }
 
 // SchemaConflictError lists the conflicts for which a merge is refused. It wraps ErrSchemaConflict.
@@ -52,18 +54,24 @@ type SchemaConflictError struct{ Conflicts []SchemaConflict }
 // maxNamedConflicts is how many conflicts an error message names.
 const maxNamedConflicts = 5
 
-func (e *SchemaConflictError) Error() string {
+// listProblems returns the message for a merge that is refused because of count conflicts.
+func listProblems(count int, describe func(i int) (tableName, clause string)) string {
 	var problems []string
-	for _, c := range e.Conflicts[:min(len(e.Conflicts), maxNamedConflicts)] {
-		problems = append(problems, fmt.Sprintf("table %s: %s", c.Table, c.Problem))
+	for i := range min(count, maxNamedConflicts) {
+		name, clause := describe(i)
+		problems = append(problems, fmt.Sprintf("table %s: %s", name, clause))
 	}
-	if len(e.Conflicts) > maxNamedConflicts {
-		problems = append(problems, fmt.Sprintf("and %d more", len(e.Conflicts)-maxNamedConflicts))
+	if count > maxNamedConflicts {
+		problems = append(problems, fmt.Sprintf("and %d more", count-maxNamedConflicts))
 	}
 	return "cannot merge: " + strings.Join(problems, "; ")
 }
 
-func (e *SchemaConflictError) Unwrap() error { return ErrSchemaConflict }
+func (e *SchemaConflictError) Error() string {
+	return listProblems(len(e.Conflicts), func(i int) (string, string) { return e.Conflicts[i].Table, e.Conflicts[i].Problem })
+}
+
+func (e *SchemaConflictError) Unwrap() []error { return []error{ErrWrongResult, ErrSchemaConflict} }
 
 // Hint returns the advice for the first conflict.
 func (e *SchemaConflictError) Hint() string { return e.Conflicts[0].Advice }

@@ -17,8 +17,8 @@ import (
 type firstRelease struct{ repo.Remote }
 
 func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
-	return exchange.RemoteMergeResult{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 is unknown to this version",
-		branch.ErrInvalid)
+	return exchange.RemoteMergeResult{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 %w",
+		branch.ErrInvalid, branch.ErrUnknownExtension)
 }
 
 // TestPushToFirstRelease checks that a push rejected by an old release fails with a hint that the remote runs

@@ -2,11 +2,11 @@ package links
 
 import (
 	"fmt"
-	"strings"
 
 	"aergo/contract/link"
 	"aergo/contract/link/ethereum"
 	"aergo/contract/link/witness"
+	"aergo/contract/refusals"
 	"aergo/internal/hint"
 	"aergo/repo/editions"
 )
@@ -19,7 +19,7 @@ func adviseUpgrade(err error, calls []Call) error {
 		return nil
 	}
 	for _, call := range calls {
-		if needsWitnessedChains(call, err.Error()) {
+		if needsWitnessedChains(call, refusals.Text(err)) {
 			return hint.With(fmt.Errorf("%w: it needs edition 3, but this repository uses an older edition", err), hintUpgrade)
 		}
 		if call.Function != "quote" || len(call.Args) != 2 {
@@ -28,7 +28,7 @@ func adviseUpgrade(err error, calls []Call) error {
 		proof := []byte(call.Args[1].Text())
 		name, latestErr := openProof(link.Ledger{Rules: editions.Of(editions.Latest)}, proof)
 		_, refusal := openProof(link.Ledger{RefusesParts: true}, proof)
-		if latestErr == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
+		if latestErr == nil && refusal != nil && refusals.Quotes(err, refusal) {
 			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, but this repository uses an older edition", err, name),
 				hintUpgrade)
 		}
@@ -45,8 +45,8 @@ func needsWitnessedChains(call Call, refusal string) bool {
 		return false
 	}
 	second := call.Args[1].Text()
-	return call.Function == "add" && second == ethereum.Name && strings.Contains(refusal, "no kind of link") ||
-		call.Function == "quote" && strings.Contains(refusal, "not a proof for a link to Bitcoin") && witness.ObservedTable([]byte(second)) != nil
+	return call.Function == "add" && second == ethereum.Name && refusals.NoLinkKind.Matches(refusal) ||
+		call.Function == "quote" && refusals.NoBitcoinProof.Matches(refusal) && witness.ObservedTable([]byte(second)) != nil
 }
 
 // openProof checks the rows of an encoded proof against the block header that the proof itself contains, and

@@ -10,6 +10,7 @@ import (
 
 	"aergo/bridge/links"
 	"aergo/contract/link"
+	"aergo/contract/refusals"
 	"aergo/internal/problem"
 	"aergo/repo"
 )
@@ -64,7 +65,7 @@ func (p *plan) findStuck(ctx context.Context, name string) (why, fix string) {
 	}
 	if len(calls) > 0 {
 		if err := p.c.Rehearse(ctx, calls...); errors.Is(err, repo.ErrRefused) {
-			if strings.Contains(err.Error(), link.NotApproved) {
+			if refusals.NotApproved.Matches(refusals.Text(err)) {
 				return err.Error(), "an administrator can run aergo relay --link " + name + " --by-hand"
 			}
 			return err.Error(), "fix the function that refuses with aergo contract set, and then run aergo relay --link " + name

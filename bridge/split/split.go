@@ -11,6 +11,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/handover"
+	"aergo/contract/refusals"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
@@ -285,7 +286,7 @@ func (j *job) handOver(ctx context.Context) error {
 	}
 
 	err := j.old.Submit(ctx, "Hand rows of "+j.Table+" over to "+strings.Join(names, ", "), calls...)
-	if err != nil && strings.Contains(err.Error(), handover.HaveChanged) {
+	if refusals.RowsChanged.Matches(refusals.Text(err)) {
 		return refuse("run the same command again while nobody is changing them", "rows of %s changed while they were being copied",
 			j.Table)
 	}

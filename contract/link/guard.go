@@ -7,6 +7,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
+	"aergo/contract/refusals"
 	"aergo/internal/hint"
 )
 
@@ -113,20 +114,19 @@ type Need struct {
 // NeedOf parses the text of a call's refusal. If the call was refused because a quote was missing or
 // unusable, it returns the quote that is needed, and true.
 func NeedOf(message string) (n Need, ok bool) {
-	_, table, ok := strings.Cut(message, ": there is no table ")
-	for _, flaw := range []string{NotQuoted, Incomplete, TooOld, Dropped, OtherColumns} {
-		_, row, found := strings.Cut(message, ": "+flaw+": ")
-		if !found || ok {
-			continue
-		}
-		name, key, hasKey := strings.Cut(row, "/")
-		if table, ok, n.IsSearch = name, true, !hasKey; hasKey {
+	var table string
+	if found, ok := refusals.NoTable.Find(message); ok {
+		table = found[0]
+	} else if found, ok := refusals.NeedsQuote.Find(message); ok {
+		name, key, hasKey := strings.Cut(found[0], "/")
+		table, n.IsSearch = name, !hasKey
+		if hasKey {
 			n.Keys = []string{key}
 		}
 	}
 
 	n.Link, n.Table, _ = strings.Cut(table, ".")
-	return n, ok && n.Table != "" && CheckName(n.Link) == nil
+	return n, n.Table != "" && CheckName(n.Link) == nil
 }
 
 // NotApproved is part of the error text when a link cannot carry messages, because it was not added by an
@@ -136,23 +136,23 @@ const NotApproved = "carries no messages until an administrator approves it"
 // Hint returns advice for the user, given the message of a refusal that concerns a link. It returns "" for
 // other refusals.
 func Hint(message string) string {
-	if strings.Contains(message, " "+IsFrozen+": ") {
+	if refusals.Frozen.Matches(message) {
 		return "an administrator can resume it with aergo link resume"
 	}
-	if strings.Contains(message, " "+Gone+": ") {
+	if refusals.Gone.Matches(message) {
 		return "the other ledger has deleted it; remove the references to it, and quote it again"
 	}
-	if advice, ok := splitHint(message); ok {
-		return advice
+	if found, ok := refusals.HandedOver.Find(message); ok {
+		accept := "aergo call " + Contract + ".accept_split LINK TABLE " + found[0]
+		return "link " + found[0] + " and search its table too; then an administrator can run " + accept
 	}
-	if _, at, ok := strings.Cut(message, " "+NotContinuous+" link "); ok {
-		height := at[strings.LastIndex(at, " ")+1:]
-		return "get a new proof of the other ledger's head, made with aergo prove --since " + height
+	if found, ok := refusals.NotContinuous.Find(message); ok {
+		return "get a new proof of the other ledger's head, made with aergo prove --since " + found[0]
 	}
-	if strings.HasSuffix(message, NotApproved) {
+	if refusals.NotApproved.Matches(message) {
 		return "an administrator can approve it with aergo relay --link NAME --by-hand, or --always"
 	}
-	if strings.HasSuffix(message, ": only functions of contract "+Contract+" change its rows") {
+	if found, ok := refusals.Closed.Find(message); ok && found[0] == Contract {
 		return "only aergo link and aergo quote change this table; to change a quoted row, change it in its own ledger"
 	}
 	n, ok := NeedOf(message)
@@ -176,19 +176,4 @@ func (n Need) Command() string {
 		typed = slices.Insert(typed, 2, "--")
 	}
 	return "aergo quote " + strings.Join(typed, " ")
-}
-
-// beforeStart is part of the error message that refuses a proof because its block is from before the link was
-// added or resumed.
-const beforeStart = "was added or resumed"
-
-// IsVoidQuote reports whether message is the refusal of a quote that its link will never accept, because the
-// link has frozen, was resumed, or has advanced along another history.
-func IsVoidQuote(message string) bool {
-	if !strings.HasPrefix(message, Contract+".quote: ") && !strings.HasPrefix(message, Contract+".approach: ") {
-		return false
-	}
-	return slices.ContainsFunc([]string{IsFrozen, contradicts, NotContinuous, beforeStart}, func(reason string) bool {
-		return strings.Contains(message, reason)
-	})
 }

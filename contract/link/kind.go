@@ -77,8 +77,6 @@ func (f *Facts) Row(table string, key ...lang.Value) (Record, error) {
 // Kinds maps the name of each kind of link to its implementation.
 type Kinds map[string]Kind
 
-const contradicts = "the proof contradicts link"
-
 // Verify checks a proof against the named link, charges for the check, and advances the link if the proof is
 // of a later block. The proof may also be of an earlier block: see Facts.Height. Verify refuses a frozen
 // link, and a proof that contradicts the link.

@@ -187,14 +187,3 @@ func checkSplits(in builtin.Host, name, table string, read builtin.Read) error {
 	}
 	return lang.Refuse("%s %s to %s", subject, HandedOver, strings.Join(ledgers, ", "))
 }
-
-// splitHint returns advice for a refusal of checkSplits, and reports whether message is such a refusal.
-func splitHint(message string) (string, bool) {
-	at := strings.LastIndex(message, " "+HandedOver+" to ")
-	if at < 0 {
-		return "", false
-	}
-	ledger, _, _ := strings.Cut(message[at+len(" "+HandedOver+" to "):], ", ")
-	accept := "aergo call " + Contract + ".accept_split LINK TABLE " + ledger
-	return "link " + ledger + " and search its table too; then an administrator can run " + accept, true
-}

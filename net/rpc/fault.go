@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/lang"
 	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/net/transfer"
@@ -25,7 +26,7 @@ type fault struct {
 	Message string `json:"message"`
 	Summary string `json:"summary,omitempty"` // problem.Kind.Summary; outermost fault only
 	Hint    string `json:"hint,omitempty"`    // for a cause, only the hint that the cause itself provides
-	// Kinds lists the ID of each [problem.Kind] whose sentinel error this error wraps. It also lists
+	// Kinds lists the ID of each [problem.Kind] and subkind whose sentinel this error wraps. It also lists
 	// canceledKind if the error wraps context.Canceled.
 	Kinds []string `json:"kinds,omitempty"`
 	// Fault is the rule that a block breaks (branch.FaultOf), if the error is about that.
@@ -62,6 +63,7 @@ const (
 	typeRefused = "refused"
 	typeRemote  = "remote"
 	typeBusy    = "busy"
+	typeProgram = "program"
 )
 
 type applyDetail struct {
@@ -97,6 +99,8 @@ func encodeFault(err error, depth int) fault {
 		f.Type, detail = typeRemote, e
 	case *mempool.BusyError:
 		f.Type, detail = typeBusy, e
+	case *lang.Error:
+		f.Type, detail = typeProgram, e
 	default:
 		// Commands may unwrap an error and report one of its causes alone, so each cause needs its own hint.
 		if hinted := interface{ Hint() string }(nil); errors.As(err, &hinted) {
@@ -160,7 +164,7 @@ func kindsOf(err error) []string {
 	if errors.Is(err, context.Canceled) {
 		ids = append(ids, canceledKind)
 	}
-	return ids
+	return append(ids, problem.SubkindsOf(err)...)
 }
 
 // err rebuilds the error that f encodes. It returns nil if f is nil.
@@ -220,6 +224,10 @@ func decodeFault(f *fault, depth int) error {
 		if e := new(mempool.BusyError); json.Unmarshal(f.Detail, e) == nil && e.RetryAfter > 0 {
 			return e
 		}
+	case typeProgram:
+		if e := new(lang.Error); json.Unmarshal(f.Detail, e) == nil {
+			return e
+		}
 	case typeRemote:
 		if e := new(transfer.RemoteError); json.Unmarshal(f.Detail, e) == nil {
 			return e
@@ -235,6 +243,9 @@ func sentinels(ids []string) []error {
 	for _, id := range ids {
 		if id == canceledKind {
 			all = append(all, context.Canceled)
+		}
+		if subkind := problem.Subkind(id); subkind != nil {
+			all = append(all, subkind)
 		}
 		for _, k := range problem.Kinds() {
 			if k.ID == id && k.Sentinel != nil {

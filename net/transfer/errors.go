@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"errors"
-	"strings"
 	"syscall"
 
 	"aergo/branch"
@@ -80,6 +79,8 @@ const (
 var (
 	// ErrDenied is wrapped by Host.Allow when a peer lacks permission for a request.
 	ErrDenied = problem.New("transfer.denied", "denied")
+	// ErrNoSeat is wrapped, beside ErrDenied, if a node of a network refuses only because it is no delegate.
+	ErrNoSeat = problem.NewSubkind("transfer.no-seat", "the node is no delegate")
 	// ErrNoCreator is returned when a peer may not create repositories.
 	ErrNoCreator = problem.New("transfer.no-creator", "may not create repositories on this host")
 	// ErrTaken is returned when the name of a new repository, or a prefix of it, is in use.
@@ -180,10 +181,22 @@ func codeMappings() []codeMapping {
 // RemoteError is a refusal by the other side. It matches the errors that its code represents, such as
 // repo.ErrConflict, and branch.FaultOf finds its fault.
 type RemoteError struct {
-	Code  Code
-	Fault branch.Fault // the rule that was broken; empty if the other side did not say
-	Text  string
+	Code    Code
+	Fault   branch.Fault // the rule that was broken; empty if the other side did not say
+	Text    string
+	Details *Details // nil if the other side sent none
 }
+
+// details returns the details that the other side sent, or else those that its text shows.
+func (e *RemoteError) details() *Details {
+	if e.Details != nil {
+		return e.Details
+	}
+	return parseOldText(e.Code, e.Text)
+}
+
+// CommitBefore lets renumber.CommitBefore read a remote's error.
+func (e *RemoteError) CommitBefore() string { return e.details().Before }
 
 // IsRemote tells package problem that the error was reported by the other side of a connection.
 func (*RemoteError) IsRemote() {}
@@ -196,14 +209,14 @@ func (e *RemoteError) Error() string {
 	return e.Text
 }
 
-// Is reports whether target is one of the errors that the code represents.
+// Is reports whether target is one of the errors that the code represents, or a subkind of the error.
 func (e *RemoteError) Is(target error) bool {
 	for _, m := range codeMappings() {
 		if m.code == e.Code && m.sentinel == target {
 			return true
 		}
 	}
-	return false
+	return e.details().hasSubkind(target)
 }
 
 // As lets errors.As extract the [branch.Fault] of an invalid block, or the [mempool.BusyError] that says how
@@ -216,36 +229,26 @@ func (e *RemoteError) As(target any) bool {
 			return true
 		}
 	case **mempool.BusyError:
-		if busy := mempool.ParseBusy(e.Text); e.Code == CodeBusy && busy != nil {
-			*target = busy
+		if d := e.details(); e.Code == CodeBusy && d.RetryAfter > 0 {
+			*target = &mempool.BusyError{Reason: d.BusyReason, RetryAfter: d.RetryAfter}
 			return true
 		}
 	}
 	return false
 }
 
-// noSeatSuffix ends the message with which a node refuses a push that only a delegate can accept. That
-// refusal has the general code CodeDenied, so only its text identifies it.
-const noSeatSuffix = "has no seat among the delegates"
-
 // Explain returns a summary and a hint for the fault that the other side of the connection has reported, if
 // it has reported a fault.
 func (e *RemoteError) Explain() (summary, hint string) { return e.Fault.Explain() }
 
-// IsNoSeat reports whether a node of a network refused only because it is not a delegate.
-func (e *RemoteError) IsNoSeat() bool {
-	return e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeatSuffix)
-}
-
 // Hint returns advice for the user, or "" if there is none.
 func (e *RemoteError) Hint() string {
-	if e.IsNoSeat() {
+	switch {
+	case e.Is(ErrNoSeat):
 		return "push to a delegate's node; run aergo network status on any node to see their addresses"
-	}
-	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrOpenGovernor.Error()) {
+	case e.Is(governance.ErrOpenGovernor):
 		return governance.HintOpenGovernor
-	}
-	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrGovernorInput.Error()) {
+	case e.Is(governance.ErrGovernorInput):
 		return governance.HintGovernorInput
 	}
 
@@ -262,7 +265,7 @@ func (e *RemoteError) Hint() string {
 func refuse(err error) *refusal {
 	var remote *RemoteError
 	if errors.As(err, &remote) {
-		return &refusal{Code: remote.Code, Fault: remote.Fault, Text: remote.Text}
+		return &refusal{Code: remote.Code, Fault: remote.Fault, Text: remote.Text, Details: remote.Details}
 	}
 	for _, m := range codeMappings() {
 		if !errors.Is(err, m.sentinel) {
@@ -274,7 +277,7 @@ func refuse(err error) *refusal {
 		case CodeReadOnly:
 			return &refusal{Code: m.code, Text: "the remote's disk is not writable"}
 		}
-		return &refusal{Code: m.code, Fault: branch.FaultOf(err), Text: err.Error()}
+		return &refusal{Code: m.code, Fault: branch.FaultOf(err), Text: err.Error(), Details: detailsOf(err)}
 	}
 	return &refusal{Code: CodeInternal, Text: describeUncoded(err)}
 }
@@ -307,4 +310,6 @@ func (m *refusal) failure() error {
 	return m.err()
 }
 
-func (m *refusal) err() error { return &RemoteError{Code: m.Code, Fault: m.Fault, Text: m.Text} }
+func (m *refusal) err() error {
+	return &RemoteError{Code: m.Code, Fault: m.Fault, Text: m.Text, Details: m.Details}
+}

@@ -86,6 +86,7 @@ const (
 
 	numberDescribe    = 36
 	numberDescription = 37
+	numberDetails     = 38
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -114,9 +115,10 @@ type welcome struct {
 
 // refusal ends a conversation, or says why a request failed.
 type refusal struct {
-	Code  Code
-	Fault branch.Fault
-	Text  string
+	Code    Code
+	Fault   branch.Fault
+	Text    string
+	Details *Details // travels as a message of its own; nil if none was sent
 }
 
 // list is the message that requests a repository's refs. It is answered by a refs message.
@@ -187,6 +189,7 @@ var kinds = [...]func() message{
 	numberJoin:        func() message { return &join{} },
 	numberDescribe:    func() message { return &describe{} },
 	numberDescription: func() message { return &description{} },
+	numberDetails:     func() message { return &Details{} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

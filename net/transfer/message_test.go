@@ -115,6 +115,7 @@ func samples() []message {
 		&description{refs{repo.RemoteRefs{
 			Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}}, Isolation: "serializable", MixedDialect: "aergo",
 		}}},
+		&Details{Subkinds: []string{"edit.violation"}, RetryAfter: time.Second, BusyReason: "many wait", Before: "5a669876"},
 	}
 }
 
@@ -167,7 +168,7 @@ func TestFormatIsFixed(t *testing.T) {
 			version9 = m.append(version9)
 		case *invite, *inviteReply, *join:
 			version10 = m.append(version10)
-		case *describe, *description:
+		case *describe, *description, *Details:
 			version11 = m.append(version11)
 		default:
 			earlier = m.append(earlier)
@@ -175,7 +176,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
-		"4eaaf9da": version11,
+		"b64bf6a4": version11,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
@@ -320,7 +321,7 @@ func TestOnlyKnownErrorsReachThePeer(t *testing.T) {
 	m, err := decode(refuse(fault).append(nil))
 	must.Do(t, err)
 	if there := m.(*refusal).err(); branch.FaultOf(there) != branch.FaultHeight ||
-		!errors.Is(there, branch.ErrInvalid) || *refuse(there) != *refuse(fault) {
+		!errors.Is(there, branch.ErrInvalid) || !bytes.Equal(refuse(there).append(nil), refuse(fault).append(nil)) {
 		t.Errorf("%v crosses as %v", fault, there)
 	}
 	for _, code := range []string{"/", "invalid/", "/height"} {

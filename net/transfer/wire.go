@@ -97,10 +97,20 @@ func (w *wire) abort() {
 // already begun.
 func (w *wire) guard(ctx context.Context) (stop func() bool) { return context.AfterFunc(ctx, w.abort) }
 
-// send sends a message, in as many frames as it takes.
+// send sends a message. If that reports a failure, its details go first.
 func (w *wire) send(m message) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if failed := refusalIn(m); failed != nil && failed.Details != nil && w.version >= versionDetails {
+		if err := w.writeMessage(failed.Details); err != nil {
+			return err
+		}
+	}
+	return w.writeMessage(m)
+}
+
+// writeMessage writes a message, in as many frames as it takes. The caller holds w.mu.
+func (w *wire) writeMessage(m message) error {
 	w.out = m.append(append(w.out[:0], 0, 0, 0, 0))
 	defer func() {
 		if cap(w.out) > 2*MaxFrameBytes {
@@ -185,6 +195,32 @@ func expect[T message](m message, err error) (T, error) {
 // receive waits up to wait for a message to begin, and returns it. The message may refer to a buffer that the
 // next receive reuses. The error is io.EOF if the stream ends cleanly between messages.
 func (w *wire) receive(maxBytes int, wait time.Duration) (message, error) {
+	m, err := w.readMessage(maxBytes, wait)
+	if err != nil {
+		return nil, err
+	}
+	details, ok := m.(*Details)
+	if !ok {
+		return m, nil
+	}
+
+	m, err = w.readMessage(maxBytes, w.timeouts.Frame)
+	if isEnd(err) {
+		return nil, fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
+	}
+	if err != nil {
+		return nil, err
+	}
+	failed := refusalIn(m)
+	if failed == nil {
+		return nil, fmt.Errorf("%w: details without a refusal", ErrProtocol)
+	}
+	failed.Details = details
+	return m, nil
+}
+
+// readMessage is like receive, but returns [Details] as any other message.
+func (w *wire) readMessage(maxBytes int, wait time.Duration) (message, error) {
 	w.in = w.in[:0]
 	if cap(w.in) > 2*MaxFrameBytes {
 		w.in = nil

@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -115,14 +116,29 @@ func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 		}
 		req.Rules = slices.DeleteFunc(req.Rules, func(r edit.Rule) bool { return !isWanted(r) })
 
-		if _, err := s.script.ChangeSchema(req); err != nil && strings.HasPrefix(err.Error(), "table "+t.Name) {
+		_, err = s.script.ChangeSchema(req)
+		if errors.Is(err, edit.ErrBreaksRule) { // the refusal names the table
 			return err
-		} else if err != nil {
-			return fmt.Errorf("table %s: %w", t.Name, err)
+		}
+		if err != nil {
+			return &tableError{t.Name, err}
 		}
 	}
 	return nil
 }
+
+// tableError is an error about one of a program's tables. Its message names the table once.
+type tableError struct {
+	table string
+	err   error
+}
+
+func (e *tableError) Error() string {
+	prefix := "table " + e.table + ": "
+	return prefix + strings.TrimPrefix(e.err.Error(), prefix)
+}
+
+func (e *tableError) Unwrap() error { return e.err }
 
 // closeCallees ensures that a closed contract, which only an administrator can change, depends only on closed
 // contracts. It visits every contract that the named contract calls by name, directly or indirectly. If such

@@ -244,7 +244,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 // refusedCallError returns the error for a refused call. stated is the call's own step limit and allowed is
 // the Directory's; 0 means no limit.
 func refusedCallError(outcome *execution.Outcome, stated, allowed uint64) error {
-	refusal := RefusedError{outcome.Exclusion, outcome.Place}
+	refusal := RefusedError{Exclusion: outcome.Exclusion, at: outcome.Place}
 	if allowed != 0 && (stated == 0 || stated >= allowed) && refusal.Is(ErrSteps) {
 		return hint.With(refusal, "the call has reached the repository's limit; an administrator can raise it: aergo directory limit --call-steps N")
 	}

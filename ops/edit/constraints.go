@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/ref"
@@ -208,9 +209,8 @@ func enforceOnRebased(ctx context.Context, r *plumbing.Repository, w store.Write
 	return err
 }
 
-// ViolationText begins the reason of a merge that would break a constraint. The transfer protocol has no code
-// for that error, so the pusher knows it by this text.
-const ViolationText = "the result would break a constraint"
+// ErrViolation is wrapped, beside ErrConflict, if a merge would break a constraint.
+var ErrViolation = problem.NewSubkind("edit.violation", "the result would break a constraint")
 
 // enforceConstraints checks the result of a merge, and corrects its generated columns.
 func (m *mergeJob) enforceConstraints(ctx context.Context) error {
@@ -235,7 +235,7 @@ func (m *mergeJob) enforceConstraints(ctx context.Context) error {
 		err = nil
 	}
 	if IsViolation(err) {
-		return hint.With(fmt.Errorf("merge: %w: %s: %w", ErrConflict, ViolationText, err),
+		return hint.With(fmt.Errorf("merge: %w: %w: %w", ErrConflict, ErrViolation, err),
 			"change the rows or the definition on one side, commit, and try again; aergo diff HEAD "+m.plan.Source.ID.Short()+" compares the sides")
 	}
 	if err == nil && head.ID != merged.ID && !m.DryRun {

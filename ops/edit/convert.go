@@ -104,7 +104,7 @@ func (ch *schemaChanger) convertValues() ([][]table.Spec, error) {
 		if m := bad[name]; m != nil {
 			c, _ := ch.next.Column(name)
 			return nil, hint.With(
-				fmt.Errorf("table %s: %w: some values of %s are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m),
+				newColumnsError(ch.req.Table, "some values of %s are not of type %s: %s", name, c.Type, m),
 				"correct these values with aergo put, or choose another type")
 		}
 	}

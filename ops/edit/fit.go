@@ -160,7 +160,7 @@ func (s *Normalizer) fitKey(spec *table.Spec, schema *table.Schema) error {
 		case spec.Code == table.Del: // a merge may have added such a row
 		case !column.Found:
 			return hint.With(
-				fmt.Errorf("table %s: %w: the key %.40q is not a valid %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type),
+				newColumnsError(spec.Table, "the key %.40q is not a valid %v", spec.Key[i].String(), column.Type),
 				"give a key of that type; aergo schema TABLE shows the types")
 		default:
 			if err := s.widen(spec.Table, column, value.TypeText); err != nil {

@@ -25,7 +25,7 @@ func (ch *schemaChanger) changeIndexes() error {
 	for _, name := range ch.req.DropIndexes {
 		at := slices.IndexFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == name })
 		if at < 0 {
-			return hint.With(fmt.Errorf("table %s: %w: it has no index %q", ch.req.Table, ErrColumns, name),
+			return hint.With(newColumnsError(ch.req.Table, "it has no index %q", name),
 				"aergo schema TABLE shows the indexes")
 		}
 		ch.next.Indexes = slices.Delete(ch.next.Indexes, at, at+1)
@@ -40,7 +40,7 @@ func (ch *schemaChanger) changeIndexes() error {
 
 func (ch *schemaChanger) addIndex(want table.Index) error {
 	refuse := func(format string, args ...any) error {
-		return fmt.Errorf("table %s: %w: %s", ch.req.Table, ErrColumns, fmt.Sprintf(format, args...))
+		return newColumnsError(ch.req.Table, format, args...)
 	}
 	switch {
 	case !editions.Of(ch.edition).Indexes:

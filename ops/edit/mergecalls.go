@@ -27,7 +27,7 @@ func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) erro
 // which runs nothing.
 func (m *mergeJob) followIfRefused(ctx context.Context, result error) error {
 	isOfCalls := errors.Is(result, renumber.ErrOtherRow) || errors.Is(result, branch.ErrErased) || errors.Is(result, branch.ErrSteps)
-	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !merge.IsFlawed(result) || !m.IsSameBranch || m.IsPushed {
+	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !errors.Is(result, merge.ErrFlaw) || !m.IsSameBranch || m.IsPushed {
 		return result
 	}
 	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {

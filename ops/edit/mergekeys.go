@@ -380,12 +380,12 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName
 // explainMisfits returns the error for a merge whose rows could not be converted to the given key columns.
 // The error does not wrap ErrColumns, because the user requested no schema change.
 func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
-	if !errors.Is(cause, ErrColumns) {
+	misfit, ok := errors.AsType[*columnsError](cause)
+	if !ok {
 		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
 	}
-	_, rows, _ := strings.Cut(cause.Error(), ErrColumns.Error()+": ")
 	return hint.With(
-		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, rows),
+		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, misfit.reason),
 		"edit these rows so that each has a unique "+strings.Join(key, ", ")+", commit, and merge again",
 	)
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -19,7 +20,7 @@ import (
 
 // ErrStrayRevert is wrapped if a merge would apply a [merge.StrayRevert], and cannot make the blocks that
 // prevent it.
-var ErrStrayRevert = errors.New("would undo a change that is not applied")
+var ErrStrayRevert = problem.NewSubkind("edit.stray-revert", "would undo a change that is not applied")
 
 // maxStrayRounds limits how often a merge starts over because of stray reverts. One round treats them all,
 // and three are usually enough.

@@ -2,7 +2,6 @@ package edit
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"aergo/branch"
@@ -257,7 +256,7 @@ func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error
 	case !ok || column.Name == name && !column.Dropped:
 		return column, ok, nil
 	case !column.Dropped:
-		return column, false, hint.With(fmt.Errorf("table %s: %w: column %s was renamed to %s", tableName, ErrColumns, name, column.Name),
+		return column, false, hint.With(newColumnsError(tableName, "column %s was renamed to %s", name, column.Name),
 			"use the new name; aergo schema TABLE shows the columns")
 	case !schema.IsOpen():
 		return column, false, nil // the field is refused when the transaction runs

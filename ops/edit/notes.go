@@ -20,7 +20,7 @@ func (ch *schemaChanger) changeNotes() error {
 				ch.edition, table.DescribeNote(name), branch.ErrUpgrade)
 		}
 		if text != "" && !table.IsValidNote(name, text) {
-			return hint.With(fmt.Errorf("table %s: %w: its %s cannot be stored", ch.req.Table, ErrColumns, table.DescribeNote(name)),
+			return hint.With(newColumnsError(ch.req.Table, "its %s cannot be stored", table.DescribeNote(name)),
 				fmt.Sprintf("use a shorter name, and a text of at most %d bytes", table.MaxNoteBytes))
 		}
 		ch.next.SetNote(name, text)

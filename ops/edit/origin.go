@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/consensus/directory"
 	"aergo/contract/rule"
+	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -157,9 +158,8 @@ func (m *mergeJob) pusherMustFollow(ctx context.Context) (bool, error) {
 	return query.AreApart(ctx, m.ledger.State(m.plan.Target), m.ledger.State(m.plan.Source))
 }
 
-// RepeatedCallText is part of the error for a push that would run a refused call. The transfer protocol has
-// no code for that error, so the pusher knows it by this text.
-const RepeatedCallText = "was refused here earlier, and would run now"
+// ErrRepeatedCall is wrapped, beside ErrConflict, if a push would run a refused call.
+var ErrRepeatedCall = problem.NewSubkind("edit.repeated-call", "was refused here earlier, and would run now")
 
 // checkNoCallRepeats fails if a push applies a call that the target had refused, although nobody has asked
 // for that. The caller may have paid in another way since.
@@ -178,7 +178,7 @@ func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
 	if err != nil || len(calls) == 0 {
 		return err
 	}
-	return fmt.Errorf("merge: %w: the call %s %s", ErrConflict, query.ChangeName(ctx, m.repo, exchange.TxID(calls[0])), RepeatedCallText)
+	return fmt.Errorf("merge: %w: the call %s %w", ErrConflict, query.ChangeName(ctx, m.repo, exchange.TxID(calls[0])), ErrRepeatedCall)
 }
 
 // warnOfRefusal notes that the origin will refuse a commit of this clone, if its last known Directory says

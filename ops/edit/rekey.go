@@ -162,8 +162,8 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		}
 		canonical := spelling.Canonical(key)
 		if other, twice := taken[canonical]; twice {
-			return hint.With(fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
-				ch.req.Table, ErrColumns, keytext.Format(other), keytext.Format(comps), keytext.Format(key)),
+			return hint.With(newColumnsError(ch.req.Table, "rows %s and %s would have the same key, %s",
+				keytext.Format(other), keytext.Format(comps), keytext.Format(key)),
 				"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 		}
 		taken[canonical] = comps
@@ -184,8 +184,8 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		return nil, err
 	}
 	if bad.count > 0 {
-		return nil, hint.With(fmt.Errorf("table %s: %w: %s cannot be the key, since some rows have no value for it: %s",
-			ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad),
+		return nil, hint.With(newColumnsError(ch.req.Table, "%s cannot be the key, since some rows have no value for it: %s",
+			strings.Join(ch.req.Key, ", "), &bad),
 			"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 	}
 

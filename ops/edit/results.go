@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/contract/link"
+	"aergo/contract/refusals"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -106,7 +106,7 @@ func MaterialisePending(
 		return nil, err
 	}
 	for _, x := range excluded.Exclusions {
-		if x.Reason.HasWords() && link.IsVoidQuote(string(x.Found)) {
+		if x.Reason.HasWords() && refusals.VoidQuote.Matches(string(x.Found)) {
 			isVoid[x.Index] = true
 		}
 	}

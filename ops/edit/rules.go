@@ -10,9 +10,9 @@ import (
 	"aergo/branch"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/contract/refusals"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
-	"aergo/contract/vm"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
@@ -166,12 +166,19 @@ var (
 type RefusedError struct {
 	*object.Exclusion
 	at execution.SourceLine // the statement that refused a call
+
+	before, after string // the context that the message puts around the reason
 }
 
 // Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.
 func Refusal(x *object.Exclusion) error { return RefusedError{Exclusion: x} }
 
-func (e RefusedError) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
+func (e RefusedError) Error() string {
+	return ErrRefused.Error() + ": " + e.before + e.RefusalText() + e.after
+}
+
+// RefusalText returns the reason as a block would store it.
+func (e RefusedError) RefusalText() string { return reasonOf(e.Exclusion) }
 
 // Statement returns the contract and line of the statement that refused a call. The line is 0 if no statement
 // did.
@@ -184,24 +191,22 @@ func (e RefusedError) Hint() string {
 	if hint := link.Hint(text); hint != "" {
 		return hint
 	}
-	if _, by, closed := strings.Cut(text, ": "+rule.OnlyFunctions+" "); closed {
-		by, _, _ = strings.Cut(by, " ")
-		return commandHint("aergo contract show", by, "lists the functions that can change the table")
+	if found, ok := refusals.Closed.Find(text); ok {
+		return commandHint("aergo contract show", found[0], "lists the functions that can change the table")
 	}
-	if _, first, waits := strings.Cut(text, ": "+vm.Upgrading+": "); waits {
-		first, _, _ = strings.Cut(first, " ")
-		return commandHint("aergo call", first, "runs it")
+	if found, ok := refusals.Upgrading.Find(text); ok {
+		return commandHint("aergo call", found[0], "runs it")
 	}
 	switch {
-	case e.at.Line == 0 && strings.Contains(text, vm.OnlyAdministrators):
+	case e.at.Line == 0 && refusals.NeedsAdministrator.Matches(text):
 		return "ask an administrator; aergo directory lists them"
-	case e.Reason == object.ReasonRule && strings.Contains(text, vm.NotAllowed):
+	case e.Reason == object.ReasonRule && refusals.NotAllowed.Matches(text):
 		return "ask an administrator to have the governor allow that hash; aergo directory lists them"
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
 		return commandHint("aergo contract show", e.at.Contract, fmt.Sprintf("shows the source; line %d refused the call", e.at.Line))
-	case e.Reason == object.ReasonRule:
-		name, _, _ := strings.Cut(text, ": ")
-		return commandHint("aergo schema", name, "shows the rules of the table")
+	}
+	if found, ok := refusals.ByTable.Find(text); ok && e.Reason == object.ReasonRule {
+		return commandHint("aergo schema", found[0], "shows the rules of the table")
 	}
 	return ""
 }
@@ -224,11 +229,11 @@ func (e RefusedError) Is(target error) bool {
 	case ErrBreaksRule:
 		return e.Reason == object.ReasonRule
 	case ErrClosed:
-		return e.Reason == object.ReasonRule && strings.Contains(string(e.Found), ": "+rule.OnlyFunctions)
+		return e.Reason == object.ReasonRule && refusals.Closed.Matches(string(e.Found))
 	case ErrContractRefuses:
 		return e.Reason == object.ReasonContract
 	case ErrSteps:
-		return e.Reason == object.ReasonContract && strings.Contains(string(e.Found), ": "+lang.TooManySteps)
+		return e.Reason == object.ReasonContract && refusals.TooManySteps.Matches(string(e.Found))
 	}
 	return false
 }
@@ -258,18 +263,14 @@ func RefusedRows(err error) error {
 	if !errors.As(err, &excluded) || !excluded.Exclusions[0].Reason.HasWords() {
 		return err
 	}
-	x := &excluded.Exclusions[0]
-	where := describeRow(x)
-	if where != "" {
-		where += ": "
+	first := RefusedError{Exclusion: &excluded.Exclusions[0]}
+	if where := describeRow(first.Exclusion); where != "" {
+		first.before = where + ": "
 	}
-	text := reasonOf(x)
 	if n := len(excluded.Exclusions) - 1; n > 0 {
-		text += fmt.Sprintf("; %d more rows were refused", n)
+		first.after = fmt.Sprintf("; %d more rows were refused", n)
 	}
-	annotated := *x
-	annotated.Found = []byte(where + text)
-	bad := &BadRowsError{First: RefusedError{Exclusion: &annotated}}
+	bad := &BadRowsError{First: first}
 	for i := range excluded.Exclusions {
 		bad.add(&excluded.Exclusions[i])
 	}

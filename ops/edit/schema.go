@@ -25,6 +25,18 @@ import (
 // ErrColumns means that columns or values do not fit a table.
 var ErrColumns = problem.New("repo.columns", "schema error")
 
+// columnsError is ErrColumns with a table and a reason.
+type columnsError struct{ table, reason string }
+
+func newColumnsError(tableName, format string, args ...any) error {
+	return &columnsError{tableName, fmt.Sprintf(format, args...)}
+}
+
+func (e *columnsError) Error() string {
+	return fmt.Sprintf("table %s: %v: %s", e.table, ErrColumns, e.reason)
+}
+func (e *columnsError) Unwrap() error { return ErrColumns }
+
 // SchemaChange requests changes to a table's schema. They are applied roughly in the order of the fields.
 type SchemaChange struct {
 	Table  string
@@ -264,7 +276,7 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 }
 
 func (ch *schemaChanger) unknownColumnError(name string) error {
-	return fmt.Errorf("table %s: %w: it has no column %q", ch.req.Table, ErrColumns, name)
+	return newColumnsError(ch.req.Table, "it has no column %q", name)
 }
 
 // findColumn returns the named column. If the table accepts any field, a field that occurs only in rows
@@ -298,8 +310,8 @@ func (ch *schemaChanger) requireEdition1(feature string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
-	return hint.With(fmt.Errorf("table %s: %w: a delegate runs a version of aergo that does not support %s",
-		ch.req.Table, ErrColumns, feature), "try again once all delegates run a newer version of aergo; aergo network status lists them")
+	return hint.With(newColumnsError(ch.req.Table, "a delegate runs a version of aergo that does not support %s",
+		feature), "try again once all delegates run a newer version of aergo; aergo network status lists them")
 }
 
 // requireTypes refuses dates and counters if the edition lacks them.
@@ -317,7 +329,7 @@ func (ch *schemaChanger) protectHiddenKey(name string) error {
 		return nil
 	}
 	return hint.With(
-		fmt.Errorf("table %s: %w: cannot rename or drop %s, the generated key that identifies its rows", ch.req.Table, ErrColumns, name),
+		newColumnsError(ch.req.Table, "cannot rename or drop %s, the generated key that identifies its rows", name),
 		"if another column has unique values, run aergo schema TABLE --key COLUMN --drop "+name+" to make it the key",
 	)
 }
@@ -331,7 +343,7 @@ func (ch *schemaChanger) renameColumns() error {
 			return err
 		}
 		if _, taken := ch.next.Column(to.To); taken || slices.Contains(ch.next.Key, to.To) {
-			return hint.With(fmt.Errorf("table %s: %w: it already has a column %q", ch.req.Table, ErrColumns, to.To),
+			return hint.With(newColumnsError(ch.req.Table, "it already has a column %q", to.To),
 				"choose another name; aergo schema TABLE shows the columns")
 		}
 		if err := ch.requireEdition1("renaming columns"); err != nil {
@@ -375,7 +387,7 @@ func (ch *schemaChanger) dropColumns() error {
 			return err
 		}
 		if slices.Contains(ch.next.Key, name) && len(ch.req.Key) == 0 {
-			return hint.With(fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name),
+			return hint.With(newColumnsError(ch.req.Table, "column %q is part of its key", name),
 				"choose another key first: aergo schema TABLE --key COLUMN")
 		}
 		isRedeclared := slices.ContainsFunc(ch.req.Columns, func(c table.Column) bool { return c.Name == name })
@@ -458,7 +470,7 @@ func (ch *schemaChanger) setCounters() error {
 		}
 		if counts && slices.Contains(key, name) {
 			return hint.With(
-				fmt.Errorf("table %s: %w: column %q is part of the key, so it cannot be a counter", ch.req.Table, ErrColumns, name),
+				newColumnsError(ch.req.Table, "column %q is part of the key, so it cannot be a counter", name),
 				"leave that column out of --counter; aergo schema TABLE shows the key")
 		}
 		c, err := ch.findColumn(name)
@@ -466,11 +478,11 @@ func (ch *schemaChanger) setCounters() error {
 		case err != nil:
 		case counts && slices.Contains(ch.req.NoCounters, name):
 			err = hint.With(
-				fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name),
+				newColumnsError(ch.req.Table, "column %q cannot both become a counter and stop being one", name),
 				"give that column to either --counter or --no-counter, not to both")
 		case counts && !c.CanCount():
 			err = hint.With(
-				fmt.Errorf("table %s: %w: column %q has type %s, but a counter must be numeric", ch.req.Table, ErrColumns, name, c.Type),
+				newColumnsError(ch.req.Table, "column %q has type %s, but a counter must be numeric", name, c.Type),
 				"change its type first: aergo schema TABLE COLUMN=decimal")
 		case counts:
 			err = ch.requireTypes("counters")

@@ -51,7 +51,7 @@ func Parse(text string) (*Pattern, error) {
 		for word := range Words([]byte(piece)) {
 			count++
 			if count > MaxWords {
-				return nil, fmt.Errorf("the pattern has more than %d words", MaxWords)
+				return nil, ErrLongPattern
 			}
 			phrase.Words = append(phrase.Words, string(word))
 		}
@@ -149,3 +149,6 @@ func (m *phraseMatcher) addWord(word []byte) {
 		m.hits++
 	}
 }
+
+// ErrLongPattern is returned for a pattern with more than MaxWords words.
+var ErrLongPattern = fmt.Errorf("the pattern has more than %d words", MaxWords)

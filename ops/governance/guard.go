@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -34,10 +35,10 @@ import (
 var (
 	// ErrOpenGovernor says that a contract cannot be proposed or approved as governor, since writers could
 	// change its answers.
-	ErrOpenGovernor = errors.New("a governor has to be closed")
+	ErrOpenGovernor = problem.NewSubkind("governance.open-governor", "a governor has to be closed")
 	// ErrGovernorInput says that a writer has tried to change a contract or table on which the governor's
 	// decisions depend.
-	ErrGovernorInput = errors.New("only an administrator changes a governor and its tables")
+	ErrGovernorInput = problem.NewSubkind("governance.governor-input", "only an administrator changes a governor and its tables")
 )
 
 // Hints for ErrOpenGovernor and ErrGovernorInput.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 
 	"aergo/internal/backoff"
@@ -21,33 +20,13 @@ type BusyError struct {
 	RetryAfter time.Duration // in whole milliseconds
 }
 
-// retrySeparator precedes the wait time at the end of a BusyError's text. It is part of the protocol between
-// repositories.
-const retrySeparator = "; try again in "
-
-// maxRetryAfter bounds the wait that another machine can ask for.
-const maxRetryAfter = time.Hour
-
 // Error returns a message that ends with the time to wait.
 func (e *BusyError) Error() string {
-	return fmt.Sprintf("%v: %s%s%v", ErrBusy, e.Reason, retrySeparator, e.RetryAfter)
+	return fmt.Sprintf("%v: %s; try again in %v", ErrBusy, e.Reason, e.RetryAfter)
 }
 
 // Unwrap returns ErrBusy.
 func (e *BusyError) Unwrap() error { return ErrBusy }
-
-// ParseBusy parses the BusyError at the end of an error message from another machine. It returns nil if there
-// is none.
-func ParseBusy(text string) *BusyError {
-	_, rest, _ := strings.Cut(text, ErrBusy.Error()+": ")
-	reason, wait, _ := strings.Cut(rest, retrySeparator)
-
-	after, err := time.ParseDuration(wait)
-	if err != nil || after < time.Millisecond || after > maxRetryAfter {
-		return nil
-	}
-	return &BusyError{Reason: reason, RetryAfter: after}
-}
 
 // RetryAfter returns the time to wait that an error names, and 0 if it names none.
 func RetryAfter(err error) time.Duration {

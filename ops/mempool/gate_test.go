@@ -231,19 +231,3 @@ func TestRetryRepeatsBusyCallsUntilTimeRunsOut(t *testing.T) {
 		t.Errorf("interrupted: %v", err)
 	}
 }
-
-func FuzzParseBusy(f *testing.F) {
-	for _, wait := range []string{"250ms", "1.5s", "-1s", "0", "9999h", "soon"} {
-		f.Add("submit: the network is busy: many wait; try again in " + wait)
-	}
-
-	f.Fuzz(func(t *testing.T, text string) {
-		busy := ParseBusy(text)
-		if busy == nil {
-			return
-		}
-		if again := ParseBusy(busy.Error()); again == nil || *again != *busy || busy.RetryAfter <= 0 || busy.RetryAfter > maxRetryAfter {
-			t.Errorf("%+v, and then %+v", busy, again)
-		}
-	})
-}

@@ -117,6 +117,10 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 		out.Conflicts = uint64(len(refused.Conflicts))
 		return nil
 	}
+	if rows, ok := errors.AsType[*merge.RowConflictError](err); ok {
+		out.Conflicts = uint64(len(rows.Conflicts))
+		return nil
+	}
 	if plumbing.IsLacking(err) { // the branch was pushed after its base had been pruned
 		return nil
 	}

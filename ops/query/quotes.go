@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/link"
+	"aergo/contract/refusals"
 	"aergo/contract/rule"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
@@ -115,7 +116,7 @@ func (t *TableReader) checkQuotes(ctx context.Context, from, to []byte, ask func
 
 	const otherwise = "; aergo ls shows the rows as they are"
 	if frozen := t.flaws.frozen; frozen != "" {
-		return hint.With(fmt.Errorf("%w: %s", ErrUnreliableQuote, frozen), link.Hint(" "+frozen)+otherwise)
+		return hint.With(fmt.Errorf("%w: %s", ErrUnreliableQuote, frozen), link.Hint(frozen)+otherwise)
 	}
 	if k := findFlawed(t.flaws.dropped, from, to); k != nil {
 		return hint.With(fmt.Errorf("%w: %s: %s/%s", ErrUnreliableQuote, link.Dropped, t.id, k.text),
@@ -206,7 +207,7 @@ func (t *TableReader) openGuard(ctx context.Context, flaws *quoteFlaws) error {
 	}
 
 	why, err := guard.CheckSearch(nil, link.RangeBelow(nil).To)
-	if strings.Contains(why, " "+link.IsFrozen+": ") { // a link on the table's route is frozen
+	if refusals.Frozen.Matches(why) { // a link on the table's route is frozen
 		flaws.frozen = why
 	} else if why != "" {
 		flaws.guard = guard

@@ -26,10 +26,10 @@ type UnprovenRead struct {
 
 // Advice returns a hint on how to obtain a proof for the read.
 func (u UnprovenRead) Advice() string {
-	if need, ok := link.NeedOf(": " + u.Reason); ok {
+	if need, ok := link.NeedOf(u.Reason); ok {
 		return cmp.Or(u.Hint, "run "+need.Command())
 	}
-	return cmp.Or(link.Hint(" "+u.Reason), "aergo link shows the state of the link")
+	return cmp.Or(link.Hint(u.Reason), "aergo link shows the state of the link")
 }
 
 // adviseSearchByKey returns how to prove a read of a table of Bitcoin or Ethereum, which cannot be quoted as

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -38,19 +37,6 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 	}
 	return fmt.Errorf("push: the remote needs objects that are %w", plumbing.ErrBeyond)
 }
-
-// unknownVersionText occurs in the error with which aergo 0.1 rejects a block of a later edition as invalid.
-const unknownVersionText = "is unknown to this version"
-
-// schemaConflictText begins the message of a merge.SchemaConflictError. The protocol has only one error code
-// for all merges that a remote cannot make, so the text is needed to distinguish them.
-const schemaConflictText = "cannot merge: "
-
-// Hints for a remote that cannot read the pushed blocks, and for a remote of an earlier edition.
-const (
-	hintTooNew      = "the commit is valid, but the remote runs an older version of aergo; ask its operator to install a newer one"
-	hintNotUpgraded = "the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; then push again"
-)
 
 // PushRequest holds the options of a push.
 type PushRequest struct {
@@ -149,17 +135,12 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	err = adviseOnEditions(err, editions.Of(r.Config().Edition).NeedsUpgrade)
-	if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.RepeatedCallText) {
-		err = hint.With(err, fmt.Sprintf("to leave it out and keep your later changes, run aergo fetch, aergo reset %s/%s and aergo sync",
-			cmp.Or(name, DefaultName), req.Branch))
-	} else if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ErrStrayRevert.Error()) {
-		err = hint.With(err, hintPullFirst)
-	} else if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
+	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, edit.ErrRepeatedCall) && !errors.Is(err, edit.ErrStrayRevert) &&
+		len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
-		return out, fmt.Errorf("remote: %w", advisePusher(err))
+		return out, fmt.Errorf("remote: %w", advisePusher(r, name, req.Branch, err))
 	}
 
 	noteUnsentFiles(ctx, r, other.Objects(), b.Head)
@@ -338,24 +319,4 @@ func followRemote(
 	moved.Head = to
 	err = edit.MoveBranch(ctx, c, rc.Ledger, rc.to, b, moved)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
-}
-
-const hintPullFirst = "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again"
-
-// adviseOnEditions adds a hint to a push's error if the cause is the edition or version of either side.
-func adviseOnEditions(err error, needsUpgrade bool) error {
-	switch {
-	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), merge.LostRevertText):
-		return hint.With(err, "to keep the remote's values here and in every conflict, run aergo push --take-other; "+
-			"if the call then still counts, reverse it with another call")
-	case errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText):
-		return hint.With(err, hintPullFirst)
-	case errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), edit.ViolationText):
-		return hint.With(err, "change the rows or the definition here, run aergo commit, then push again")
-	case errors.Is(err, branch.ErrUpgrade), needsUpgrade && branch.FaultOf(err) == branch.FaultLater:
-		return hint.With(err, hintNotUpgraded)
-	case errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), unknownVersionText):
-		return hint.With(err, hintTooNew)
-	}
-	return err
 }

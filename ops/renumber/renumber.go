@@ -20,7 +20,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/branch"
 	"aergo/internal/problem"
@@ -44,11 +43,9 @@ type Error struct {
 	isUnknown bool        // the history that would tell is missing
 }
 
-const afterCommit = ", made after commit "
-
 func (e *Error) Error() string {
-	return fmt.Sprintf("%v: %s.%d%s%s, %s",
-		ErrOtherRow, cmp.Or(e.commit, e.Tx.Batch).Short(), e.Tx.Index, afterCommit, e.Before.Short(), e.describeKeys())
+	return fmt.Sprintf("%v: %s.%d, made after commit %s, %s",
+		ErrOtherRow, cmp.Or(e.commit, e.Tx.Batch).Short(), e.Tx.Index, e.Before.Short(), e.describeKeys())
 }
 
 func (e *Error) Unwrap() error { return ErrOtherRow }
@@ -69,15 +66,17 @@ func formatRow(row string) string {
 	return name + "/" + keytext.Format(components)
 }
 
-// ParseBefore returns the short form of Error.Before, if err is an Error. It reads the message, which is all
-// that a remote sends.
-func ParseBefore(err error) (commit string, ok bool) {
-	if !errors.Is(err, ErrOtherRow) {
-		return "", false
+// CommitBefore returns the short form of e.Before.
+func (e *Error) CommitBefore() string { return e.Before.Short() }
+
+// CommitBefore returns the short form of Error.Before if err is an Error, or a remote's report of an Error.
+// Otherwise it returns "".
+func CommitBefore(err error) string {
+	var found interface{ CommitBefore() string }
+	if !errors.As(err, &found) {
+		return ""
 	}
-	_, rest, ok := strings.Cut(err.Error(), afterCommit)
-	commit, _, _ = strings.Cut(rest, ",")
-	return commit, ok && strings.Trim(commit, "0123456789abcdef") == ""
+	return found.CommitBefore()
 }
 
 // Checker runs the check on the blocks of a ledger.

@@ -137,7 +137,7 @@ func askDelegates[T any](ctx context.Context, s servedRepo, refusal error, ask f
 // mayTryAnother reports whether an error is about the delegate that was asked, and not about the push.
 func mayTryAnother(err error) bool {
 	answer, isAnswer := errors.AsType[*transfer.RemoteError](err)
-	return err != nil && (!isAnswer || answer.IsNoSeat() || answer.Code == transfer.CodeNoTurn)
+	return err != nil && (!isAnswer || answer.Is(transfer.ErrNoSeat) || answer.Code == transfer.CodeNoTurn)
 }
 
 // catchUpTimeout limits how long a node waits for the block that a delegate has made from a forwarded push.

@@ -12,6 +12,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
@@ -183,7 +184,7 @@ func explainNodeError(err error) error {
 		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a disconnected client never reads this
 		return fmt.Errorf("%w: %w", transfer.ErrBusy, err)
 	case errors.Is(err, replica.ErrNoSeat):
-		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)
+		return problem.Mark(fmt.Errorf("%w: %w", transfer.ErrDenied, err), transfer.ErrNoSeat)
 	}
 	return err
 }

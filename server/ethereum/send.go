@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/evm"
 	"aergo/contract/evm/wire"
+	"aergo/contract/refusals"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
@@ -175,8 +176,8 @@ func toEthereumError(err error) error {
 
 // trimFunctionName returns the part of a refusal's message that follows the function's name.
 func trimFunctionName(words string) string {
-	if _, rest, found := strings.Cut(words, evm.Name+"."); found {
-		_, words, _ = strings.Cut(rest, ": ")
+	if found, ok := refusals.ByEVM.Find(words); ok {
+		return found[0]
 	}
 	return words
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/branch"
+	"aergo/contract/refusals"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/query"
@@ -109,9 +110,9 @@ func codeOf(ctx context.Context, err error) string {
 
 	switch kind := problem.Of(ctx, err); {
 	case errors.Is(err, edit.ErrBreaksRule):
-		return codeByMessage(err, "23514")
+		return codeOfRefusal(refusals.Text(err))
 	case errors.Is(err, repo.ErrStatement):
-		return codeByMessage(err, pgparse.CodeSyntax)
+		return codeOfMistake(err)
 	case kind.Code == "quota":
 		return "53400" // configuration_limit_exceeded
 	case kind.Code == "too-large":
@@ -121,24 +122,44 @@ func codeOf(ctx context.Context, err error) string {
 	}
 }
 
-// codeByMessage uses the error's text to distinguish errors that are of one kind in aergo but have different
-// SQLSTATEs.
-func codeByMessage(err error, otherwise string) string {
-	for _, k := range [...][2]string{
-		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
-		{" is required", "23502"}, {"has no value for key column", "23502"},
-		{"no such column", "42703"}, {" has no column ", "42703"}, {"ambiguous column", "42702"}, {"no such function", "42883"},
-		{" has no function ", "42883"}, {"there is no contract ", "42883"}, {"there is a view ", "42P07"}, {"there is no view ", "42P01"},
-		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is not a date", "22007"},
-		{" is not a number", "22P02"}, {" is no number", "22P02"}, // contracts use the second wording
-		{" levels are nested", codeLimit}, {" operations are chained", codeLimit}, {"the script has more than ", codeLimit},
-		{"the pattern has more than ", codeLimit},
+// codeOfRefusal returns the SQLSTATE for a write that a table's rule refuses.
+func codeOfRefusal(text string) string {
+	for _, k := range [...]struct {
+		kind refusals.Kind
+		code string
+	}{
+		{refusals.FailedCheck, pgschema.CodeCheck}, // first, since the condition may quote any text
+		{refusals.Duplicate, pgschema.CodeUnique},
+		{refusals.NoParent, pgschema.CodeForeignKey},
+		{refusals.ReferredTo, pgschema.CodeForeignKey},
+		{refusals.Required, "23502"},
+		{refusals.NoColumn, pgparse.CodeUndefinedColumn},
+		{refusals.NoNumber, "22P02"},
 	} {
-		if strings.Contains(err.Error(), k[0]) {
-			return k[1]
+		if k.kind.Matches(text) {
+			return k.code
 		}
 	}
-	return otherwise
+	return pgschema.CodeCheck
+}
+
+// codeOfMistake returns the SQLSTATE for an invalid statement in aergo's dialect.
+func codeOfMistake(err error) string {
+	codes := map[dialect.Mistake]string{
+		dialect.NoColumn:        pgparse.CodeUndefinedColumn,
+		dialect.AmbiguousColumn: "42702",
+		dialect.NoFunction:      "42883",
+		dialect.NoView:          pgparse.CodeUndefinedTable,
+		dialect.NameTaken:       "42P07",
+		dialect.NoKey:           "23502",
+		dialect.BadValue:        "22P02",
+		dialect.BadDate:         "22007",
+		dialect.TooComplex:      codeLimit,
+	}
+	if e, ok := errors.AsType[*dialect.Error](err); ok && codes[e.Mistake] != "" {
+		return codes[e.Mistake]
+	}
+	return pgparse.CodeSyntax
 }
 
 func codeOfExit(exit problem.Exit) string {

@@ -61,7 +61,7 @@ func (r *resolver) checkDates(e *expr) {
 		text := a.token.Unquoted()
 		isMeantAsDate := isOrdering || !e.args[at].odd && strings.IndexFunc(text, unicode.IsDigit) == 0
 		if _, _, isDate := value.ParseDate([]byte(text)); isMeantAsDate && !isDate && !beginsLike(text, shape) {
-			r.refuse(a.token, "write it in ISO 8601: "+example, "%.40s is not a date or time", a.token.Text)
+			check(ErrorAt(r.source, a.token.At, "write it in ISO 8601: "+example, "%.40s is not a date or time", a.token.Text).Because(BadDate))
 		}
 	}
 }

@@ -14,6 +14,30 @@ type Error struct {
 	Detail       string
 	Help         string // advice for the user
 	Err          error  // the cause; nil means ErrStatement
+	Mistake      Mistake
+}
+
+// Mistake tells apart the errors that wrap ErrStatement, for clients that have a code for each.
+type Mistake int
+
+// The mistakes in a statement.
+const (
+	OtherMistake Mistake = iota
+	NoColumn
+	AmbiguousColumn
+	NoFunction
+	NoView
+	NameTaken // by a table or a view
+	NoKey     // a new row lacks a value for a key column
+	BadValue  // a text is no value of the type that is needed
+	BadDate
+	TooComplex
+)
+
+// Because sets e.Mistake, and returns e.
+func (e *Error) Because(m Mistake) *Error {
+	e.Mistake = m
+	return e
 }
 
 // ErrStatement is wrapped by errors about a statement that is invalid or cannot be answered.

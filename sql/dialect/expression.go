@@ -69,7 +69,7 @@ func (p *parser) checkDepth(e *expr) *expr {
 		}
 	}
 	if e.depth > maxChain {
-		p.fail("more than %d operations are chained here", maxChain)
+		p.refuseComplexity("more than %d operations are chained here", maxChain)
 	}
 	return e
 }

@@ -93,7 +93,7 @@ func (r *resolver) resolveExpr(e *expr, sc *scope) {
 
 	r.height++
 	if r.height > maxHeight {
-		r.refuse(e.token, "", "more than %d operations are chained here", maxHeight)
+		check(ErrorAt(r.source, e.token.At, "", "more than %d operations are chained here", maxHeight).Because(TooComplex))
 	}
 	r.resolveAll(e.args, sc)
 	if e.query != nil {
@@ -205,7 +205,7 @@ func (r *resolver) resolveLiteral(e *expr) {
 		e.as = strings.ReplaceAll(e.token.Text, "_", "") // digit separators, as in 1_000
 		n, ok := decimal.ParseLenient([]byte(e.as))
 		if !ok {
-			r.refuse(e.token, "", "%s is not a number", e.token.Text)
+			check(ErrorAt(r.source, e.token.At, "", "%s is not a number", e.token.Text).Because(BadValue))
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"

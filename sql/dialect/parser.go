@@ -64,6 +64,11 @@ func (p *parser) fail(format string, args ...any) {
 	p.refuse(AdviceForWord(p.Next().Word), format, args...)
 }
 
+// refuseComplexity is like fail, for a statement that exceeds a limit of the parser.
+func (p *parser) refuseComplexity(format string, limit int) {
+	check(ErrorAt(p.Source, p.Next().At, AdviceForWord(p.Next().Word), format, limit).Because(TooComplex))
+}
+
 // refuse fails at the next token, with a hint.
 func (p *parser) refuse(help, format string, args ...any) {
 	p.refuseAt(p.Next(), help, format, args...)
@@ -85,7 +90,7 @@ func (p *parser) describeNext() string {
 func (p *parser) enter() {
 	p.depth++
 	if p.depth > maxDepth {
-		p.fail("more than %d levels are nested here", maxDepth)
+		p.refuseComplexity("more than %d levels are nested here", maxDepth)
 	}
 }
 

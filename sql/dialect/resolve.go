@@ -341,7 +341,7 @@ func (r *resolver) checkAt(t token, err error) {
 		e = ErrorAt(r.source, t.At, "", "%v", err)
 		e.Err, err = err, e
 	} else if err != nil && e.Line == 0 {
-		r.refuse(t, e.Help, "%s", e.Detail)
+		check(ErrorAt(r.source, t.At, e.Help, "%s", e.Detail).Because(e.Mistake))
 	}
 	check(err)
 }

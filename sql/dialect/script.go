@@ -18,7 +18,7 @@ const keptTokens = 1 << 16
 func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	defer catch(&err)
 	if len(source) > MaxScriptBytes {
-		return nil, nil, ErrorAt(source, 0, helpSplitScript, "the script has more than %d MiB", MaxScriptBytes>>20)
+		return nil, nil, ErrorAt(source, 0, helpSplitScript, "the script has more than %d MiB", MaxScriptBytes>>20).Because(TooComplex)
 	}
 
 	var script []*Statement

@@ -99,7 +99,7 @@ func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error
 	err = r.resolve(script[0].query)
 	r.sourceText = outer
 	if inner := new(Error); errors.As(err, &inner) {
-		e := ErrorAt(r.source, s.name.At, inner.Help, "in view %s: %s", name, inner.Detail)
+		e := ErrorAt(r.source, s.name.At, inner.Help, "in view %s: %s", name, inner.Detail).Because(inner.Mistake)
 		e.Err, err = inner.Err, e
 	}
 	check(err)

@@ -165,7 +165,7 @@ func (v *survey) inspectView(view pgschema.View) {
 		_, err = v.engine.Compile(st, nil)
 	}
 	coded := new(pgparse.Error)
-	if !errors.As(err, &coded) || strings.Contains(coded.Message, `"pg_`) || strings.Contains(coded.Message, "information_schema") {
+	if !errors.As(err, &coded) || strings.HasPrefix(coded.Missing, "pg_") || strings.HasPrefix(coded.Missing, "information_schema.") {
 		return
 	}
 	if slices.Contains([]string{pgparse.CodeUndefinedTable, pgparse.CodeUndefinedColumn, "42702"}, coded.Code) {

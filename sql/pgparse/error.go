@@ -28,6 +28,7 @@ type Error struct {
 	Message string
 	Help    string // advice for the user; may be empty
 	At      int    // 1-based byte position in the statement; 0 if unknown
+	Missing string // the table that does not exist, as the statement names it; may be empty
 }
 
 // Errorf returns an error with an SQLSTATE.

@@ -154,7 +154,7 @@ func MissingRelation(schema, name string, at int) error {
 		name = schema + "." + name
 	}
 	err := pgparse.Errorf(pgparse.CodeUndefinedTable, "relation %q does not exist", name)
-	err.At = at
+	err.At, err.Missing = at, name
 	return err.WithHint("SELECT * FROM aergo_tables lists the tables")
 }
 

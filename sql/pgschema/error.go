@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/refusals"
 	"aergo/ops/edit"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -118,32 +119,23 @@ func (t *Table) Violation(env *pgtype.Env, c *Constraint, row []pgtype.Value) er
 	return e
 }
 
-// RefusalOf returns the message with which a rule refused a write, without the leading table name. It returns
-// "" for any other error.
-func RefusalOf(err error) string {
-	if !errors.Is(err, edit.ErrBreaksRule) {
+// refusalOf returns the text with which a rule refused a write, or "" for any other error.
+func refusalOf(err error) string {
+	if !errors.Is(err, edit.ErrBreaksRule) || edit.IsViolation(err) {
 		return ""
 	}
-	_, reason, _ := strings.Cut(err.Error(), edit.ErrRefused.Error()+": ")
-	_, words, _ := strings.Cut(reason, ": ")
-	return words
+	return refusals.Text(err)
 }
-
-// The messages with which reference rules refuse a write. Blocks store them, so they never change.
-const (
-	refusalNoRow      = "there is no row in "
-	refusalReferredTo = "other rows refer to this one"
-)
 
 // BreaksReference reports whether a write was refused because of a reference to or from its row.
 func BreaksReference(err error) bool {
-	refusal := RefusalOf(err)
-	return refusal == refusalReferredTo || strings.HasPrefix(refusal, refusalNoRow)
+	refusal := refusalOf(err)
+	return refusals.ReferredTo.Matches(refusal) || refusals.NoParent.Matches(refusal)
 }
 
 // BrokenBy returns the constraint for which a write was refused, or nil.
 func (t *Table) BrokenBy(err error) *Constraint {
-	refusal := RefusalOf(err)
+	refusal := refusalOf(err)
 	at := slices.IndexFunc(t.Constraints, func(c *Constraint) bool {
 		if c.Kind == PrimaryKey {
 			return errors.Is(err, table.ErrRowExists)
@@ -158,20 +150,18 @@ func (t *Table) BrokenBy(err error) *Constraint {
 
 // matchesRefusal reports whether a refusal message comes from the rule that enforces c.
 func (t *Table) matchesRefusal(c *Constraint, refusal string) bool {
-	namesColumns := func(before, after string) bool {
-		list, ok := strings.CutPrefix(refusal, before)
-		names := strings.Split(strings.TrimSuffix(list, after), " and ")
-		return ok && slices.Equal(slices.Sorted(slices.Values(names)), slices.Sorted(slices.Values(t.Names(c.Columns))))
+	namesColumns := func(list string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(refusals.Columns(list))), slices.Sorted(slices.Values(t.Names(c.Columns))))
 	}
 	switch c.Kind {
 	case Unique:
-		return namesColumns("there is a row with this ", " already")
+		found, ok := refusals.Duplicate.Find(refusal)
+		return ok && namesColumns(found[0])
 	case ForeignKey:
-		return namesColumns(refusalNoRow+c.Table+" with this ", "")
+		found, ok := refusals.NoParent.Find(refusal)
+		return ok && found[0] == c.Table && namesColumns(found[1])
 	}
-	return slices.ContainsFunc([]string{c.Rule, "check (" + c.Check + ")"}, func(label string) bool {
-		return refusal == label+" does not hold" || strings.HasPrefix(refusal, label+": ")
-	})
+	return refusals.IsByCheck(refusal, c.Rule, c.Check)
 }
 
 // Explain converts the refusal of a write into the corresponding Postgres error, and returns other errors
@@ -184,11 +174,11 @@ func (t *Table) Explain(env *pgtype.Env, err error, row []pgtype.Value) error {
 		return t.Violation(env, c, row)
 	}
 
-	refusal := RefusalOf(err)
-	if name, ok := strings.CutSuffix(refusal, " is required"); ok && t.Column(name) >= 0 {
-		return t.nullError(env, name, row)
+	refusal := refusalOf(err)
+	if found, ok := refusals.Required.Find(refusal); ok && t.Column(found[0]) >= 0 {
+		return t.nullError(env, found[0], row)
 	}
-	if refusal == refusalReferredTo {
+	if refusals.ReferredTo.Matches(refusal) {
 		return &Error{Code: CodeForeignKey, Table: t.Name, Message: fmt.Sprintf("update or delete on table %q violates a foreign key constraint", t.Name)}
 	}
 	return err

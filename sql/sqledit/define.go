@@ -32,7 +32,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 			return nil
 		}
 		return st.ErrorAt("use CREATE TABLE IF NOT EXISTS to keep it; aergo schema "+t.name+" shows its columns",
-			"there is a table %s already", t.name)
+			"there is a table %s already", t.name).Because(dialect.NameTaken)
 	case st.Verb() != dialect.Create && !exists:
 		if d.Tolerant {
 			return nil
@@ -55,7 +55,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... changes its type",
 					"%s already has a column %s", t.name, c.Name)
 			}
-			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
+			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name).Because(dialect.NoColumn)
 		}
 		typ := sqlquery.TypeOf(c.Kind)
 		// Scripts written for aergo 0.2 may put any text into a new DATE, TIME or TIMESTAMP column, so such

@@ -95,7 +95,7 @@ func (t target) convert(st *dialect.Statement, name string, enc []byte) ([]byte,
 		return enc, nil
 	}
 	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns",
-		"%s has values of type %s, and '%.40s' is not one", name, typ, plain)
+		"%s has values of type %s, and '%.40s' is not one", name, typ, plain).Because(dialect.BadValue)
 }
 
 // keyOf returns the key of a row from the values of its key columns.
@@ -112,7 +112,7 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 			k, ok = format.KeyOf(value.TypeText, enc)
 		}
 		if !ok {
-			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is not one", name, typ, value.AppendPlain(nil, enc))
+			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is not one", name, typ, value.AppendPlain(nil, enc)).Because(dialect.BadValue)
 		}
 		key = append(key, k)
 	}
@@ -127,7 +127,7 @@ func (t target) errMissingKey(st *dialect.Statement, name string) error {
 		help = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name +
 			"), but two branches would give it to different rows"
 	}
-	return st.ErrorIn(name, help, "a row has no value for key column %s", name)
+	return st.ErrorIn(name, help, "a row has no value for key column %s", name).Because(dialect.NoKey)
 }
 
 // keyValues returns the values of columns that are in the key.
@@ -173,7 +173,7 @@ func (t target) resolveColumns(st *dialect.Statement, names []string) ([]string,
 		if at := slices.IndexFunc(all, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
 			out[i] = all[at]
 		} else if !t.schema.IsOpen() {
-			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE adds it", "%s has no column %s", t.name, name)
+			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE adds it", "%s has no column %s", t.name, name).Because(dialect.NoColumn)
 		}
 	}
 	return out, nil

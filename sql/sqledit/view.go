@@ -21,7 +21,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 		return err
 	}
 	if name, err := sqlquery.FindTable(x.ctx, x.source, d.Table, ""); err == nil {
-		return st.ErrorAt("give the view another name", "there is a table %s already", name)
+		return st.ErrorAt("give the view another name", "there is a table %s already", name).Because(dialect.NameTaken)
 	} else if !errors.Is(err, query.ErrNoTable) {
 		return err
 	}
@@ -33,7 +33,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	case had != "" && !d.Replaces && d.Tolerant:
 		return nil
 	case had != "" && !d.Replaces:
-		return st.ErrorAt("use CREATE OR REPLACE VIEW to change its query", "there is a view %s already", had)
+		return st.ErrorAt("use CREATE OR REPLACE VIEW to change its query", "there is a view %s already", had).Because(dialect.NameTaken)
 	}
 
 	columns, err := x.queries.Describe(st.ViewQuery())
@@ -67,7 +67,7 @@ func (x *executor) dropView(st *dialect.Statement, effect *Effect) error {
 	case err != nil || name == "" && st.Definition().Tolerant:
 		return err
 	case name == "":
-		return st.ErrorAt("SELECT * FROM aergo_views lists the views", "there is no view %s", st.Target())
+		return st.ErrorAt("SELECT * FROM aergo_views lists the views", "there is no view %s", st.Target()).Because(dialect.NoView)
 	}
 	effect.Table, effect.Rows = name, 1
 	return x.writeView(table.Del, name)

@@ -1,12 +1,11 @@
 package sqlquery
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"aergo/sql/dialect"
 	"aergo/table/decimal"
 )
 
@@ -60,7 +59,8 @@ func TruncateTime(at time.Time, unit string) (time.Time, error) {
 		n := (at.Year()*12 + int(at.Month()) - 1) / u.months * u.months
 		return time.Date(n/12, time.Month(n%12+1), 1, 0, 0, 0, 0, time.UTC), nil
 	}
-	return at, fmt.Errorf("%.40q is not a unit of time", unit)
+	return at, badArgument(dialect.OtherMistake, "use second, minute, hour, day, week, month, quarter, year or decade",
+		"%.40q is not a unit of time", unit)
 }
 
 // TimeField returns a field of a time, such as its year. The field "epoch" gives the seconds since 1970.
@@ -102,24 +102,28 @@ func TimeField(at time.Time, field string) (decimal.Number, error) {
 	case "isoyear":
 		n, _ = at.ISOWeek()
 	default:
-		return decimal.Number{}, fmt.Errorf("%.40q is not a part of a date", field)
+		return decimal.Number{}, badArgument(dialect.OtherMistake, "use year, isoyear, quarter, month, week, day, dow, isodow, doy, hour, minute, second or epoch",
+			"%.40q is not a part of a date", field)
 	}
 	return decimal.Int(int64(n)), nil
 }
 
 // ErrDateRange is returned for a date outside the years 1 to 9999.
-var ErrDateRange = errors.New("the date is outside the years 1 to 9999")
+var ErrDateRange = badArgument(dialect.OtherMistake, "use a smaller interval or number of seconds, or exclude such rows with WHERE",
+	"the date is outside the years 1 to 9999")
 
 // AddInterval adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its
 // last day is used.
 func AddInterval(at time.Time, interval string, times decimal.Number) (time.Time, error) {
 	months, nanoseconds, ok := parseInterval(interval)
 	if !ok {
-		return at, fmt.Errorf("%.40q is not an interval", interval)
+		return at, badArgument(dialect.OtherMistake, "write numbers with units, as in '1 month 2 days', or a time, as in '01:30:00'",
+			"%.40q is not an interval", interval)
 	}
 	months = months.Mul(times)
 	if months.Cmp(months.Truncate()) != 0 {
-		return at, fmt.Errorf("the interval has %s months, but only whole months can be added", months.Append(nil))
+		return at, badArgument(dialect.OtherMistake, "give the interval in days, as in '45 days'",
+			"the interval has %s months, but only whole months can be added", months.Append(nil))
 	}
 	n, fits := months.Truncate().Int64()
 	if !fits || n < -120_000 || n > 120_000 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"aergo/sql/dialect"
 )
 
 // FormatTime formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
@@ -26,7 +28,8 @@ func FormatTime(at time.Time, pattern string) (string, error) {
 		rest, isShort := strings.CutPrefix(pattern, "FM")
 		text, n := formatTimeField(at, rest)
 		if n == 0 {
-			return "", fmt.Errorf("to_char does not support the pattern %.20q", pattern)
+			return "", badArgument(dialect.OtherMistake, "use fields such as YYYY, MM, DD, HH24, MI and SS; put other letters in double quotes",
+				"to_char does not support the pattern %.20q", pattern)
 		}
 		if isShort {
 			text = strings.TrimRight(strings.TrimLeft(text[:len(text)-1], "0")+text[len(text)-1:], " ")

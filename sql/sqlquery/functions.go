@@ -3,7 +3,6 @@ package sqlquery
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"math"
 	"math/bits"
 	"strconv"
@@ -34,7 +33,7 @@ func (s *Session) register() error {
 		"num_div": decimal.Number.Quo, "num_mod": decimal.Number.Rem,
 	} {
 		divides := name == "num_div" || name == "num_mod"
-		add(name, 2, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) {
+		add(name, 2, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) {
 			if divides && n[1].Sign() == 0 {
 				return decimal.Number{}, false // NULL, as in SQLite
 			}
@@ -51,13 +50,13 @@ func (s *Session) register() error {
 			return a
 		},
 	} {
-		add(name, 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return do(n[0]), true }))
+		add(name, 1, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return do(n[0]), true }))
 	}
-	add("num_round", 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true }))
-	add("num_round", 2, decimalFunction(roundNumber))
-	add("num_cast", 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0], true }))
-	add("num_cast", 2, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
-	add("num_cast", 3, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return roundNumber([]decimal.Number{n[0], n[2]}) }))
+	add("num_round", 1, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true }))
+	add("num_round", 2, s.decimalFunction(roundNumber))
+	add("num_cast", 1, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0], true }))
+	add("num_cast", 2, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
+	add("num_cast", 3, s.decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return roundNumber([]decimal.Number{n[0], n[2]}) }))
 	add("num_typeof", 1, typeName)
 	add(string(dialect.ToNative), 1, textToNative)
 	add(string(dialect.ToBytes), 1, textToBytes)
@@ -76,13 +75,15 @@ func (s *Session) register() error {
 	})
 	add("int_neg", 1, s.integerFunction(func(a, _ int64) (int64, bool) { return -a, a != math.MinInt64 }))
 	add("int_trunc", 1, s.castToInteger)
-	add("int_whole", 1, wholeNumber)
-	add(dialect.RangeFunction, 1, rangeUnits)
+	add("int_whole", 1, s.wholeNumber)
+	add(dialect.RangeFunction, 1, s.rangeUnits)
 	add("upper", 1, changeCase(bytes.ToUpper))
 	add("lower", 1, changeCase(bytes.ToLower))
 	for _, name := range [...]string{"sum", "avg", "total"} {
 		if err == nil {
-			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction { return &sumAggregate{name: name} })
+			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction {
+				return &sumAggregate{session: s, name: name}
+			})
 		}
 	}
 	return err
@@ -99,8 +100,8 @@ func changeCase(change func([]byte) []byte) sqlite3.ScalarFunction {
 
 // rangeUnits implements the SQL function [dialect.RangeFunction], which converts an exact number to
 // millionths.
-func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := numberArg(to, args[0])
+func (s *Session) rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
+	n, ok := s.numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -108,7 +109,8 @@ func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
 		to.ResultInt64(units)
 		return
 	}
-	to.ResultError(fmt.Errorf("%.40s has too many digits for RANGE, which takes 12 digits and %d decimal places", n.Append(nil), dialect.RangePlaces))
+	s.reject(to, badArgument(dialect.OtherMistake, "round or divide the values in ORDER BY, as in round(x, 6)",
+		"%.40s has too many digits for RANGE, which takes 12 digits and %d decimal places", n.Append(nil), dialect.RangePlaces))
 }
 
 // numberOf converts a value that is not NULL to a number.
@@ -126,48 +128,49 @@ func numberOf(v sqlite3.Value) (decimal.Number, error) {
 		}
 	}
 	if v.Type() == sqlite3.TEXT && len(v.RawText()) == 0 {
-		return decimal.Number{}, fmt.Errorf("an empty string%s", notNumber)
+		return decimal.Number{}, badArgument(dialect.BadValue, "exclude such rows with WHERE",
+			"an empty string is not a number")
 	}
-	return decimal.Number{}, fmt.Errorf("'%.40s'%s", v.Text(), notNumber)
+	return decimal.Number{}, badArgument(dialect.BadValue, "exclude such rows with WHERE",
+		"'%.40s' is not a number", v.Text())
 }
-
-const notNumber = " is not a number"
 
 // numberArg returns a function's argument as a number. It returns false for NULL, and for a value that is not
 // a number; in that case it also fails the statement.
-func numberArg(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
+func (s *Session) numberArg(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
 	if v.Type() == sqlite3.NULL {
 		return decimal.Number{}, false
 	}
 	n, err := numberOf(v)
 	if err != nil {
-		to.ResultError(err)
+		s.reject(to, err)
 	}
 	return n, err == nil
 }
 
 // decimalFunction adapts a function on exact numbers for SQLite. The result is NULL if an argument is NULL,
 // or if do returns false.
-func decimalFunction(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
+func (s *Session) decimalFunction(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
 	var scratch []byte
 	var numbers [3]decimal.Number
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for i, a := range args {
 			var ok bool
-			if numbers[i], ok = numberArg(to, a); !ok {
+			if numbers[i], ok = s.numberArg(to, a); !ok {
 				return
 			}
 		}
 		if n, ok := do(numbers[:len(args)]); ok {
-			scratch = setNumberResult(to, n, scratch)
+			scratch = s.setNumberResult(to, n, scratch)
 		}
 	}
 }
 
 // setNumberResult sets the result of a function to n. It returns the scratch buffer for reuse.
-func setNumberResult(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
+func (s *Session) setNumberResult(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
 	if n.IsTooLong() {
-		to.ResultError(fmt.Errorf("a number has more than %d digits", decimal.MaxDigits))
+		s.reject(to, badArgument(dialect.OtherMistake, "round the intermediate results, or exclude such rows with WHERE",
+			"a number has more than %d digits", decimal.MaxDigits))
 		return scratch
 	}
 	scratch = n.Append(scratch[:0])
@@ -261,7 +264,7 @@ func magnitude(n int64) uint64 {
 
 // castToInteger is CAST(x AS INTEGER).
 func (s *Session) castToInteger(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := numberArg(to, args[0])
+	n, ok := s.numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -273,35 +276,37 @@ func (s *Session) castToInteger(to sqlite3.Context, args ...sqlite3.Value) {
 }
 
 // wholeNumber converts an operand of a bitwise operator.
-func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := numberArg(to, args[0])
+func (s *Session) wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
+	n, ok := s.numberArg(to, args[0])
 	if !ok {
 		return
 	}
 	if small, fits := n.Int64(); fits {
 		to.ResultInt64(small)
 	} else {
-		to.ResultError(fmt.Errorf("%s is not a 64-bit integer, which bitwise operators need", n.Append(nil)))
+		s.reject(to, badArgument(dialect.OtherMistake, "use whole numbers that fit in 64 bits, or exclude such rows with WHERE",
+			"%s is not a 64-bit integer, which bitwise operators need", n.Append(nil)))
 	}
 }
 
 // sumAggregate adds up numbers, for sum, avg and total.
 type sumAggregate struct {
-	name  string
-	sum   decimal.Number
-	count int64
+	session *Session
+	name    string
+	sum     decimal.Number
+	count   int64
 }
 
 // Step implements sqlite3.AggregateFunction.
 func (a *sumAggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := numberArg(to, args[0]); ok {
+	if n, ok := a.session.numberArg(to, args[0]); ok {
 		a.count, a.sum = a.count+1, a.sum.Add(n)
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
 func (a *sumAggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := numberArg(to, args[0]); ok {
+	if n, ok := a.session.numberArg(to, args[0]); ok {
 		a.count, a.sum = a.count-1, a.sum.Sub(n)
 	}
 }
@@ -311,8 +316,8 @@ func (a *sumAggregate) Value(to sqlite3.Context) {
 	switch {
 	case a.count == 0 && a.name != "total": // NULL
 	case a.name == "avg":
-		setNumberResult(to, a.sum.Quo(decimal.Int(a.count)), nil)
+		a.session.setNumberResult(to, a.sum.Quo(decimal.Int(a.count)), nil)
 	default:
-		setNumberResult(to, a.sum, nil)
+		a.session.setNumberResult(to, a.sum, nil)
 	}
 }

@@ -2,7 +2,6 @@ package sqlquery
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/sql/dialect"
 	"aergo/table/value"
 )
 
@@ -19,14 +19,15 @@ import (
 func (s *Session) registerPostgres() (err error) {
 	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
 		if err == nil {
-			err = s.conn.CreateFunction(name, arguments, pure, strictFunction(do))
+			err = s.conn.CreateFunction(name, arguments, pure, s.strictFunction(do))
 		}
 	}
 
 	for _, t := range [...]value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ} {
 		add("as_"+t.String(), 1, withTimeArgument(0, func(at time.Time, typ value.Type, _ []sqlite3.Value) (any, error) {
 			if typ == value.TypeTime && t != typ {
-				return nil, errors.New("a time has no date")
+				return nil, badArgument(dialect.OtherMistake, "give a date with the time, as in '2024-01-31 14:30:00'",
+					"a time has no date")
 			}
 			return formatTimeResult(at, t, nil)
 		}))
@@ -53,7 +54,7 @@ func (s *Session) registerPostgres() (err error) {
 
 // strictFunction adapts a function that returns a string or a bool for SQLite. The result is NULL if any
 // argument is NULL.
-func strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
+func (s *Session) strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for _, a := range args {
 			if a.Type() == sqlite3.NULL {
@@ -62,7 +63,7 @@ func strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFu
 		}
 		result, err := do(args)
 		if text, isText := result.(string); err != nil {
-			to.ResultError(err)
+			s.reject(to, err)
 		} else if isText {
 			to.ResultText(text)
 		} else {
@@ -79,7 +80,8 @@ func withTimeArgument(argument int, do dateFunction) func(args []sqlite3.Value) 
 	return func(args []sqlite3.Value) (any, error) {
 		at, typ, ok := value.ParseDate(args[argument].RawText())
 		if !ok {
-			return nil, fmt.Errorf("'%.40s' is not a date or time in ISO 8601", args[argument].Text())
+			return nil, badArgument(dialect.BadDate, "write it as in '2024-01-31' or '2024-01-31 14:30:00', or exclude such rows with WHERE",
+				"'%.40s' is not a date or time in ISO 8601", args[argument].Text())
 		}
 		return do(at.UTC(), typ, args)
 	}
@@ -144,7 +146,8 @@ const maxPatternBytes = 256 << 10
 
 func checkPattern(pattern sqlite3.Value) error {
 	if len(pattern.RawText()) > maxPatternBytes {
-		return fmt.Errorf("the pattern has more than %d KiB", maxPatternBytes>>10)
+		return badArgument(dialect.TooComplex, "use a shorter pattern, or several joined with OR",
+			"the pattern has more than %d KiB", maxPatternBytes>>10)
 	}
 	return nil
 }
@@ -194,7 +197,8 @@ func likeAsGlob(args []sqlite3.Value) (any, error) {
 		escaped = false
 	}
 	if escaped {
-		return nil, errors.New("the LIKE pattern ends with its escape character")
+		return nil, badArgument(dialect.OtherMistake, "double the escape character to match it, or remove it",
+			"the LIKE pattern ends with its escape character")
 	}
 	return b.String(), nil
 }
@@ -203,7 +207,8 @@ func likeAsGlob(args []sqlite3.Value) (any, error) {
 func splitPart(args []sqlite3.Value) (any, error) {
 	text, separator, n := args[0].Text(), args[1].Text(), args[2].Int64()
 	if n < 1 {
-		return nil, errors.New("split_part numbers the parts from 1")
+		return nil, badArgument(dialect.OtherMistake, "use 1 for the first part, as in split_part('a,b', ',', 1)",
+			"split_part numbers the parts from 1")
 	}
 	for part := range strings.SplitSeq(text, cmp.Or(separator, text+".")) {
 		n--

@@ -213,68 +213,6 @@ func (s *Session) readRows(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.K
 	return p.end()
 }
 
-// translateError translates an error of SQLite.
-func (s *Session) translateError(q *dialect.Query, err error) error {
-	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
-	switch {
-	case s.ctx.Err() != nil:
-		return s.ctx.Err()
-	case s.needsRetry:
-		return errRetry
-	case s.failed != nil:
-		return s.failed
-	case strings.Contains(detail, "integer overflow") && !s.bigIntegers:
-		s.needsRetry, s.bigIntegers = true, true
-		return errRetry
-	case errors.Is(err, sqlite3.FULL):
-		return s.errTooMuchToSort()
-	case errors.Is(err, sqlite3.TOOBIG):
-		return fmt.Errorf("%w: a value is larger than %d MB", ErrLimit, s.valueBytes>>20)
-	}
-	help := adviceForArgument(detail)
-	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
-		help = q.Help(name)
-		detail, _, _ = strings.Cut(detail, " - ") // drop SQLite's own hint
-	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
-		help = dialect.AdviceForFunction(name)
-	} else if strings.HasSuffix(detail, notNumber) {
-		help = "exclude such rows with WHERE"
-	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
-		help = dialect.KeywordHelp(word)
-	}
-	at := 0
-	if e := new(sqlite3.Error); errors.As(err, &e) && e.SQL() != "" {
-		at = len(q.Text) - len(e.SQL())
-	}
-	return q.ErrorAt(at, help, "%s", detail)
-}
-
-// adviceForArgument returns a hint for an error in which a function rejected a value, or "" for any other
-// error. It matches on the text, because SQLite keeps nothing else of a function's error.
-func adviceForArgument(detail string) string {
-	for _, a := range [...]struct{ text, advice string }{
-		{" is not a unit of time", "use second, minute, hour, day, week, month, quarter, year or decade"},
-		{" is not a part of a date", "use year, isoyear, quarter, month, week, day, dow, isodow, doy, hour, minute, second or epoch"},
-		{"the date is outside the years ", "use a smaller interval or number of seconds, or exclude such rows with WHERE"},
-		{" is not an interval", "write numbers with units, as in '1 month 2 days', or a time, as in '01:30:00'"},
-		{"only whole months can be added", "give the interval in days, as in '45 days'"},
-		{"to_char does not support the pattern ", "use fields such as YYYY, MM, DD, HH24, MI and SS; put other letters in double quotes"},
-		{"a number has more than ", "round the intermediate results, or exclude such rows with WHERE"},
-		{"which bitwise operators need", "use whole numbers that fit in 64 bits, or exclude such rows with WHERE"},
-		{"too many digits for RANGE", "round or divide the values in ORDER BY, as in round(x, 6)"},
-		{"a time has no date", "give a date with the time, as in '2024-01-31 14:30:00'"},
-		{" is not a date or time in ISO 8601", "write it as in '2024-01-31' or '2024-01-31 14:30:00', or exclude such rows with WHERE"},
-		{"the pattern has more than ", "use a shorter pattern, or several joined with OR"},
-		{"ends with its escape character", "double the escape character to match it, or remove it"},
-		{"split_part numbers the parts from 1", "use 1 for the first part, as in split_part('a,b', ',', 1)"},
-	} {
-		if strings.Contains(detail, a.text) {
-			return a.advice
-		}
-	}
-	return ""
-}
-
 // bind binds the values of a statement's parameters. A parameter without a value is NULL.
 func bind(st *sqlite3.Stmt, values []any) error {
 	for i, v := range values {

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/sql/dialect"
 	"aergo/table"
 )
 
@@ -30,7 +31,10 @@ const StatementSteps = 1_000_000_000
 var ErrStepBudget = errors.New("the contract functions take too many steps")
 
 // CallError says why a query cannot call a function.
-type CallError struct{ Words, Help string }
+type CallError struct {
+	Words, Help string
+	Mistake     dialect.Mistake
+}
 
 func (r *CallError) Error() string { return r.Words }
 
@@ -125,7 +129,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	}
 	const list = "SELECT * FROM aergo_functions lists the functions that a query can call"
 	if found == nil {
-		return ContractFunction{}, &CallError{"there is no contract " + contract, list}
+		return ContractFunction{}, &CallError{"there is no contract " + contract, list, dialect.NoFunction}
 	}
 
 	names = nil
@@ -134,7 +138,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	}
 	at := indexFold(name, names)
 	if at < 0 || found.Functions[at].Private {
-		return ContractFunction{}, &CallError{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
+		return ContractFunction{}, &CallError{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list, dialect.NoFunction}
 	}
 
 	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, contracts: c}
@@ -159,7 +163,7 @@ func (f ContractFunction) refuseWriting() error {
 		command = append(command, strings.ToUpper(p.Name))
 	}
 	return &CallError{fmt.Sprintf("%s.%s changes data, so a query cannot call it", f.Contract, f.Name),
-		strings.Join(command, " ") + " calls it"}
+		strings.Join(command, " ") + " calls it", dialect.OtherMistake}
 }
 
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps

@@ -39,7 +39,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 // callErrorWithHint turns a refusal to call a function into an error about the statement.
 func callErrorWithHint(err error) error {
 	if refusal := new(CallError); errors.As(err, &refusal) {
-		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help}
+		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help, Mistake: refusal.Mistake}
 	}
 	return err
 }
@@ -66,7 +66,7 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 			"call the functions on fewer rows: narrow the query with WHERE or LIMIT")
 	}
 	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
-		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail)
+		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail).Because(e.Mistake)
 	}
 	if err != nil {
 		to.ResultError(s.fail(err))

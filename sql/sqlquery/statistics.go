@@ -16,6 +16,7 @@ func (s *Session) registerStatistics() error {
 	for name, kind := range map[string]variance{
 		"num_var_pop": {}, "num_var_samp": {isSample: true}, "num_stddev_pop": {isRoot: true}, "num_stddev_samp": {isSample: true, isRoot: true},
 	} {
+		kind.session = s
 		err = errors.Join(err, s.conn.CreateWindowFunction(name, 1, pure, func() sqlite3.AggregateFunction { return new(kind) }))
 	}
 	return err
@@ -24,6 +25,7 @@ func (s *Session) registerStatistics() error {
 // variance computes a variance or a standard deviation. Its sums are exact, so no precision is lost when the
 // numbers are large and close together.
 type variance struct {
+	session          *Session
 	isSample, isRoot bool
 
 	count        int64
@@ -32,14 +34,14 @@ type variance struct {
 
 // Step implements sqlite3.AggregateFunction.
 func (v *variance) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := numberArg(to, args[0]); ok {
+	if n, ok := v.session.numberArg(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count+1, v.sum.Add(n), v.squares.Add(n.Mul(n))
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
 func (v *variance) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := numberArg(to, args[0]); ok {
+	if n, ok := v.session.numberArg(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count-1, v.sum.Sub(n), v.squares.Sub(n.Mul(n))
 	}
 }
@@ -57,9 +59,9 @@ func (v *variance) Value(to sqlite3.Context) {
 	count := decimal.Int(v.count)
 	numerator, denominator := count.Mul(v.squares).Sub(v.sum.Mul(v.sum)), count.Mul(decimal.Int(degrees))
 	if v.isRoot {
-		setNumberResult(to, rootOfQuotient(numerator, denominator, v.sum.Scale()), nil)
+		v.session.setNumberResult(to, rootOfQuotient(numerator, denominator, v.sum.Scale()), nil)
 	} else {
-		setNumberResult(to, numerator.Quo(denominator), nil)
+		v.session.setNumberResult(to, numerator.Quo(denominator), nil)
 	}
 }
 
@@ -110,7 +112,7 @@ func (m *median) chargeMemory(v sqlite3.Value, sign int64) {
 
 // Step implements sqlite3.AggregateFunction.
 func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := numberArg(to, args[0])
+	n, ok := m.session.numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -129,7 +131,7 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 
 // Inverse implements sqlite3.WindowFunction.
 func (m *median) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := numberArg(to, args[0])
+	n, ok := m.session.numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -161,9 +163,9 @@ func (m *median) Value(to sqlite3.Context) {
 	m.sort()
 	switch half := len(m.numbers) / 2; {
 	case len(m.numbers)%2 == 1:
-		setNumberResult(to, m.numbers[half], nil)
+		m.session.setNumberResult(to, m.numbers[half], nil)
 	case half > 0:
-		setNumberResult(to, m.numbers[half-1].Add(m.numbers[half]).Quo(decimal.Int(2)), nil)
+		m.session.setNumberResult(to, m.numbers[half-1].Add(m.numbers[half]).Quo(decimal.Int(2)), nil)
 	}
 }
 

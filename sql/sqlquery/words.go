@@ -46,7 +46,11 @@ func (s *Session) rankFunction(setResult func(to sqlite3.Context, rank float64))
 			var err error
 			lastText = string(patternText)
 			if pattern, err = fulltext.Parse(lastText); err != nil {
-				to.ResultError(s.fail(s.query.ErrorAt(0, patternHelp, "%v", err)))
+				refusal := s.query.ErrorAt(0, patternHelp, "%v", err)
+				if errors.Is(err, fulltext.ErrLongPattern) {
+					refusal.Mistake = dialect.TooComplex
+				}
+				to.ResultError(s.fail(refusal))
 				return
 			}
 		}

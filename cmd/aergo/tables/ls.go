@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/link"
+	"aergo/contract/refusals"
 	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -55,11 +54,7 @@ func (a Commands) Ls() *cobra.Command {
 // quote (a proven copy of another ledger's row) that its link now refuses. The cause is then in the other
 // ledger, and not in an edit of this repository.
 func hasVoidQuote(err error) bool {
-	if !errors.Is(err, repo.ErrStale) {
-		return false
-	}
-	_, refusal, _ := strings.Cut(err.Error(), link.Contract+".")
-	return link.IsVoidQuote(link.Contract + "." + refusal)
+	return errors.Is(err, repo.ErrStale) && refusals.VoidQuote.Matches(refusals.Text(err))
 }
 
 func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {

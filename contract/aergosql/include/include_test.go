@@ -48,7 +48,7 @@ func TestEachLineKnowsItsFile(t *testing.T) {
 	if err != nil || again.Text != s.Text || again.DescribeLine(4) != "line 4" {
 		t.Errorf("it is set again as %q: %v", again.Text, err)
 	}
-	wrong := errors.New("contract: line 6, column 2: no")
+	wrong := fmt.Errorf("contract: %w", &lang.Error{Line: 6, Column: 2, Message: "no"})
 	if got := s.Explain(wrong); got.Error() != "contract: b.sql, line 2, column 2: no" || !errors.Is(got, wrong) {
 		t.Error(got)
 	}

@@ -1,11 +1,12 @@
 package include
 
 import (
+	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
 )
 
 // Source is a contract's source with its INCLUDE lines expanded.
@@ -34,16 +35,14 @@ func (s Source) DescribeLine(line int) string {
 	return fmt.Sprintf("%s, line %d", file, within)
 }
 
-// Explain rewrites the line number in an error about s.Text to the original file and line. It parses the
-// error's message, because an error from a daemon has lost its type.
+// Explain rewrites the line number in an error about s.Text to the original file and line.
 func (s Source) Explain(err error) error {
-	before, rest, _ := strings.Cut(err.Error(), "line ")
-	digits, after, found := strings.Cut(rest, ", column ")
-	line, notNumber := strconv.Atoi(digits)
-	if !found || notNumber != nil {
+	at, ok := errors.AsType[*lang.Error](err)
+	if !ok || at.Line == 0 {
 		return err
 	}
-	return locatedError{err, before + s.DescribeLine(line) + ", column " + after}
+	located := fmt.Sprintf("%s, column %d: %s", s.DescribeLine(at.Line), at.Column, at.Message)
+	return locatedError{err, strings.Replace(err.Error(), at.Error(), located, 1)}
 }
 
 type locatedError struct {

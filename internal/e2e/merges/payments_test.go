@@ -96,7 +96,7 @@ func (b *bank) play(step string) (balances [3]int) {
 	case "drop":
 		_, err = b.r.DropExcluded(ctx, "", "")
 	}
-	if err != nil && strings.Contains(err.Error(), merge.LostRevertText) { // the hint must help
+	if errors.Is(err, merge.ErrLostRevert) { // the hint must help
 		b.lostReverts++
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: words[2], Mode: object.ModeOurs})
 		must.Do(b.t, err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -236,22 +235,26 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, snaps
 // plan returns the next step for each person who needs changes, and descriptions of the changes that cannot
 // be made.
 func (d *planner) plan(snapshot people.Snapshot, refused map[string]error) (steps []step, troubles []string) {
+	isOld, hasTrouble := !editions.Of(d.edition).AdditionalKeys, false
 	for _, p := range snapshot.People {
 		s := d.next(p)
 		if err := refused[p.Name]; err != nil {
-			s = step{trouble: fmt.Sprintf("%s: %v", p.Name, err)}
+			s = step{trouble: fmt.Errorf("%s: %w", p.Name, err)}
 		}
 
 		if len(s.changes) > 0 {
 			steps = append(steps, s)
 		}
-		if s.trouble != "" {
-			troubles = append(troubles, s.trouble)
+		if s.trouble == nil {
+			continue
+		}
+		hasTrouble = true
+		if !isOld || !errors.Is(s.trouble, directory.ErrEdition) {
+			troubles = append(troubles, s.trouble.Error())
 		}
 	}
 
-	if !editions.Of(d.edition).AdditionalKeys && len(troubles) > 0 { // report the old edition once, not for each person
-		troubles = slices.DeleteFunc(troubles, func(t string) bool { return strings.HasSuffix(t, directory.ErrEdition.Error()) })
+	if isOld && hasTrouble { // report the old edition once, not for each person
 		troubles = append(troubles, "its edition does not support keys stored by a host; run aergo upgrade")
 	}
 	return steps, troubles

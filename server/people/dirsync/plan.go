@@ -7,6 +7,7 @@
 package dirsync
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,7 +29,7 @@ type planner struct {
 type step struct {
 	person  string
 	changes []directory.Change
-	trouble string // describes a change that cannot be made; empty if there is none
+	trouble error // describes a change that cannot be made; nil if there is none
 }
 
 // grantedTeams returns the roles to which a Directory grants any right.
@@ -54,11 +55,11 @@ func (d *planner) next(p *people.Person) step {
 	switch {
 	case p.Name == d.Owner.Name && (slices.Contains(p.Keys(), d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
 		if p.Left {
-			s.trouble = p.Name + " is revoked, but still owns it"
+			s.trouble = errors.New(p.Name + " is revoked, but still owns it")
 		}
 	case p.Left:
 		if known != nil && known.Key != (directory.Key{}) {
-			s.trouble = fmt.Sprintf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
+			s.trouble = fmt.Errorf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
 		}
 	case known != nil && d.isSamePerson(p):
 		return d.update(s, p, *known)
@@ -66,7 +67,7 @@ func (d *planner) next(p *people.Person) step {
 		return d.restore(s, p)
 	case !slices.ContainsFunc(d.granted, p.In):
 	case known != nil:
-		s.trouble = fmt.Sprintf("its Directory has a different %s; if that is the same person, run aergo people key %[1]s %x", p.Name, known.Key)
+		s.trouble = fmt.Errorf("its Directory has a different %s; if that is the same person, run aergo people key %[1]s %x", p.Name, known.Key)
 	default:
 		return d.addIfAllowed(s, admissionChange(p, d.granted))
 	}
@@ -114,7 +115,7 @@ func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
 // the reason in s instead.
 func (d *planner) addIfAllowed(s step, c directory.Change) step {
 	if err := d.Allows(d.edition, c); err != nil {
-		s.trouble = fmt.Sprintf("%s: %v", s.person, err)
+		s.trouble = fmt.Errorf("%s: %w", s.person, err)
 	} else {
 		s.changes = append(s.changes, c)
 	}
@@ -164,7 +165,7 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 
 	roles := rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), d.granted)
 	if slices.ContainsFunc(d.granted, func(team string) bool { return p.In(team) && !slices.Contains(roles, team) }) {
-		s.trouble = fmt.Sprintf("%s is in more teams with rights here than the %d that a Directory can list", p.Name, people.MaxRoles)
+		s.trouble = fmt.Errorf("%s is in more teams with rights here than the %d that a Directory can list", p.Name, people.MaxRoles)
 	}
 	since := sinceOf(p, known.Since)
 	if !slices.Equal(roles, known.Roles) || since != known.Since {
@@ -178,7 +179,7 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 		case !taken && k != d.Founder.Key:
 			s = d.addIfAllowed(s, directory.Change{Attach: &directory.KeyOf{Name: p.Name, Key: k}, Kept: p.Kept && k == p.Key})
 		case record.Identity != p.Name:
-			s.trouble = fmt.Sprintf("its Directory has the key %s of %s under another name", k.Short(), p.Name)
+			s.trouble = fmt.Errorf("its Directory has the key %s of %s under another name", k.Short(), p.Name)
 		}
 	}
 	return s
@@ -197,7 +198,7 @@ func (d *planner) restore(s step, p *people.Person) step {
 	case !known && slices.ContainsFunc(p.Former, wasKept):
 		return d.addIfAllowed(s, directory.Change{Rotate: &directory.Rotation{Name: p.Name, Key: p.Key}, Kept: p.Kept})
 	default:
-		s.trouble = "its Directory has revoked " + p.Name
+		s.trouble = errors.New("its Directory has revoked " + p.Name)
 	}
 	return s
 }

@@ -1,0 +1,72 @@
+package sqlquery
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+)
+
+// argumentError says why one of our SQL functions rejects a value.
+type argumentError struct {
+	mistake    dialect.Mistake
+	text, help string
+}
+
+func (e *argumentError) Error() string { return e.text }
+
+func badArgument(mistake dialect.Mistake, help, format string, args ...any) error {
+	return &argumentError{mistake: mistake, text: fmt.Sprintf(format, args...), help: help}
+}
+
+// reject makes err the result of a function. It keeps an *argumentError, of which SQLite would return only
+// the text.
+func (s *Session) reject(to sqlite3.Context, err error) {
+	if _, ok := errors.AsType[*argumentError](err); ok {
+		err = s.fail(err)
+	}
+	to.ResultError(err)
+}
+
+// translateError translates an error of SQLite.
+func (s *Session) translateError(q *dialect.Query, err error) error {
+	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
+	rejected, isRejected := errors.AsType[*argumentError](s.failed)
+	switch {
+	case s.ctx.Err() != nil:
+		return s.ctx.Err()
+	case s.needsRetry:
+		return errRetry
+	case isRejected:
+		return q.ErrorAt(0, rejected.help, "%s", rejected.text).Because(rejected.mistake)
+	case s.failed != nil:
+		return s.failed
+	case strings.Contains(detail, "integer overflow") && !s.bigIntegers:
+		s.needsRetry, s.bigIntegers = true, true
+		return errRetry
+	case errors.Is(err, sqlite3.FULL):
+		return s.errTooMuchToSort()
+	case errors.Is(err, sqlite3.TOOBIG):
+		return fmt.Errorf("%w: a value is larger than %d MB", ErrLimit, s.valueBytes>>20)
+	}
+
+	help, mistake := "", dialect.OtherMistake
+	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
+		help, mistake = q.Help(name), dialect.NoColumn
+		detail, _, _ = strings.Cut(detail, " - ") // drop SQLite's own hint
+	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
+		help, mistake = dialect.AdviceForFunction(name), dialect.NoFunction
+	} else if strings.HasPrefix(detail, "ambiguous column") {
+		mistake = dialect.AmbiguousColumn
+	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
+		help = dialect.KeywordHelp(word)
+	}
+	at := 0
+	if e := new(sqlite3.Error); errors.As(err, &e) && e.SQL() != "" {
+		at = len(q.Text) - len(e.SQL())
+	}
+	return q.ErrorAt(at, help, "%s", detail).Because(mistake)
+}
