@@ -405,6 +405,9 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	if n.states[s.Head] == nil || n.states[s.Final] == nil {
 		return fmt.Errorf("%w: it lacks blocks that the consensus engine needs", ErrDamaged)
 	}
+	if err := n.restoreSnapshots(records, n.states[s.Final]); err != nil {
+		return fmt.Errorf("%s: %w", journalFile, err)
+	}
 	n.headRoll.Store(n.head.roll)
 	n.handover, n.followsUntil = handover{}, 0
 	n.recentFinal = n.finalize(n.states[s.Final])

@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/internal/test/chains"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -83,4 +87,34 @@ func TestWriteOfAStalledChainIsProven(t *testing.T) {
 		w.awaitAgreement(2)
 		alone.awaitProof()
 	})
+}
+
+// A node that restarts reads its last blocks from the journal, and does not execute them again. It must still
+// get their proof, since a network at rest makes no later block.
+func TestRestartedNodeProvesTheLastWrite(t *testing.T) {
+	for _, engine := range []string{directory.DPoS, directory.Instant, directory.Raft} {
+		t.Run(engine, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
+				w := newWorldWithEngine(t, engine, 4)
+				w.startAll()
+				first, crashed := w.member("d0"), w.member("d2")
+				for at, rows := 0, 2; ; at, rows = at+tier.Stride(t), rows+1 {
+					crashAt := crashed.disk.Ops() + at
+					crashed.disk.SetPlan(faultfs.CrashAt(crashAt))
+					first.submitFinal("d0", repotest.PutLine(fmt.Sprint("row ", at), 1))
+					first.awaitProof()
+					<-time.After(slot) // simulated time, in which the others finish
+					isPastLastWrite := crashed.disk.Ops() < crashAt
+
+					crashed.kill(nil)
+					crashed.start()
+					w.awaitAgreement(rows)
+					crashed.awaitProof()
+					if isPastLastWrite {
+						return
+					}
+				}
+			})
+		})
+	}
 }

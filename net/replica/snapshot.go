@@ -158,6 +158,45 @@ func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 	return &snapshot{state: state, journalBase: n.baseAt(m)}
 }
 
+// restoreSnapshots gives a parentSnapshot to the replayed blocks that may still need a proof: those that are
+// not final, and the newest final block with content. Without it, the node would ignore their certificates.
+func (n *Node) restoreSnapshots(records []consensus.Record, final *blockState) error {
+	for _, s := range n.states {
+		if !s.idle && s.height > final.height {
+			state, _ := n.engine.State(s.parent.id) // nil on an abandoned fork
+			s.parentSnapshot = n.snapshotAt(s.parent, state)
+		}
+	}
+
+	last := final
+	for last.idle && last.parent != nil {
+		last = last.parent
+	}
+	if last.idle || last.height <= min(n.proofs.savedHeight, n.proofs.restored.height()) {
+		return nil
+	}
+
+	// The engine has dropped the states below its final block. Another that stops before last still has it.
+	end := slices.IndexFunc(records, func(r consensus.Record) bool { return holdsBlock(r, last.id) })
+	earlier, err := n.rules.Load().NewEngine(nil, records[:end])
+	if err != nil {
+		return err
+	}
+	state, _ := earlier.State(last.parent.id)
+	last.parentSnapshot = n.snapshotAt(last.parent, state)
+	return nil
+}
+
+// holdsBlock reports whether r is a record of the block with the given ID.
+func holdsBlock(r consensus.Record, id object.Hash) bool {
+	data, err := r.Block()
+	if err != nil || data == nil {
+		return false
+	}
+	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	return err == nil && b.ID == id
+}
+
 // baseAt returns the [journalBase], the starting state, for a journal that begins after the block m. The
 // block must belong to the current epoch.
 func (n *Node) baseAt(m *blockState) journalBase {

@@ -21,6 +21,7 @@ func TestMain(m *testing.M) {
 		TestNodeSurvivesLostFilesButStopsOnDamagedJournal,
 		TestHonestDelegatesContinueDespiteLyingDelegate,
 		TestNodesSurviveCrashes,
+		TestRestartedNodeProvesTheLastWrite,
 		TestNodesAgreeAfterRandomFaults,
 	)
 	m.Run()
