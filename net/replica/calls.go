@@ -68,6 +68,7 @@ func (n *Node) submitCall(ctx context.Context, c *call) error {
 	var cause error
 	select {
 	case err := <-c.done:
+		n.yield("caller")
 		return err
 	case <-n.quit:
 		cause = ErrStopped

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/consensus"
@@ -35,8 +36,8 @@ const stuckAttempts = 2
 // fetched. The peers may have pruned it.
 func (n *Node) catchUpIfStuck(b *consensus.Block) {
 	var best peer.ID
-	for id, height := range n.peerFinals {
-		if height > max(b.Height, n.peerFinals[best]) {
+	for _, id := range slices.Sorted(maps.Keys(n.peerFinals)) {
+		if n.peerFinals[id] > max(b.Height, n.peerFinals[best]) {
 			best = id
 		}
 	}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -24,7 +25,8 @@ func TestConflictsOfTwoForks(t *testing.T) {
 		first.submit("submitted")
 		w.awaitAgreement(2)
 		sides := map[string]int{"d0": 10, "d3": 20}
-		for name, n := range sides {
+		for _, name := range slices.Sorted(maps.Keys(sides)) {
+			n := sides[name]
 			must.Do(t, first.node.Do(ctx, first.repo, func(r *repo.Repo) error {
 				repotest.CheckoutNew(t, r, ref.Name(name))
 				repotest.Apply(t, r, repotest.PutLine("merged", n), fmt.Sprintf(`{"op":"incr","table":"t","key":"first","fields":{"n":%d}}`, n))
@@ -41,18 +43,20 @@ func TestConflictsOfTwoForks(t *testing.T) {
 
 		w.split(map[string]bool{"d0": true, "d1": true})
 		merged := make(chan error, len(sides))
-		for name, n := range sides {
+		for _, name := range slices.Sorted(maps.Keys(sides)) {
+			n := sides[name]
 			m := w.member(name)
 			_, err := m.repo.SubmitLines(ctx, repotest.Lines(repotest.PutLine("submitted", n)), repo.SubmitRequest{As: "d0", Branch: "master"})
 			must.Do(t, err)
-			go func() {
+			w.spawn(func() {
 				merged <- m.node.Do(ctx, m.repo, func(r *repo.Repo) error {
 					_, err := r.Merge(ctx, repo.MergeRequest{Source: name, Into: "master"})
 					return err
 				})
-			}()
+			})
 		}
-		for name, n := range sides {
+		for _, name := range slices.Sorted(maps.Keys(sides)) {
+			n := sides[name]
 			must.Become(t, "its own work in the fork of "+name, func() bool {
 				return w.member(name).intAt("network/master", "merged") == n && w.member(name).intAt("network/master", "submitted") == n
 			})

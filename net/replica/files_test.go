@@ -238,7 +238,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 		must.Do(t, (statemachine.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
 		liar.lies.setLie(nil, func(_ string, from repo.Source) repo.Source { return withholdingSource{from, f.Hash} })
 		pushed := make(chan error, 1)
-		go func() { pushed <- liar.merge(t.Context(), author) }()
+		w.spawn(func() { pushed <- liar.merge(t.Context(), author) })
 		for i := range 5 {
 			w.member("d0").submit(fmt.Sprintf("row %d", i))
 			for _, name := range w.names[:3] {

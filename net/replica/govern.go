@@ -114,6 +114,7 @@ func (n *Node) checkChange(ctx context.Context, s repo.Submission) error {
 // broadcastAndWait sends a signed change to all nodes, and waits until the final Directory changes. It
 // returns after a round too, because the message may have been lost, or the voters may have lost their seats.
 func (n *Node) broadcastAndWait(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
+	defer n.yield(string(s.Batch))
 	n.changes.add([]repo.Submission{s})
 	n.broadcastSubmissions([]repo.Submission{s})
 	n.notifyWork()

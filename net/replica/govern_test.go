@@ -33,10 +33,10 @@ func TestContradictingChangesBecomeFinalInSeparateBlocks(t *testing.T) {
 		}
 		for i := range uint64(callers) {
 			m := w.member(w.names[i%3])
-			go func() {
+			w.spawn(func() {
 				done, err := m.node.Govern(t.Context(), m.repo, tokens(200+i))
 				answers <- answer{200 + i, done, err}
-			}()
+			})
 		}
 		at := map[uint64]bool{}
 		var last answer
@@ -75,10 +75,10 @@ func TestChangeIsMadeOnce(t *testing.T) {
 		must.Do(t, err)
 
 		governed := make(chan error)
-		go func() {
+		w.spawn(func() {
 			_, err := d0.node.Govern(t.Context(), d0.repo, tokens(200))
 			governed <- err
-		}()
+		})
 		advanceTime(t, time.Second)
 		d0.node.directoryChanged.notify()
 		advanceTime(t, time.Second)

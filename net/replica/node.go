@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -90,6 +91,9 @@ type Node struct {
 
 	rules atomic.Pointer[epochRules] // rules of the current epoch; written only by the loop
 	tune  func(consensus.Protocol)   // lets tests adjust the protocol of a later epoch; may be nil
+	// yield is called by a goroutine that another has woken, with a name for its task. It does nothing,
+	// except in tests, where it decides which goroutine runs first.
+	yield func(task string)
 
 	// The following fields are accessed only by the goroutine that runs the node's main loop.
 	genesis    consensus.Genesis // genesis of the current epoch
@@ -201,7 +205,7 @@ func New(o Options) (*Node, error) {
 		quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
 		states: map[object.Hash]*blockState{}, contents: newContentCache(),
 		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
-		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit},
+		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit}, yield: func(string) {},
 	}
 	n.rules.Store(newEpochRules(o.Protocol))
 	return n, nil
@@ -233,14 +237,17 @@ func (n *Node) Run(ctx context.Context) error {
 		return n.failure
 	}
 
+	var started atomic.Uint64
 	n.inBackground = func(t task) {
+		name := strconv.FormatUint(started.Add(1), 10)
 		n.fetchers.Go(func() {
+			n.yield(name)
 			if after := t(ctx); after != nil {
 				n.runInLoop(after)
 			}
 		})
 	}
-	n.worker.start(ctx, n.runInLoop)
+	n.worker.start(ctx, n.runInLoop, n.yield)
 	n.hasOpenSubmissions.Store(true)
 	if n.silentUntil > 0 { // count the silent slots from here, since messages could not arrive earlier
 		n.silentUntil = n.slotNow() + max(2*n.genesis.RoundSlots, minSilentSlots)
@@ -447,6 +454,7 @@ func (n *Node) relayAccepted(ctx context.Context) {
 		if err != nil {
 			return
 		}
+		n.yield("relay")
 		n.hasOpenSubmissions.Store(true)
 		n.relaySubmissions(fresh)
 		n.notifyWork()
@@ -466,6 +474,7 @@ func (n *Node) repeatSubmissions(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		n.yield("repeat")
 		if !n.hasOpenSubmissions.Load() {
 			continue
 		}

@@ -207,11 +207,11 @@ func TestCallLongerThanARoundBecomesFinal(t *testing.T) {
 		w.startAll()
 		m, other := w.member("d1"), w.member("d2")
 		began, submitted := make(chan struct{}), make(chan struct{})
-		go func() {
+		w.spawn(func() {
 			defer close(submitted)
 			<-began
 			other.submit("meanwhile")
-		}()
+		})
 		var once sync.Once
 		tries := 0
 		err := m.node.Do(t.Context(), m.repo, func(r *repo.Repo) error {
@@ -243,7 +243,7 @@ func TestConcurrentCallsSpreadOverTurns(t *testing.T) {
 		var did atomic.Int32
 		answered := make(chan int32, callers)
 		for i := range callers {
-			go func() {
+			w.spawn(func() {
 				err := m.node.Do(t.Context(), m.repo, func(r *repo.Repo) error {
 					if !began[i].Swap(true) {
 						did.Add(1)
@@ -257,7 +257,7 @@ func TestConcurrentCallsSpreadOverTurns(t *testing.T) {
 					t.Errorf("caller %d: %v", i, err)
 				}
 				answered <- did.Load()
-			}()
+			})
 		}
 		if first := <-answered; first >= callers {
 			t.Errorf("the first caller was answered when %d calls had run", first)
@@ -370,19 +370,19 @@ func TestCallWithoutQuorumIsUndecided(t *testing.T) {
 		}
 		ctx, leave := context.WithCancel(t.Context())
 		first, again := make(chan error, 1), make(chan error, 1)
-		go func() { first <- m.node.Do(ctx, m.repo, tag) }()
+		w.spawn(func() { first <- m.node.Do(ctx, m.repo, tag) })
 		<-ran
 		leave()
 		if err := <-first; !errors.Is(err, ErrUndecided) || !errors.Is(err, context.Canceled) {
 			t.Errorf("who does not wait: %v", err)
 		}
-		go func() {
+		w.spawn(func() {
 			err := m.node.Do(t.Context(), m.repo, tag)
 			if tags, failed := m.repo.Tags(t.Context()); failed != nil || len(tags) != 1 {
 				t.Errorf("told before it is final: %d tags, %v", len(tags), failed)
 			}
 			again <- err
-		}()
+		})
 		<-ran
 		for _, name := range w.names[2:] {
 			w.member(name).start()

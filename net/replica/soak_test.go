@@ -59,6 +59,7 @@ func soakNodes(t *testing.T, duration time.Duration) {
 		s.step(i, &callers)
 		pause := time.NewTimer(time.Duration(s.rng.IntN(slotMillis)) * time.Millisecond)
 		<-pause.C
+		s.pause("a step")
 	}
 	s.split(nil)
 	for name := range s.down {

@@ -4,6 +4,7 @@ package replica
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -35,8 +36,9 @@ func newStaking(t *testing.T, engine string) *world {
 		return nil
 	}))
 
-	for setting, value := range map[string]int{"seats": 4, "tiers": 2, "absence_slots": 1, "block_reward": 100_000, "seat_growth": 1} {
-		first.call("d0", "treasury.configure", setting, value)
+	settings := map[string]int{"seats": 4, "tiers": 2, "absence_slots": 1, "block_reward": 100_000, "seat_growth": 1}
+	for _, setting := range slices.Sorted(maps.Keys(settings)) {
+		first.call("d0", "treasury.configure", setting, settings[setting])
 	}
 	for _, name := range []string{"d0", "d4"} {
 		first.call("d0", "treasury.mint", name, 100_000_000)

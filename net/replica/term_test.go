@@ -426,7 +426,7 @@ func TestFalseRollIsRefused(t *testing.T) {
 
 		bad.lies.setLie(func(x *blockDraft) { x.body = []dpos.Operation{{Kind: dpos.OpSeat, Key: x.by}} }, nil)
 		done := make(chan error, 1)
-		go func() { done <- bad.callCouncil("choose", "[]") }()
+		w.spawn(func() { done <- bad.callCouncil("choose", "[]") })
 		must.Become(t, "a false appointment", func() bool { return bad.lies.lies() > 0 })
 		first.submitFinal("d0", repotest.PutLine("after the appointment", 1))
 		bad.lies.setLie(nil, nil)
@@ -442,7 +442,7 @@ func TestFalseRollIsRefused(t *testing.T) {
 			bad.node.head.roll = &roll
 		}))
 		height := bad.status().HeadHeight
-		go func() { done <- bad.callCouncil("choose", `["d3"]`) }()
+		w.spawn(func() { done <- bad.callCouncil("choose", `["d3"]`) })
 		must.Become(t, "a false report", func() bool { return bad.status().HeadHeight > height })
 		first.submitFinal("d0", repotest.PutLine("after the report", 1))
 		if first.hasRow("reports", "d3", "originated", "1000") || first.hasRow("ranks", "", "names", `["d3"]`) {

@@ -20,8 +20,8 @@ type task func(ctx context.Context) (after func())
 func newWorker() *worker { return &worker{wake: make(chan struct{}, 1)} }
 
 // start starts the worker's goroutine. The argument loop must run the function that it receives in the node's
-// event loop.
-func (w *worker) start(ctx context.Context, loop func(func()) bool) {
+// event loop. For yield, see [Node].
+func (w *worker) start(ctx context.Context, loop func(func()) bool, yield func(task string)) {
 	w.done = make(chan struct{})
 	go func() {
 		defer close(w.done)
@@ -40,6 +40,7 @@ func (w *worker) start(ctx context.Context, loop func(func()) bool) {
 				<-w.wake
 				continue
 			}
+			yield("worker")
 			if after := next(ctx); after != nil {
 				loop(after)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -41,6 +40,7 @@ func withSimulatedTime(t *testing.T, test func(t *testing.T)) {
 // world is a network in one process, whose nodes exchange messages by function calls.
 type world struct {
 	t        testing.TB
+	seed     uint64
 	ring     *key.Keyring
 	names    []string
 	protocol consensus.Protocol
@@ -48,8 +48,9 @@ type world struct {
 
 	mu    sync.Mutex
 	nodes map[peer.ID]*member
-	side  map[string]bool // the members on one side of a partition; nil if there is none
-	rng   *rand.Rand      // for the delays of messages
+	side  map[string]bool     // the members on one side of a partition; nil if there is none
+	draws map[object.Hash]int // how often each event has drawn a number; see draw
+	sent  []string            // a line for each message
 }
 
 // member is one node with its repository.
@@ -98,7 +99,7 @@ func newWorldWithEngine(t testing.TB, engine string, n int, more ...directory.Ch
 // file, which may be nil.
 func newWorldFrom(t testing.TB, file *admin.FoundingFile, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
-	w := &world{t: t, nodes: map[peer.ID]*member{}, rng: random.New(t)}
+	w := &world{t: t, nodes: map[peer.ID]*member{}, seed: random.Seed(t), draws: map[object.Hash]int{}}
 	for i := range n {
 		w.names = append(w.names, fmt.Sprintf("d%d", i))
 	}
@@ -134,7 +135,7 @@ func (w *world) addMember(name string, disk *faultfs.FS) *member {
 }
 
 func (w *world) options(name string) repo.Options {
-	return repo.Options{Keys: w.ring, Identity: name, Who: name, Workers: 1}
+	return repo.Options{Keys: w.ring, Identity: name, Who: name, Workers: 1, Random: seededReader{w, name}}
 }
 
 // found founds the network in a repository.
@@ -200,6 +201,7 @@ func (m *member) start() {
 	must.Do(t, err)
 	node.farBehind, node.compactBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.compactBytes, node.compactBytes)
 	node.tune = shortenChains
+	node.yield = func(task string) { w.pause(m.name + " runs " + task) }
 	ctx, cancel := context.WithCancel(context.Background())
 	w.mu.Lock()
 	m.repo, m.node, m.cancel, m.ended = r, node, cancel, make(chan error, 1)
@@ -210,12 +212,13 @@ func (m *member) start() {
 		m.ended <- node.Run(ctx)
 	}()
 	t.Cleanup(m.stop)
+	w.pause(m.name + " has started") // so that its ticks coincide with no other timer
 }
 
 // options returns the options for opening the repository while the node runs, with shared locks.
 func (m *member) options() repo.Options {
 	o := m.w.options(m.name)
-	o.Lock, o.Intake = m.lock, m.intake
+	o.Lock, o.Intake = m.lock, pausingLock{m.intake, m}
 	o.Clock = func() time.Time { return time.Now().Add(m.skew) }
 	return o
 }
@@ -316,6 +319,7 @@ func (m *member) others() []peer.ID {
 			all = append(all, id)
 		}
 	}
+	slices.Sort(all)
 	return all
 }
 
@@ -331,17 +335,10 @@ func (m *member) Spread(message []byte) error {
 // Send implements Peers.
 func (m *member) Send(to peer.ID, message []byte) error {
 	message = m.lies.tamper(m, message)
-	if _, node := m.reach(to); node != nil {
-		time.AfterFunc(m.w.delay(), func() { node.Receive(m.id, message) })
+	if other, node := m.reach(to); node != nil {
+		time.AfterFunc(m.w.post(m, other, message), func() { node.Receive(m.id, message) })
 	}
 	return nil
-}
-
-// delay returns the time that a message takes: less than a tenth of a slot.
-func (w *world) delay() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return time.Duration(w.rng.Int64N(int64(slot / 10)))
 }
 
 // Ask implements Peers.
