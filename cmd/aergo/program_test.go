@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -70,14 +71,17 @@ func runWithProgram(m *testing.M) int {
 }
 
 // storyEnvironment returns an environment with a deterministic clock and randomness: the n-th command of a
-// story runs n minutes after the story's start, with seed n.
+// story runs n minutes after the story's start, with seed n. Networks need the real time, and get it with
+// STORY_TIME=real; their keys are still seeded.
 func storyEnvironment(getenv func(string) string) cli.Environment {
 	env := systemEnvironment()
 	env.Getenv = getenv
 	if path := getenv("STORY_CLOCK"); path != "" {
 		n := nextCommandNumber(path)
-		env.Clock = func() time.Time { return storyTime(max(n, commandCount(path)-1)) }
 		env.Random = storyRandom(n)
+		if getenv("STORY_TIME") != "real" {
+			env.Clock = func() time.Time { return storyTime(max(n, commandCount(path)-1)) }
+		}
 	}
 	env.Edition = storyEdition(getenv)
 	if control := getenv("STORY_SERVER"); control != "" {
@@ -102,7 +106,19 @@ func storyTime(n int) time.Time {
 
 // storyRandom returns the source of randomness for the n-th command of a story.
 func storyRandom(n int) io.Reader {
-	return rand.NewChaCha8(sha256.Sum256([]byte(strconv.Itoa(n))))
+	return &lockedReader{from: rand.NewChaCha8(sha256.Sum256([]byte(strconv.Itoa(n))))}
+}
+
+// lockedReader lets the goroutines of a daemon share a reader.
+type lockedReader struct {
+	mu   sync.Mutex
+	from io.Reader
+}
+
+func (r *lockedReader) Read(p []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.from.Read(p)
 }
 
 // nextCommandNumber numbers the commands of a story by appending a byte to a file. Appending is atomic, so
