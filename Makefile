@@ -13,6 +13,13 @@ PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/long
 CORE = ./repo ./repo/object ./repo/state ./table ./table/cellmerge ./dtt ./branch ./merge ./consensus/dpos
 # Variables that save time, and do not affect the build cache.
 FASTER = $(shell .ci/faster)
+# The flags of .ci/run. Builds share compiled packages only if they agree on -trimpath and cgo, so both are set as for a
+# release. The linter runs go vet, and -w links faster by leaving out the data for debuggers.
+BUILD_FLAGS = -trimpath -vet=off -ldflags=-w
+
+# make test keeps Go's defaults, and so shares its packages with a plain go run or go install.
+build quick test-all long: export CGO_ENABLED = 0
+build quick test-all long: export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 
 .PHONY: build quick test test-all long stress interop bench lint dist pictures clean help
 
@@ -26,9 +33,9 @@ test: ## run all stories, the stored releases, and the short tests of the core
 	$(FASTER) $(GO) test -timeout 30m ./cmd/aergo
 	$(FASTER) $(GO) test -short $(CORE)
 
-# Tests of networks and locks often wait, so more packages run at once than there are cores. make lint runs go vet.
+# Tests of networks and locks often wait, so more packages run at once than there are cores.
 test-all: ## test every package
-	$(FASTER) $(GO) test -vet=off -timeout 30m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) $(PACKAGES)
+	$(FASTER) $(GO) test -timeout 30m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) $(PACKAGES)
 
 long: ## run all random rounds, faults at every write, whole networks, large tables
 	@.ci/suites stress long
@@ -52,7 +59,7 @@ dist: ## build programs, packages and checksums for all systems into dist/ (see 
 
 pictures: ## draw the manual's pictures into docs/pictures; needs chromium and Graphviz
 	dot -Tsvg -o docs/pictures/design.svg docs/pictures/design.dot
-	AERGO_SCREENSHOTS=$(CURDIR)/docs/pictures $(GO) test -tags browser -count 1 -run '^TestBrowserShows(Conflict|Day)$$' ./server/localweb
+	AERGO_SCREENSHOTS=$(CURDIR)/docs/pictures .ci/gotest -tags browser -run '^TestBrowserShows(Conflict|Day)$$' ./server/localweb
 
 clean: ## remove bin/ and dist/
 	rm -rf bin dist

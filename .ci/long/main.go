@@ -18,16 +18,24 @@ import (
 	"strings"
 )
 
-// longModes maps the command's argument to functions of package tier. The tests that call these functions are
-// run again. without-rounds leaves randomized tests to make test-all, which tries fewer seeds.
-var longModes = map[string][]string{
-	"all":            {"tier.Stride", "tier.Rounds", "tier.Flag"},
-	"without-rounds": {"tier.Stride"},
+// A selection describes a set of tests.
+type selection struct {
+	isLong  bool     // the tests named TestLong belong to it, and it needs their build tag
+	callees []string // the tests that call one of these functions belong to it
+}
+
+// longModes maps the command's argument to its tests. The functions of package tier shorten a test in other
+// tiers. without-rounds leaves randomized tests to make test-all, which tries fewer seeds. stores selects the
+// ordinary tests that also run on a real object store.
+var longModes = map[string]selection{
+	"all":            {true, []string{"tier.Stride", "tier.Rounds", "tier.Flag"}},
+	"without-rounds": {true, []string{"tier.Stride"}},
+	"stores":         {false, []string{"objectstore.Each", "objectstore.Real"}},
 }
 
 func main() {
-	if len(os.Args) != 2 || longModes[os.Args[1]] == nil {
-		log.Fatal("usage: long all|without-rounds")
+	if len(os.Args) != 2 || longModes[os.Args[1]].callees == nil {
+		log.Fatal("usage: long all|without-rounds|stores")
 	}
 	args, err := longArgs(".", longModes[os.Args[1]])
 	if err != nil {
@@ -36,11 +44,9 @@ func main() {
 	fmt.Println(strings.Join(args, " "))
 }
 
-// longArgs returns the arguments of go test for the long tier of the module in root. The tier holds the tests
-// that only the build tag long adds, and the tests that call one of sizers, the functions that shorten a test
-// in other tiers. Both kinds are found by reading the source, so there is no list from which a test could be
-// missing.
-func longArgs(root string, sizers []string) ([]string, error) {
+// longArgs returns the arguments of go test that select tests of the module in root. They are found by
+// reading the source, so there is no list from which a test could be missing.
+func longArgs(root string, wanted selection) ([]string, error) {
 	var packages, tests []string
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
@@ -49,7 +55,7 @@ func longArgs(root string, sizers []string) ([]string, error) {
 		if name := entry.Name(); path != root && (name == "testdata" || strings.HasPrefix(name, ".")) {
 			return filepath.SkipDir
 		}
-		found, err := findLongTests(path, sizers)
+		found, err := findLongTests(path, wanted)
 		if len(found) > 0 {
 			packages = append(packages, "./"+filepath.ToSlash(path))
 			tests = append(tests, found...)
@@ -58,17 +64,23 @@ func longArgs(root string, sizers []string) ([]string, error) {
 	})
 	slices.Sort(tests)
 	run := "^(" + strings.Join(slices.Compact(tests), "|") + ")$"
-	return append([]string{"-tags", "long", "-run", run}, packages...), err
+	args := append([]string{"-run", run}, packages...)
+	if wanted.isLong {
+		args = append([]string{"-tags", "long"}, args...)
+	}
+	return args, err
 }
 
-// findLongTests returns the tests of the long tier in one folder.
-func findLongTests(folder string, sizers []string) ([]string, error) {
+// findLongTests returns the wanted tests in one folder.
+func findLongTests(folder string, wanted selection) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
 	if err != nil {
 		return nil, err
 	}
 	withTag := build.Default
-	withTag.BuildTags = []string{"long"}
+	if wanted.isLong {
+		withTag.BuildTags = []string{"long"}
+	}
 
 	var tests []string
 	uses := useGraph{}
@@ -88,7 +100,7 @@ func findLongTests(folder string, sizers []string) ([]string, error) {
 		}
 	}
 
-	for _, name := range uses.reaching(sizers) {
+	for _, name := range uses.reaching(wanted.callees) {
 		if strings.HasPrefix(name, "Test") && name != "TestMain" && !strings.HasPrefix(name, "TestMore") {
 			tests = append(tests, name)
 		}

@@ -40,4 +40,9 @@ func TestLongTierIsFoundInTheSource(t *testing.T) {
 			t.Errorf("%s: got %q, %v\nwant %q", mode, got, err, want)
 		}
 	}
+
+	got, err := longArgs(".", selection{callees: []string{"tier.Stride"}})
+	if want := []string{"-run", "^(TestDirect)$", "./a"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("without the long tests: got %q, %v\nwant %q", got, err, want)
+	}
 }

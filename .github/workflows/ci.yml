@@ -19,17 +19,14 @@ env:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [lint, test-all, long]
+    container:
+      image: golang:1.26-bookworm
+      options: --init
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
-        with:
-          go-version: stable
-      - run: make ${{ matrix.target }}
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
 
   # Many tests of the upper layers measure things that only Linux reports. These jobs check that the program
   # passes the tutorial and the stories of its system, and

@@ -44,7 +44,7 @@ type linkConditions struct {
 // its own.
 func TestDistance(t *testing.T) {
 	if os.Getenv(apartVariable) == "" {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDistance$", "-test.v")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 		cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), apartVariable+"=1"), os.Stdout, os.Stderr
 		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 		must.Do(t, cmd.Run())

@@ -49,8 +49,9 @@ func TestNetworkFaultsLoseNoAcknowledgedTransaction(t *testing.T) {
 		runFaults(&failureRecorder{T: t}, folder)
 		return
 	}
+	test := t.Name()
 	for _, engine := range bench.NetworkEngines() {
-		t.Run(engine, func(t *testing.T) { runInNamespaces(t, "TestNetworkFaultsLoseNoAcknowledgedTransaction", engine) })
+		t.Run(engine, func(t *testing.T) { runInNamespaces(t, test, engine) })
 	}
 }
 
