@@ -93,19 +93,22 @@ func (w *world) awaitEpoch(number uint64) {
 func (m *member) awaitProof() *lightclient.Finality {
 	t := m.w.t
 	t.Helper()
-	head, err := m.repo.Resolve(t.Context(), "master")
-	must.Do(t, err)
 
 	var f *lightclient.Finality
 	must.Become(t, m.name+" proves its head", func() bool {
-		if f, err = m.repo.Finality(t.Context()); f == nil {
+		// An election can still move the head, and a node keeps only its newest proof.
+		head, err := m.repo.Resolve(t.Context(), "master")
+		must.Do(t, err)
+		f, err = m.repo.Finality(t.Context())
+		must.Do(t, err)
+		if f == nil {
 			return false
 		}
 		b, _ := f.Tree.Branch("master")
 		return b.Head == head.ID
 	})
 	founded := m.w.protocol.Genesis()
-	_, err = f.Verify(lightclient.Trust{Lineage: founded.Lineage, Delegates: founded.Delegates})
+	_, err := f.Verify(lightclient.Trust{Lineage: founded.Lineage, Delegates: founded.Delegates})
 	must.Do(t, err)
 	return f
 }
