@@ -83,13 +83,9 @@ func TestLongFoundingExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/operating/governance.md#Founding from a file", 7)
 }
 
-// Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked. So are the counts
-// of rows, since a term can end in the block of a commit, and the note about a call that is pushed in a
-// later term.
+// The tour's terms count blocks and not time, so its commits end them, and every reward is exact.
 func TestLongEconomyGuideMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/governance.md#Stakes and fees", 20, func(r *tour) {
-		r.varying = regexp.MustCompile(`: \d+ rows? (added|changed).*(\ncall .* has another answer .*)?| *\b[1-9][\d,]*\b`)
-	})
+	runTour(t, "docs/operating/governance.md#Stakes and fees", 20)
 }
 
 // TestLongDemoStakesShowsRewardAndMoveToSideLedger checks that the demo shows a backer's first reward, and

@@ -117,7 +117,7 @@ func runTour(t *testing.T, name string, minCommands int, prepare ...func(*tour))
 	source := "" // a file that the page tells the reader to save
 	compareOutput := func() {
 		out.WriteString(printed)
-		differs := tour.mask(normalize(documented)) != tour.mask(normalize(printed))
+		differs := normalize(documented) != normalize(printed)
 		outdated = outdated || differs
 		if differs && !*updateReadme {
 			t.Errorf("%s, line %d: go test ./cmd/aergo -run %s -update-readme writes it anew\nit says\n%sthe program says\n%s",
@@ -171,15 +171,6 @@ type tour struct {
 	ports    map[string]string // real addresses, by the address on the page
 	exported []string          // the variables that the page has exported, as NAME=VALUE
 	killed   bool              // the page has stopped its daemons
-
-	varying *regexp.Regexp // masks further output that varies between runs; may be nil
-}
-
-func (r *tour) mask(text string) string {
-	if r.varying == nil {
-		return text
-	}
-	return r.varying.ReplaceAllString(text, "\x00")
 }
 
 func newTour(t *testing.T) *tour {
