@@ -321,7 +321,7 @@ func integrityKinds() []Kind {
 		{ID: "crypt.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair; if your own encryption key is damaged, restore it from your copy"},
 		{ID: "crypt.segment", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair, or restore the file from a backup"},
 		{ID: "key.bad-key-file", Exit: ExitIntegrity, Code: "damaged", Hint: "restore the key file from a backup"},
-		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/master master shows your own changes, so that you can redo them there"},
+		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/BRANCH BRANCH shows your own changes, so that you can redo them there"},
 		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Summary: "a signature is forged or damaged", Hint: verify},
 		{ID: "key.bad-public", Exit: ExitIntegrity, Code: "invalid", Hint: "a public key has 64 hex digits, as aergo directory key prints it; if you gave no key, run aergo verify to check the repository"},
 		{ID: "directory.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "a list of users and permissions (a Directory) is invalid, so aergo does not accept it",
