@@ -194,6 +194,11 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 // and queues their signatures for verification. The parent must be stored, but need not have been executed.
 func (l *Ledger) loadParts(ctx context.Context, b Block, signatures *signatureBatch) (*preparedBlock, error) {
 	p := &preparedBlock{Block: b, signatures: signatures}
+	isScratch := l.IsScratch != nil && l.IsScratch(ctx, b.ID)
+	if isScratch {
+		p.signatures = l.newSignatureBatch() // never verified
+	}
+
 	var err error
 	if err = l.checkHeader(ctx, p); err != nil {
 		return nil, err
@@ -213,7 +218,9 @@ func (l *Ledger) loadParts(ctx context.Context, b Block, signatures *signatureBa
 	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.signatures); err != nil {
 		return nil, err
 	}
-	if err = l.ProtectionChecker().CheckBlock(ctx, b, p.cited); err != nil {
+	if isScratch {
+		p.signatures = signatures
+	} else if err = l.ProtectionChecker().CheckBlock(ctx, b, p.cited); err != nil {
 		return nil, err
 	}
 	if p.tree, err = l.Tree(ctx, b); err != nil {

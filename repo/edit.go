@@ -6,6 +6,7 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/ops/importer"
+	"aergo/ops/merging"
 	"aergo/ops/refedit"
 	"aergo/repo/ref"
 	"aergo/table"
@@ -26,9 +27,9 @@ type (
 	// UnknownColumnsError names columns of a file that the table does not have.
 	UnknownColumnsError = importer.UnknownColumnsError
 	// MergeRequest has the settings of a merge.
-	MergeRequest = edit.MergeRequest
+	MergeRequest = merging.Request
 	// Forwarding says whether a merge must, or must not, fast-forward.
-	Forwarding = edit.Forwarding
+	Forwarding = merging.Forwarding
 	// Checkout is the result of a checkout.
 	Checkout = refedit.Checkout
 	// CallResult is the result of a call.
@@ -99,7 +100,7 @@ func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imp
 
 // Merge brings the transactions of a source to a target branch, and reports on each of them.
 func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error) {
-	return edit.Merge(ctx, r.in, req)
+	return merging.Merge(ctx, r.in, req)
 }
 
 // Branches returns all branches, sorted by name, and the name of the checked-out branch.

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"cmp"
 	"go/ast"
 	"go/types"
 	"regexp"
@@ -56,4 +57,23 @@ func TestPlaceholdersCountAsFiles(t *testing.T) {
 			t.Errorf("%s calls IsRegular, which is false for files in OneDrive; use durable.IsFile", s.path)
 		}
 	})
+}
+
+func TestOnlyMergingRunsAMerge(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.isTest() || isIn(s.folder(), "ops/merging", "internal/test") {
+			continue
+		}
+		for _, spec := range s.file.Imports {
+			if spec.Path.Value != `"aergo/merge"` {
+				continue
+			}
+			name := cmp.Or(spec.Name, ast.NewIdent("merge")).Name
+			for n := range ast.Preorder(s.file) {
+				if selector(n) == name+".Merge" {
+					t.Errorf("%s calls merge.Merge, and so misses the checks around it; use package merging", s.at(n.Pos()))
+				}
+			}
+		}
+	}
 }

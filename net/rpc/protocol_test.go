@@ -159,8 +159,13 @@ func describeType(t reflect.Type, structs map[string]reflect.Type) string {
 // apiName returns the name by which callers know a type. Package repo has aliases for the types in its API,
 // wherever they are declared.
 func apiName(t reflect.Type) string {
-	if t == reflect.TypeFor[repo.RemoteInfo]() {
+	switch t {
+	case reflect.TypeFor[repo.RemoteInfo]():
 		return "repo.RemoteInfo"
+	case reflect.TypeFor[repo.MergeRequest]():
+		return "repo.MergeRequest"
+	case reflect.TypeFor[repo.Forwarding]():
+		return "repo.Forwarding"
 	}
 	switch t.PkgPath() {
 	case "aergo/ops/edit", "aergo/ops/exchange", "aergo/ops/explain", "aergo/ops/admin", "aergo/ops/maintenance", "aergo/ops/mempool",

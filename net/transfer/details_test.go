@@ -15,6 +15,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
+	"aergo/ops/merging"
 	"aergo/ops/renumber"
 	"aergo/repo/object"
 )
@@ -38,9 +39,9 @@ func TestRefusalsKeepTheirDetailsInEveryVersion(t *testing.T) {
 	both := func(kind, subkind error) error { return fmt.Errorf("%w: %w", kind, subkind) }
 	lostRevert := "the revert of a call on row a would have no effect, because other changes happen to leave the same values"
 	for released, sent := range map[string]error{
-		"merge: transactions conflict: the call 1a2b3c4d.0 was refused here earlier, and would run now": both(edit.ErrConflict, edit.ErrRepeatedCall),
-		"merge: transactions conflict: the revert 1a2b3c4d.0 would undo a change that is not applied":   both(edit.ErrConflict, edit.ErrStrayRevert),
-		"merge: transactions conflict: the result would break a constraint: duplicate key":              both(edit.ErrConflict, edit.ErrViolation),
+		"merge: transactions conflict: the call 1a2b3c4d.0 was refused here earlier, and would run now": both(edit.ErrConflict, merging.ErrRepeatedCall),
+		"merge: transactions conflict: the revert 1a2b3c4d.0 would undo a change that is not applied":   both(edit.ErrConflict, merging.ErrStrayRevert),
+		"merge: transactions conflict: the result would break a constraint: duplicate key":              both(edit.ErrConflict, merging.ErrViolation),
 
 		"cannot merge: table t: a column has two names": &merges.SchemaConflictError{Conflicts: make([]merges.SchemaConflict, 1)},
 		"cannot merge: table t: " + lostRevert: &merges.RowConflictError{
@@ -80,9 +81,9 @@ func TestRefusalsKeepTheirDetailsInEveryVersion(t *testing.T) {
 }
 
 func TestUsersTextGivesARefusalNoSubkind(t *testing.T) {
-	m, err := sendInVersion(Version, refuse(fmt.Errorf("%w: row %q", edit.ErrConflict, edit.ErrViolation.Error())))
+	m, err := sendInVersion(Version, refuse(fmt.Errorf("%w: row %q", edit.ErrConflict, merging.ErrViolation.Error())))
 	must.Do(t, err)
-	if err := refusalIn(m).err(); errors.Is(err, edit.ErrViolation) || !errors.Is(err, edit.ErrConflict) {
+	if err := refusalIn(m).err(); errors.Is(err, merging.ErrViolation) || !errors.Is(err, edit.ErrConflict) {
 		t.Errorf("%v has the subkinds %v", err, problem.SubkindsOf(err))
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"aergo/internal/problem"
 	merges "aergo/merge"
 	"aergo/ops/blobstore"
-	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/ops/refedit"
@@ -146,7 +146,7 @@ func codeMappings() []codeMapping {
 		},
 		{CodeDenied, repo.ErrNotPermitted, "ask an administrator to run aergo directory grant NAME write"},
 		{CodeConflict, repo.ErrConflict, "push without --strict to merge now and resolve the conflicts later"},
-		{CodeUnmergeable, edit.ErrKeyChanged, "run aergo pull to merge here first, then push again"},
+		{CodeUnmergeable, merging.ErrKeyChanged, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, merges.ErrSchemaConflict, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, execution.ErrResolver, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, renumber.ErrOtherRow, ""},

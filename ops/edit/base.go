@@ -9,6 +9,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // Base is a block and the transactions that are pending on top of it.
@@ -117,4 +118,20 @@ func (m memoryState) compact(ctx context.Context) (memoryState, error) {
 	})
 	m.nodes, m.kept = kept, kept.Len()
 	return m, err
+}
+
+// WriteEach adds a transaction for each operation to on.Pending. The operations use stored names and values.
+func WriteEach(ctx context.Context, change *plumbing.Change, on Base, specs []table.Spec) error {
+	if len(specs) == 0 {
+		return nil
+	}
+	tree, err := on.Ledger.PendingState(ctx, on.Pending, on.Head)
+	if err != nil {
+		return err
+	}
+	writer, err := newSpecWriter(ctx, change, on, tree, branch.NewOverlay(ctx, on.Ledger.Runtime, tree))
+	for i := 0; err == nil && i < len(specs); i++ {
+		_, err = writer.write(0, specs[i:i+1])
+	}
+	return err
 }

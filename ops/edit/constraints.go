@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
-	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/ref"
@@ -44,13 +43,14 @@ func (e *ConstraintError) Is(target error) bool {
 // IsViolation reports whether err wraps a *ConstraintError.
 func IsViolation(err error) bool { return errors.As(err, new(*ConstraintError)) }
 
-func canHaveConstraints(r *plumbing.Repository, l *branch.Ledger) bool {
+// CanHaveConstraints reports whether the repository checks [plumbing.Constraints] at all.
+func CanHaveConstraints(r *plumbing.Repository, l *branch.Ledger) bool {
 	return r.Opts.Constraints != nil && editions.Of(l.Edition).SchemaNotes && !r.IsFiltered()
 }
 
 // HasConstraints reports whether a state has definitions for [plumbing.Constraints]. It parses no schema.
 func HasConstraints(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree) (bool, error) {
-	if !canHaveConstraints(r, l) {
+	if !CanHaveConstraints(r, l) {
 		return false, nil
 	}
 	schemas := tree.Cursor(ctx)
@@ -107,9 +107,12 @@ func Enforce(ctx context.Context, r *plumbing.Repository, t *plumbing.Transition
 	return r.Opts.Constraints.Check(ctx, r, *t)
 }
 
+// Sealer loads the key that signs new blocks, as [plumbing.Repository.Sealer] does.
+type Sealer func(context.Context, *branch.Ledger) (branch.Signer, error)
+
 // EnforceOnHead calls Enforce for the move of b to a block that c has made. It returns that block, or a
-// commit on top of it that corrects generated columns.
-func EnforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block) (branch.Block, error) {
+// commit on top of it that corrects generated columns, and is signed by sealer.
+func EnforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block, sealer Sealer) (branch.Block, error) {
 	r, l := c.Repo, WithWriter(c.Ledger, c.Writer)
 	if has, err := HasConstraints(ctx, r, l, l.State(head)); !has {
 		return head, err
@@ -121,7 +124,7 @@ func EnforceOnHead(ctx context.Context, c *plumbing.Change, b ref.Branch, head b
 
 	t := plumbing.Transition{Ledger: l, Before: l.State(old), After: l.State(head)}
 	err = Enforce(ctx, r, &t, func(corrections [][]table.Spec) error {
-		signer, err := r.Sealer(ctx, l)
+		signer, err := sealer(ctx, l)
 		if err != nil {
 			return err
 		}
@@ -186,7 +189,7 @@ func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *
 
 // mayHaveConstraints is like HasConstraints for the state after on.Pending, which it does not execute.
 func mayHaveConstraints(ctx context.Context, r *plumbing.Repository, on Base) (bool, error) {
-	if !canHaveConstraints(r, on.Ledger) {
+	if !CanHaveConstraints(r, on.Ledger) {
 		return false, nil
 	}
 	p, executed, tree := on.Pending, uint64(0), on.Ledger.State(on.Head)
@@ -206,41 +209,5 @@ func enforceOnRebased(ctx context.Context, r *plumbing.Repository, w store.Write
 	if IsViolation(err) {
 		return hint.With(fmt.Errorf("%w: %w", branch.ErrStale, err), "change or discard the uncommitted rows; aergo diff shows them")
 	}
-	return err
-}
-
-// ErrViolation is wrapped, beside ErrConflict, if a merge would break a constraint.
-var ErrViolation = problem.NewSubkind("edit.violation", "the result would break a constraint")
-
-// enforceConstraints checks the result of a merge, and corrects its generated columns.
-func (m *mergeJob) enforceConstraints(ctx context.Context) error {
-	if m.out.UpToDate || m.out.FastForward && !m.IsPushed || !canHaveConstraints(m.repo, m.ledger) {
-		return nil
-	}
-	l := WithWriter(m.ledger, m.writer)
-	merged, err := l.Block(ctx, m.out.Block)
-	if err != nil {
-		return err
-	}
-
-	head := merged
-	if len(m.Approvals) > 0 || m.out.FastForward { // no block may follow
-		err = CheckBlock(ctx, m.repo, l, m.plan.Target, merged)
-	} else {
-		c := &plumbing.Change{Repo: m.repo, Ledger: l, Writer: m.writer}
-		head, err = EnforceOnHead(ctx, c, m.target, merged)
-	}
-	// An earlier release may have left a violation at the remote. It can be mended only after a pull.
-	if IsViolation(err) && m.IsSameBranch && !m.IsPushed && CheckBlock(ctx, m.repo, l, m.plan.Source, head) == nil {
-		err = nil
-	}
-	if IsViolation(err) {
-		return hint.With(fmt.Errorf("merge: %w: %w: %w", ErrConflict, ErrViolation, err),
-			"change the rows or the definition on one side, commit, and try again; aergo diff HEAD "+m.plan.Source.ID.Short()+" compares the sides")
-	}
-	if err == nil && head.ID != merged.ID && !m.DryRun {
-		m.repo.Opts.Note("generated columns were computed again from the merged rows")
-	}
-	m.out.Block, m.out.Height = head.ID, head.Height
 	return err
 }

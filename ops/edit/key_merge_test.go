@@ -12,7 +12,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
-	"aergo/ops/edit"
+	"aergo/ops/merging"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -110,7 +110,7 @@ func TestAChangedKeyAndADispute(t *testing.T) {
 	repotest.Commit(t, r, "two")
 	before := dumpPeople(t, r)
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"})
-	if !errors.Is(err, edit.ErrKeyChanged) || !strings.Contains(err.Error(), "2 qty") || dumpPeople(t, r) != before {
+	if !errors.Is(err, merging.ErrKeyChanged) || !strings.Contains(err.Error(), "2 qty") || dumpPeople(t, r) != before {
 		t.Fatalf("%v, and the rows are\n%s", err, dumpPeople(t, r))
 	}
 	_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: object.ModeTheirs})
@@ -127,7 +127,7 @@ func TestTwoChangedKeys(t *testing.T) {
 	setKey(t, r, "name")
 	repotest.Checkout(t, r, "master")
 	setKey(t, r, "qty")
-	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"}); !errors.Is(err, edit.ErrKeyChanged) {
+	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"}); !errors.Is(err, merging.ErrKeyChanged) {
 		t.Fatal(err)
 	}
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: object.ModeTheirs})
@@ -165,7 +165,7 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 			}
 			repotest.Checkout(t, r, "master")
 			m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"})
-			if errors.Is(err, edit.ErrKeyChanged) || err == nil && len(m.Excluded) > 0 {
+			if errors.Is(err, merging.ErrKeyChanged) || err == nil && len(m.Excluded) > 0 {
 				ends[i] = []string{"disputed"}
 				continue
 			}

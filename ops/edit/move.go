@@ -6,12 +6,16 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
 )
+
+// ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
+var ErrConflict = problem.New("repo.conflict", "conflicting changes")
 
 // Advance calls MoveBranch with c's ledger and writer, to move b to a block that c has made or received.
 func Advance(ctx context.Context, c *plumbing.Change, b ref.Branch, head object.Hash) error {
@@ -36,6 +40,12 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 	}
 	c.SetBranch(from, to)
 	return nil
+}
+
+// CheckPending returns the error with which Advance would refuse to move b to a block of w.
+func CheckPending(ctx context.Context, c *plumbing.Change, w store.Writer, b ref.Branch, head object.Hash) error {
+	_, err := rebasePending(ctx, c, c.Ledger, w, b, head)
+	return err
 }
 
 // rebasePending returns the edit that rebases the pending transactions of b onto block to. Its Pending is nil

@@ -57,7 +57,7 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 		return nil, err
 	}
 
-	edits := schemaEdits{}
+	edits := SchemaEdits{}
 	for i := range defects {
 		d := &defects[i]
 		if d.Repaired == nil {
@@ -73,7 +73,7 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	if err != nil {
 		return nil, err
 	}
-	block, err := commitSchemaEdits(ctx, l, w, edits, branch.CommitRequest{
+	block, err := CommitSchemaEdits(ctx, l, w, edits, branch.CommitRequest{
 		Branch: b.ID, Head: head, Author: author, Sealer: sealer, Message: "Repair schemas that a merge damaged", Now: c.Repo.Now(),
 	})
 	if err != nil {
@@ -90,7 +90,7 @@ func lastValidValue(ctx context.Context, l *branch.Ledger, at branch.Block, d *T
 		var row []byte
 		parent, err := l.Block(ctx, at.Parent)
 		if err == nil {
-			_, row, err = readSchemaRow(ctx, l.State(parent), d.Table)
+			_, row, err = ReadSchemaRow(ctx, l.State(parent), d.Table)
 		}
 		if d.Field != table.KeyField && (plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound)) {
 			return nil, nil

@@ -25,17 +25,17 @@ import (
 // ErrColumns means that columns or values do not fit a table.
 var ErrColumns = problem.New("repo.columns", "schema error")
 
-// columnsError is ErrColumns with a table and a reason.
-type columnsError struct{ table, reason string }
+// ColumnsError is ErrColumns with a table and a reason.
+type ColumnsError struct{ Table, Reason string }
 
 func newColumnsError(tableName, format string, args ...any) error {
-	return &columnsError{tableName, fmt.Sprintf(format, args...)}
+	return &ColumnsError{tableName, fmt.Sprintf(format, args...)}
 }
 
-func (e *columnsError) Error() string {
-	return fmt.Sprintf("table %s: %v: %s", e.table, ErrColumns, e.reason)
+func (e *ColumnsError) Error() string {
+	return fmt.Sprintf("table %s: %v: %s", e.Table, ErrColumns, e.Reason)
 }
-func (e *columnsError) Unwrap() error { return ErrColumns }
+func (e *ColumnsError) Unwrap() error { return ErrColumns }
 
 // SchemaChange requests changes to a table's schema. They are applied roughly in the order of the fields.
 type SchemaChange struct {
@@ -117,6 +117,11 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 		})
 	})
 	return out, err
+}
+
+// AddSchemaChange is like ChangeSchema, but adds the transactions to on.Pending, whose state is tree.
+func AddSchemaChange(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange) error {
+	return changeSchema(ctx, c, on, tree, newSchemaStep(req), new(SchemaChangeResult))
 }
 
 // changeSchema adds the transactions that carry out req to the pending transactions in on.Pending. tree is

@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/tier"
 	"aergo/merge"
 	"aergo/ops/edit"
+	"aergo/ops/merging"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -141,7 +142,7 @@ func mergeOrChoose(t *testing.T, r *repo.Repo, rng *rand.Rand, source ref.Name) 
 	}
 
 	var refused *merge.SchemaConflictError
-	if errors.As(err, &refused) && refused.Conflicts[0].Field == table.KeyField || errors.Is(err, edit.ErrKeyChanged) {
+	if errors.As(err, &refused) && refused.Conflicts[0].Field == table.KeyField || errors.Is(err, merging.ErrKeyChanged) {
 		return false // the sides have to agree on a key first
 	}
 	must.Do(t, err)

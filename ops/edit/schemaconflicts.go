@@ -28,7 +28,7 @@ func (ch *schemaChanger) checkResolvesNoConflicts(conversions [][]table.Spec, mo
 		}
 	}
 
-	rows, err := describeConflicts(ch.ctx, ch.tree, ch.req.Table, ch.before, func(tuple []byte, field string) bool {
+	rows, err := DescribeConflicts(ch.ctx, ch.tree, ch.req.Table, ch.before, func(tuple []byte, field string) bool {
 		return movesRows || written[[2]string{string(tuple), field}]
 	})
 	if err != nil || rows == "" {
@@ -40,9 +40,9 @@ func (ch *schemaChanger) checkResolvesNoConflicts(conversions [][]table.Spec, mo
 	)
 }
 
-// describeConflicts names the first few cells with unresolved conflicts in the rows of a table, or returns ""
+// DescribeConflicts names the first few cells with unresolved conflicts in the rows of a table, or returns ""
 // if there are none. The table's schema and the filter keep may be nil.
-func describeConflicts(
+func DescribeConflicts(
 	ctx context.Context, tree state.Tree, tableID string, schema *table.Schema, keep func(tuple []byte, field string) bool,
 ) (string, error) {
 	disputes, err := conflicts.Disputes(ctx, tree)

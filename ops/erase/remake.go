@@ -12,6 +12,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/merge"
 	"aergo/ops/edit"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 )
@@ -119,14 +120,14 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 // head lacks, since the usual rules would give other values.
 func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, body *object.Body) (branch.Block, error) {
 	if len(body.Orders) == 0 {
-		return x.merge(ctx, head, source, edit.MergeRequest{})
+		return x.merge(ctx, head, source, merging.Request{})
 	}
 	order, err := x.ledger.Order(ctx, body.Orders[0])
 	if err != nil {
 		return head, err
 	}
 	if order.Mode != object.ModeResolve {
-		return x.merge(ctx, head, source, edit.MergeRequest{Message: order.Message, Mode: order.Mode})
+		return x.merge(ctx, head, source, merging.Request{Message: order.Message, Mode: order.Mode})
 	}
 	logic, err := x.ledger.MergeLogic(ctx, head, x.on.ID)
 	if err != nil {
@@ -135,16 +136,15 @@ func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, b
 	if logic == nil {
 		return head, errors.New("it needs the merge logic of its branch")
 	}
-	return x.merge(ctx, head, source, edit.MergeRequest{Message: order.Message})
+	return x.merge(ctx, head, source, merging.Request{Message: order.Message})
 }
 
 // merge merges source into head, and moves no ref.
-func (x *recommit) merge(ctx context.Context, head, source branch.Block, req edit.MergeRequest) (branch.Block, error) {
+func (x *recommit) merge(ctx context.Context, head, source branch.Block, req merging.Request) (branch.Block, error) {
 	target := x.on
 	target.Name, target.Head = erasure.Prefix+"work", head.ID // the branch's pending transactions follow later
-	req.IsSameBranch = true
 	unapplied := &plumbing.Change{Repo: x.change.Repo, Ledger: x.ledger, Writer: x.writer}
-	out, err := edit.MergeBlock(ctx, unapplied, target, source, req)
+	out, err := merging.MergeBlock(ctx, unapplied, target, merging.Source{Block: source, From: merging.FromRemote}, req)
 	if err != nil {
 		return head, err
 	}

@@ -2,15 +2,12 @@ package explain
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/merge"
 	"aergo/ops/exchange"
 	"aergo/repo/editions"
-	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table/cellmerge"
@@ -95,7 +92,7 @@ func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchang
 //
 // Such a merge opens and decides its cells within one block, so no state records the values that lost. They
 // are found by merging once more, in memory and without a choice, and comparing the two results.
-func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
+func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult, remerge Remerge) error {
 	undecided := g.Before
 	if len(m.Excluded) > 0 || m.Forced+m.Inherited > 0 {
 		scratch, err := store.NewScratch(ctx, l.Objects)
@@ -106,7 +103,7 @@ func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *
 		inMemory.Chain = branch.Chain{Objects: scratch}
 		inMemory.Nodes = nil
 		l = &inMemory
-		if undecided, err = g.mergeWithoutChoice(ctx, l, scratch); err != nil {
+		if undecided, err = remerge(ctx, l, scratch, g); err != nil {
 			return err
 		}
 	}
@@ -125,21 +122,6 @@ func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *
 	return err
 }
 
-// mergeWithoutChoice returns the block that the merge would have made if it had left its conflicts
-// unresolved. If there can be no such block, it returns g.Before, the target's head before the merge.
-func (g MergeBlocks) mergeWithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer) (branch.Block, error) {
-	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, g.Before, g.Source)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	// The block is never stored or published, so any key can seal it.
-	signer := branch.Signer{Identity: g.After.Producer, Private: key.FromSeed(g.After.ID)}
-	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer})
-	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {
-		return g.Before, nil
-	}
-	if err != nil {
-		return branch.Block{}, err
-	}
-	return made.Block, nil
-}
+// Remerge writes to w the block that the merge g would have made if it had left its conflicts unresolved. If
+// there can be no such block, it returns g.Before.
+type Remerge func(ctx context.Context, l *branch.Ledger, w store.Writer, g MergeBlocks) (branch.Block, error)

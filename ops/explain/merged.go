@@ -253,7 +253,7 @@ func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) 
 
 // ReportPush adds the remote's open cells to m, the result of a push, if the result's block is available
 // locally. The push has already succeeded, so errors are ignored.
-func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.MergeResult) {
+func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.MergeResult, remerge Remerge) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return
@@ -284,6 +284,6 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 	}
 	_, _ = g.Report(ctx, l, m)
 	if g.Before.ID != after.ID && (after.MergeMode == object.ModeOurs || after.MergeMode == object.ModeTheirs) {
-		_ = g.ReportChosenSide(ctx, l, m)
+		_ = g.ReportChosenSide(ctx, l, m, remerge)
 	}
 }

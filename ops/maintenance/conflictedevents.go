@@ -366,7 +366,7 @@ func removeEvents(ctx context.Context, c *plumbing.Change, b ref.Branch, events 
 		if err != nil {
 			return err
 		}
-		if head, err = edit.EnforceOnHead(ctx, c, b, head); err != nil {
+		if head, err = edit.EnforceOnHead(ctx, c, b, head, c.Repo.Sealer); err != nil {
 			return err
 		}
 	}

@@ -10,13 +10,12 @@ import (
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
-	"aergo/merge"
 	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
-	"aergo/ops/renumber"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -235,31 +234,16 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 		return refusedf(p.Number, "%s", p.Waits)
 	}
 
-	merged, err := edit.MergeBlock(ctx, a.change, p.target, p.plan.Source, edit.MergeRequest{
-		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.approvals[:min(len(p.approvals), approval.MaxCarried)],
+	merged, err := merging.MergeBlock(ctx, a.change, p.target, merging.Source{Block: p.plan.Source}, merging.Request{
+		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.carriedApprovals(),
 	})
-	if err == nil && merged.UpToDate {
-		return refusedf(p.Number, "it has no changes to merge")
-	}
-	if err == nil {
-		err = a.explainRefusal(ctx, p, merged.Block)
-	}
-	if errors.Is(err, edit.ErrNeedsSteps) {
-		return refusedf(p.Number, "%v; %s must first propose a branch that ends with that call", err, p.Author)
-	}
-	if errors.Is(err, edit.ErrStrayRevert) {
-		return refusedf(p.Number, "%v; %s must merge it into a new branch from %s, and propose that", err, p.Author, p.Into)
-	}
-	if edit.IsViolation(err) {
-		return refusedf(p.Number, "%v; %s must merge %s into it and propose again", err, p.Author, p.Into)
-	}
-	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
-		return refusedf(p.Number, "it conflicts with %s; %s must merge %s into it, resolve the conflicts and propose again", p.Into, p.Author, p.Into)
-	}
-	if errors.Is(err, renumber.ErrOtherRow) {
-		return refusedf(p.Number, "%v; %s must make the calls again on a new branch from %s, and propose that", err, p.Author, p.Into)
+	if reason := p.describeRefusal(merged, err); reason != "" {
+		return refusedf(p.Number, "%s", reason)
 	}
 	if err != nil {
+		return err
+	}
+	if err := a.explainRefusal(ctx, p, merged.Block); err != nil {
 		return err
 	}
 
@@ -299,8 +283,7 @@ func (a *acceptJob) deleteSourceBranch(ctx context.Context, p *proposalState) er
 
 // explainRefusal checks the block of a merge against the target's protection, and returns a readable error if
 // it fails. That can happen although the approvals seemed sufficient: the merge rules may bring more
-// transactions than the plan showed, or the two sides may have keyed a table differently, which takes several
-// blocks.
+// transactions than the plan showed.
 func (a *acceptJob) explainRefusal(ctx context.Context, p *proposalState, made object.Hash) error {
 	if a.directory.ProtectionOf(p.target.ID) == nil {
 		return nil
@@ -310,9 +293,6 @@ func (a *acceptJob) explainRefusal(ctx context.Context, p *proposalState, made o
 	block, err := l.Block(ctx, made)
 	if err != nil {
 		return err
-	}
-	if block.Parent != p.target.Head || block.Absorbed != p.Head {
-		return edit.ErrKeyChanged
 	}
 	if err = l.ProtectionChecker().CheckBlock(ctx, block, a.directory); errors.Is(err, branch.ErrInvalid) {
 		return refusedf(p.Number, "%v", err)

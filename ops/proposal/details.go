@@ -2,21 +2,14 @@ package proposal
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"aergo/branch"
 	"aergo/merge"
-	"aergo/ops/edit"
 	"aergo/ops/exchange"
-	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/store"
-	"aergo/table/execution"
 )
 
 // Details is a proposal with all its events, and a preview of its merge.
@@ -65,10 +58,8 @@ func (v Service) Proposal(ctx context.Context, remote string, number uint64) (De
 	}
 
 	out.Commits = at.commitsOf(p.plan)
-	if err = at.findConflicts(ctx, p, &out); errors.Is(err, execution.ErrResolver) || errors.Is(err, edit.ErrKeyChanged) {
-		out.Waits, err = err.Error(), nil
-	}
-	return out, plumbing.Ignore(err, merge.ErrNothing)
+	err = at.previewMerge(ctx, p, &out)
+	return out, err
 }
 
 func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
@@ -85,55 +76,6 @@ func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 		out[positions[s.Batch.ID]].Transactions += s.Count
 	}
 	return out
-}
-
-// findConflicts runs a trial merge and records its conflicts in out. It does nothing in a partial clone,
-// which leaves the check to the repository that merges. A pruned repository is an exception, since it keeps
-// the history that the merge needs.
-func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
-	if !o.repo.Capabilities().MergeBases {
-		return nil
-	}
-	l := o.ledger
-	scratch, err := store.NewScratch(ctx, l.Objects)
-	if err != nil {
-		return err
-	}
-
-	// The block is never stored or published, so any key can seal it.
-	req := merge.Request{
-		Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)},
-	}
-	req.IsProtected = plumbing.CheckUnprotected(o.directory, p.target) != nil
-	if req.Logic, err = l.MergeLogicOf(ctx, p.plan.Target, p.target); err != nil {
-		return err
-	}
-	if req.Logic != nil {
-		req.Mode = object.ModeResolve
-	}
-	made, err := merge.Merge(ctx, l, scratch, p.plan, req)
-	var refused *merge.SchemaConflictError
-	if errors.As(err, &refused) {
-		out.Conflicts = uint64(len(refused.Conflicts))
-		return nil
-	}
-	if rows, ok := errors.AsType[*merge.RowConflictError](err); ok {
-		out.Conflicts = uint64(len(rows.Conflicts))
-		return nil
-	}
-	if plumbing.IsLacking(err) { // the branch was pushed after its base had been pruned
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-
-	var report exchange.MergeResult
-	edit.AddResult(&report, made)
-	blocks := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block, Forms: o.repo.Opts.Forms}
-	left, err := blocks.Report(ctx, edit.WithWriter(l, scratch), &report)
-	out.Conflicts, out.Cells = left.Fresh+left.Inherited, report.Cells
-	return err
 }
 
 // Between returns the events that were added to the branch of proposals between its heads from and to,

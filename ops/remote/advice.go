@@ -8,7 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
-	"aergo/ops/edit"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/repo/editions"
@@ -29,15 +29,15 @@ func advisePusher(r *plumbing.Repository, remote, target ref.Name, err error) er
 	}
 
 	switch {
-	case errors.Is(err, edit.ErrRepeatedCall):
+	case errors.Is(err, merging.ErrRepeatedCall):
 		return hint.With(err, fmt.Sprintf("to leave it out and keep your later changes, run aergo fetch, aergo reset %s/%s and aergo sync",
 			cmp.Or(remote, DefaultName), target))
 	case errors.Is(err, merge.ErrLostRevert):
 		return hint.With(err, "to keep the remote's values here and in every conflict, run aergo push --take-other; "+
 			"if the call then still counts, reverse it with another call")
-	case errors.Is(err, edit.ErrStrayRevert), errors.Is(err, merge.ErrWrongResult):
+	case errors.Is(err, merging.ErrStrayRevert), errors.Is(err, merge.ErrWrongResult):
 		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
-	case errors.Is(err, edit.ErrViolation):
+	case errors.Is(err, merging.ErrViolation):
 		return hint.With(err, "change the rows or the definition here, run aergo commit, then push again")
 	case errors.Is(err, branch.ErrUpgrade), editions.Of(r.Config().Edition).NeedsUpgrade && branch.FaultOf(err) == branch.FaultLater:
 		return hint.With(err,

@@ -11,10 +11,10 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
-	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -51,7 +51,7 @@ type PullRequest struct {
 	Mode    object.Mode
 	Strict  bool
 	Message string
-	Forward edit.Forwarding `json:",omitzero"`
+	Forward merging.Forwarding `json:",omitzero"`
 	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a
 	// pull fails.
 	ExtendsErasures bool `json:",omitempty"`
@@ -447,7 +447,8 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		from := cmp.Or(string(out.Fetched.Remote), req.Remote)
 		req.Message = fmt.Sprintf("Merge %s:%s into %s", from, req.Branch, target.Name)
 	}
-	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward, IsSameBranch: true}
+	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward}
+	route := merging.FromRemote
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) error {
 		l, _, err := c.Begin(ctx)
 		if err != nil {
@@ -461,18 +462,21 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		if err != nil {
 			return err
 		}
-		if req.Branch == target.Name {
-			mergeReq.IsFromOrigin = isOrigin(ctx, l, out.Fetched.Remote, fetch.refs.Home)
-			mergeReq.IsFromPeer = !mergeReq.IsFromOrigin && isPeer(ctx, r, l, source)
+		switch {
+		case req.Branch != target.Name:
+		case isOrigin(ctx, l, out.Fetched.Remote, fetch.refs.Home):
+			route = merging.FromOrigin
+		case isPeer(ctx, r, l, source):
+			route = merging.FromPeer
 		}
-		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq)
+		out.Merged, err = merging.MergeBlock(ctx, c, target, merging.Source{Block: source, From: route}, mergeReq)
 		return err
 	})
 	if fetch.isPrunedAway(req, target.Name, err) {
 		out.Merged, err = fetch.recommit(ctx, target.Name, err)
 	}
 	explain.CountOpen(ctx, r, &out.Merged, err)
-	if err == nil && (mergeReq.IsFromOrigin || mergeReq.IsFromPeer && out.Open == 0) {
+	if err == nil && (route == merging.FromOrigin || route == merging.FromPeer && out.Open == 0) {
 		out.IsApart, err = query.StaysApart(ctx, r, out.Block, out.Source)
 	}
 	return out, advisePuller(err)

@@ -8,8 +8,8 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
-	"aergo/ops/edit"
 	"aergo/ops/exchange"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -49,7 +49,8 @@ func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Ho
 			return err
 		}
 		message := fmt.Sprintf("Merge %s:%s into %[2]s", cmp.Or(out.Remote, DefaultName), pushed.Name)
-		pulled, err = edit.MergeBlock(ctx, c, pushed, head, edit.MergeRequest{Message: message, IsSameBranch: true, IsFromOrigin: true})
+		source := merging.Source{Block: head, From: merging.FromOrigin}
+		pulled, err = merging.MergeBlock(ctx, c, pushed, source, merging.Request{Message: message})
 		return err
 	})
 	if err != nil || pulled.Block.IsZero() {

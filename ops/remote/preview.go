@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"aergo/ops/edit"
 	"aergo/ops/exchange"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/object"
@@ -50,7 +50,7 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 		out.Merged = exchange.MergeResult{Target: req.Branch, Source: b.Head, Block: b.Head, DryRun: true}
 		return out, nil
 	}
-	merge := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}
+	merge := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
 	out.Merged, err = tryMerge(ctx, r, other.Objects(), b.Head, theirs, merge)
 	return out, advisePusher(r, name, req.Branch, err)
 }
@@ -88,7 +88,7 @@ var errDryRun = errors.New("merge was only tried")
 
 // tryMerge merges a local block into a remote's branch as a dry run. It keeps nothing that it downloads.
 func tryMerge(
-	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, req edit.MergeRequest,
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, req merging.Request,
 ) (out exchange.MergeResult, err error) {
 	if err := PrefetchChecked(ctx, r, from, theirs.Head); err != nil {
 		return out, err
@@ -104,8 +104,7 @@ func tryMerge(
 		if err != nil {
 			return err
 		}
-		req.IsSameBranch = true
-		out, err = edit.MergeBlock(ctx, c, theirs, source, req)
+		out, err = merging.MergeBlock(ctx, c, theirs, merging.Source{Block: source, From: merging.FromPush}, req)
 		return cmp.Or(err, errDryRun)
 	})
 	return out, plumbing.Ignore(err, errDryRun)

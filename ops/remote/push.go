@@ -17,6 +17,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/governance"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/ops/walk"
@@ -135,7 +136,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, edit.ErrRepeatedCall) && !errors.Is(err, edit.ErrStrayRevert) &&
+	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, merging.ErrRepeatedCall) && !errors.Is(err, merging.ErrStrayRevert) &&
 		len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
@@ -155,7 +156,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		if out.Open > 0 && !out.LocalMoved && b.Name == req.Branch {
 			out.Behind = takeConflicts(ctx, r, home, b, &out)
 		}
-		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
+		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged, merging.WithoutChoice)
 	}
 	return out, nil
 }
@@ -205,7 +206,7 @@ func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
-		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
+		fs.ErrPermission, merge.ErrSchemaConflict, merging.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
 		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
@@ -219,7 +220,7 @@ func describeRefusal(
 	if theirs.Head.IsZero() {
 		return
 	}
-	tried, _ := tryMerge(ctx, r, from, pushed, theirs, edit.MergeRequest{Strict: true})
+	tried, _ := tryMerge(ctx, r, from, pushed, theirs, merging.Request{Strict: true})
 	m.Cells, m.CellCount, m.Rows = tried.Cells, tried.CellCount, tried.Rows
 }
 

@@ -16,6 +16,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
@@ -238,13 +239,13 @@ func mergeReceived(
 	}
 	target := out.Branch
 	var err error
-	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true, IsSameBranch: true}
+	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
 	mergeReq.KeepsEmpty = out.Created && !r.Capabilities().DecidesAlone // an empty commit may pay for the branch; see requestMerge
-	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq)
+	out.Merged, err = merging.MergeBlock(ctx, c, target, merging.Source{Block: head, From: merging.FromPush}, mergeReq)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
 	}
-	if errors.Is(err, edit.ErrKeyChanged) { // the original hint has commands for this repository, not for the pusher's
+	if errors.Is(err, merging.ErrKeyChanged) { // the original hint has commands for this repository, not for the pusher's
 		return hint.With(err, "run aergo pull to merge here first, then push again")
 	}
 	if errors.Is(err, branch.ErrErased) { // only erase.ErrErased crosses the wire

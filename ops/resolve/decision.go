@@ -10,6 +10,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -58,10 +59,11 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		if err := d.checkKeepsOriginsCalls(ctx, head); err != nil {
 			return err
 		}
-		if err := edit.CheckReplayedReverts(ctx, v.repo, l, head, d.head); err != nil {
+		review := merging.Review{Repo: v.repo, Ledger: l, Before: head, After: d.head}
+		if err := review.Check(ctx, merging.Decision); err != nil {
 			return err
 		}
-		if d.head, err = edit.EnforceOnHead(ctx, c, b, d.head); err != nil {
+		if d.head, err = edit.EnforceOnHead(ctx, c, b, d.head, c.Repo.Sealer); err != nil {
 			return err
 		}
 		if err := edit.Advance(ctx, c, b, d.head.ID); err != nil || !d.isDryRun {

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/ops/rewrite"
@@ -198,7 +199,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 	}
 
 	applied, dropped := out.Applied, out.Dropped
-	edit.AddResult(out, res)
+	merging.AddResult(out, res)
 	if len(res.Excluded) > 0 && o.kind == object.OrderPick {
 		out.Needs, err = o.findDependencies(ctx, items, res.Excluded)
 		return err
@@ -222,15 +223,18 @@ func (o orderStep) review(ctx context.Context, res *merge.Result) error {
 	case object.OrderReplay:
 		return o.checkReplayedRows(ctx, res.Block)
 	}
-	if err := merge.ReviewPick(ctx, l, o.head, res); err != nil && !plumbing.IsLacking(err) {
-		return err
-	}
-	return plumbing.NewRenumberChecker(l).CheckPick(ctx, res.Block)
+	review := merging.Review{Repo: o.change.Repo, Ledger: l, Before: o.head, After: res.Block, Made: res}
+	return review.Check(ctx, merging.Pick)
 }
 
 // checkReplayedRows refuses a replay that applies a transaction to another row than its author meant.
 func (d *decisionBuilder) checkReplayedRows(ctx context.Context, made branch.Block) error {
-	err := plumbing.NewRenumberChecker(d.ledger).CheckPick(ctx, made)
+	parent, err := d.ledger.Block(ctx, made.Parent)
+	if err != nil {
+		return err
+	}
+	review := merging.Review{Repo: d.change.Repo, Ledger: d.ledger, Before: parent, After: made}
+	err = review.Check(ctx, merging.Replay)
 	if found := new(renumber.Error); errors.As(err, &found) {
 		return hint.With(err, fmt.Sprintf("discard it with aergo resolve %s --keep-local, and make the change again with the right key",
 			d.nameOf(ctx, exchange.TxID(found.Tx))))

@@ -118,7 +118,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		}
 		out.Committed = edit.CommittedAs(b.Name, block, batch)
 		out.Committed.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: w}, batch)(0, batch.Count)
-		if block, err = edit.EnforceOnHead(ctx, c, b, block); err != nil {
+		if block, err = edit.EnforceOnHead(ctx, c, b, block, c.Repo.Sealer); err != nil {
 			return err
 		}
 		return edit.Advance(ctx, c, b, block.ID)

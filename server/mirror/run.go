@@ -10,8 +10,8 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/access"
-	"aergo/ops/edit"
 	"aergo/ops/explain"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/repo"
@@ -179,9 +179,13 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 
 		// Everyone who may read the branch can see the commit message, so the message must not contain the
 		// address of the source repository.
-		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
-		req.IsSameBranch = j.remote != ""
-		req.IsFromOrigin = req.IsSameBranch && from.Name == into
+		req := merging.Request{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
+		route := merging.FromRemote
+		if j.remote == "" {
+			route = merging.FromBranch
+		} else if from.Name == into {
+			route = merging.FromOrigin
+		}
 		if j.person != "" {
 			signer, err := r.Signer(ctx, r.Opts.Identity)
 			if err != nil {
@@ -189,7 +193,7 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 			}
 			req.Orderer = &signer
 		}
-		merged, err := edit.MergeBlock(ctx, c, target, source, req)
+		merged, err := merging.MergeBlock(ctx, c, target, merging.Source{Block: source, From: route}, req)
 		head = merged.Block
 		return err
 	})

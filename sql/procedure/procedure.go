@@ -13,6 +13,7 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
+	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/ops/refedit"
@@ -32,7 +33,7 @@ type Repository interface {
 	DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error)
 	Checkout(ctx context.Context, name ref.Name) (refedit.Checkout, error)
 	Commit(ctx context.Context, req edit.CommitRequest) (edit.CommitResult, error)
-	Merge(ctx context.Context, req edit.MergeRequest) (exchange.MergeResult, error)
+	Merge(ctx context.Context, req merging.Request) (exchange.MergeResult, error)
 	CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error)
 	Revert(ctx context.Context, name, message string) (edit.CommitResult, error)
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
@@ -134,7 +135,7 @@ func commit(ctx context.Context, r Repository, args arguments) ([]any, error) {
 }
 
 func merge(ctx context.Context, r Repository, args arguments) ([]any, error) {
-	req := edit.MergeRequest{Source: args["source"], Message: args["message"]}
+	req := merging.Request{Source: args["source"], Message: args["message"]}
 	switch mode := args["mode"]; mode {
 	case "":
 	case "strict":

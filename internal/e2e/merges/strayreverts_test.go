@@ -10,7 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
-	"aergo/ops/edit"
+	"aergo/ops/merging"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -73,7 +73,7 @@ func TestMergeIsRefusedIfBothSidesHaveTheStrayRevert(t *testing.T) {
 	for step := range strings.SplitSeq(steps, "; ") {
 		b.play(step)
 	}
-	if _, err := b.r.Merge(t.Context(), repo.MergeRequest{Source: "ben"}); !errors.Is(err, edit.ErrStrayRevert) {
+	if _, err := b.r.Merge(t.Context(), repo.MergeRequest{Source: "ben"}); !errors.Is(err, merging.ErrStrayRevert) {
 		t.Fatalf("the merge ends with %v", err)
 	}
 	b.mergeAsAdvised("cyd", "ben")
@@ -139,14 +139,14 @@ func (b *bank) mergeAsAdvised(who, other string) {
 		return err
 	}
 	err := try()
-	if errors.Is(err, edit.ErrStrayRevert) {
+	if errors.Is(err, merging.ErrStrayRevert) {
 		b.play(other + " merge " + who)
 		b.play(other + " drop")
 		repotest.Checkout(b.t, b.r, ref.Name(who))
 		err = try()
 	}
 	var advice interface{ Hint() string }
-	if errors.Is(err, edit.ErrStrayRevert) && errors.As(err, &advice) {
+	if errors.Is(err, merging.ErrStrayRevert) && errors.As(err, &advice) {
 		_, name, _ := strings.Cut(advice.Hint(), "aergo revert ")
 		for _, account := range accounts { // so that no check refuses the revert
 			must.Do(b.t, b.commit(fmt.Sprintf(`{"op":"incr","table":"accounts","key":%q,"fields":{"balance":500}}`, account)))

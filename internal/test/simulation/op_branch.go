@@ -78,7 +78,7 @@ func (a *actor) mergeBranch(name string) bool {
 	option, decides := a.pickMergeOption()
 	source := func() set { return a.repo.branches[name].committed }
 	line := a.orCall("merge "+name+option, "merge", name, "", strings.TrimPrefix(option, " --"))
-	return name != "" && a.run(line, a.mergeFrom(source, decides))
+	return name != "" && a.mergeAsPreviewed(line, a.mergeFrom(source, decides))
 }
 
 func (a *actor) mergeInto() bool {
@@ -86,7 +86,7 @@ func (a *actor) mergeInto() bool {
 	if name == "" || a.repo.branches[name].logic != "" { // decisions by merge logic could not be read from the view
 		return false
 	}
-	return a.run(fmt.Sprintf("merge %s --into %s", a.repo.current, name), func() {
+	return a.mergeAsPreviewed(fmt.Sprintf("merge %s --into %s", a.repo.current, name), func() {
 		target := a.repo.branches[name]
 		target.committed = target.committed.union(a.branch().committed)
 	})

@@ -86,7 +86,7 @@ func (a *actor) mergeProposal() bool {
 	a.run("proposals show " + p.number)
 	a.run("proposals approve " + p.number)
 
-	return a.run("proposals merge "+p.number, func() {
+	return a.mergeAsShown(p.number, func() {
 		branches := a.hub.repo.branches
 		branches[p.into].committed = branches[p.into].committed.union(branches[p.branch].committed)
 		a.proposals = slices.Delete(a.proposals, i, i+1)

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
-	"aergo/repo/editions"
+	"aergo/ops/edit"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -25,13 +25,11 @@ import (
 
 // checkDrops refuses a merge whose result loses a value with a column, has rows in a dropped table, or refers
 // to rows that a drop has deleted.
-func (m *mergeJob) checkDrops(ctx context.Context, merged branch.Block) error {
-	if !editions.Of(m.ledger.Edition).SchemaCells {
-		return nil
-	}
-	l, sides := WithWriter(m.ledger, m.writer), [...]branch.Block{m.plan.Target, m.plan.Source}
+func (v *Review) checkDrops(ctx context.Context) error {
+	m, l := v.merge, v.Ledger
+	sides := [...]branch.Block{m.plan.Target, m.plan.Source}
 	for i, side := range sides {
-		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(merged), mode: m.Mode}
+		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(v.After), mode: m.Mode}
 		for _, b := range m.plan.Bases {
 			d.bases = append(d.bases, l.State(b))
 		}
@@ -84,7 +82,7 @@ func (t mergedTable) refuse(reason string) error {
 }
 
 func (t mergedTable) refuseWith(reason, advice string) error {
-	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
+	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", edit.ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
 		advice)
 }
 

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -28,10 +29,10 @@ const maxStrayRounds = 16
 
 // mergeWithoutStrays implements makeBlocks for a merge that would apply stray reverts. It prepares the side
 // that lacks them, and merges again. The receiver is a copy, because its plan and ledger are replaced.
-func (m mergeJob) mergeWithoutStrays(ctx context.Context, strays []merge.StrayRevert) (err error) {
+func (m job) mergeWithoutStrays(ctx context.Context, strays []merge.StrayRevert) (err error) {
 	name := query.ChangeName(ctx, m.repo, exchange.TxID(strays[0].Tx))
-	refusal := fmt.Errorf("merge: %w: the revert %s %w", ErrConflict, name, ErrStrayRevert)
-	if m.takesOneBlock() || strays[0].IsOurs && !m.repo.Capabilities().DecidesAlone {
+	refusal := fmt.Errorf("merge: %w: the revert %s %w", edit.ErrConflict, name, ErrStrayRevert)
+	if m.takesOneBlock() || strays[0].IsOurs && !m.decidesAlone {
 		return hint.With(refusal, "make this merge on a branch of your own, in a clone; then run aergo push or aergo propose")
 	}
 	refusal = hint.With(refusal,
@@ -40,7 +41,7 @@ func (m mergeJob) mergeWithoutStrays(ctx context.Context, strays []merge.StrayRe
 	if strays[0].IsShared || m.strayRounds > maxStrayRounds {
 		return refusal
 	}
-	m.ledger = WithWriter(m.ledger, m.writer)
+	m.ledger = edit.WithWriter(m.ledger, m.writer)
 
 	requested, target, source := m.plan, m.plan.Target, m.plan.Source
 	if strays[0].IsOurs {
@@ -63,7 +64,7 @@ func (m mergeJob) mergeWithoutStrays(ctx context.Context, strays []merge.StrayRe
 }
 
 // mergeAgain merges two other blocks in place of the planned ones, and returns the new head.
-func (m mergeJob) mergeAgain(ctx context.Context, target, source branch.Block) (_ branch.Block, err error) {
+func (m job) mergeAgain(ctx context.Context, target, source branch.Block) (_ branch.Block, err error) {
 	if m.plan, err = merge.NewPlan(ctx, m.ledger.Chain, m.ledger.Edition, target, source); err != nil {
 		return target, err
 	}
@@ -78,7 +79,7 @@ func (m mergeJob) mergeAgain(ctx context.Context, target, source branch.Block) (
 
 // prepareSource is like prepareSide, with blocks that no branch points to. Of two reverts a merge gives up
 // the incoming one. So after the blank reverts, it merges a fork of the source that has picked the strays.
-func (m mergeJob) prepareSource(ctx context.Context, strays []merge.StrayRevert) (branch.Block, error) {
+func (m job) prepareSource(ctx context.Context, strays []merge.StrayRevert) (branch.Block, error) {
 	source, err := m.prepareSide(ctx, m.plan.Source, strays)
 	if err != nil || selectNextSteps(source, strays).Items != nil {
 		return source, err
@@ -95,8 +96,8 @@ func (m mergeJob) prepareSource(ctx context.Context, strays []merge.StrayRevert)
 }
 
 // runOrder makes the block of a pick or a drop.
-func (m *mergeJob) runOrder(ctx context.Context, s merge.Selection) (*merge.Result, error) {
-	signer, err := m.repo.Sealer(ctx, m.ledger)
+func (m *job) runOrder(ctx context.Context, s merge.Selection) (*merge.Result, error) {
+	signer, err := m.sealer(ctx, m.ledger)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +107,7 @@ func (m *mergeJob) runOrder(ctx context.Context, s merge.Selection) (*merge.Resu
 }
 
 // prepareSide adds a block to head, which takes the next step for the stray reverts that are furthest behind.
-func (m *mergeJob) prepareSide(ctx context.Context, head branch.Block, strays []merge.StrayRevert) (branch.Block, error) {
+func (m *job) prepareSide(ctx context.Context, head branch.Block, strays []merge.StrayRevert) (branch.Block, error) {
 	if s := selectNextSteps(head, strays); s.Items != nil {
 		res, err := m.runOrder(ctx, s)
 		if err != nil {
@@ -119,7 +120,7 @@ func (m *mergeJob) prepareSide(ctx context.Context, head branch.Block, strays []
 	}
 
 	now := m.repo.Now()
-	signer, err := m.repo.Sealer(ctx, m.ledger)
+	signer, err := m.sealer(ctx, m.ledger)
 	if err != nil {
 		return head, err
 	}
@@ -156,13 +157,13 @@ func selectNextSteps(head branch.Block, strays []merge.StrayRevert) merge.Select
 	return out
 }
 
-// CheckReplayedReverts fails if a replay on target has applied a stray revert.
-func CheckReplayedReverts(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, target, replayed branch.Block) error {
-	stray, err := merge.FindReplayedStray(ctx, l, target, replayed)
+// checkReplayedReverts fails if a replay has applied a stray revert.
+func (v *Review) checkReplayedReverts(ctx context.Context) error {
+	stray, err := merge.FindReplayedStray(ctx, v.Ledger, v.Before, v.After)
 	if err != nil || stray == (branch.TxID{}) {
 		return plumbing.Ignore(err, plumbing.ErrBeyond) // the original is older than a shallow clone
 	}
-	name := query.ChangeName(ctx, r, exchange.TxID(stray))
-	return hint.With(fmt.Errorf("%w: the revert %s %w", ErrConflict, name, ErrStrayRevert),
+	name := query.ChangeName(ctx, v.Repo, exchange.TxID(stray))
+	return hint.With(fmt.Errorf("%w: the revert %s %w", edit.ErrConflict, name, ErrStrayRevert),
 		"apply that change first, or discard it and run aergo excluded drop "+name)
 }

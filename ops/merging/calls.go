@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"cmp"
@@ -12,9 +12,14 @@ import (
 	"aergo/ops/renumber"
 )
 
-// checkRowsOfCalls refuses a merge that applies a transaction to another row than its author meant.
-func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) error {
-	err := plumbing.NewRenumberChecker(WithWriter(m.ledger, m.writer)).CheckMerge(ctx, m.plan.Target, m.plan.Source, res.Block)
+// checkRowsOfCalls refuses a block that applies a transaction to another row than its author meant.
+func (v *Review) checkRowsOfCalls(ctx context.Context) error {
+	checker := plumbing.NewRenumberChecker(v.Ledger)
+	if v.merge == nil {
+		return checker.CheckPick(ctx, v.After)
+	}
+
+	err := checker.CheckMerge(ctx, v.Before, v.merge.plan.Source, v.After)
 	if found := new(renumber.Error); errors.As(err, &found) {
 		return hint.With(err, "merge the commits before it with aergo merge "+found.Before.Short()+
 			", and make the later changes again with the new keys; or merge in the other direction")
@@ -25,9 +30,9 @@ func (m *mergeJob) checkRowsOfCalls(ctx context.Context, res *merge.Result) erro
 // followIfRefused returns the result of a merge, unless that is a pull whose calls, reverts or rows cannot be
 // merged here although the remote has already merged the target. The target then takes the remote's head,
 // which runs nothing.
-func (m *mergeJob) followIfRefused(ctx context.Context, result error) error {
+func (m *job) followIfRefused(ctx context.Context, result error) error {
 	isOfCalls := errors.Is(result, renumber.ErrOtherRow) || errors.Is(result, branch.ErrErased) || errors.Is(result, branch.ErrSteps)
-	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !errors.Is(result, merge.ErrFlaw) || !m.IsSameBranch || m.IsPushed {
+	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !errors.Is(result, merge.ErrFlaw) || !m.from.isPull() {
 		return result
 	}
 	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {

@@ -1,10 +1,11 @@
-package edit
+package merging
 
 import (
 	"maps"
 	"slices"
 
 	"aergo/branch"
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -93,8 +94,8 @@ func (k *keySetter) align(onBranch object.Hash, head branch.Block, ops []table.S
 	if len(ops) == 0 {
 		return head, nil
 	}
-	on := Base{Ledger: k.ledger, Head: head, Pending: branch.NewPendingBatch(head)}
-	if err := k.writeEach(&plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}, on, ops); err != nil {
+	on := edit.Base{Ledger: k.ledger, Head: head, Pending: branch.NewPendingBatch(head)}
+	if err := edit.WriteEach(k.ctx, &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}, on, ops); err != nil {
 		return head, err
 	}
 	return k.seal(onBranch, head, on.Pending, "Prepare the rows with hidden keys for a merge")

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 )
@@ -14,9 +15,9 @@ import (
 // clone never received. The parameter lacking is the planning error. No merge is possible then. But if the
 // source descends from the target, the remote has applied or excluded all of the target's transactions, and
 // the branch can move to the source.
-func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, source branch.Block, lacking error) error {
+func (m *job) forwardOverGap(ctx context.Context, c *plumbing.Change, source branch.Block, lacking error) error {
 	l := m.ledger
-	if m.IsPushed || m.Strict || m.DryRun || m.Mode != object.ModeExclude || !m.repo.Capabilities().DecidesAlone {
+	if m.Strict || m.DryRun || m.Mode != object.ModeExclude || !m.decidesAlone {
 		return lacking
 	}
 	head, err := l.Block(ctx, m.target.Head)
@@ -53,5 +54,5 @@ func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, sourc
 	}
 	m.out.FastForward = true
 	m.out.Block, m.out.Height = source.ID, source.Height
-	return Advance(ctx, c, m.target, source.ID)
+	return edit.Advance(ctx, c, m.target, source.ID)
 }

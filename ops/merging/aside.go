@@ -1,10 +1,10 @@
-package edit
+package merging
 
 import (
 	"slices"
 
-	"aergo/branch"
 	"aergo/format"
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state"
@@ -21,7 +21,7 @@ import (
 
 // setAside deletes the rows of a table with hidden keys that do not fit its key at the merge base, and
 // records them in k.aside. tree is the state after on.Pending.
-func (k *keySetter) setAside(change *plumbing.Change, on Base, tree state.Tree, schema *table.Schema, t *keyChange) error {
+func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, tree state.Tree, schema *table.Schema, t *keyChange) error {
 	column, ok := schema.Column(columnNames(schema, t.base)[0])
 	if !ok || len(t.base) > 1 || !hiddenkey.Is(schema.Key) || !slices.Equal(t.next, keyFields(schema)) {
 		return nil
@@ -64,7 +64,7 @@ func (k *keySetter) setAside(change *plumbing.Change, on Base, tree state.Tree, 
 	for i := range aside {
 		aside[i] = table.Spec{Code: table.Del, Table: t.table, Key: aside[i].Key}
 	}
-	return k.writeEach(change, on, aside)
+	return edit.WriteEach(k.ctx, change, on, aside)
 }
 
 func countSame(fields []value.Field, row []byte) (n int) {
@@ -77,28 +77,12 @@ func countSame(fields []value.Field, row []byte) (n int) {
 }
 
 // bringBack inserts the rows of a table that setAside has deleted.
-func (k *keySetter) bringBack(change *plumbing.Change, on Base, schema *table.Schema, tableName string) error {
+func (k *keySetter) bringBack(change *plumbing.Change, on edit.Base, schema *table.Schema, tableName string) error {
 	rows := slices.DeleteFunc(slices.Clone(k.aside), func(s table.Spec) bool { return s.Table != tableName })
 	for i := range rows {
 		rows[i].Fields = slices.DeleteFunc(rows[i].Fields, func(f value.Field) bool {
 			return slices.ContainsFunc(schema.Dropped, func(c table.Column) bool { return c.Field() == f.Name })
 		})
 	}
-	return k.writeEach(change, on, rows)
-}
-
-// writeEach adds a transaction for each operation to on.Pending.
-func (k *keySetter) writeEach(change *plumbing.Change, on Base, specs []table.Spec) error {
-	if len(specs) == 0 {
-		return nil
-	}
-	tree, err := k.ledger.PendingState(k.ctx, on.Pending, on.Head)
-	if err != nil {
-		return err
-	}
-	writer, err := newSpecWriter(k.ctx, change, on, tree, branch.NewOverlay(k.ctx, k.ledger.Runtime, tree))
-	for i := 0; err == nil && i < len(specs); i++ {
-		_, err = writer.write(0, specs[i:i+1])
-	}
-	return err
+	return edit.WriteEach(k.ctx, change, on, rows)
 }

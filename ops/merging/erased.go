@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
-	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -19,24 +19,24 @@ import (
 // brings such a call writes the value again, while the edit that replaced it now expects the erasure's text.
 
 // checkErased refuses a merge that a call with an erased value would spoil.
-func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
-	if m.ledger.Erased.Now() == nil {
+func (v *Review) checkErased(ctx context.Context) error {
+	m, l, res := v.merge, v.Ledger, v.Made
+	if l.Erased.Now() == nil {
 		return nil
 	}
-	l := WithWriter(m.ledger, m.writer)
 	if res.Forced+res.Resolved > 0 {
 		// The call can recreate a state that the store replaces. Choices then build on the replacement, which
 		// a validator never reads.
 		if err := l.Validate(ctx, res.Block); !errors.Is(err, branch.FaultStateRoot) {
 			return ctx.Err()
 		}
-		return hint.With(fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", ErrConflict),
+		return hint.With(fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", edit.ErrConflict),
 			"merge without choosing a side and without merge logic, and then choose with aergo resolve")
 	}
 
 	// Merging in the other direction runs no such call, and the target can then fast-forward. Where it never
 	// does that, the value is listed as a conflict.
-	if len(res.Excluded) == 0 || m.IsPushed && m.plan.FastForward || len(m.Approvals) > 0 || !m.repo.Capabilities().DecidesAlone {
+	if len(res.Excluded) == 0 || m.from == FromPush && m.plan.FastForward || m.isApproved || !m.decidesAlone {
 		return nil
 	}
 	revives, err := revivesValue(ctx, l, res.Block, m.plan.Target, m.plan.Source)
@@ -49,9 +49,9 @@ func (m *mergeJob) checkErased(ctx context.Context, res *merge.Result) error {
 			m.plan.Source.ID.Short(), m.target.Name)
 	}
 	switch {
-	case m.IsPushed:
+	case m.from == FromPush:
 		advice = fmt.Sprintf("merge here first with aergo pull origin:%s, then push again", m.target.Name)
-	case m.IsSameBranch:
+	case m.from.isPull():
 		advice = "run aergo sync, which has the remote merge your commits first"
 	}
 	return hint.With(fmt.Errorf("merge: a call would write an erased value again%.0w", branch.ErrErased), advice)

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -30,11 +31,11 @@ var ErrNeedsSteps = errors.New("the merge needs several commits")
 
 // findLostEdit returns the first edit that a merge has discarded for want of a row that its calls have
 // created, or nil.
-func (m *mergeJob) findLostEdit(ctx context.Context, res *merge.Result) (*merge.Exclusion, error) {
+func (m *job) findLostEdit(ctx context.Context, res *merge.Result) (*merge.Exclusion, error) {
 	if !editions.Of(m.ledger.Edition).CellMerge {
 		return nil, nil
 	}
-	after := WithWriter(m.ledger, m.writer).State(res.Block)
+	after := edit.WithWriter(m.ledger, m.writer).State(res.Block)
 	for _, x := range res.Excluded {
 		if x.Reason != object.ReasonRowGone {
 			continue
@@ -60,14 +61,14 @@ func (m *mergeJob) findLostEdit(ctx context.Context, res *merge.Result) (*merge.
 
 // mergeInSteps implements makeBlocks for a merge that would lose an edit. The receiver is a copy, because its
 // plan and ledger are replaced.
-func (m mergeJob) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
+func (m job) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
 	id := exchange.TxID{Batch: lost.Batch, Index: lost.Index}
-	refusal := fmt.Errorf("merge: %w: it would lose the change %s, to a row that a call creates", ErrConflict, id)
+	refusal := fmt.Errorf("merge: %w: it would lose the change %s, to a row that a call creates", edit.ErrConflict, id)
 	if m.takesOneBlock() {
 		return hint.With(fmt.Errorf("%w%.0w", refusal, ErrNeedsSteps), "propose the commit with the call first, and then the rest")
 	}
 
-	m.ledger = WithWriter(m.ledger, m.writer)
+	m.ledger = edit.WithWriter(m.ledger, m.writer)
 	first := exchange.MergeResult{Block: m.plan.Target.ID}
 	if err := m.makeFirstStep(ctx, lost, &first); err != nil {
 		return err
@@ -100,7 +101,7 @@ func (m mergeJob) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error
 
 // makeFirstStep merges the block that the author of the lost edit had seen. If the target has that already,
 // the call is in the edit's own commit, which is picked as far as the edit.
-func (m mergeJob) makeFirstStep(ctx context.Context, lost *merge.Exclusion, out *exchange.MergeResult) error {
+func (m job) makeFirstStep(ctx context.Context, lost *merge.Exclusion, out *exchange.MergeResult) error {
 	l, target := m.ledger, m.plan.Target
 	batch, err := l.Batch(ctx, lost.Batch)
 	if err != nil {
@@ -125,7 +126,7 @@ func (m mergeJob) makeFirstStep(ctx context.Context, lost *merge.Exclusion, out 
 		}
 	}
 
-	signer, err := m.repo.Sealer(ctx, l)
+	signer, err := m.sealer(ctx, l)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package edit
+package merging
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -60,7 +61,7 @@ func (t *keyChange) command(s *table.Schema, fields []string) string {
 func (t *keyChange) adviseOldKey(p *merge.Plan) string {
 	commit, rest := " && aergo commit -m "+hint.Quote("Old key")+" && aergo merge ", "; then resolve, and change the key again"
 	switch {
-	case t.ours.Note(GuessedKeyNote) != "" && t.theirs.Note(GuessedKeyNote) != "": // the rows no longer fit the old key
+	case t.ours.Note(edit.GuessedKeyNote) != "" && t.theirs.Note(edit.GuessedKeyNote) != "": // the rows no longer fit the old key
 	case !t.theirsRekeyed:
 		return t.command(t.ours, t.base) + commit + p.Source.ID.Short() + rest
 	case !t.oursRekeyed:
@@ -230,6 +231,9 @@ func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, 
 	return false, nil
 }
 
+// errStop ends an iteration early.
+var errStop = errors.New("stop")
+
 // rowsDiffer reports whether the rows of a table differ between two states.
 func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error) {
 	prefix := rowkey.TablePrefix(name)
@@ -243,14 +247,14 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 
 // mergeByBaseKeys implements makeBlocks for a merge in which the key columns of some tables have changed. It
 // takes m by value, because it replaces m.plan and m.ledger.
-func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
-	if !m.repo.Capabilities().DecidesAlone {
+func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
+	if !m.decidesAlone || m.isProtected {
 		return hint.With(fmt.Errorf("table %s: %w on one side, and both sides changed rows", tables[0].name(), ErrKeyChanged),
 			tables[0].adviseOldKey(m.plan))
 	}
 
-	l := WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
-	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables, plan: m.plan}
+	l := edit.WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
+	k := keySetter{ctx: ctx, repo: m.repo, sealer: m.sealer, ledger: l, writer: m.writer, tables: tables, plan: m.plan}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
@@ -298,6 +302,7 @@ type keySetter struct {
 	repo   *plumbing.Repository
 	ledger *branch.Ledger
 	writer store.Writer
+	sealer edit.Sealer
 	tables []keyChange
 	plan   *merge.Plan  // the plan of the merge that the user requested
 	aside  []table.Spec // the insertions of the rows that setAside has deleted
@@ -331,7 +336,7 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		}
 		names := columnNames(schema, fields)
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
-		on := Base{Ledger: k.ledger, Head: head, Pending: p}
+		on := edit.Base{Ledger: k.ledger, Head: head, Pending: p}
 		if !isMerged {
 			if err := k.setAside(change, on, tree, schema, &t); err != nil {
 				return head, err
@@ -340,8 +345,8 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 				return head, err
 			}
 		}
-		rekey := newSchemaStep(SchemaChange{Table: t.table, Key: names})
-		if err := changeSchema(k.ctx, change, on, tree, rekey, new(SchemaChangeResult)); err != nil {
+		rekey := edit.SchemaChange{Table: t.table, Key: names}
+		if err := edit.AddSchemaChange(k.ctx, change, on, tree, rekey); err != nil {
 			return head, k.explainMisfits(&t, names, err)
 		}
 		switch {
@@ -368,24 +373,24 @@ func (t *keyChange) dropsGeneratedKey() bool {
 	return hiddenkey.Is(t.base) && (!inOurs || !inTheirs)
 }
 
-func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName string) error {
+func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on edit.Base, tableName string) error {
 	tree, err := k.ledger.PendingState(k.ctx, on.Pending, on.Head)
 	if err != nil {
 		return err
 	}
-	drop := newSchemaStep(SchemaChange{Table: tableName, Drop: []string{hiddenkey.Column}})
-	return changeSchema(k.ctx, change, on, tree, drop, new(SchemaChangeResult))
+	drop := edit.SchemaChange{Table: tableName, Drop: []string{hiddenkey.Column}}
+	return edit.AddSchemaChange(k.ctx, change, on, tree, drop)
 }
 
 // explainMisfits returns the error for a merge whose rows could not be converted to the given key columns.
-// The error does not wrap ErrColumns, because the user requested no schema change.
+// The error does not wrap edit.ErrColumns, because the user requested no schema change.
 func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
-	misfit, ok := errors.AsType[*columnsError](cause)
+	misfit, ok := errors.AsType[*edit.ColumnsError](cause)
 	if !ok {
 		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
 	}
 	return hint.With(
-		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, misfit.reason),
+		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, misfit.Reason),
 		"edit these rows so that each has a unique "+strings.Join(key, ", ")+", commit, and merge again",
 	)
 }
@@ -393,7 +398,7 @@ func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) erro
 // checkNoConflicts fails if rows of the table have open conflicts at head, because moving the rows would
 // silently resolve them.
 func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
-	rows, err := describeConflicts(k.ctx, k.ledger.State(head), t.table, t.ours, nil)
+	rows, err := edit.DescribeConflicts(k.ctx, k.ledger.State(head), t.table, t.ours, nil)
 	if err != nil || rows == "" {
 		return err
 	}
@@ -405,7 +410,7 @@ func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 		{k.plan.Target, "here", "resolve them first, then merge again; aergo conflicts lists them"},
 		{k.plan.Source, "on the source", "resolve them there first, then merge again; aergo conflicts --at " + k.plan.Source.ID.Short() + " lists them"},
 	} {
-		old, err := describeConflicts(k.ctx, k.ledger.State(side.block), t.table, t.ours, nil)
+		old, err := edit.DescribeConflicts(k.ctx, k.ledger.State(side.block), t.table, t.ours, nil)
 		if err != nil {
 			return err
 		}
@@ -421,7 +426,7 @@ func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 // seal signs the pending batch p, and makes a block of it on top of head. The batch is marked as made by a
 // merge, so that later merges treat it cell by cell.
 func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.PendingBatch, message string) (branch.Block, error) {
-	signer, err := k.repo.Sealer(k.ctx, k.ledger)
+	signer, err := k.sealer(k.ctx, k.ledger)
 	if err != nil {
 		return head, err
 	}

@@ -1,25 +1,20 @@
-package edit
+package merging
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"maps"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/consensus/directory"
-	"aergo/contract/rule"
 	"aergo/internal/problem"
 	"aergo/merge"
+	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
-	"aergo/repo/state"
-	"aergo/table"
 )
 
 // The origin decides, and a clone follows it.
@@ -38,25 +33,25 @@ import (
 // transactions run again instead, in the peer's order.
 
 // isCatchingUp reports whether the source contains the target, in a merge that chooses no side.
-func (m *mergeJob) isCatchingUp() bool {
+func (m *job) isCatchingUp() bool {
 	return m.plan.FastForward && m.Mode == object.ModeExclude && editions.Of(m.ledger.Edition).CellMerge
 }
 
 // canAdopt reports whether source may become the target's head.
-func (m *mergeJob) canAdopt(ctx context.Context, source branch.Block) (bool, error) {
-	if m.IsFromOrigin {
-		return CanFollow(ctx, m.repo, m.ledger, source)
+func (m *job) canAdopt(ctx context.Context, source branch.Block) (bool, error) {
+	if m.from == FromOrigin {
+		return edit.CanFollow(ctx, m.repo, m.ledger, source)
 	}
-	return CanAdopt(ctx, m.repo, m.ledger, source)
+	return edit.CanAdopt(ctx, m.repo, m.ledger, source)
 }
 
 // mergeOrFollow merges a source that contains the target, or follows it if that would leave the two apart.
-func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
+func (m *job) mergeOrFollow(ctx context.Context) error {
 	report, plan := *m.out, m.plan
 	if err := m.makeBlocks(ctx); err != nil {
 		return err
 	}
-	l := WithWriter(m.ledger, m.writer)
+	l := edit.WithWriter(m.ledger, m.writer)
 	merged, err := l.Block(ctx, m.out.Block)
 	if err != nil {
 		return err
@@ -64,7 +59,7 @@ func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
 	if apart, err := query.AreApart(ctx, l.State(merged), l.State(plan.Source)); err != nil || !apart {
 		return err
 	}
-	if open, err := explain.CountUndecided(ctx, l.Chain, merged); err != nil || open > 0 && !m.IsFromOrigin {
+	if open, err := explain.CountUndecided(ctx, l.Chain, merged); err != nil || open > 0 && m.from != FromOrigin {
 		return err
 	}
 
@@ -82,9 +77,9 @@ func (m *mergeJob) mergeOrFollow(ctx context.Context) error {
 // followByMerge merges the source into the last block that is on both chains, instead of into the target. The
 // target's transactions then come with the source's, and in its order. report is m.out before any merge. If
 // that does not give the source's rows, the merge that m.out describes stands.
-func (m *mergeJob) followByMerge(ctx context.Context, report exchange.MergeResult) error {
-	l, head, source := WithWriter(m.ledger, m.writer), m.plan.Target, m.plan.Source
-	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.repo.Capabilities().DecidesAlone {
+func (m *job) followByMerge(ctx context.Context, report exchange.MergeResult) error {
+	l, head, source := edit.WithWriter(m.ledger, m.writer), m.plan.Target, m.plan.Source
+	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.decidesAlone {
 		return err
 	}
 	fork, err := findFork(ctx, l, head, source)
@@ -103,7 +98,7 @@ func (m *mergeJob) followByMerge(ctx context.Context, report exchange.MergeResul
 		return err
 	}
 	// Two peers may each have kept a call that the other has discarded. Both end without them in this way.
-	undoesKept := m.IsFromPeer && inOrder.Dropped > again.plan.Dropped
+	undoesKept := m.from == FromPeer && inOrder.Dropped > again.plan.Dropped
 	if apart, err := query.AreApart(ctx, l.State(made), l.State(source)); err != nil || apart && !undoesKept {
 		return err
 	}
@@ -131,7 +126,7 @@ func findFork(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ branc
 }
 
 // follow moves the target to the source, and reports the target's transactions that the source has refused.
-func (m *mergeJob) follow(ctx context.Context) (err error) {
+func (m *job) follow(ctx context.Context) (err error) {
 	m.out.Overruled = nil
 	m.out.Excluded, err = findRefused(ctx, m.ledger, m.plan.Target, m.plan.Source)
 	if err != nil && !plumbing.IsLacking(err) { // a partial clone may not know the reasons
@@ -151,73 +146,27 @@ func findRefused(ctx context.Context, l *branch.Ledger, ours, theirs branch.Bloc
 
 // pusherMustFollow reports whether a push that brings no transaction needs a merge block all the same,
 // because the pusher can follow only a head that contains theirs.
-func (m *mergeJob) pusherMustFollow(ctx context.Context) (bool, error) {
-	if !m.IsPushed || !m.isCatchingUp() || len(m.plan.Spans) > 0 {
+func (m *job) pusherMustFollow(ctx context.Context) (bool, error) {
+	if m.from != FromPush || !m.isCatchingUp() || len(m.plan.Spans) > 0 {
 		return false, nil
 	}
 	return query.AreApart(ctx, m.ledger.State(m.plan.Target), m.ledger.State(m.plan.Source))
 }
 
-// ErrRepeatedCall is wrapped, beside ErrConflict, if a push would run a refused call.
+// ErrRepeatedCall is wrapped, beside edit.ErrConflict, if a push would run a refused call.
 var ErrRepeatedCall = problem.NewSubkind("edit.repeated-call", "was refused here earlier, and would run now")
 
 // checkNoCallRepeats fails if a push applies a call that the target had refused, although nobody has asked
 // for that. The caller may have paid in another way since.
-func (m *mergeJob) checkNoCallRepeats(ctx context.Context) error {
-	if !m.IsPushed || m.choosesSide() || !editions.Of(m.ledger.Edition).CellMerge {
+func (v *Review) checkNoCallRepeats(ctx context.Context) error {
+	if v.merge.from != FromPush || v.merge.choosesSide() {
 		return nil
 	}
-	l := WithWriter(m.ledger, m.writer)
-	after, err := l.Block(ctx, m.out.Block)
-	if err != nil {
-		return err
-	}
-	calls, err := query.FindCalls(ctx, l, m.plan.Target, after, func(was, is conflicts.Status) bool {
+	calls, err := query.FindCalls(ctx, v.Ledger, v.Before, v.After, func(was, is conflicts.Status) bool {
 		return was.Waits() && !is.IsAbsent && is.Round <= was.Round
 	})
 	if err != nil || len(calls) == 0 {
 		return err
 	}
-	return fmt.Errorf("merge: %w: the call %s %w", ErrConflict, query.ChangeName(ctx, m.repo, exchange.TxID(calls[0])), ErrRepeatedCall)
-}
-
-// warnOfRefusal notes that the origin will refuse a commit of this clone, if its last known Directory says
-// so. That is only advice, since the origin judges the commit when it arrives.
-func warnOfRefusal(ctx context.Context, c *plumbing.Change, parent, made branch.Block, author directory.Key) error {
-	l := WithWriter(c.Ledger, c.Writer)
-	origin := l.Directory.Source()
-	if origin == nil || len(c.Repo.Config().Remotes) == 0 || origin.Administers(author) {
-		return nil
-	}
-	if origin.KeyState(author) == directory.Revoked {
-		c.Repo.Opts.Note("the origin will refuse this commit, because it has revoked your key")
-		return nil
-	}
-
-	changed, err := listClosedChanges(ctx, l, l.State(parent), l.State(made), l.State(parent))
-	if err != nil {
-		return err
-	}
-	for _, k := range changed {
-		if is, err := gainsOnlyReference(ctx, l.State(parent), l.State(made), []byte(k)); err != nil || !is {
-			c.Repo.Opts.Note("the origin will refuse this change of a closed contract or table: you are no administrator there")
-			return err
-		}
-	}
-	return nil
-}
-
-// gainsOnlyReference reports whether a row differs only in the mark that another table refers to its table,
-// which any writer may set.
-func gainsOnlyReference(ctx context.Context, from, to state.Tree, k []byte) (bool, error) {
-	var versions [2]table.StoredSchema
-	for i, tree := range []state.Tree{from, to} {
-		row, _, err := tree.Get(ctx, k)
-		if err != nil {
-			return false, err
-		}
-		versions[i] = table.ReadStoredSchema(row)
-		delete(versions[i], table.RuleField(string(rule.Referenced)))
-	}
-	return maps.EqualFunc(versions[0], versions[1], bytes.Equal), nil
+	return fmt.Errorf("merge: %w: the call %s %w", edit.ErrConflict, query.ChangeName(ctx, v.Repo, exchange.TxID(calls[0])), ErrRepeatedCall)
 }

@@ -1,0 +1,89 @@
+package merging
+
+import (
+	"context"
+	"errors"
+
+	"aergo/branch/approval"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/repo/object"
+)
+
+// makeBlocks makes the merge block, unless it would be empty. Changed keys, schema conflicts, stray reverts
+// and edits of rows that calls create need extra blocks.
+func (m *job) makeBlocks(ctx context.Context) error {
+	l, out := m.ledger, m.out
+	tables, err := findKeyChanges(ctx, l, m.plan, m.Mode)
+	if err != nil {
+		return err
+	}
+	if len(tables) > 0 {
+		return m.mergeByBaseKeys(ctx, tables)
+	}
+
+	res, err := m.replay(ctx)
+	if errors.Is(err, merge.ErrNothing) {
+		out.UpToDate = true
+		return nil
+	}
+	var refused *merge.SchemaConflictError
+	if errors.As(err, &refused) {
+		return m.mergeSchemaConflicts(ctx, refused)
+	}
+	if err != nil {
+		return err
+	}
+
+	if misfits := tablesWithMisfits(res); len(misfits) > 0 {
+		if tables, err = findKeyChanges(ctx, l, m.plan, m.Mode, misfits...); err != nil {
+			return err
+		}
+		if len(tables) > 0 {
+			return m.mergeByBaseKeys(ctx, tables)
+		}
+	}
+	switch strays, err := merge.FindStrayReverts(ctx, edit.WithWriter(l, m.writer), m.plan, res.Block); {
+	case err != nil:
+		return err
+	case len(strays) > 0:
+		return m.mergeWithoutStrays(ctx, strays)
+	}
+	if err := m.newReview(res.Block, res).Check(ctx, mergeBlock); err != nil {
+		return err
+	}
+	lost, err := m.findLostEdit(ctx, res)
+	if err != nil {
+		return err
+	}
+	if lost != nil {
+		return m.mergeInSteps(ctx, lost)
+	}
+	return m.report(ctx, res)
+}
+
+// replay makes the block of the planned merge. Unless the request chooses a side, the target's merge logic,
+// if any, resolves conflicts.
+func (m *job) replay(ctx context.Context) (*merge.Result, error) {
+	signer, err := m.sealer(ctx, m.ledger)
+	if err != nil {
+		return nil, err
+	}
+
+	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
+	order.Orderer = m.Orderer
+	order.KeepsEmpty = m.KeepsEmpty
+	order.Extensions = approval.Extensions(m.Approvals)
+	order.Settled = m.resolvedFields
+	order.IsProtected = m.isProtected
+	if order.Mode == object.ModeExclude {
+		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
+		if err != nil {
+			return nil, err
+		}
+		if order.Logic != nil {
+			order.Mode = object.ModeResolve
+		}
+	}
+	return merge.Merge(ctx, m.repo.WithProgress(m.ledger, "merging", m.plan.Replayed), m.writer, m.plan, order)
+}

@@ -1,0 +1,85 @@
+package merging
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+)
+
+// Stage is a point at which new blocks are checked. Stages combine into sets with |.
+type Stage uint
+
+// The stages.
+const (
+	mergeBlock Stage = 1 << iota // each merge block, of which a merge may make several
+	mergedHead                   // the target's head after a whole merge or a fast-forward
+	Pick                         // the block of a cherry-pick
+	Replay                       // a block that applies waiting transactions
+	Decision                     // the head after all blocks of one command that picks, replays or resolves
+)
+
+// checks lists, in order, the faults that an edition's rules allow in a valid block, and that no command may
+// cause.
+var checks = [...]struct {
+	on      Stage
+	applies func(editions.Rules) bool // nil for every edition
+	check   func(*Review, context.Context) error
+}{
+	{on: Pick, check: (*Review).checkUnseenWork},
+	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
+	{on: mergeBlock, check: (*Review).checkErased},
+	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
+	{on: mergedHead, check: (*Review).checkNoCallRepeats, applies: func(r editions.Rules) bool { return r.CellMerge }},
+	{on: Decision, check: (*Review).checkReplayedReverts},
+}
+
+// Review holds new blocks that are to be checked.
+type Review struct {
+	Repo          *plumbing.Repository
+	Ledger        *branch.Ledger // reads the new blocks too
+	Before, After branch.Block
+	Made          *merge.Result // the verdicts of After; needed for a Pick and a merge block
+
+	merge *job // nil outside a merge
+}
+
+// Check returns the error of the first check of a stage that fails.
+func (v *Review) Check(ctx context.Context, stage Stage) error {
+	rules := editions.Of(v.Ledger.Edition)
+	for _, c := range checks {
+		if c.on&stage == 0 || c.applies != nil && !c.applies(rules) {
+			continue
+		}
+		if err := c.check(v, ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newReview returns the review of a block that the merge has made. made may be nil.
+func (m *job) newReview(after branch.Block, made *merge.Result) *Review {
+	return &Review{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Before: m.plan.Target, After: after, Made: made, merge: m}
+}
+
+// checkHead checks the head that m.out names.
+func (m *job) checkHead(ctx context.Context) error {
+	head, err := edit.WithWriter(m.ledger, m.writer).Block(ctx, m.out.Block)
+	if err != nil {
+		return err
+	}
+	return m.newReview(head, nil).Check(ctx, mergedHead)
+}
+
+// checkUnseenWork refuses a cherry-pick whose schemas clash with work that its author had not seen.
+func (v *Review) checkUnseenWork(ctx context.Context) error {
+	err := merge.ReviewPick(ctx, v.Ledger, v.Before, v.Made)
+	if plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}

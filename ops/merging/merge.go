@@ -1,0 +1,227 @@
+package merging
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/ops/walk"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// Merge merges the transactions of a source into a target branch, and reports their outcomes. The report is
+// also valid if the error is edit.ErrConflict.
+func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.MergeResult, error) {
+	var out exchange.MergeResult
+	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
+		if err := edit.CheckIdentity(ctx, r); err != nil {
+			return err
+		}
+		source, err := query.ResolveForChange(ctx, r, req.Source)
+		if err != nil {
+			return err
+		}
+		target, err := targetBranch(ctx, r, req.Into)
+		if err != nil {
+			return err
+		}
+		if req.Message == "" {
+			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
+		}
+		if out, err = MergeBlock(ctx, c, target, Source{source, req.route()}, req); err != nil || out.UpToDate {
+			return err
+		}
+		return walk.CheckNotBefore(ctx, r, source)
+	})
+	explain.CountOpen(ctx, r, &out, err)
+	return out, err
+}
+
+// targetBranch returns the named branch, or the checked-out branch if into is empty.
+func targetBranch(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Branch, error) {
+	if into == "" {
+		return r.CurrentBranch(ctx)
+	}
+	return r.Refs.Branch(ctx, into)
+}
+
+// job holds the state of one merge.
+type job struct {
+	Request
+	repo   *plumbing.Repository
+	ledger *branch.Ledger
+	writer store.Writer // a scratch store in a dry run
+	sealer edit.Sealer
+	from   Route
+	target ref.Branch
+	plan   *merge.Plan
+	out    *exchange.MergeResult
+
+	// These describe the repository that has the target, which in a preview may be another.
+	decidesAlone bool // see plumbing.Capabilities
+	isProtected  bool // the target changes only through proposals
+	isApproved   bool // the merge block carries approvals
+
+	unresolved explain.UndecidedCounts // the conflicts that fail a strict merge
+	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
+	resolvedFields map[merge.SchemaField]bool
+	strayRounds    int // see maxStrayRounds
+}
+
+// choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
+// left by earlier merges. Edition 0 never revisits earlier conflicts.
+func (m *job) choosesSide() bool {
+	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
+}
+
+// takesOneBlock reports whether the target accepts an approved merge, and no other block.
+func (m *job) takesOneBlock() bool {
+	return m.isApproved || m.isProtected
+}
+
+// MergeBlock merges source into target as part of c. A dry run only computes the report.
+func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, source Source, req Request) (exchange.MergeResult, error) {
+	out := exchange.MergeResult{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
+	if err := edit.CheckMessage(req.Message); err != nil {
+		return out, err
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return out, err
+	}
+	store.UseFastCompression(w)
+
+	m := &job{
+		Request: req, repo: c.Repo, ledger: l, writer: w, sealer: c.Repo.Sealer, from: source.From, target: target, out: &out,
+		decidesAlone: c.Repo.Capabilities().DecidesAlone,
+		isProtected:  plumbing.CheckUnprotected(l.Directory, target) != nil,
+		isApproved:   len(req.Approvals) > 0,
+	}
+	err = m.makePlan(ctx, source.Block)
+	if m.from.isPull() && errors.Is(err, plumbing.ErrBeyond) {
+		err = m.forwardOverGap(ctx, c, source.Block, err)
+		return out, err
+	}
+	if err != nil {
+		return out, err
+	}
+
+	err = m.run(ctx)
+	if err == nil && req.DryRun && !out.UpToDate {
+		err = edit.CheckPending(ctx, c, m.writer, target, out.Block)
+	}
+	if err != nil || req.DryRun || out.UpToDate {
+		out.Block, out.Height = target.Head, m.plan.Target.Height
+		return out, err
+	}
+	return out, edit.Advance(ctx, c, target, out.Block)
+}
+
+// makePlan determines which transactions the merge brings.
+func (m *job) makePlan(ctx context.Context, source branch.Block) error {
+	l := m.ledger
+	head, err := l.Block(ctx, m.target.Head)
+	if err != nil {
+		return err
+	}
+	m.out.Height = head.Height
+	// A source whose timestamp lies in the future is harmless if the target's timestamp is at least as late.
+	if err := branch.CheckTime(source, m.repo.Now()); err != nil && source.TimeMillis > head.TimeMillis {
+		return err
+	}
+
+	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
+	if err != nil {
+		return err
+	}
+	if m.plan.UpToDate && m.choosesSide() {
+		m.plan.Reopen()
+	}
+
+	for _, b := range m.plan.Bases {
+		m.out.Bases = append(m.out.Bases, b.ID)
+	}
+	m.out.Overruled, err = explain.Overruled(ctx, l, head, m.plan.Overruled)
+	m.plan.UpToDate = m.plan.UpToDate || m.repeatsLastMerge()
+	if err != nil || m.KeepsEmpty {
+		return err
+	}
+	m.KeepsEmpty, err = m.pusherMustFollow(ctx)
+	return err
+}
+
+// repeatsLastMerge reports whether the target's head has merged this very source, and nothing has changed
+// that could let a waiting transaction apply. A conflict lasts until a branch changes, whereas a contract may
+// answer differently at a later time. The editions would retry anyway, and could regroup the conflicts.
+func (m *job) repeatsLastMerge() bool {
+	head := m.plan.Target
+	if m.choosesSide() || head.Absorbed != m.plan.Source.ID || head.Branch != m.target.ID {
+		return false
+	}
+	lasting := []object.Reason{object.ReasonOurs, object.ReasonSuperseded, object.ReasonInherited}
+	mayPass := func(x exchange.Exclusion) bool { return !x.Reason.Conflict() && !slices.Contains(lasting, x.Reason) }
+	edition, err := branch.EditionOf(head)
+	return err == nil && edition == m.ledger.Edition && !slices.ContainsFunc(m.out.Overruled, mayPass)
+}
+
+// run makes the planned merge, checks it, and fills in m.out. It moves no branch. Every merge, dry run and
+// preview goes through it.
+func (m *job) run(ctx context.Context) error {
+	out, plan := m.out, m.plan
+	out.UpToDate = plan.UpToDate
+	if out.UpToDate {
+		return m.finishReport(ctx)
+	}
+	isEitherHead := func(b branch.Block) bool { return b.ID == plan.Target.ID || b.ID == plan.Source.ID }
+	if m.Forward.Only && !slices.ContainsFunc(plan.Bases, isEitherHead) {
+		return fmt.Errorf("cannot fast-forward %s: %w", m.target.Name, ErrDiverged)
+	}
+
+	if err := m.makeHead(ctx); err != nil {
+		return err
+	}
+	if err := m.checkHead(ctx); err != nil {
+		return err
+	}
+	if err := m.enforceConstraints(ctx); err != nil {
+		return err
+	}
+
+	for _, s := range plan.Spans {
+		out.Applied -= min(s.Count-plumbing.CountChanges(ctx, m.ledger.Chain, s.Batch)(s.First, s.Count), out.Applied)
+	}
+	return m.finishReport(ctx)
+}
+
+// makeHead fast-forwards or makes the merge's blocks, and records the new head in the report.
+func (m *job) makeHead(ctx context.Context) error {
+	if err := plumbing.CheckUnprotected(m.ledger.Directory, m.target); err != nil && !m.isApproved && !m.DryRun {
+		return err
+	}
+	if m.DryRun {
+		if err := m.useScratch(ctx); err != nil {
+			return err
+		}
+	}
+
+	switch can, err := m.canFastForward(ctx, m.plan.MayForward); {
+	case err != nil:
+		return err
+	case can && !m.Forward.Never:
+		return m.forward(ctx)
+	case (m.from == FromOrigin || m.from == FromPeer) && m.isCatchingUp():
+		return m.followIfRefused(ctx, m.mergeOrFollow(ctx))
+	}
+	return m.followIfRefused(ctx, m.makeBlocks(ctx))
+}

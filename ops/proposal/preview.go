@@ -1,0 +1,89 @@
+package proposal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/approval"
+	"aergo/internal/problem"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/merging"
+	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
+	"aergo/table/execution"
+)
+
+// previewMerge tries the merge of a proposal, and records in out what would keep it from succeeding. It does
+// nothing in a partial clone, which leaves the check to the repository that merges. A pruned repository is an
+// exception, since it keeps the history that the merge needs.
+func (o *origin) previewMerge(ctx context.Context, p *proposalState, out *Details) error {
+	if !o.repo.Capabilities().MergeBases {
+		return nil
+	}
+	preview := merging.Preview{
+		Repo: o.repo, Ledger: o.ledger, Directory: o.directory, Target: p.target, Source: p.plan.Source, Approvals: p.carriedApprovals(),
+	}
+	merged, unresolved, err := preview.Run(ctx)
+	if plumbing.IsLacking(err) { // the branch was pushed after its base had been pruned
+		return nil
+	}
+
+	out.Conflicts, out.Cells = unresolved+countRefused(err), merged.Cells
+	reason := p.describeRefusal(merged, err)
+	switch {
+	case out.Conflicts > 0:
+	case reason != "":
+		out.Waits = reason
+	case err != nil && isDeclined(ctx, err):
+		out.Waits = err.Error()
+	default:
+		return err
+	}
+	return nil
+}
+
+// countRefused returns the number of conflicts that a merge's error lists.
+func countRefused(err error) uint64 {
+	if schemas, ok := errors.AsType[*merge.SchemaConflictError](err); ok {
+		return uint64(len(schemas.Conflicts))
+	}
+	if rows, ok := errors.AsType[*merge.RowConflictError](err); ok {
+		return uint64(len(rows.Conflicts))
+	}
+	return 0
+}
+
+// isDeclined reports whether a merge's error is about the proposed changes, and not a failure to read them.
+func isDeclined(ctx context.Context, err error) bool {
+	return problem.Of(ctx, err).Exit == problem.ExitNo ||
+		errors.Is(err, execution.ErrResolver) || errors.Is(err, branch.ErrAhead) || errors.Is(err, branch.ErrErased)
+}
+
+// carriedApprovals returns the approvals that the merge block carries.
+func (p *proposalState) carriedApprovals() []approval.Approval {
+	return p.approvals[:min(len(p.approvals), approval.MaxCarried)]
+}
+
+// describeRefusal says why a proposal cannot be merged and what its author must do, given the outcome of its
+// merge or preview. It returns "" for a success, and for an error that it does not know.
+func (p *proposalState) describeRefusal(merged exchange.MergeResult, err error) string {
+	switch {
+	case err == nil && merged.UpToDate:
+		return "it has no changes to merge"
+	case errors.Is(err, merging.ErrNeedsSteps):
+		return fmt.Sprintf("%v; %s must first propose a branch that ends with that call", err, p.Author)
+	case errors.Is(err, merging.ErrStrayRevert):
+		return fmt.Sprintf("%v; %s must merge it into a new branch from %s, and propose that", err, p.Author, p.Into)
+	case edit.IsViolation(err):
+		return fmt.Sprintf("%v; %s must merge %s into it and propose again", err, p.Author, p.Into)
+	case errors.Is(err, edit.ErrConflict), errors.Is(err, merging.ErrKeyChanged), errors.Is(err, merge.ErrSchemaConflict):
+		return fmt.Sprintf("it conflicts with %s; %s must merge %s into it, resolve the conflicts and propose again", p.Into, p.Author, p.Into)
+	case errors.Is(err, renumber.ErrOtherRow):
+		return fmt.Sprintf("%v; %s must make the calls again on a new branch from %s, and propose that", err, p.Author, p.Into)
+	}
+	return ""
+}
