@@ -82,7 +82,8 @@ func (t mergedTable) refuse(reason string) error {
 }
 
 func (t mergedTable) refuseWith(reason, advice string) error {
-	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s", edit.ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
+	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s",
+		edit.ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
 		advice)
 }
 

@@ -47,6 +47,11 @@ type Description struct {
 	Params []sqlquery.Column
 }
 
+func (d *Description) setColumns(row sqlquery.Row) error {
+	d.Columns = row.Columns
+	return nil
+}
+
 // Describe describes a statement in aergo's dialect without running it.
 func (w *Workspace) Describe(ctx context.Context, sql string) (Description, error) {
 	st, err := parseOne(sql, nil)
@@ -55,18 +60,14 @@ func (w *Workspace) Describe(ctx context.Context, sql string) (Description, erro
 	}
 	d := Description{Verb: st.Verb().String(), Changes: isWrite(st.Statement) && !st.IsExplained()}
 	d.Defines = d.Changes && !st.Verb().ChangesRows()
-	setColumns := func(row sqlquery.Row) error {
-		d.Columns = row.Columns
-		return nil
-	}
 
 	switch {
 	case st.Verb() == dialect.Select:
-		err = w.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, setColumns) })
+		err = w.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, d.setColumns) })
 	case st.Verb() == dialect.CreateView:
 		err = w.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.ViewQuery(), discardRow) })
 	case st.Verb().ChangesRows():
-		_, err = w.change(ctx, st, true, nil, setColumns)
+		_, err = w.change(ctx, st, true, nil, d.setColumns)
 	}
 	if err != nil {
 		return Description{}, err

@@ -112,7 +112,8 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 			k, ok = format.KeyOf(value.TypeText, enc)
 		}
 		if !ok {
-			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is not one", name, typ, value.AppendPlain(nil, enc)).Because(dialect.BadValue)
+			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is not one", name, typ, value.AppendPlain(nil, enc)).
+				Because(dialect.BadValue)
 		}
 		key = append(key, k)
 	}
@@ -173,7 +174,8 @@ func (t target) resolveColumns(st *dialect.Statement, names []string) ([]string,
 		if at := slices.IndexFunc(all, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
 			out[i] = all[at]
 		} else if !t.schema.IsOpen() {
-			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE adds it", "%s has no column %s", t.name, name).Because(dialect.NoColumn)
+			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE adds it", "%s has no column %s", t.name, name).
+				Because(dialect.NoColumn)
 		}
 	}
 	return out, nil

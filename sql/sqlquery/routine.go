@@ -138,7 +138,8 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	}
 	at := indexFold(name, names)
 	if at < 0 || found.Functions[at].Private {
-		return ContractFunction{}, &CallError{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list, dialect.NoFunction}
+		why := fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name)
+		return ContractFunction{}, &CallError{why, list, dialect.NoFunction}
 	}
 
 	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, contracts: c}

@@ -26,11 +26,11 @@ func (a *actor) mergeAsPreviewed(line string, merged effect) bool {
 }
 
 func summarizeMerge(o outcome) string {
-	summary := fmt.Sprintf("exit %d %s", o.exit, o.problem.Code)
+	parts := []string{fmt.Sprintf("exit %d %s", o.exit, o.problem.Code)}
 	for _, name := range []string{"up_to_date", "fast_forward", "applied", "inherited", "dropped", "resolved", "forced", "cell_count"} {
-		summary += ", " + name + " " + o.field(name)
+		parts = append(parts, name+" "+o.field(name))
 	}
-	return summary
+	return strings.Join(parts, ", ")
 }
 
 // mergeAsShown merges a proposal, which must be refused exactly if proposals show names an obstacle.
