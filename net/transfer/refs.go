@@ -102,7 +102,9 @@ func (m *description) append(b []byte) []byte {
 
 func (m *description) read(r *object.Reader) {
 	m.refs.read(r)
-	m.Boundary = readHashes(r, maxBoundary)
+	if boundary := readHashes(r, maxBoundary); len(boundary) > 0 {
+		m.Boundary = boundary
+	}
 	m.Isolation, m.MixedDialect = r.Text(maxCodeBytes), r.Text(maxCodeBytes)
 }
 
