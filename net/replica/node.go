@@ -254,7 +254,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 
 	close(n.ready)
-	go n.relayAccepted(ctx)
+	n.fetchers.Go(func() { n.relayAccepted(ctx) })
 	n.fetchers.Go(func() { n.repeatSubmissions(ctx) })
 	n.fetchers.Go(func() { n.backfillFiles(ctx) })
 
