@@ -44,6 +44,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		if m.Spans, err = l.replaySpans(ctx, p.orders[order-1]); err != nil {
 			return nil, err
 		}
+		m.IsReplay, m.Holds = p.orders[order-1].Kind == object.OrderReplay, p.orders[order-1].Holds
 		if found, err = l.Reconcile(ctx, p.edition, m); err != nil {
 			return nil, err
 		}

@@ -183,6 +183,9 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 
 	order := a.orders[e.Order-1]
 	allows := a.coveredByOrder(batch, e.Order)
+	if order.Kind == object.OrderReplay && order.Holds != nil {
+		return a.admitHoldingReplay(batch, e, allows)
+	}
 	left := runset.SubtractSorted(runs, allows)
 	if len(left) > 0 {
 		return fmt.Errorf("%w: transaction %d is not covered by the order to %s", FaultOrderItems, left[0].First, order.Kind)
@@ -200,6 +203,15 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 		}
 	}
 	return a.admitUnmerged(batch, e, order)
+}
+
+// admitHoldingReplay adds an entry of a replay that has holds. Only the replayed transactions must be
+// excluded so far. reconcileAndCheck later refuses all others, unless the Merger has taken them back.
+func (a *admission) admitHoldingReplay(batch *admittedBatch, e *object.Entry, replayed []object.Run) error {
+	for _, run := range e.Runs {
+		a.add(Span{Batch: batch.Batch, Order: e.Order, First: run.First, Count: run.Count})
+	}
+	return checkExcluded(replayed, batch.decided)
 }
 
 // coveredByOrder returns the transactions of batch that one of the block's signed orders lets in, as

@@ -99,6 +99,7 @@ const (
 	FaultOrderWindow    Fault = "order-window"
 	FaultOrderMark      Fault = "order-mark"
 	FaultOrderItems     Fault = "order-items"
+	FaultOrderHold      Fault = "order-hold"
 	FaultOrderSize      Fault = "order-size"
 	FaultOrderSeal      Fault = "order-signature"
 )

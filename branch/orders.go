@@ -67,6 +67,8 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	case o.Signer.Key != b.Producer.Key && !p.cited.MayWrite(o.Signer.Key, b.TimeMillis):
 		return hint.With(fmt.Errorf("%w: its signer has no write access", FaultOrderSigner),
 			"the signer needs write access; an administrator can give it with aergo directory grant NAME write")
+	case o.Holds != nil && !editions.Of(p.edition).Holds:
+		return fmt.Errorf("%w: edition %d cannot hold transactions", FaultOrderHold, p.edition)
 	case o.Expiry != 0 && b.Height > o.Expiry:
 		return fmt.Errorf("%w: it has expired", FaultOrderExpired)
 	case o.Mode != b.MergeMode:

@@ -26,6 +26,8 @@ type Sides struct {
 	Next           NextBlock // the merge block, in which calls run
 	Target, Source Block
 	Mode           object.Mode
+	IsReplay       bool
+	Holds          []object.Hold // those of the order
 	// Spans are the transactions of a replay or, in edition 1, of a merge. The Merger annotates them in
 	// place. The Mergers of later editions find the transactions of a merge themselves.
 	Spans     []Span
@@ -35,9 +37,6 @@ type Sides struct {
 	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
 	// element. It only informs the block's producer; validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
-	// RefusesFlaws makes the Merger fail if its edition merges a row wrongly; see cellmerge.Flaw. Only a
-	// block's producer sets it.
-	RefusesFlaws bool
 	// StaysDeleted lets the block's producer resolve a conflict about a row's existence in favour of the
 	// deletion. The choice only adds to Reconciliation.Carried, the extra changes to rows that the merge's
 	// author signs. Validators leave StaysDeleted nil.

@@ -296,8 +296,8 @@ func PutOrder(w store.Writer, o *object.Order, signer Signer) (object.Hash, erro
 
 	o.Signer = signer.Identity
 	data := o.Encode()
-	if len(data) > object.MaxSizeBytes || len(o.Items) > object.MaxOrderItems {
-		return object.Hash{}, fmt.Errorf("order: %w: %d items do not fit in one record", FaultOrderSize, len(o.Items))
+	if n := len(o.Items) + len(o.Holds); len(data) > object.MaxSizeBytes || n > object.MaxOrderItems {
+		return object.Hash{}, fmt.Errorf("order: %w: %d items do not fit in one record", FaultOrderSize, n)
 	}
 	id := object.Sum(data)
 	sig := signer.Private.Sign(key.DomainOrder, o.Lineage, id)

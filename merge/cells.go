@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/state"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
@@ -95,19 +99,36 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
-	sides.RefusesFlaws = true
-	reconciliation, err := reader.Reconcile(ctx, reader.Edition, sides)
+	found, err := m.Policy.Reconcile(ctx, &reader, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
 		return nil, newConflictError(joins.conflicts)
 	}
-	var flawed *cellwise.FlawError
-	if errors.As(err, &flawed) {
-		return nil, refuseFlaws(ctx, sides, flawed.Flaws)
+	if wrong, ok := errors.AsType[*hold.WrongError](err); ok {
+		return nil, refuseWithoutHolds(ctx, sides, wrong)
 	}
-	if err == nil {
-		m.draft.Extensions = append(m.draft.Extensions, reconciliation.Extensions()...)
+	if err != nil {
+		return nil, err
 	}
-	return reconciliation, err
+	if err := refuseFlaws(ctx, sides, found.Flaws); err != nil {
+		return nil, err
+	}
+
+	m.holds = found.Holds
+	m.draft.Extensions = append(m.draft.Extensions, found.Extensions()...)
+	return found.Reconciliation, nil
+}
+
+// refuseWithoutHolds returns the error for a result that only a later edition can mend.
+func refuseWithoutHolds(ctx context.Context, sides branch.Sides, wrong *hold.WrongError) error {
+	place := ""
+	if wrong.Row != "" {
+		name, keyText, err := nameRow(ctx, state.New(sides.Nodes, sides.Target.State), []byte(wrong.Row))
+		if err != nil {
+			return err
+		}
+		place = "in " + name + "/" + keyText + ", "
+	}
+	return hint.With(fmt.Errorf("cannot merge: %s%w%.0w%.0w", place, wrong, ErrWrongResult, ErrSchemaConflict), "run aergo upgrade, and try again")
 }
 
 // runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,

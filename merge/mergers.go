@@ -12,7 +12,7 @@ func Mergers(edition uint64) branch.Merger {
 	switch edition {
 	case editions.Edition1:
 		return edition1.Merger{}
-	case editions.Edition2, editions.Edition3:
+	case editions.Edition2, editions.Edition3, editions.Edition4:
 		return cellwise.Merger{Rules: editions.Of(edition)}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/merge/hold"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -46,6 +47,8 @@ type Request struct {
 	IsProtected bool
 	// KeepsEmpty makes a block even if the source only adds commits without transactions to the target.
 	KeepsEmpty bool
+	// Policy chooses the transactions that a merge or replay holds.
+	Policy hold.Policy
 }
 
 // Result summarizes the verdicts on the transactions of an order.
@@ -66,6 +69,7 @@ type Result struct {
 	// Overruled are the transactions that a cherry-pick asked for but that the target has excluded, in the
 	// order in which the cherry-pick lists them.
 	Overruled []branch.BatchVerdicts
+	Holds     []object.Hold // those of the order
 }
 
 // Exclusion is an excluded transaction with the reason.
@@ -84,6 +88,7 @@ type orderBuilder struct {
 	draft  branch.Draft
 	result *Result // nil until the order's transactions have run
 
+	holds        []object.Hold
 	keepsDeleted bool // the signer's choices keep recalculatedRows deleted
 }
 
@@ -204,6 +209,7 @@ func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, erro
 	o.Message = m.Message
 	o.TimeMillis = m.Now
 	o.Extensions = m.Extensions
+	o.Holds, m.result.Holds = m.holds, m.holds
 	order, err := branch.PutOrder(m.writer, o, *cmp.Or(m.Orderer, &m.Signer))
 	if err != nil {
 		return nil, err

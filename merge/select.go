@@ -22,7 +22,7 @@ type Selection struct {
 
 // Select carries out a pick, replay or drop, and seals the block. Transactions whose verdict the order cannot
 // change are skipped and counted in Result.Already. A pick of transactions that the target has excluded fails
-// with ErrExcluded, and Result.Overruled lists them.
+// with ErrExcluded, and Result.Overruled lists them. A replay needs no items if req.Policy.Displaced is set.
 func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, req Request) (*Result, error) {
 	spans, skipped, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
 	switch {
@@ -30,7 +30,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 		return nil, err
 	case len(skipped.Overruled) > 0:
 		return &skipped, fmt.Errorf("%s: %w: %d of the selected transactions", s.Kind, ErrExcluded, countEntries(skipped.Overruled))
-	case len(spans) == 0:
+	case len(spans)+len(req.Policy.Displaced) == 0:
 		return &skipped, fmt.Errorf("%s: %w: this branch has already merged all of it", s.Kind, ErrNothing)
 	}
 
@@ -43,10 +43,13 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 	found := &branch.Reconciliation{Spans: spans}
 	if s.Kind != object.OrderReplay || !editions.Of(l.Edition).CellMerge {
 		l.ExcludeRevoked(spans)
-	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
+	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans, IsReplay: true}); err != nil {
 		return nil, err
 	}
 
+	if len(found.Spans) == 0 {
+		return &skipped, fmt.Errorf("%s: %w: no transaction is displaced", s.Kind, ErrNothing)
+	}
 	if err := m.runReconciled(ctx, found); err != nil {
 		return nil, err
 	}

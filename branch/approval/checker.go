@@ -97,6 +97,11 @@ func (j Checker) checkMerge(
 	if order.Kind != object.OrderMerge || order.Source != b.Absorbed {
 		return hint.With(fmt.Errorf("%w: its merge order does not match its second parent", chain.FaultUnapproved), hintBypassed)
 	}
+	if order.Holds != nil { // the reviewers have approved all of the source
+		return hint.With(fmt.Errorf("%w: branch %s does not accept a merge that holds changes back", chain.FaultUnapproved, rule.Branch),
+			"merge the protected branch into yours, resolve the conflicts there, and run aergo propose")
+	}
+
 	approvals, err := Of(order)
 	if err != nil {
 		return fmt.Errorf("%w: %w", chain.FaultUnapproved, err)

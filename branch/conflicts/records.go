@@ -311,7 +311,7 @@ func Statuses(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Status, er
 func decodeStatus(record []byte) (Status, error) {
 	r := object.NewReader(record)
 	r.ArrayOf(5)
-	s := Status{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.DecisionKind(r.UintMax(uint64(cellmerge.GivenUp)))}}
+	s := Status{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.DecisionKind(r.UintMax(uint64(cellmerge.Displaced)))}}
 	flags := r.UintMax(3)
 	s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
 	s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)

@@ -90,7 +90,7 @@ func (p *planner) adopt(spans []branch.Span) bool {
 // neither side has a conflict, or a change that comparing values would miss.
 func (p *planner) mayAdopt(spans []branch.Span) bool {
 	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || len(p.common) != 1 || p.err != nil ||
-		len(p.ledger.Erased.Now().Replaced()) > 0 {
+		len(p.ledger.Erased.Now().Replaced())+len(p.Holds) > 0 {
 		return false
 	}
 	for _, b := range [...]*blockView{p.ours, p.theirs, p.view(p.common[0].ID)} {

@@ -43,7 +43,7 @@ type rowField struct{ row, field string }
 // findCallOrder returns the [callOrder] of the incoming transactions, given which calls the merge currently
 // runs and which it holds back.
 func (t *trial) findCallOrder() callOrder {
-	if !t.rules.WritesAfterCalls || !t.hasCalls || t.isReplay() {
+	if !t.rules.WritesAfterCalls || !t.hasCalls || t.IsReplay {
 		return callOrder{}
 	}
 	order := callOrder{followsWaiting: map[cellmerge.Tx]bool{}, precedesCall: map[cellmerge.Tx]bool{}, lastCalled: map[rowField]bool{}}

@@ -47,7 +47,7 @@ func (p *planner) showDifferentRows(row string) bool {
 // checkRowsOfCalls returns an exclusion if the transaction would mix up two new rows under one key, at least
 // one of which a call has created. Otherwise it returns nil.
 func (p *planner) checkRowsOfCalls(in *incomingTx) *object.Exclusion {
-	if p.isReplay() || p.merge.Forced[in.Tx] {
+	if p.IsReplay || p.merge.Forced[in.Tx] {
 		return nil
 	}
 	for i, op := range in.ops {

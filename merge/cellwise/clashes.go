@@ -95,7 +95,7 @@ func (p *planner) mayHaveClashes() bool {
 			return false
 		}
 	}
-	return len(p.decided) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
+	return len(p.decided)+len(p.Holds) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
 }
 
 // findSinglePuts gives a clash to each row in p.contested on which the source's only operation is one put,

@@ -1,32 +1,22 @@
 package cellwise
 
 import (
-	"fmt"
-
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 )
 
-// FlawError lists what an edition would merge wrongly, in no order.
-type FlawError struct{ Flaws []cellmerge.Flaw }
-
-func (e *FlawError) Error() string { return fmt.Sprintf("the merge has %d flaws", len(e.Flaws)) }
-
-// checkFlaws returns a *FlawError if a contested row has a flaw.
-func (p *planner) checkFlaws() error {
-	var flaws []cellmerge.Flaw
+// Flaws returns what the edition has merged wrongly, in no order.
+func (o *Outcome) Flaws() (flaws []cellmerge.Flaw) {
+	p := o.p
 	for row := range p.contested {
 		if flaw := p.merge.FindFlaw(row); flaw != nil {
 			flaws = append(flaws, *flaw)
 		}
 	}
-	if !p.isReplay() && len(p.contested) > 0 {
+	if !p.IsReplay && len(p.contested) > 0 {
 		flaws = append(flaws, p.findLostConflicts()...)
 	}
-	if len(flaws) == 0 {
-		return nil
-	}
-	return &FlawError{flaws}
+	return flaws
 }
 
 // findLostConflicts returns a flaw for each transaction that waits on one side, and that the merge wrongly

@@ -234,11 +234,6 @@ func (h *history) Bases(a, b cellmerge.Block) []cellmerge.Block {
 	return bases
 }
 
-// Only implements cellmerge.History.
-func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.CellOp {
-	return h.difference(in, notIn).ops[row]
-}
-
 // difference returns the operations of the transactions that the first block (in) has and the second block
 // (notIn) lacks. The cost is proportional to their number. A transaction that edition 1 dropped counts as
 // seen, but has no operations.

@@ -169,7 +169,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 			p.txs = append(p.txs, t)
 		})
 	}
-	if !p.isReplay() {
+	if !p.IsReplay {
 		p.contestReplacedRows()
 		p.findRepeatedReverts()
 	}

@@ -86,7 +86,7 @@ func (t *trial) findPutCells(row string) map[string]bool {
 
 // allowsOverdrafts reports whether nothing but the incoming operations changes the target's rows.
 func (t *trial) allowsOverdrafts() bool {
-	return !t.hasNoShortPath && !t.hasCalls && !t.isReplay() && t.Resolving == nil &&
+	return !t.hasNoShortPath && !t.hasCalls && !t.IsReplay && t.Resolving == nil &&
 		len(t.undone)+len(t.kept)+len(t.frozen)+len(t.merge.Forced) == 0
 }
 

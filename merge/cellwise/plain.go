@@ -391,7 +391,7 @@ func (p *planner) spreadContested() map[string][]*incomingTx {
 // rows that need no cell-by-cell merge. If so, the dry run of the merge ([trial]) has to include such
 // transactions too.
 func (p *planner) mayBeRefused() bool {
-	if p.hasCalls || p.isReplay() {
+	if p.hasCalls || p.IsReplay {
 		return true
 	}
 	last := ""

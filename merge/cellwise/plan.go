@@ -83,6 +83,11 @@ type planner struct {
 	undone    map[cellmerge.Tx][]string // given-up transactions that are in effect on the target, with their rows
 	kept      map[cellmerge.Tx]bool     // given-up transactions that cannot be undone
 
+	held       map[cellmerge.Tx]*heldTx
+	takenBack  []cellmerge.Tx                 // the held transactions that are in effect on the target
+	sharedHeld map[string][]*cellmerge.CellOp // their operations by row, if the source has them too
+	overridden []Claim                        // the values that the signer's choices replace
+
 	reviews    map[string]*tableReview  // by table; nil before edition 3
 	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
 
@@ -93,6 +98,15 @@ type planner struct {
 
 // Reconcile implements branch.Merger.
 func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciliation, error) {
+	p, err := merger.plan(ctx, l, m)
+	if err != nil {
+		return nil, err
+	}
+	return p.found, nil
+}
+
+// plan takes the steps of a planner.
+func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner, error) {
 	p, err := newPlanner(ctx, l, merger.Rules, m)
 	if err != nil {
 		return nil, err
@@ -101,18 +115,20 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		return nil, err
 	}
 	p.hasNoShortPath = merger.hasNoShortPath
-	if p.isReplay() {
+	if p.IsReplay {
 		p.readIncoming(slices.Clone(m.Spans))
 		p.contestWaiting()
+		p.readHolds()
 	} else {
 		spans := p.findIncoming()
 		if p.adopt(spans) {
 			p.found.HorizonMillis = p.horizonMillis
-			return p.found, p.err
+			return p, p.err
 		}
 		p.readIncoming(spans)
 		p.findContested()
 		p.findDecided()
+		p.readHolds()
 		if p.rules.SchemaCells {
 			p.contestRowsOfCalls()
 			p.reviewSchemas()
@@ -134,10 +150,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		return nil, p.err
 	}
 	p.found.HorizonMillis = p.horizonMillis
-	if m.RefusesFlaws { // last, since validators do not read what it reads
-		p.fail(p.checkFlaws())
-	}
-	return p.found, p.err
+	return p, p.err
 }
 
 func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m branch.Sides) (*planner, error) {
@@ -160,8 +173,6 @@ func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 	return p, err
 }
 
-func (p *planner) isReplay() bool { return len(p.Spans) > 0 && p.Spans[0].Replayed }
-
 // choosesSide reports whether the merge was ordered with --ours or --theirs.
 func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mode == object.ModeTheirs }
 
@@ -169,7 +180,7 @@ func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mod
 // that is the case only if t is waiting and has been applied on some branch. Any other replayed transaction
 // simply runs, subject to its preconditions.
 func (p *planner) needsRuling(t *incomingTx) bool {
-	return t.ops != nil && (!p.isReplay() || p.merge.Forced[t.Tx])
+	return t.ops != nil && (!p.IsReplay || p.merge.Forced[t.Tx])
 }
 
 // contestWaiting finds the waiting transactions that a replay names, and adds their rows to p.contested.
@@ -280,12 +291,13 @@ func (p *planner) resetMerge() {
 			p.undone[d.Tx] = d.Rows
 		}
 	}
-	if !p.isReplay() {
+	p.leaveOutHeld()
+	if !p.IsReplay {
 		return
 	}
 	p.merge.Done = map[string][]*cellmerge.CellOp{}
 	for i := range p.txs {
-		if t := &p.txs[i]; t.ops != nil && p.hasWaited(t) {
+		if t := &p.txs[i]; t.ops != nil && p.hasWaited(t) && p.held[t.Tx] == nil {
 			p.merge.Forced[t.Tx] = true
 			for _, done := range p.loadBatchOps(t.Batch).within(object.Run{First: t.Index, Count: 1}) {
 				for row, cellOps := range done.byRow {

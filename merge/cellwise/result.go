@@ -88,7 +88,7 @@ func (p *planner) addExclusion(t *trial, in *incomingTx) {
 		return
 	}
 	ruling := p.found.Rulings[in.Tx]
-	if ruling == nil || p.isReplay() {
+	if ruling == nil || p.IsReplay {
 		return
 	}
 	for _, row := range slices.Sorted(slices.Values(in.rowKeys())) {
@@ -155,6 +155,7 @@ func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 			}
 		}
 	}
+	p.noteOverridden(row, merged, chosen)
 	existence, isChosen := chosen[cellmerge.Existence]
 	switch {
 	case isChosen && existence == nil:
@@ -192,6 +193,9 @@ func (p *planner) recordStatuses(t *trial) {
 // completeStatus adds to the status s the cell whose conflict makes tx wait in this merge. It also adds the
 // decision that the merge's author has made about tx, if any.
 func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) conflicts.Status {
+	if h := p.held[tx]; h != nil {
+		return p.heldStatus(tx, h, s)
+	}
 	if _, waits := p.waiting[tx]; !waits {
 		if p.merge.Forced[tx] {
 			s.Decision, s.IsAbsent = s.Next(cellmerge.Done), false
@@ -222,7 +226,7 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 //
 //   - the transactions that run in the source's order;
 //   - the transactions that had to be postponed until later transactions had run;
-//   - the transactions that already have a verdict on the target, and that this merge drops.
+//   - the transactions that already have a verdict on the target, and that this merge takes back or drops.
 func (p *planner) orderSpans(t *trial) {
 	isLate := map[*incomingTx]bool{}
 	for _, in := range t.late {
@@ -236,9 +240,12 @@ func (p *planner) orderSpans(t *trial) {
 	for _, in := range t.late {
 		p.addTx(in)
 	}
+	for _, tx := range p.takenBack {
+		p.addHeld(tx, p.held[tx])
+	}
 	isListed := map[cellmerge.Tx]bool{} // a repeated revert may have two entries
 	for _, d := range p.decided {
-		if isListed[d.Tx] {
+		if isListed[d.Tx] || p.held[d.Tx] != nil {
 			continue
 		}
 		isListed[d.Tx] = true
@@ -259,6 +266,10 @@ func (p *planner) isGivenUp(tx cellmerge.Tx) bool {
 
 // addTx adds a transaction to the block, unless it was already waiting on the target and keeps its verdict.
 func (p *planner) addTx(in *incomingTx) {
+	if h := p.held[in.Tx]; h != nil {
+		p.addHeld(in.Tx, h)
+		return
+	}
 	s := branch.Span{Batch: in.span.Batch, First: in.Index, Count: 1, Merged: in.span.Merged, Replayed: in.span.Replayed}
 	ruling := p.found.Rulings[in.Tx]
 	_, waits := p.waiting[in.Tx]

@@ -30,7 +30,7 @@ func isSchemaKey(row string) bool { return key.Kind(row[0]) == key.KindSchema }
 
 // allowsMisfits reports whether values are merged even if their columns are dropped or have changed type. A
 // replay refuses such values, because a user has explicitly asked for it.
-func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.isReplay() }
+func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.IsReplay }
 
 // mayNeedMisfits reports whether a transaction on rows outside p.contested might write a value that does not
 // fit the merged schema. The trial run of the merge ([trial]) then finds the transaction and adds its rows to

@@ -31,7 +31,7 @@ func (p *planner) hasOriginal(in *incomingTx) bool {
 // replaced it. The target may then have signed a replacement of its own, so a user has to decide.
 func (p *planner) isSettledOtherwise(in *incomingTx) bool {
 	originals := originalsOf(in)
-	if len(originals) == 0 || p.isReplay() {
+	if len(originals) == 0 || p.IsReplay {
 		return false
 	}
 

@@ -62,7 +62,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 		}
 		refused = append(refused, in.Tx)
 		for _, row := range in.rows { // later transactions on these rows would lack the refused changes
-			if !t.contested[row.key] && !t.isReplay() {
+			if !t.contested[row.key] && !t.IsReplay {
 				t.mustRestart, t.contested[row.key] = true, true
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/object"
 )
@@ -76,6 +77,7 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	order.IsProtected = m.isProtected
+	order.Policy = m.policy()
 	if order.Mode == object.ModeExclude {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {
@@ -86,4 +88,16 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 		}
 	}
 	return merge.Merge(ctx, m.repo.WithProgress(m.ledger, "merging", m.plan.Replayed), m.writer, m.plan, order)
+}
+
+// policy says how the merge holds transactions.
+func (m *job) policy() hold.Policy {
+	p := hold.Policy{Retry: hold.RetryNone, KeepsTarget: m.from == FromPush || !m.decidesAlone}
+	switch m.from {
+	case FromBranch:
+		p.Retry = hold.RetrySameBranch
+	case FromOrigin: // what the origin has applied is decided
+		p.Retry = hold.RetryAll
+	}
+	return p
 }

@@ -51,6 +51,9 @@ func (m *job) canFastForward(
 		if may, err := allows(ctx, l, m.target); err != nil || !may {
 			return false, err
 		}
+		if may, err := m.policy().AllowsForward(ctx, l, head, source); err != nil || !may {
+			return false, err
+		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 			return false, err
 		}

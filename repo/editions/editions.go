@@ -16,8 +16,9 @@ const (
 	Edition1
 	Edition2
 	Edition3
+	Edition4
 
-	Latest = Edition3
+	Latest = Edition4
 )
 
 // Rules holds one switch for each behaviour that some editions have and others lack.
@@ -134,6 +135,8 @@ type Rules struct {
 	// several writes. In a later merge, the chosen value is then not overridden by another write, if that
 	// write's author had not seen all of the combined writes.
 	KeepsJoins bool
+	// Holds lets an order to merge or replay list transactions that the block leaves out; see object.Hold.
+	Holds bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -373,6 +376,81 @@ var table = [Latest + 1]Rules{
 		GuardedReferences:     true,
 		LinksTrustWriters:     true,
 		WitnessedChains:       true,
+	},
+	Edition4: {
+		NamedInHeader:         true,
+		BatchExtensions:       true,
+		SlashInNames:          true,
+		LongValues:            true,
+		FileColumns:           true,
+		ColumnMetadata:        true,
+		ScalarsInText:         true,
+		IncrementsNull:        true,
+		SchemaDependencies:    true,
+		TableRules:            true,
+		ComparesStates:        true,
+		RecordsConflicts:      true,
+		RevisitsExclusions:    true,
+		LogicLanguages:        true,
+		NeedsUpgrade:          true,
+		AccessLists:           true,
+		MixedTransactions:     true,
+		ExtendedTypes:         true,
+		Indexes:               true,
+		CellMerge:             true,
+		RetriesWaiting:        true,
+		KeepsCalls:            true,
+		KeepsJoins:            true,
+		Proposals:             true,
+		BlockTime:             true,
+		StepLimits:            true,
+		ContractLanguages:     true,
+		GuardedContracts:      true,
+		CautiousPrediction:    true,
+		RenewsCalls:           true,
+		BuiltinContracts:      true,
+		Handovers:             true,
+		PermanentNames:        true,
+		AdditionalKeys:        true,
+		FollowsUpstream:       true,
+		Amendments:            true,
+		ProtectedBranches:     true,
+		WritersSeal:           true,
+		CountsConflicts:       true,
+		IndexesWaiting:        true,
+		Shortcuts:             true,
+		ListsOpaqueRows:       true,
+		PlainDeletions:        true,
+		RivalRows:             true,
+		MarkedReverts:         true,
+		ListMoves:             true,
+		WritesAfterCalls:      true,
+		LogicByName:           true,
+		SchemaCells:           true,
+		SchemaNotes:           true,
+		DerivedResults:        true,
+		PrivateFiles:          true,
+		CountsHolders:         true,
+		FoundingFiles:         true,
+		LargeNetworks:         true,
+		SeatedVoters:          true,
+		KeepsUnseenWrites:     true,
+		LaterAdministrators:   true,
+		KeepsEthereumFailures: true,
+		BankQueries:           true,
+		RevisedGrammar:        true,
+		CallsByName:           true,
+		SystemCalls:           true,
+		CompleteQuotes:        true,
+		GuardedSplits:         true,
+		GuardedRoutes:         true,
+		ContinuousHeads:       true,
+		SignedRows:            true,
+		GuardedReferences:     true,
+		LinksTrustWriters:     true,
+		WitnessedChains:       true,
+
+		Holds: true,
 	},
 }
 

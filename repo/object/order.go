@@ -64,6 +64,7 @@ type Order struct {
 	Mark       Mark
 	Expiry     uint64 // last height at which the order may enter the branch; 0 if it never expires
 	Extensions []Extension
+	Holds      []Hold // for a merge or replay; encoded as further items
 }
 
 // Encode returns the canonical encoding of o.
@@ -74,12 +75,9 @@ func (o *Order) Encode() []byte {
 	out = AppendUint(out, uint64(o.Kind))
 	out = AppendHash(out, o.Branch)
 	out = appendOptionalHash(out, o.Source)
-	out = AppendArray(out, len(o.Items))
-	for _, s := range o.Items {
-		out = AppendArray(out, 3)
-		out = AppendHash(out, s.Batch)
-		out = AppendUint(out, s.First)
-		out = AppendUint(out, s.Count)
+	out = appendSelections(AppendArray(out, len(o.Items)+len(o.Holds)), o.Items)
+	for i := range o.Holds {
+		out = AppendHold(out, &o.Holds[i])
 	}
 	out = AppendUint(out, uint64(o.Mode))
 	out = AppendText(out, o.Message)
@@ -93,7 +91,7 @@ func (o *Order) Encode() []byte {
 const minSelectionBytes = 1 + 2 + HashSize + 2
 
 // DecodeOrder reads the record of an order. An order to merge has a Source and no Items, which select
-// transactions. Any other order has Items and no Source.
+// transactions. Any other order has no Source, and has Items unless it is a replay with Holds.
 func DecodeOrder(data []byte) (*Order, error) {
 	r := NewReader(data)
 	r.recordHeader(KindOrder, 12)
@@ -104,25 +102,7 @@ func DecodeOrder(data []byte) (*Order, error) {
 		Branch:  r.Hash(),
 		Source:  r.optionalHash(),
 	}
-	n := r.sizedArray(MaxOrderItems, minSelectionBytes)
-	isMerge := o.Kind == OrderMerge
-	if r.err == nil && (isMerge != (n == 0) || isMerge == o.Source.IsZero()) {
-		r.Fail("%s order with %d items and source %q", o.Kind, n, o.Source.Short())
-	}
-	if n > 0 {
-		o.Items = make([]Selection, 0, n)
-	}
-	for i := 0; i < n && r.err == nil; i++ {
-		r.ArrayOf(3)
-		s := Selection{Batch: r.Hash(), First: r.UintMax(MaxBatchItems), Count: r.UintMax(MaxBatchItems)}
-		if s.Count == 0 {
-			r.Fail("item %d selects nothing", i)
-		}
-		if s.First+s.Count > MaxBatchItems {
-			r.Fail("item %d goes beyond %d transactions", i, uint64(MaxBatchItems))
-		}
-		o.Items = append(o.Items, s)
-	}
+	r.orderItems(o)
 	o.Mode = Mode(r.UintMax(modeCount - 1))
 	o.Message = r.Text(MaxMessageBytes)
 	o.TimeMillis = r.Uint()
@@ -133,4 +113,45 @@ func DecodeOrder(data []byte) (*Order, error) {
 		return nil, err
 	}
 	return o, nil
+}
+
+// orderItems reads the selections of an order, and then its holds.
+func (r *Reader) orderItems(o *Order) {
+	n := r.sizedArray(MaxOrderItems, minSelectionBytes)
+	isMerge := o.Kind == OrderMerge
+	for i := 0; i < n && r.err == nil; i++ {
+		switch fields := r.Array(holdFields); {
+		case fields == holdFields && (isMerge || o.Kind == OrderReplay):
+			o.Holds = append(o.Holds, r.hold())
+		case fields == selectionFields && o.Holds == nil:
+			o.Items = append(o.Items, r.selection(i))
+		default:
+			r.Fail("item %d has %d fields", i, fields)
+		}
+	}
+	if r.err == nil && (isMerge && o.Items != nil || !isMerge && n == 0 || isMerge == o.Source.IsZero()) {
+		r.Fail("%s order with %d items and source %q", o.Kind, n, o.Source.Short())
+	}
+}
+
+const selectionFields = 3
+
+func appendSelections(out []byte, items []Selection) []byte {
+	for _, s := range items {
+		out = AppendHash(AppendArray(out, selectionFields), s.Batch)
+		out = AppendUint(AppendUint(out, s.First), s.Count)
+	}
+	return out
+}
+
+// selection reads the fields of item i.
+func (r *Reader) selection(i int) Selection {
+	s := Selection{Batch: r.Hash(), First: r.UintMax(MaxBatchItems), Count: r.UintMax(MaxBatchItems)}
+	if s.Count == 0 {
+		r.Fail("item %d selects nothing", i)
+	}
+	if s.First+s.Count > MaxBatchItems {
+		r.Fail("item %d goes beyond %d transactions", i, uint64(MaxBatchItems))
+	}
+	return s
 }

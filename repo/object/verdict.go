@@ -60,13 +60,15 @@ const (
 	ReasonRevoked      Reason = 15 // the author's key is revoked
 	ReasonRule         Reason = 16 // the transaction would break a rule of a table
 	ReasonContract     Reason = 17 // the called contract refuses the call
-	reasonCount               = 18
+	ReasonDependent    Reason = 18 // held, because it builds on a transaction that is left out
+	ReasonHeld         Reason = 19 // held for another reason, which the words give
+	reasonCount               = 20
 )
 
 var reasonNames = [reasonCount]string{
 	"none", "field-changed", "row-gone", "row-exists", "row-changed", "row-missing", "type", "no-such-column",
 	"limit", "kept-ours", "superseded", "inherited", "malformed", "bad-key", "resolver", "revoked",
-	"rule", "contract",
+	"rule", "contract", "dependent", "held",
 }
 
 // Conflict reports whether r is a conflict with other transactions, rather than a fault that would exclude
@@ -74,7 +76,9 @@ var reasonNames = [reasonCount]string{
 func (r Reason) Conflict() bool { return r >= ReasonFieldChanged && r <= ReasonRowMissing }
 
 // HasWords reports whether an [Exclusion] with the reason r has a text message in its field Found.
-func (r Reason) HasWords() bool { return r == ReasonResolver || r == ReasonRule || r == ReasonContract }
+func (r Reason) HasWords() bool {
+	return r == ReasonResolver || r == ReasonRule || r == ReasonContract || r == ReasonHeld
+}
 
 // Valid reports whether r is a known reason other than ReasonNone.
 func (r Reason) Valid() bool { return r != ReasonNone && r < reasonCount }

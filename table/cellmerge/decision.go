@@ -19,6 +19,7 @@ const (
 	Undecided DecisionKind = iota // the transaction applies where it can, and waits elsewhere
 	Done                          // a user has forced the transaction in spite of its obstacle
 	GivenUp                       // the transaction applies on no branch
+	Displaced                     // from edition 4 on, a user has preferred its rival; the rules treat it as Undecided
 )
 
 // Next returns the decision that supersedes d.

@@ -1,0 +1,227 @@
+package cellwise
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/runset"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// Outcome lets a block's producer examine a merge or replay before it signs. Validators never ask these
+// questions, so the answers are no part of an edition. The methods keep their first error for Err.
+type Outcome struct {
+	*branch.Reconciliation
+	p        *planner
+	incoming map[cellmerge.Tx]*incomingTx // built on demand
+}
+
+// Try is like Reconcile, but returns an Outcome.
+func (merger Merger) Try(ctx context.Context, l *branch.Ledger, m branch.Sides) (*Outcome, error) {
+	p, err := merger.plan(ctx, l, m)
+	if err != nil {
+		return nil, err
+	}
+	return &Outcome{Reconciliation: p.found, p: p}, nil
+}
+
+// TryForward returns the Outcome of moving target to its descendant source. It has no Reconciliation, and
+// answers only questions about statuses and history.
+func TryForward(ctx context.Context, l *branch.Ledger, target, source branch.Block) (*Outcome, error) {
+	p, err := newPlanner(ctx, l, editions.Of(l.Edition), branch.Sides{Target: target, Source: source, Nodes: l.Objects})
+	if err != nil {
+		return nil, err
+	}
+	if len(p.lackedBy(p.ours, p.theirs)) > 0 {
+		p.findDecided()
+	}
+	p.conflicts, err = conflicts.Open(ctx, p.theirs.state)
+	return &Outcome{p: p}, err
+}
+
+// Err returns the first error of a method. All answers since are meaningless.
+func (o *Outcome) Err() error { return cmp.Or(o.p.err, o.p.conflicts.Err()) }
+
+// History returns the past of both sides. Its Only knows the contested rows alone.
+func (o *Outcome) History() cellmerge.History { return o.p }
+
+// Header returns a block of that past.
+func (o *Outcome) Header(id cellmerge.Block) branch.Block { return o.p.header(id) }
+
+// Status returns the status of tx after the merge.
+func (o *Outcome) Status(tx cellmerge.Tx) conflicts.Status { return o.p.conflicts.Status(tx) }
+
+// StatusAt returns the status of tx at a block.
+func (o *Outcome) StatusAt(b cellmerge.Block, tx cellmerge.Tx) conflicts.Status {
+	return o.p.status(o.p.view(b), tx)
+}
+
+// LackedBy returns the transactions that wait or are given up at b, and are in effect at other.
+func (o *Outcome) LackedBy(b, other cellmerge.Block) []cellmerge.Tx {
+	return o.p.lackedBy(o.p.view(b), o.p.view(other))
+}
+
+// Decided returns the transactions on which the sides have different decisions.
+func (o *Outcome) Decided() []cellmerge.DecidedTx { return o.p.decided }
+
+// Loses reports whether the merge leaves out a transaction that is in effect on a side.
+func (o *Outcome) Loses(side cellmerge.Block) bool {
+	for tx := range o.p.merge.Left {
+		if o.p.Has(side, tx) {
+			return true
+		}
+	}
+	return false
+}
+
+// MayHold reports whether the edition lets the order hold c.
+func (o *Outcome) MayHold(c *Change) bool {
+	if o.incoming == nil {
+		o.incoming = make(map[cellmerge.Tx]*incomingTx, len(o.p.txs))
+		for i := range o.p.txs {
+			o.incoming[o.p.txs[i].Tx] = &o.p.txs[i]
+		}
+	}
+	if in := o.incoming[c.Tx]; in != nil {
+		return o.p.mayHold(in)
+	}
+	return c.Ops != nil && o.p.isInEffect(o.p.ours, c.Tx)
+}
+
+// IsJoined reports whether merge logic, or a formula, decides between the sides' values of a cell.
+func (o *Outcome) IsJoined(row, field string) bool {
+	p := o.p
+	if a, ok := p.resolver.answers[[2]string{row, field}]; ok {
+		return !a.Exclude
+	}
+	_, ok := p.resolver.joinResults(cellmerge.Conflict{Row: row, Field: field, Ours: p.shownRow(p.ours, row), Theirs: p.shownRow(p.theirs, row)})
+	return ok
+}
+
+// IsOpen reports whether a row has an open cell after the merge.
+func (o *Outcome) IsOpen(row string) bool { return o.p.conflicts.Row(row).Open != nil }
+
+// CountRows returns the number of rows that a table has at a block.
+func (o *Outcome) CountRows(b cellmerge.Block, table string) uint64 {
+	prefix := key.TablePrefix(table)
+	n, err := o.p.view(b).state.CountRange(o.p.ctx, prefix, key.PrefixEnd(prefix))
+	o.p.fail(err)
+	return n
+}
+
+// Claim is a transaction's write of a cell.
+type Claim struct {
+	cellmerge.Tx
+	Row, Field string
+}
+
+func (p *planner) noteOverridden(row string, merged *cellmerge.RowResult, chosen map[string][]byte) {
+	for field, v := range chosen {
+		for _, a := range merged.Open[field] {
+			if a.By != (cellmerge.Tx{}) && !value.Equal(a.Value, v) {
+				p.overridden = append(p.overridden, Claim{a.By, row, field})
+			}
+		}
+	}
+}
+
+// Overridden returns, in no order, the writes that the signer's choices replace. It leaves out those that
+// are known not to be part of an atomic transaction.
+func (o *Outcome) Overridden() []Claim {
+	p := o.p
+	return slices.DeleteFunc(slices.Clone(p.overridden), func(c Claim) bool {
+		isSingle := func(op *cellmerge.CellOp) bool { return op.Tx == c.Tx && op.Whole.IsZero() }
+		return slices.ContainsFunc(p.Only(p.ours.ID, p.theirs.ID, c.Row), isSingle) ||
+			slices.ContainsFunc(p.Only(p.theirs.ID, p.ours.ID, c.Row), isSingle)
+	})
+}
+
+// Change is a decoded transaction that some block has applied.
+type Change struct {
+	cellmerge.Tx
+	Body     *object.Transaction
+	Ops      []operation.Op     // nil for a call and its revert
+	Position cellmerge.Position // where it was first applied
+	IsAtomic bool
+	ByMerge  bool // a merge has made it
+}
+
+// Read returns a transaction, or nil if no block has applied it.
+func (o *Outcome) Read(tx cellmerge.Tx) *Change {
+	ops, body := o.p.operations(tx)
+	return o.newChange(tx, body, ops)
+}
+
+func (o *Outcome) newChange(tx cellmerge.Tx, body *object.Transaction, ops []operation.Op) *Change {
+	position, wasApplied := o.p.origin(tx)
+	if !wasApplied {
+		return nil
+	}
+	batch := o.p.batch(tx.Batch)
+	isAtomic := ops == nil || !groupHash(tx, batch, ops).IsZero() && droppedTables(ops) == nil
+	return &Change{Tx: tx, Body: body, Ops: ops, Position: position, IsAtomic: isAtomic, ByMerge: batch.ByMerge()}
+}
+
+// ReadOnlyIn returns, in no order, the transactions that are in effect at the first block and not at the
+// second. If rows is not nil, it returns only those that operate on one of them.
+func (o *Outcome) ReadOnlyIn(in, notIn cellmerge.Block, rows map[string]bool) (changes []*Change) {
+	p := o.p
+	isWanted := func(op operation.Op) bool { return rows[string(op.Key)] }
+	p.eachRunOnlyIn(p.view(in), p.view(notIn), func(batch object.Hash, run object.Run) {
+		p.eachTransaction(&p.chunks, p.batch(batch), run.First, run.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+			matches := rows == nil
+			if !matches {
+				p.withOperations(tx, dict, func(ops []operation.Op) { matches = slices.ContainsFunc(ops, isWanted) })
+			}
+			if !matches || p.Lacks(in, id) {
+				return
+			}
+			if c := o.newChange(id, tx, p.decode(tx, dict)); c != nil {
+				changes = append(changes, c)
+			}
+		})
+	})
+	return changes
+}
+
+// errEnough ends a count.
+var errEnough = errors.New("enough")
+
+// TargetHasMore reports whether the target has more than limit transactions that the source does not know.
+func (o *Outcome) TargetHasMore(limit uint64) bool {
+	count := uint64(0)
+	err := branch.EachMissing(o.p.ctx, o.p.theirs.verdictTree, o.p.ours.verdictTree, func(e branch.BatchVerdicts) error {
+		if count += runset.Count(e.Runs); count > limit {
+			return errEnough
+		}
+		return nil
+	})
+	return errors.Is(err, errEnough) || o.p.fail(err)
+}
+
+// ContestedRows returns the rows that were merged by cell.
+func (o *Outcome) ContestedRows() iter.Seq[string] { return maps.Keys(o.p.contested) }
+
+// PlainRowsOfGroups returns the other rows that an incoming transaction of several operations may overwrite.
+func (o *Outcome) PlainRowsOfGroups() (rows []string) {
+	for i := range o.p.txs {
+		in := &o.p.txs[i]
+		for _, row := range in.rows {
+			if len(in.rows) > 1 && in.ops == nil && row.isWritten && row.onTarget != nil {
+				rows = append(rows, row.key)
+			}
+		}
+	}
+	return rows
+}

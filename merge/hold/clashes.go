@@ -1,0 +1,269 @@
+package hold
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// The rules for cells compare values, and values can agree by chance: two transfers of 40 from one account
+// both write 60. So atomic transactions clash by the cells that they set, whatever the values.
+
+// rowWork lists, in order, the operations on one row that only one side has.
+type rowWork []step
+
+type step struct {
+	*change
+	op *operation.Op
+}
+
+// clash is a pair of transactions of which only one can be in effect.
+type clash struct {
+	cell
+	incoming, ours *change
+	problem        string // empty if the result is right so far
+}
+
+// holdClashes holds the loser of each clash.
+func (r *round) holdClashes() {
+	rows := r.findSharedRows()
+	if len(rows) == 0 {
+		return
+	}
+	ours := workByRow(r.applied(r.unseen(rows)), rows)
+	if len(ours) == 0 {
+		return
+	}
+	incoming := r.applied(r.incoming(rows))
+	theirs := workByRow(incoming, rows)
+	f := clashFinder{round: r, reloads: map[reload]bool{}, prints: map[*change]object.Hash{}}
+	for _, row := range slices.Sorted(maps.Keys(ours)) {
+		if theirs[row] != nil {
+			f.compareRow(row, theirs[row], ours[row])
+		}
+	}
+
+	isSet := sync.OnceValue(func() map[cell]bool { return cellsSetBy(incoming) })
+	for _, c := range f.found {
+		loser, fate := c.incoming, object.FateWaits
+		switch {
+		case r.prefersSource() && r.mayHold(c.ours):
+			loser, fate = c.ours, object.FateDisplaced
+			if _, isHeld := r.list.entries[loser.Tx]; !isHeld && (!loser.IsAtomic || isReplaced(loser, isSet())) {
+				fate = object.FateDiscarded // nothing of it is left to decide
+			}
+		case r.sides.Mode == object.ModeOurs:
+			fate = object.FateDiscarded
+		}
+		if fate == object.FateDisplaced && c.problem != "" {
+			r.condemn(c.row, halved)
+		} else if loser == c.incoming && c.problem != "" {
+			r.condemn(c.row, c.problem)
+		}
+		r.hold(loser, c.conflict(fate))
+	}
+}
+
+// A row is plain only if the target has the values that the incoming authors saw. A clash there is a value
+// that was set back, and both sides' transactions can run in turn. Finding it takes all of the target's
+// transactions, so the search is limited to minSearched, plus one for every rowsPerSearched rows.
+const minSearched, rowsPerSearched = 64, 32
+
+// findSharedRows returns the rows on which the sides may clash.
+func (r *round) findSharedRows() map[string]bool {
+	rows := map[string]bool{}
+	for row := range r.ContestedRows() {
+		if !isSchema(row) && (r.sides.IsReplay || mayClash(r.past.Only(r.source(), r.target(), row), r.past.Only(r.target(), r.source(), row))) {
+			rows[row] = true
+		}
+	}
+	if r.sides.IsReplay || r.onlyJudges {
+		return rows
+	}
+	plain := slices.DeleteFunc(r.PlainRowsOfGroups(), isSchema)
+	if len(plain) > 0 && !r.TargetHasMore(minSearched+uint64(len(plain))/rowsPerSearched) {
+		for _, row := range plain {
+			rows[row] = true
+		}
+	}
+	return rows
+}
+
+// mayClash is a quick test on the operations that the merge has read anyway.
+func mayClash(theirs, ours []*cellmerge.CellOp) bool {
+	if len(theirs) == 0 || len(ours) == 0 {
+		return false
+	}
+	resetsRow := func(op *cellmerge.CellOp) bool {
+		return op.Field == cellmerge.Existence && op.Value == nil || op.Makes || op.Replaces
+	}
+	isSet := map[string]bool{}
+	for _, op := range theirs {
+		if op.Kind == cellmerge.Write && op.Field != cellmerge.Existence && !op.Whole.IsZero() {
+			isSet[op.Field] = true
+		}
+	}
+	return slices.ContainsFunc(theirs, resetsRow) || slices.ContainsFunc(ours, func(op *cellmerge.CellOp) bool {
+		return resetsRow(op) || op.Kind == cellmerge.Write && isSet[op.Field]
+	})
+}
+
+func workByRow(changes []*change, rows map[string]bool) map[string]rowWork {
+	byRow := map[string]rowWork{}
+	for _, c := range changes {
+		for i := range c.Ops {
+			if row := string(c.Ops[i].Key); rows[row] {
+				byRow[row] = append(byRow[row], step{c, &c.Ops[i]})
+			}
+		}
+	}
+	return byRow
+}
+
+func cellsSetBy(changes []*change) map[cell]bool {
+	cells := map[cell]bool{}
+	for _, c := range changes {
+		for _, op := range c.Ops {
+			if op.Code.IsWholeRow() || op.MakesRow() {
+				cells[cell{row: string(op.Key)}] = true
+			}
+			for i := 0; i < len(op.Fields) && !op.Code.IsDelta(); i++ {
+				cells[cell{string(op.Key), op.Fields[i].Name}] = true
+			}
+		}
+	}
+	return cells
+}
+
+// isReplaced reports whether c does nothing but set some of the given cells.
+func isReplaced(c *change, cells map[cell]bool) bool {
+	return !slices.ContainsFunc(c.Ops, func(op operation.Op) bool {
+		remains := func(f operation.Arg) bool { return !cells[cell{string(op.Key), f.Name}] }
+		return op.Code.IsDelta() || !cells[cell{row: string(op.Key)}] && (op.Code == operation.Del || slices.ContainsFunc(op.Fields, remains))
+	})
+}
+
+type clashFinder struct {
+	*round
+	found   []clash
+	reloads map[reload]bool         // cache of isReload
+	prints  map[*change]object.Hash // cache of fingerprint
+}
+
+func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
+	if f.findReusedKey(row, theirs, ours) {
+		return
+	}
+	theirSets, ourSets := f.findSetters(theirs, f.source()), f.findSetters(ours, f.target())
+	for _, field := range slices.Sorted(maps.Keys(theirSets)) {
+		incoming, rivals := atomic(theirSets[field]), ourSets[field]
+		if f.prefersSource() { // a single value is overwritten by a choice
+			rivals = atomic(rivals)
+		}
+		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) || f.areSame(incoming, atomic(rivals)) {
+			continue
+		}
+		f.pair(cell{row, field}, incoming, rivals, f.describeClash(cell{row, field}, rivals))
+	}
+}
+
+// pair adds a clash for each transaction of the losing side that has an unseen rival.
+func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
+	findRival := func(c *change, others []*change) int {
+		return slices.IndexFunc(others, func(x *change) bool { return !f.past.Saw(c.Tx, x.Tx) && !f.past.Saw(x.Tx, c.Tx) })
+	}
+	if f.prefersSource() {
+		for _, c := range ours {
+			if i := findRival(c, incoming); i >= 0 {
+				f.found = append(f.found, clash{at, incoming[i], c, problem})
+			}
+		}
+		return
+	}
+	for _, c := range incoming {
+		if i := findRival(c, ours); i >= 0 {
+			f.found = append(f.found, clash{at, c, ours[i], problem})
+		}
+	}
+}
+
+// describeClash returns the problem of applying both sides' transactions, or "" if a side has set the value
+// back or no total can depend on it.
+func (f *clashFinder) describeClash(at cell, rivals []*change) string {
+	if !f.onlyJudges {
+		return ""
+	}
+	valueAt := func(b cellmerge.Block) []byte { return f.past.Row(b, at.row).Cell(at.field).Shown() }
+	was := valueAt(f.past.Before(rivals[0].Tx))
+	isSetBack := value.Equal(was, valueAt(f.target())) || value.Equal(was, valueAt(f.source()))
+	mayCount := func(c *change) bool { return c.IsAtomic && (value.IsNumber(was) || hasUnlikeParts(c.Ops)) }
+	if isSetBack || !slices.ContainsFunc(rivals, mayCount) {
+		return ""
+	}
+	return "two transactions that set the same cell would both be applied"
+}
+
+func atomic(changes []*change) []*change {
+	return slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !c.IsAtomic })
+}
+
+// findSetters returns, by field, the transactions that set a row's cells. Writing a whole row sets only the
+// fields that change, and lists are left to be merged by element. head is the side that has done the work.
+func (f *clashFinder) findSetters(work rowWork, head cellmerge.Block) map[string][]*change {
+	setters := map[string][]*change{}
+	var old []byte // the row before it was reloaded
+	for i, s := range work {
+		row := string(s.op.Key)
+		switch {
+		case s.ByMerge || s.op.Code.IsDelta():
+			continue
+		case s.op.Code == operation.Del && i+1 < len(work) && f.isReload(s, head), s.op.Code == operation.Replace:
+			old = f.past.Row(f.past.Before(s.Tx), row).Fields
+		case s.op.Code == operation.Del, s.op.MakesRow() && old == nil:
+			setters[cellmerge.Existence] = append(setters[cellmerge.Existence], s.change)
+		}
+		for _, arg := range s.op.Fields {
+			was, _ := rowcodec.Lookup(old, arg.Name)
+			isKept := value.Equal(was, arg.Value) && old != nil || s.op.SawRow && operation.SeenMatches(arg.Seen, arg.Value)
+			if !isKept && value.KindOf(arg.Value) != value.KindList {
+				setters[arg.Name] = append(setters[arg.Name], s.change)
+			}
+		}
+		if s.op.Code != operation.Del {
+			old = nil
+		}
+	}
+	return setters
+}
+
+// areSame reports whether two sides have made the same changes, which then count once.
+func (f *clashFinder) areSame(a, b []*change) bool {
+	printOf := func(c *change) object.Hash {
+		if _, ok := f.prints[c]; !ok {
+			f.prints[c] = fingerprint(c)
+		}
+		return f.prints[c]
+	}
+	return slices.EqualFunc(a, b, func(x, y *change) bool { return printOf(x) == printOf(y) })
+}
+
+// fingerprint is equal for transactions that replace the same values with the same values, and add nothing.
+func fingerprint(c *change) object.Hash {
+	var b []byte
+	for _, op := range c.Ops {
+		if op.Code.IsDelta() {
+			return object.Sum(object.AppendUint(c.Batch[:], c.Index))
+		}
+		b = object.AppendArray(object.AppendBytes(object.AppendBytes(b, op.Key), op.RowSeen), len(op.Fields))
+		for _, f := range op.Fields {
+			b = object.AppendBytes(object.AppendBytes(object.AppendText(b, f.Name), f.Seen), f.Value)
+		}
+	}
+	return object.Sum(b)
+}

@@ -1,0 +1,206 @@
+package hold
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"aergo/branch"
+	"aergo/merge/cellwise"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// Each side is examined by itself, and only for what this merge leaves out. If a side already has a
+// transaction without the one that it was built on, a person has picked or replayed it there.
+
+// holdTargetDependents takes back what was built on the transactions that the target loses.
+func (r *round) holdTargetDependents() {
+	if !r.Loses(r.target()) {
+		return
+	}
+	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) || !r.past.Has(r.source(), tx) }
+	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
+	g := r.findGroups(inOrder(append(r.ReadOnlyIn(r.target(), r.source(), nil), r.appliedSince(shared, nil)...)), nil)
+	for _, group := range g.groups {
+		leader := group.members[0]
+		if slices.ContainsFunc(group.members, func(m *member) bool { return r.stays[m.Tx] }) && !r.stays[leader.Tx] {
+			r.keep(leader.Tx)
+			r.hasChanged = true
+			return
+		}
+	}
+	g.holdGroups()
+}
+
+// holdSourceDependents holds the incoming transactions that were built on one that is left out.
+func (r *round) holdSourceDependents() {
+	if !r.sides.IsReplay {
+		if r.Loses(r.source()) {
+			r.findGroups(r.incoming(nil), nil).holdGroups()
+		}
+		return
+	}
+
+	asked := r.incoming(nil)
+	var missing []cellmerge.Tx
+	for _, c := range r.ends(asked) {
+		missing = append(missing, r.LackedBy(r.target(), c.Position.Block)...)
+	}
+	// A person may well want a single value without the one that it has replaced.
+	isFree := func(c *change, l link) bool { return !c.IsAtomic && l.kind < editsNewRow }
+	r.findGroups(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)), isFree).holdGroups()
+}
+
+// findGroups returns the groups among the ordered transactions of one side. isFree may be nil.
+func (r *round) findGroups(changes []*change, isFree func(*change, link) bool) *graph {
+	g := newGraph(r)
+	twins := sync.OnceValue(r.findAppliedReverts)
+	for _, c := range changes {
+		isApplied := r.isApplied(c)
+		if isApplied && g.groups == nil {
+			continue
+		}
+		if mark, ok := c.Body.Revert(); ok && r.Status(c.Tx).Said == cellmerge.GivenUp && r.hasTwin(c, twins()[mark]) {
+			continue
+		}
+		if l := g.findLink(c); !isApplied || l.on != nil && (isFree == nil || !isFree(c, l)) {
+			g.add(c, l)
+		}
+	}
+	return g
+}
+
+// findAppliedReverts returns the reverts that one side has, and that are in effect after the merge.
+func (r *round) findAppliedReverts() map[object.Revert][]*change {
+	byMark := map[object.Revert][]*change{}
+	for _, c := range r.applied(append(r.incoming(nil), r.unseen(nil)...)) {
+		if mark, ok := c.Body.Revert(); ok {
+			byMark[mark] = append(byMark[mark], c)
+		}
+	}
+	return byMark
+}
+
+// hasTwin reports whether one of others has done the work of the revert c, which is then not missing.
+func (r *round) hasTwin(c *change, others []*change) bool {
+	return slices.ContainsFunc(others, func(x *change) bool { return !r.past.Saw(c.Tx, x.Tx) && !r.past.Saw(x.Tx, c.Tx) })
+}
+
+// holdGroups holds each group that has a dependent, under its leader's cell. It holds the leader too, which
+// might otherwise apply in the next round, and leave its dependents waiting for nothing.
+func (g *graph) holdGroups() {
+	for _, group := range g.groups {
+		leader := group.members[0]
+		if len(group.members) == 1 && leader.link.on == nil {
+			continue
+		}
+		cause := g.causeOf(leader)
+		dependent := entry{object.HoldCause{Reason: object.ReasonDependent, Row: cause.Row, Field: cause.Field}, leader.Tx}
+		if cause.Fate == object.FateDisplaced {
+			dependent.Fate = cause.Fate
+		}
+		// A clone does not discard what its origin has applied, and a replay what a person has asked for.
+		if group.closer != nil && g.Retry != RetryAll && (!g.sides.IsReplay || g.past.Has(g.target(), leader.Tx)) {
+			cause.Fate, cause.Words, dependent.Fate = object.FateDiscarded, "", object.FateDiscarded
+		}
+		for _, m := range group.members {
+			if g.onlyJudges && g.isApplied(m.change) && g.doesHarm(m) {
+				g.condemn(m.link.row, "a change would be applied without the one that it builds on")
+			}
+			switch s := g.Status(m.Tx); {
+			case s.IsAbsent && s.Said == cellmerge.GivenUp && g.sides.Mode != object.ModeOurs:
+			case m.link.on == nil:
+				g.hold(m.change, entry{HoldCause: cause})
+			default:
+				g.hold(m.change, dependent)
+			}
+		}
+	}
+}
+
+// causeOf returns why the leader of a group is left out.
+func (g *graph) causeOf(leader *member) object.HoldCause {
+	if e, ok := g.list.entries[leader.Tx]; ok {
+		return e.HoldCause
+	}
+	s := g.Status(leader.Tx)
+	cause := object.HoldCause{Reason: object.ReasonHeld, Row: s.Row, Field: s.Field}
+	if s.Said == cellmerge.GivenUp {
+		cause.Fate = object.FateDiscarded
+	}
+	if ruling := g.Rulings[leader.Tx]; ruling != nil && ruling.Exclusion != nil {
+		if cause.Reason = ruling.Exclusion.Reason; cause.Reason == object.ReasonRule {
+			cause.Words = string(ruling.Exclusion.Found)
+		}
+	}
+	if at := slices.IndexFunc(leader.group.members, func(m *member) bool { return m.link.row != "" }); cause.Row == "" && at >= 0 {
+		cause.Row = leader.group.members[at].link.row
+	}
+	return cause
+}
+
+// doesHarm reports whether applying a dependent changes a total, or leaves a row that nobody has created.
+// Editions without holds have their own remedy for reverts.
+func (g *graph) doesHarm(m *member) bool {
+	switch {
+	case m.link.kind == reverts || m.group.closer != nil && !hasAdditions(m.change) || m.link.row == "" || isSchema(m.link.row):
+		return false
+	case m.link.kind == editsNewRow && g.isNew(m.link.row):
+		return true
+	}
+	return m.IsAtomic && (m.link.kind != overwritesValue || hasAdditions(m.change))
+}
+
+// Dependents returns the transactions among waiting that depend on one of leaders, directly or not, in an
+// order in which they can be applied. All must wait or be given up at head.
+func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leaders, waiting []cellmerge.Tx) ([]cellmerge.Tx, error) {
+	r, err := newRoundAt(ctx, l, head)
+	if err != nil {
+		return nil, err
+	}
+	isLeader := map[cellmerge.Tx]bool{}
+	for _, tx := range leaders {
+		isLeader[tx] = true
+	}
+	g := newGraph(r)
+	var found []cellmerge.Tx
+	for _, c := range r.readAll(slices.Concat(leaders, waiting)) {
+		if isLeader[c.Tx] {
+			g.add(c, link{})
+		} else if g.findLink(c).on != nil {
+			g.add(c, link{})
+			found = append(found, c.Tx)
+		}
+	}
+	return found, r.Err()
+}
+
+// Groups sorts transactions that wait at head into groups. Each begins with its leader, which depends on none
+// of the others. A transaction that no block has applied is in no group.
+func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []cellmerge.Tx) ([][]cellmerge.Tx, error) {
+	r, err := newRoundAt(ctx, l, head)
+	if err != nil {
+		return nil, err
+	}
+	g := newGraph(r)
+	for _, c := range r.readAll(waiting) {
+		g.add(c, g.findLink(c))
+	}
+	groups := make([][]cellmerge.Tx, len(g.groups))
+	for i, group := range g.groups {
+		for _, m := range group.members {
+			groups[i] = append(groups[i], m.Tx)
+		}
+	}
+	return groups, r.Err()
+}
+
+// newRoundAt returns a round that only reads the history of head.
+func newRoundAt(ctx context.Context, l *branch.Ledger, head branch.Block) (*round, error) {
+	outcome, err := cellwise.TryForward(ctx, l, head, head)
+	if err != nil {
+		return nil, err
+	}
+	return &round{job: &job{sides: branch.Sides{Target: head, Source: head}}, Outcome: outcome, past: outcome.History()}, nil
+}

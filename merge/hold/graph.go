@@ -1,0 +1,151 @@
+package hold
+
+import (
+	"slices"
+
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// B depends on A if B's author had A, and B
+//   - overwrites or deletes something that A changed,
+//   - touches a row that A created or deleted, or
+//   - reverts A.
+//
+// Additions to one value do not depend on each other.
+
+// group is a transaction that is left out, its leader, and those that depend on it.
+type group struct {
+	members []*member
+	net     net
+	// closer is the member with which the group cancels out, if it does. Whoever has seen that one has seen
+	// no effect of the group.
+	closer *member
+}
+
+type member struct {
+	*change
+	group *group
+	link  link // how it depends on an earlier member
+}
+
+// link is the way in which one transaction depends on another.
+type link struct {
+	on   *member // nil if there is no dependency
+	kind linkKind
+	row  string
+}
+
+type linkKind int
+
+const (
+	overwritesValue  linkKind = iota
+	overwritesNumber          // or a whole row
+	editsNewRow
+	reverts
+)
+
+// graph sorts transactions that are left out into groups. It takes them in the order of inOrder, so one pass
+// finds all dependents.
+type graph struct {
+	*round
+	groups []*group
+
+	writers   map[cell][]*member         // for cellmerge.Existence, all that changed the row
+	creators  map[string][]*member       // by row
+	resetters map[string][]*member       // by row, those that deleted or replaced it
+	families  map[cellmerge.Tx][]*member // a transaction and its reverts
+}
+
+func newGraph(r *round) *graph {
+	return &graph{
+		round: r, writers: map[cell][]*member{}, creators: map[string][]*member{}, resetters: map[string][]*member{},
+		families: map[cellmerge.Tx][]*member{},
+	}
+}
+
+// originalOf returns the transaction that c reverts or restores, or c itself.
+func originalOf(c *change) cellmerge.Tx {
+	if mark, ok := c.Body.Revert(); ok {
+		return cellmerge.Tx{Batch: mark.Original.Batch, Index: mark.Original.Index}
+	}
+	if batch, index, ok := c.Body.RevertedCall(); ok {
+		return cellmerge.Tx{Batch: batch, Index: index}
+	}
+	return c.Tx
+}
+
+// add adds c to the group that it depends on, or makes it the leader of a new one.
+func (g *graph) add(c *change, l link) {
+	m := &member{change: c, link: l}
+	if l.on != nil && l.on.group.closer == nil {
+		m.group = l.on.group
+	} else {
+		m.group = &group{}
+		g.groups = append(g.groups, m.group)
+	}
+	m.group.members = append(m.group.members, m)
+	m.group.net.add(c)
+	if n := len(m.group.members); n > 1 && m.group.net.isZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
+		m.group.closer = m
+	}
+
+	g.families[originalOf(c)] = append(g.families[originalOf(c)], m)
+	for i := range c.Ops {
+		op, row := &c.Ops[i], string(c.Ops[i].Key)
+		if g.createsRow(c, op) {
+			g.creators[row] = append(g.creators[row], m)
+		} else if op.Code.IsWholeRow() {
+			g.resetters[row] = append(g.resetters[row], m)
+		}
+		g.writers[cell{row: row}] = append(g.writers[cell{row: row}], m)
+		for _, f := range op.Fields {
+			g.writers[cell{row, f.Name}] = append(g.writers[cell{row, f.Name}], m)
+		}
+	}
+}
+
+// findLink returns the strongest way in which c depends on a member.
+func (g *graph) findLink(c *change) (best link) {
+	try := func(kind linkKind, row string, candidates []*member) {
+		if best.on != nil && best.kind >= kind {
+			return
+		}
+		for _, m := range slices.Backward(candidates) {
+			if closer := m.group.closer; g.past.Saw(c.Tx, m.Tx) && (closer == nil || !g.past.Saw(c.Tx, closer.Tx)) {
+				best = link{m, kind, row}
+				return
+			}
+		}
+	}
+	try(reverts, "", g.families[originalOf(c)])
+	for i := range c.Ops {
+		op, row := &c.Ops[i], string(c.Ops[i].Key)
+		switch {
+		case op.Code.IsWholeRow() || op.MakesRow():
+			try(overwritesNumber, row, g.writers[cell{row: row}])
+		case op.Flags&operation.Create == 0: // a counter needs nobody to create it
+			try(editsNewRow, row, g.creators[row])
+			try(overwritesValue, row, g.resetters[row])
+		}
+		for _, f := range op.Fields {
+			if kind := overwritesValue; !op.Code.IsDelta() {
+				if value.IsNumber(f.Value) {
+					kind = overwritesNumber
+				}
+				try(kind, row, g.writers[cell{row, f.Name}])
+			}
+		}
+		if schema, err := key.Schema(op.Table); err == nil && g.creators[string(schema)] != nil && g.isNew(string(schema)) {
+			try(overwritesValue, row, g.creators[string(schema)])
+		}
+	}
+	return best
+}
+
+// isNew reports whether a row is missing on a side.
+func (g *graph) isNew(row string) bool {
+	return g.past.Row(g.target(), row).Fields == nil || g.past.Row(g.source(), row).Fields == nil
+}

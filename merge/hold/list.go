@@ -1,0 +1,67 @@
+package hold
+
+import (
+	"cmp"
+
+	"aergo/branch/runset"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// list holds the transactions that are held so far.
+type list struct {
+	entries map[cellmerge.Tx]entry
+	order   []cellmerge.Tx
+}
+
+type entry struct {
+	object.HoldCause
+	leader cellmerge.Tx // zero unless the transaction is held for the sake of another
+}
+
+func newList() *list { return &list{entries: map[cellmerge.Tx]entry{}} }
+
+// set adds a transaction, or discards one that waits. It reports whether it has changed the list.
+func (l *list) set(tx cellmerge.Tx, e entry) bool {
+	old, isListed := l.entries[tx]
+	switch {
+	case !isListed:
+		l.order = append(l.order, tx)
+	case e.Fate != object.FateDiscarded || old.Fate == object.FateDiscarded || old.Fate == object.FateStays:
+		return false
+	}
+	l.entries[tx] = e
+	return true
+}
+
+func (l *list) leaderOf(tx cellmerge.Tx) cellmerge.Tx { return cmp.Or(l.entries[tx].leader, tx) }
+
+// maxListBytes leaves room for the rest of an order.
+const maxListBytes = object.MaxSizeBytes - 2*object.MaxMessageBytes
+
+// holds returns the list for an order. If the causes would not fit, it leaves out their details.
+func (l *list) holds() []object.Hold {
+	holds := l.groupBy(func(c object.HoldCause) object.HoldCause { return c })
+	var encoded []byte
+	for i := range holds {
+		encoded = object.AppendHold(encoded, &holds[i])
+	}
+	if len(holds) <= object.MaxOrderItems/2 && len(encoded) <= maxListBytes {
+		return holds
+	}
+	return l.groupBy(func(c object.HoldCause) object.HoldCause { return object.HoldCause{Fate: c.Fate, Reason: c.Reason} })
+}
+
+func (l *list) groupBy(shorten func(object.HoldCause) object.HoldCause) (holds []object.Hold) {
+	index := map[object.HoldCause]int{}
+	for _, tx := range l.order {
+		cause := shorten(l.entries[tx].HoldCause)
+		at, ok := index[cause]
+		if !ok {
+			at, index[cause] = len(holds), len(holds)
+			holds = append(holds, object.Hold{HoldCause: cause})
+		}
+		holds[at].Items = runset.Extend(holds[at].Items, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
+	}
+	return holds
+}

@@ -1,0 +1,147 @@
+package hold
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/merge/cellwise"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// ErrNeedsHolds is wrapped if a result is wrong, and the edition cannot hold transactions.
+var ErrNeedsHolds = problem.NewSubkind("merge.needs-holds", "this repository's edition cannot hold changes back")
+
+// Policy says who asks for a merge or replay, and what is known about its result.
+type Policy struct {
+	Retry Retry
+	// KeepsTarget is set if others rely on the target, as in a push. Its transactions are then taken back
+	// only in consequence of a person's decision.
+	KeepsTarget bool
+	// Displaced lists writes of the target that a person is about to replace by choosing other values.
+	Displaced []cellwise.Claim
+	// Reports holds the faults of each earlier attempt at this merge, in order.
+	Reports [][]Fault
+}
+
+// Result is a merge or replay with the holds that its order must list.
+type Result struct {
+	*branch.Reconciliation
+	Holds []object.Hold
+	// Flaws are those that no hold mends. The block must not be made if there are any.
+	Flaws []cellmerge.Flaw
+}
+
+// job is one run of a Policy.
+type job struct {
+	Policy
+	sides       branch.Sides
+	list        *list
+	stays       map[cellmerge.Tx]bool // transactions of the target that must not be taken back
+	rounds      int
+	reportsDone int
+}
+
+// checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
+// that is taken back.
+var checks = [...]func(*round){
+	(*round).followDisplacements,
+	(*round).holdTargetDependents,
+	(*round).holdUnasked,
+	(*round).holdClashes,
+	(*round).holdOverridden,
+	(*round).holdSourceDependents,
+	(*round).holdFaults,
+}
+
+// Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a
+// replay must take back a transaction and cannot, and a *WrongError if the edition lacks the holds it needs.
+func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Sides) (Result, error) {
+	j := &job{Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}}
+	if !editions.Of(l.Edition).Holds {
+		return j.reconcileWithoutHolds(ctx, l)
+	}
+	for ; ; j.rounds++ {
+		r, err := j.merge(ctx, l)
+		if stuck, ok := errors.AsType[*cellwise.UndoError](err); ok && !sides.IsReplay {
+			j.keep(j.list.leaderOf(stuck.Tx), stuck.Tx)
+			continue
+		}
+		if err != nil {
+			return Result{}, err
+		}
+
+		for i := 0; i < len(checks) && !r.hasChanged; i++ {
+			checks[i](r)
+		}
+		var flaws []cellmerge.Flaw
+		if !r.hasChanged {
+			flaws = r.Flaws()
+			r.holdFlaws(flaws)
+		}
+		if err := cmp.Or(r.Err(), ctx.Err()); err != nil {
+			return Result{}, err
+		}
+		if !r.hasChanged {
+			return Result{r.Reconciliation, j.sides.Holds, flaws}, nil
+		}
+	}
+}
+
+// merge merges with the holds so far.
+func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
+	j.sides.Holds = j.list.holds()
+	outcome, err := cellwise.Merger{Rules: editions.Of(l.Edition)}.Try(ctx, l, j.sides)
+	if err != nil {
+		return nil, err
+	}
+	return &round{job: j, Outcome: outcome, past: outcome.History()}, nil
+}
+
+// keep makes transactions of the target stay applied. It empties the list, since some holds may have been for
+// their sake.
+func (j *job) keep(txs ...cellmerge.Tx) {
+	for _, tx := range txs {
+		j.stays[tx] = true
+	}
+	j.list, j.reportsDone = newList(), 0
+	for _, tx := range slices.SortedFunc(maps.Keys(j.stays), cellmerge.Tx.Compare) {
+		j.list.set(tx, entry{HoldCause: object.HoldCause{Fate: object.FateStays, Reason: object.ReasonHeld}})
+	}
+}
+
+// WrongError describes a result that only a hold would mend. It wraps ErrNeedsHolds.
+type WrongError struct {
+	Row     string // a state key, or empty
+	Problem string
+}
+
+func (e *WrongError) Error() string { return e.Problem + ", and " + ErrNeedsHolds.Error() }
+
+func (e *WrongError) Unwrap() error { return ErrNeedsHolds }
+
+// reconcileWithoutHolds keeps every result that is right, even where a later edition would hold something.
+func (j *job) reconcileWithoutHolds(ctx context.Context, l *branch.Ledger) (Result, error) {
+	r, err := j.merge(ctx, l)
+	if err != nil {
+		return Result{}, err
+	}
+	r.onlyJudges = true
+	flaws := r.Flaws()
+	for i := 0; i < len(checks) && r.wrong == nil && flaws == nil; i++ {
+		checks[i](r)
+	}
+	if err := r.Err(); err != nil {
+		return Result{}, err
+	}
+	if r.wrong != nil {
+		return Result{}, r.wrong
+	}
+	return Result{Reconciliation: r.Reconciliation, Flaws: flaws}, nil
+}

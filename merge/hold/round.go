@@ -1,0 +1,131 @@
+package hold
+
+import (
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+)
+
+type change = cellwise.Change
+
+// round examines one tentative merge.
+type round struct {
+	*job
+	*cellwise.Outcome
+	past cellmerge.History
+
+	hasChanged bool // the list has changed, so the merge is out of date
+	onlyJudges bool // the edition has no holds
+	wrong      *WrongError
+}
+
+func (r *round) target() cellmerge.Block { return r.sides.Target.ID }
+func (r *round) source() cellmerge.Block { return r.sides.Source.ID }
+
+// isApplied reports whether a transaction of either side is in effect after the merge.
+func (r *round) isApplied(c *change) bool { return !r.Status(c.Tx).IsAbsent }
+
+func (r *round) applied(changes []*change) []*change {
+	return slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isApplied(c) })
+}
+
+// prefersSource reports whether a person has asked for the incoming transactions in spite of conflicts.
+func (r *round) prefersSource() bool { return r.sides.IsReplay || r.sides.Mode == object.ModeTheirs }
+
+func (r *round) mayHold(c *change) bool { return !r.stays[c.Tx] && r.MayHold(c) }
+
+// hold adds a transaction to the list, if the edition allows that.
+func (r *round) hold(c *change, e entry) {
+	if !r.onlyJudges && r.mayHold(c) && r.list.set(c.Tx, e) {
+		r.hasChanged = true
+	}
+}
+
+// condemn notes that the result is wrong as it stands. Other holds are precautions.
+func (r *round) condemn(row, problem string) {
+	if r.wrong == nil {
+		r.wrong = &WrongError{row, problem}
+	}
+}
+
+// inOrder sorts changes so that each follows those that its author had seen, and removes duplicates.
+func inOrder(changes []*change) []*change {
+	slices.SortFunc(changes, func(a, b *change) int { return a.Position.Compare(b.Position) })
+	return slices.CompactFunc(changes, func(a, b *change) bool { return a.Tx == b.Tx })
+}
+
+func (r *round) readAll(txs []cellmerge.Tx) (changes []*change) {
+	for _, tx := range txs {
+		if c := r.Read(tx); c != nil {
+			changes = append(changes, c)
+		}
+	}
+	return inOrder(changes)
+}
+
+// incoming returns, in order, the transactions that the merge or replay brings. If rows is not nil, it may
+// leave out those on other rows.
+func (r *round) incoming(rows map[string]bool) []*change {
+	if !r.sides.IsReplay {
+		return inOrder(r.ReadOnlyIn(r.source(), r.target(), rows))
+	}
+	var txs []cellmerge.Tx
+	for _, s := range r.sides.Spans {
+		for i := range s.Count {
+			txs = append(txs, cellmerge.Tx{Batch: s.Batch.ID, Index: s.First + i})
+		}
+	}
+	return r.readAll(txs)
+}
+
+// unseen is like incoming, for the target's transactions that the incoming authors may not have seen.
+func (r *round) unseen(rows map[string]bool) []*change {
+	if !r.sides.IsReplay {
+		return inOrder(r.ReadOnlyIn(r.target(), r.source(), rows))
+	}
+	return r.appliedSince(r.incoming(nil), rows)
+}
+
+// appliedSince returns, in order, the target's transactions that the author of one of changes did not have.
+func (r *round) appliedSince(changes []*change, rows map[string]bool) (found []*change) {
+	for _, c := range r.ends(changes) {
+		found = append(found, r.ReadOnlyIn(r.target(), r.past.Before(c.Tx), rows)...)
+	}
+	return inOrder(found)
+}
+
+// ends divides ordered changes into lines of work, in which each has seen the one before, and returns the
+// first and last of each line. Their authors' views stand for all, which saves comparing each with the target.
+func (r *round) ends(changes []*change) []*change {
+	var firsts, lasts []*change
+	for _, c := range changes {
+		if at := slices.IndexFunc(lasts, func(last *change) bool { return r.past.Saw(c.Tx, last.Tx) }); at >= 0 {
+			lasts[at] = c
+		} else {
+			firsts, lasts = append(firsts, c), append(lasts, c)
+		}
+	}
+	return inOrder(append(firsts, lasts...))
+}
+
+// cell is a field of a row, or with cellmerge.Existence the row as a whole.
+type cell struct{ row, field string }
+
+// conflict returns the entry for a transaction that clashes with another in this cell.
+func (c cell) conflict(fate object.Fate) entry {
+	return entry{HoldCause: object.HoldCause{Fate: fate, Reason: object.ReasonFieldChanged, Row: c.row, Field: c.field}}
+}
+
+func isSchema(row string) bool { return key.Kind(row[0]) == key.KindSchema }
+
+// createsRow reports whether op, of the transaction c, found no row.
+func (r *round) createsRow(c *change, op *operation.Op) bool {
+	if op.Code != operation.Del && op.Flags&(operation.Create|operation.Force) != 0 {
+		return r.past.Row(r.past.Before(c.Tx), string(op.Key)).Fields == nil
+	}
+	return op.Code == operation.Insert || op.Code.IsFieldwise() && !op.SawRow
+}
