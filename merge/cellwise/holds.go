@@ -84,7 +84,8 @@ func (p *planner) readHold(tx cellmerge.Tx, in *incomingTx, cause *object.HoldCa
 		p.kept[tx] = true
 		return
 	case in == nil:
-		if h.ops, _ = p.operations(tx); h.ops == nil {
+		h.ops, _ = p.operations(tx)
+		if h.ops == nil {
 			p.refuseHold(tx, "is a call that has run")
 		}
 		p.takenBack = append(p.takenBack, tx)

@@ -77,6 +77,9 @@ func (o *Outcome) Decided() []cellmerge.DecidedTx { return o.p.decided }
 
 // Loses reports whether the merge leaves out a transaction that is in effect on a side.
 func (o *Outcome) Loses(side cellmerge.Block) bool {
+	if o.Adoption != nil {
+		return false
+	}
 	for tx := range o.p.merge.Left {
 		if o.p.Has(side, tx) {
 			return true
@@ -202,7 +205,8 @@ var errEnough = errors.New("enough")
 func (o *Outcome) TargetHasMore(limit uint64) bool {
 	count := uint64(0)
 	err := branch.EachMissing(o.p.ctx, o.p.theirs.verdictTree, o.p.ours.verdictTree, func(e branch.BatchVerdicts) error {
-		if count += runset.Count(e.Runs); count > limit {
+		count += runset.Count(e.Runs)
+		if count > limit {
 			return errEnough
 		}
 		return nil

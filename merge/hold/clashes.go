@@ -42,7 +42,7 @@ func (r *round) holdClashes() {
 	}
 	incoming := r.applied(r.incoming(rows))
 	theirs := workByRow(incoming, rows)
-	f := clashFinder{round: r, reloads: map[reload]bool{}, prints: map[*change]object.Hash{}}
+	f := newClashFinder(r, r.prefersSource())
 	for _, row := range slices.Sorted(maps.Keys(ours)) {
 		if theirs[row] != nil {
 			f.compareRow(row, theirs[row], ours[row])
@@ -67,6 +67,27 @@ func (r *round) holdClashes() {
 			r.condemn(c.row, c.problem)
 		}
 		r.hold(loser, c.conflict(fate))
+	}
+}
+
+// holdRivalRequests holds the later of two replayed transactions that clash with each other.
+func (r *round) holdRivalRequests() {
+	if !r.sides.IsReplay {
+		return
+	}
+	f, rows, earlier := newClashFinder(r, false), r.findSharedRows(), map[string]rowWork{}
+	for _, line := range r.splitLines(r.applied(r.incoming(nil))) {
+		work := workByRow(line, rows)
+		f.found = nil
+		for _, row := range slices.Sorted(maps.Keys(work)) {
+			if earlier[row] != nil {
+				f.compareRow(row, work[row], earlier[row])
+			}
+			earlier[row] = append(earlier[row], work[row]...)
+		}
+		for _, c := range f.found {
+			r.hold(c.incoming, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Words: "it conflicts with another chosen change"}})
+		}
 	}
 }
 
@@ -151,19 +172,25 @@ func isReplaced(c *change, cells map[cell]bool) bool {
 
 type clashFinder struct {
 	*round
-	found   []clash
-	reloads map[reload]bool         // cache of isReload
-	prints  map[*change]object.Hash // cache of fingerprint
+	oursLose bool
+	found    []clash
+	reloads  map[reload]bool         // cache of isReload
+	prints   map[*change]object.Hash // cache of fingerprint
+}
+
+func newClashFinder(r *round, oursLose bool) *clashFinder {
+	return &clashFinder{round: r, oursLose: oursLose, reloads: map[reload]bool{}, prints: map[*change]object.Hash{}}
 }
 
 func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
-	if f.findReusedKey(row, theirs, ours) {
+	if f.KeepsBothRows && theirs[0].op.MakesRow() && ours[0].op.MakesRow() {
 		return
 	}
+	f.findReusedKey(row, theirs, ours)
 	theirSets, ourSets := f.findSetters(theirs, f.source()), f.findSetters(ours, f.target())
 	for _, field := range slices.Sorted(maps.Keys(theirSets)) {
 		incoming, rivals := atomic(theirSets[field]), ourSets[field]
-		if f.prefersSource() { // a single value is overwritten by a choice
+		if f.oursLose { // a single value is overwritten by a choice
 			rivals = atomic(rivals)
 		}
 		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) || f.areSame(incoming, atomic(rivals)) {
@@ -171,6 +198,30 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 		}
 		f.pair(cell{row, field}, incoming, rivals, f.describeClash(cell{row, field}, rivals))
 	}
+
+	// A deletion sets every cell of its row.
+	allTheirs, allOurs := atomic(theirs.changes()), atomic(ours.changes())
+	if f.onlyJudges && !f.oursLose || f.areSame(allTheirs, allOurs) {
+		return
+	}
+	f.pair(cell{row: row}, atomic(f.findDeletions(theirs, f.source())), allOurs, halved)
+	f.pair(cell{row: row}, allTheirs, atomic(f.findDeletions(ours, f.target())), halved)
+}
+
+func (w rowWork) changes() (changes []*change) {
+	for _, s := range w {
+		changes = append(changes, s.change)
+	}
+	return changes
+}
+
+func (f *clashFinder) findDeletions(work rowWork, head cellmerge.Block) (found []*change) {
+	for i, s := range work {
+		if s.op.Code == operation.Del && (i+1 == len(work) || !f.isReload(s, head)) {
+			found = append(found, s.change)
+		}
+	}
+	return found
 }
 
 // pair adds a clash for each transaction of the losing side that has an unseen rival.
@@ -178,7 +229,7 @@ func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
 	findRival := func(c *change, others []*change) int {
 		return slices.IndexFunc(others, func(x *change) bool { return !f.past.Saw(c.Tx, x.Tx) && !f.past.Saw(x.Tx, c.Tx) })
 	}
-	if f.prefersSource() {
+	if f.oursLose {
 		for _, c := range ours {
 			if i := findRival(c, incoming); i >= 0 {
 				f.found = append(f.found, clash{at, incoming[i], c, problem})

@@ -35,10 +35,14 @@ func (r *round) holdTargetDependents() {
 
 // holdSourceDependents holds the incoming transactions that were built on one that is left out.
 func (r *round) holdSourceDependents() {
+	if !r.sides.IsReplay && r.Loses(r.source()) {
+		r.findGroups(r.incoming(nil), nil).holdGroups()
+	}
+}
+
+// holdUnfounded holds the replayed transactions that were built on one that is still left out.
+func (r *round) holdUnfounded() {
 	if !r.sides.IsReplay {
-		if r.Loses(r.source()) {
-			r.findGroups(r.incoming(nil), nil).holdGroups()
-		}
 		return
 	}
 
@@ -48,7 +52,7 @@ func (r *round) holdSourceDependents() {
 		missing = append(missing, r.LackedBy(r.target(), c.Position.Block)...)
 	}
 	// A person may well want a single value without the one that it has replaced.
-	isFree := func(c *change, l link) bool { return !c.IsAtomic && l.kind < editsNewRow }
+	isFree := func(c *change, l link) bool { return !c.IsAtomic && l.kind < editsNewRow && !r.isChoice(c) }
 	r.findGroups(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)), isFree).holdGroups()
 }
 
@@ -112,6 +116,8 @@ func (g *graph) holdGroups() {
 			case s.IsAbsent && s.Said == cellmerge.GivenUp && g.sides.Mode != object.ModeOurs:
 			case m.link.on == nil:
 				g.hold(m.change, entry{HoldCause: cause})
+			case cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.isChoice(m.change): // nothing is left to choose
+				g.hold(m.change, entry{object.HoldCause{Fate: cause.Fate, Reason: object.ReasonDependent}, leader.Tx})
 			default:
 				g.hold(m.change, dependent)
 			}
@@ -130,7 +136,8 @@ func (g *graph) causeOf(leader *member) object.HoldCause {
 		cause.Fate = object.FateDiscarded
 	}
 	if ruling := g.Rulings[leader.Tx]; ruling != nil && ruling.Exclusion != nil {
-		if cause.Reason = ruling.Exclusion.Reason; cause.Reason == object.ReasonRule {
+		cause.Reason = ruling.Exclusion.Reason
+		if cause.Reason == object.ReasonRule {
 			cause.Words = string(ruling.Exclusion.Found)
 		}
 	}

@@ -93,7 +93,8 @@ func (r *netRow) increment(f operation.Arg) bool {
 		r.sums[f.Name] = zero
 	}
 	sum, err := value.Add(r.sums[f.Name], f.Value)
-	if r.sums[f.Name] = sum; value.Equal(sum, zero) {
+	r.sums[f.Name] = sum
+	if value.Equal(sum, zero) {
 		delete(r.sums, f.Name)
 	}
 	return err == nil
@@ -106,7 +107,8 @@ func (r *netRow) write(f operation.Arg) bool {
 	}
 	follows := bytes.Equal(w.written, f.Seen)
 	w.written = operation.SeenHash(f.Value)
-	if r.writes[f.Name] = w; bytes.Equal(w.seen, w.written) {
+	r.writes[f.Name] = w
+	if bytes.Equal(w.seen, w.written) {
 		delete(r.writes, f.Name)
 	}
 	return follows

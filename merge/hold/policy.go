@@ -26,6 +26,9 @@ type Policy struct {
 	KeepsTarget bool
 	// Displaced lists writes of the target that a person is about to replace by choosing other values.
 	Displaced []cellwise.Claim
+	// KeepsBothRows is set for a replay after which one of two new rows gets another key. Rows that both
+	// sides have created then do not clash.
+	KeepsBothRows bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault
 }
@@ -54,6 +57,8 @@ var checks = [...]func(*round){
 	(*round).followDisplacements,
 	(*round).holdTargetDependents,
 	(*round).holdUnasked,
+	(*round).holdRivalRequests,
+	(*round).holdUnfounded,
 	(*round).holdClashes,
 	(*round).holdOverridden,
 	(*round).holdSourceDependents,

@@ -19,72 +19,106 @@ import (
 
 const editOfOtherRow = "an edit would reach another row, which has been given the same key"
 
-// findReusedKey adds the clashes of one side's edits with the other side's replacement of their row, and
-// reports whether there are any.
-func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) bool {
-	problem, before := editOfOtherRow, len(f.found)
+// findReusedKey adds the clashes of one side's edits with the other side's replacement of their row.
+func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
+	problem := editOfOtherRow
 	if f.IsOpen(row) {
 		problem = ""
 	}
-	if edits := f.editsOf(theirs); edits != nil {
-		f.pair(cell{row: row}, edits, f.findReplacement(ours, f.target(), f.source()), problem)
+	if edits := f.editsOf(theirs); len(edits) > 0 {
+		f.pair(cell{row: row}, edits, f.findReplacement(ours, f.target(), edits[0]), problem)
 	}
-	if edits := f.editsOf(ours); edits != nil {
-		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), f.target()), edits, problem)
+	if edits := f.editsOf(ours); len(edits) > 0 {
+		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), edits[0]), edits, problem)
 	}
-	return len(f.found) > before
 }
 
-// editsOf returns the transactions of work, if they do nothing but edit a row that was there.
+// editsOf returns the transactions of work that edit the row which was there before, and whose edit nobody
+// has deleted.
 func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
+	var created []*change
 	for _, s := range work {
-		if s.op.Code == operation.Del || f.createsRow(s.change, s.op) {
-			return nil
-		}
-		if !s.ByMerge {
+		follows := func(c *change) bool { return f.follows(s, c) }
+		switch {
+		case s.ByMerge:
+		case s.op.Code == operation.Del:
+			edits = slices.DeleteFunc(edits, follows)
+		case f.createsRow(s.change, s.op) && !f.unhides(s):
+			created = append(created, s.change)
+		case !slices.ContainsFunc(created, follows):
 			edits = append(edits, s.change)
 		}
 	}
 	return edits
 }
 
-// findReplacement returns the transaction with which work, done on head, begins to replace a row by a
-// different one. It returns nil if the row stays, or comes back as it was.
-func (f *clashFinder) findReplacement(work rowWork, head, other cellmerge.Block) []*change {
-	if work[len(work)-1].op.Code == operation.Del {
-		return nil // a conflict between a deletion and an edit
-	}
-	for i, s := range work {
-		row := string(s.op.Key)
-		switch {
-		case s.ByMerge || s.op.Code == operation.Del:
-		case i > 0 && work[i-1].op.Code == operation.Del:
-			if deletion := work[i-1]; !deletion.ByMerge && !f.restores(s, deletion.Tx) && !f.isReload(deletion, head) {
-				return []*change{deletion.change}
-			}
-		case i == 0 && s.op.MakesRow(): // the deletion may have been merged before
-			for _, a := range f.past.Open(other, row)[cellmerge.Existence] {
-				if a.Value == nil && a.By != (cellmerge.Tx{}) && f.past.Row(f.past.Before(s.Tx), row).Fields == nil && !f.restores(s, a.By) {
-					return []*change{s.change}
-				}
-			}
-		}
-	}
-	return nil
+// follows reports whether a step comes after c, or is a later part of it.
+func (f *clashFinder) follows(s step, c *change) bool { return s.change == c || f.past.Saw(s.Tx, c.Tx) }
+
+// unhides reports whether a step keeps a row whose deletion was in conflict, with the values that it had.
+func (f *clashFinder) unhides(s step) bool {
+	row := f.past.Row(f.past.Before(s.Tx), string(s.op.Key))
+	return row.IsHidden() && s.writesAll(row.Fields)
 }
 
-// restores reports whether s creates its row with all the values that it had before a deletion.
-func (f *clashFinder) restores(s step, deletion cellmerge.Tx) bool {
-	row := string(s.op.Key)
-	if f.past.Row(f.past.Before(s.Tx), row).IsHidden() { // the author has decided to keep the row
-		return true
-	}
-	for name, v := range rowcodec.Fields(f.past.Row(f.past.Before(deletion), row).Fields) {
+// writesAll reports whether a step writes all the values of a row.
+func (s step) writesAll(row []byte) bool {
+	for name, v := range rowcodec.Fields(row) {
 		if !value.Equal(s.op.ValueOf(string(name)), v) {
 			return false
 		}
 	}
 	return true
+}
+
+// findReplacement returns the transactions with which work, done on head, replaces the row of an edit by a
+// different one: the deletions, or the creations if both sides have the deletions. It returns nil if the row
+// stays, is gone, or comes back as it was.
+func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *change) (found []*change) {
+	row := string(work[0].op.Key)
+	if f.past.Row(head, row).Fields == nil {
+		return nil
+	}
+	var deletions rowWork
+	for _, s := range work {
+		if s.op.Code == operation.Del {
+			deletions = append(deletions, s)
+			continue
+		}
+		if s.ByMerge || !s.op.MakesRow() && s.op.Flags&operation.Force == 0 || f.unhides(s) {
+			continue
+		}
+		deletion, first := f.findDeletionBefore(s, deletions), s.change
+		if deletion != nil {
+			first = deletion
+		} else if s.op.MakesRow() {
+			deletion = f.findSharedDeletion(s, edit)
+		}
+		if deletion != nil && !deletion.ByMerge && !s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields) &&
+			!f.isReload(step{deletion, s.op}, head) {
+			found = append(found, first)
+		}
+	}
+	return found
+}
+
+func (f *clashFinder) findDeletionBefore(s step, deletions rowWork) *change {
+	for _, d := range slices.Backward(deletions) {
+		if f.follows(s, d.change) {
+			return d.change
+		}
+	}
+	return nil
+}
+
+// findSharedDeletion returns a deletion that the author of s had, and the author of edit had not.
+func (f *clashFinder) findSharedDeletion(s step, edit *change) *change {
+	for _, op := range f.past.Only(f.past.Before(s.Tx), f.past.Before(edit.Tx), string(s.op.Key)) {
+		if op.Field == cellmerge.Existence && op.Value == nil {
+			return f.Read(op.Tx)
+		}
+	}
+	return nil
 }
 
 // reload names the deletions of one block in one table.

@@ -98,18 +98,25 @@ func (r *round) appliedSince(changes []*change, rows map[string]bool) (found []*
 	return inOrder(found)
 }
 
-// ends divides ordered changes into lines of work, in which each has seen the one before, and returns the
-// first and last of each line. Their authors' views stand for all, which saves comparing each with the target.
-func (r *round) ends(changes []*change) []*change {
-	var firsts, lasts []*change
+// splitLines divides ordered changes into lines of work, in which each has seen the one before.
+func (r *round) splitLines(changes []*change) (lines [][]*change) {
 	for _, c := range changes {
-		if at := slices.IndexFunc(lasts, func(last *change) bool { return r.past.Saw(c.Tx, last.Tx) }); at >= 0 {
-			lasts[at] = c
+		if at := slices.IndexFunc(lines, func(line []*change) bool { return r.past.Saw(c.Tx, line[len(line)-1].Tx) }); at >= 0 {
+			lines[at] = append(lines[at], c)
 		} else {
-			firsts, lasts = append(firsts, c), append(lasts, c)
+			lines = append(lines, []*change{c})
 		}
 	}
-	return inOrder(append(firsts, lasts...))
+	return lines
+}
+
+// ends returns the first and last change of each line of work. Their authors' views stand for all, which
+// saves comparing each with the target.
+func (r *round) ends(changes []*change) (found []*change) {
+	for _, line := range r.splitLines(changes) {
+		found = append(found, line[0], line[len(line)-1])
+	}
+	return inOrder(found)
 }
 
 // cell is a field of a row, or with cellmerge.Existence the row as a whole.
@@ -128,4 +135,17 @@ func (r *round) createsRow(c *change, op *operation.Op) bool {
 		return r.past.Row(r.past.Before(c.Tx), string(op.Key)).Fields == nil
 	}
 	return op.Code == operation.Insert || op.Code.IsFieldwise() && !op.SawRow
+}
+
+// isChoice reports whether c does nothing but choose among values that others have written.
+func (r *round) isChoice(c *change) bool {
+	if c.ByMerge || len(c.Ops) != 1 {
+		return c.ByMerge
+	}
+	op := &c.Ops[0]
+	open := r.past.Open(r.past.Before(c.Tx), string(op.Key))
+	if op.Code == operation.Del || op.Code == operation.Replace || len(op.Fields) == 0 {
+		return open[cellmerge.Existence] != nil
+	}
+	return op.Code == operation.Put && !slices.ContainsFunc(op.Fields, func(f operation.Arg) bool { return !open[f.Name].Has(f.Value) })
 }
